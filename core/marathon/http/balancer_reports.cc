@@ -45,7 +45,7 @@ absl::Status BalancerReports::Put(const std::string& name,
     report.messages[id].push_back(std::move(message));
   }
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
-  last_report_[name] = clock_.Now();
+  if (!retired_.contains(name)) last_report_[name] = clock_.Now();
   if (last_report_.size() > kMaxListed) {
     last_report_.erase(std::ranges::min_element(
         last_report_, {}, [](const auto& entry) { return entry.second; }));
@@ -75,6 +75,18 @@ absl::Status BalancerReports::CheckRoom(const std::string& name,
   return absl::ResourceExhaustedError(
       "Marathon keeps the reports of at most 256 load balancers and 32 MiB in "
       "all; report fewer problems, or try again when others have expired");
+}
+
+absl::Status BalancerReports::Retire(const std::string& name) {
+  if (name.size() > kMaxNameBytes || retired_.size() >= kMaxListed) {
+    return absl::InvalidArgumentError(
+        "The name is too long, or too many balancers were retired within a "
+        "minute.");
+  }
+  last_report_.erase(name);
+  retired_[name] = clock_.RunAfter(
+      kLifetime, [this, name] { retired_.erase(std::string(name)); });
+  return absl::OkStatus();
 }
 
 std::vector<BalancerReports::Balancer> BalancerReports::List() const {

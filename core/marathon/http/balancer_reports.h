@@ -37,6 +37,10 @@ class BalancerReports {
   // then stays.
   absl::Status Put(const std::string& name, const json::Value& body);
 
+  // The balancer is about to stop for good, so its silence is no fault. It is
+  // listed again if it reports more than kLifetime later.
+  absl::Status Retire(const std::string& name);
+
   // Appends each message about `id` that `notes` lacks, with the name of a
   // balancer that sent it.
   void AddNotes(const std::string& id, std::vector<std::string>& notes) const;
@@ -63,6 +67,7 @@ class BalancerReports {
   io::Clock& clock_;
   std::map<std::string, Report> reports_;  // By name. None is empty.
   std::map<std::string, io::Instant> last_report_;
+  std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.
 };
 
 }  // namespace quorate::marathon

@@ -75,6 +75,16 @@ TEST_F(BalancerReportsTest, LimitsTheNumberOfBalancers) {
   EXPECT_TRUE(Put("late", "x").ok());
 }
 
+TEST_F(BalancerReportsTest, ARetiredBalancerIsNotMissed) {
+  ASSERT_TRUE(Put("one", "", /*count=*/0).ok());
+  ASSERT_TRUE(reports_.Retire("one").ok());
+  ASSERT_TRUE(Put("one", "", /*count=*/0).ok());
+  clock_.Advance(2 * BalancerReports::kLifetime);
+  EXPECT_TRUE(reports_.List().empty());
+  ASSERT_TRUE(Put("one", "", /*count=*/0).ok());
+  EXPECT_EQ(reports_.List().size(), 1);
+}
+
 TEST_F(BalancerReportsTest, LimitsTheBytes) {
   const std::string message(BalancerReports::kMaxMessageBytes + 10, 'x');
   ASSERT_TRUE(Put("one", message, 9000).ok());

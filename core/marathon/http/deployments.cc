@@ -157,6 +157,11 @@ http::Response ListBalancers(const Call& call) {
   });
 }
 
+http::Response RetireBalancer(const Call& call) {
+  const absl::Status status = call.balancers.Retire(call.name);
+  return status.ok() ? EmptyResponse(204) : ErrorResponse(status);
+}
+
 http::Response PutBalancer(const Call& call) {
   const absl::Status status = call.balancers.Put(call.name, call.body);
   if (absl::IsResourceExhausted(status))

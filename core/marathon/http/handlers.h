@@ -87,6 +87,7 @@ http::Response ListSummaries(const Call& call);
 http::Response GetProgress(const Call& call);
 http::Response ListBalancers(const Call& call);
 http::Response PutBalancer(const Call& call);
+http::Response RetireBalancer(const Call& call);
 
 // rollouts.cc
 http::Response Promote(const Call& call);

@@ -122,6 +122,8 @@ constexpr Route kRoutes[] = {
      kDryRun},
     {"GET", "/v2/quorate/balancers", h::ListBalancers, kMonitorAll},
     {"PUT", "/v2/quorate/balancers/{name}", h::PutBalancer, kMonitorAll, kBody},
+    {"DELETE", "/v2/quorate/balancers/{name}", h::RetireBalancer,
+     kAdministerAll},
 
     {"GET", "/v2/info", h::GetInfo, kMonitorSome},
     {"GET", "/v2/leader", h::GetLeader, kMonitorSome},

@@ -148,12 +148,7 @@ class FoundingTest(unittest.TestCase):
                 sorted(peer["address"] for peer in json.loads(listed)["peers"]
                        if peer["member"]),
                 sorted("%s:%d" % (address(m), port) for m in masters[1:]))
-        status = masters[0].run("mesos status || [ $? = 3 ]")
-        for part in "masters", "agents", "network", "marathon", "chronos":
-            self.assertRegex(status, r"(?m)^%s +healthy" % part)
-        # Marathon lists the balancer of a host that has left for another hour.
-        for host in masters:
-            self.assertRegex(status, r"reporting: .*%s-external" % host.name)
+        masters[0].run("mesos status")
 
     def assert_instances_on(self, *agents):
         """Three instances answer, and all are on these hosts."""

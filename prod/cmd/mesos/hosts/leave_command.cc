@@ -130,6 +130,28 @@ absl::Status CheckMastersKnown(Session& session, const std::string& leaving) {
   return absl::OkStatus();
 }
 
+// Otherwise `mesos status` would miss the host's load balancer for an hour.
+void RetireBalancer(Session& session, const JoinedHost& host,
+                    const std::vector<io::Endpoint>& masters) {
+  std::vector<io::Endpoint> marathons;
+  for (const io::Endpoint& master : masters) {
+    if (master.ip != host.ip)
+      marathons.push_back({master.ip, hosts::kMarathonPort});
+  }
+  Session::Client marathon(session.loop(), session.environment().network(),
+                           marathons, session.framework_timeout(),
+                           session.authorization());
+  const http::Request request{
+      .method = "DELETE",
+      .target = absl::StrCat("/v2/quorate/balancers/", host.name, "-external")};
+  const absl::Status retired = AwaitAvailable(
+      session, [&] { return session.Send(marathon, request).status(); });
+  if (retired.ok()) return;
+  session.Note(absl::StrCat(
+      "'mesos status' may miss the host's load balancer for an hour: ",
+      retired.message()));
+}
+
 void RemoveMaster(Session& session, const JoinedHost& host,
                   const std::optional<LocalMember>& member,
                   const LeaveFlags& flags) {
@@ -154,6 +176,7 @@ void RemoveMaster(Session& session, const JoinedHost& host,
   session.Progress("leaving the logs of the masters, Marathon and Chronos");
   RequireOk(session, cluster.ChangeLogs(Goal::kRemove, host.ip),
             "\nLeave the host as it is, and run the command again.");
+  RetireBalancer(session, host, member->masters);
 }
 
 // Returns false if the cluster has no host with this name or address.

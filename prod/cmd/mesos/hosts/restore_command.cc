@@ -220,6 +220,9 @@ void RestoreCluster(Session& session) {
         "--agents=lost");
   }
   OpenedBackup opened = OpenBackup(session, file, agents == "lost");
+  session.Note(
+      "a restore brings back the tokens, logins and hosts that were revoked "
+      "after the backup; revoke them again");
   if (opened.parts.contains(kKeysPart)) {
     if (!work_dir.empty())
       session.FailUsage("this cluster is from 'mesos init'; omit --work_dir");
