@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/media.h"
 #include "io/status_macros.h"
 
 namespace quorate::executor {
@@ -71,7 +72,8 @@ void TaskRecords::Load(std::function<void(Map)> done) {
 void TaskRecords::Save(const std::string& id, const TaskRecord& record,
                        std::function<void()> done) {
   work_queue_->Run(
-      [this, id, bytes = record.SerializePartialAsString()] {
+      [this, id,
+       bytes = api::SerializeBody(api::MediaType::kProtobuf, record)] {
         const absl::Status saved = Replace(disk_, directory_, id, bytes);
         LOG_IF(WARNING, !saved.ok())
             << "failed to record the progress of a task: " << saved;

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/agent/containerizer/nested_record.pb.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/api/media.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -96,7 +97,7 @@ std::string NestedFiles::Encode(const ContainerConfig& config) {
   record.mutable_resources()->Add(config.resources.begin(),
                                   config.resources.end());
   record.mutable_limits()->insert(config.limits.begin(), config.limits.end());
-  return record.SerializeAsString();
+  return api::SerializeBody(api::MediaType::kProtobuf, record);
 }
 
 void NestedFiles::Write(const std::string& id, std::string record, Done done) {
