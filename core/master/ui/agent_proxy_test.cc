@@ -73,6 +73,12 @@ TEST_F(AgentProxyTest, NoResponseCanBecomeAPageOfTheMaster) {
                           "\r\nContent-Type: text/html\r\nSet-Cookie: c=1\r\n"
                           "Content-Length: 3\r\n\r\n<b>"));
       const std::string response = browser->Take();
+      if (StartsWith(status, "404") && !StartsWith(path, "/files/")) {
+        // A client would take a 404 for a master without this route.
+        EXPECT_TRUE(StrContains(response, "it answered with status 404"));
+        EXPECT_FALSE(StrContains(response, "<b>"));
+        continue;
+      }
       EXPECT_TRUE(StartsWith(response, absl::StrCat("HTTP/1.1 ", status)));
       EXPECT_FALSE(StrContains(response, "text/html")) << response;
       EXPECT_FALSE(StrContains(response, "Set-Cookie"));
