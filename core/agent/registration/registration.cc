@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/api/media.h"
 #include "core/base/mutation.h"
 #include "core/wire/leader_term.h"
 
@@ -244,7 +245,7 @@ void Registration::Register() {
     if (newest_.has_epoch()) *description.mutable_newest_term() = newest_;
     message.mutable_reregister_agent()->Swap(&description);
   }
-  dialer_->Send(message.SerializeAsString());
+  dialer_->Send(api::SerializeBody(api::MediaType::kProtobuf, message));
   RegisterLater();
 }
 
@@ -337,7 +338,8 @@ void Registration::OnPersisted(uint64_t attempt) {
 // Messages
 
 void Registration::Send(const wire::AgentMessage& message) {
-  if (registered()) dialer_->Send(message.SerializeAsString());
+  if (registered())
+    dialer_->Send(api::SerializeBody(api::MediaType::kProtobuf, message));
 }
 
 void Registration::OnMessage(absl::string_view payload) {

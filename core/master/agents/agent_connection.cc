@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "absl/hash/hash.h"
+#include "core/api/media.h"
 #include "core/budget/decoded_size.h"
 #include "core/master/agents/reservation_limits.h"
 
@@ -33,8 +34,10 @@ void AgentConnection::Send(const wire::AgentMessage& message) {
       message.has_agent_reregistered()) {
     RaiseReservationLimit(context_, *this);
   }
-  if (held_.empty()) return Transmit(message.SerializeAsString());
-  held_.back().push_back(message.SerializeAsString());
+  if (held_.empty())
+    return Transmit(api::SerializeBody(api::MediaType::kProtobuf, message));
+  held_.back().push_back(
+      api::SerializeBody(api::MediaType::kProtobuf, message));
 }
 
 // The registry completes its writes in order.
