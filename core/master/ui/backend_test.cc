@@ -174,7 +174,7 @@ TEST_F(BackendTest, AclsHideAFrameworkWithItsTasksAndOffers) {
 
 TEST_F(BackendTest, OnlyRegisteredAgentsAreProxied) {
   EXPECT_EQ(Get("/ui/agent/containers?agent_id=10.0.0.2:5051").status, 410);
-  EXPECT_EQ(Get("/ui/agent/flags?agent_id=" + agent_.id()).status, 404);
+  EXPECT_EQ(Get("/ui/agent/state?agent_id=" + agent_.id()).status, 404);
 }
 
 TEST_F(BackendTest, HistoryIsBounded) {
