@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/setup/settings.h"
+#include "core/hosts/files.h"
 #include "io/status_macros.h"
 #include "prod/program.h"
 #include "prod/security/secret_files.h"
@@ -100,6 +101,10 @@ absl::Status FindServers(const std::optional<std::string>& profile,
     // This host's TLS settings need not suit a server that the user has named.
     if (!servers.empty()) {
       std::erase_if(host, [](auto& v) { return v.first != "MESOS_MASTER"; });
+    }
+    if (const auto joined = ReadIfPossible(absl::StrCat(
+            hosts::kDefaultDirectory, "/", hosts::kMarathonsFile))) {
+      servers.fallback_marathon = *joined;
     }
     AddToEnvironment(host);
     TakeFromEnvironment(servers);

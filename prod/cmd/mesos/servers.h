@@ -23,6 +23,9 @@ struct Servers {
   // True if no flag or profile names any server. One that is not named is then
   // looked for at its default port first.
   bool prefers_defaults = false;
+  // Where to look for a Marathon that the masters do not list, as during its
+  // failover, unless the cluster is `chosen`.
+  std::string fallback_marathon = "127.0.0.1";
 
   bool empty() const {
     return master.empty() && marathon.empty() && chronos.empty();

@@ -308,7 +308,10 @@ void Session::FindAtMasters(Framework& framework) {
 Session::Client& Session::Require(Framework& framework,
                                   const std::string& named) {
   if (Find(framework, named) != nullptr) return *framework.client;
-  if (!servers_.chosen && Open(framework, "127.0.0.1").ok()) {
+  if (!servers_.chosen &&
+      Open(framework,
+           &framework == &marathon_ ? servers_.fallback_marathon : "127.0.0.1")
+          .ok()) {
     return *framework.client;
   }
   const char* name = framework.service.name;
