@@ -170,6 +170,9 @@ struct Instance {
   // It is unreachable, and an agent with another id has its agent's address.
   bool address_reused = false;
 
+  // Counts from 1, and passes to its replacement. 0 unless `spec` IsIndexed.
+  int index = 0;
+
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is
   // not alive. No value without health checks, or while a result is missing.

@@ -57,6 +57,7 @@ struct Reservation {
   Copy copy = Copy::kCurrent;
   std::string origin;  // The first reservation of its data, if that is another.
   std::string hold;    // Why no task may start on it now. Not stored.
+  int index = 0;       // The Instance::index of all launches on it.
 
   const std::string& series() const { return origin.empty() ? id : origin; }
   bool retained() const { return expires_at.has_value(); }

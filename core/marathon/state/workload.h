@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,12 +61,27 @@ struct PinnedImages {
   std::vector<std::string> digests;  // Task::image_digest of each task.
 };
 
+// The connected agents, by id, as an app that runs on every agent sees them.
+struct AgentSelection {
+  // The host names of those that should have an instance.
+  std::map<std::string, std::string> open;
+  // These take no tasks, because of a drain or of maintenance.
+  std::set<std::string> closed;
+  std::set<std::string> unfit;  // A constraint excludes these.
+};
+
 // A workload exists while its id is in the catalog, is locked by a deployment,
 // or has instances.
 struct Workload {
   // True while the number of new instances is limited to the canaries.
   bool AwaitsPromotion() const {
     return replacing && canary && canary->phase != Canary::Phase::kPromoted;
+  }
+  // The number of instances that should run now.
+  int Wanted() const;
+  // A rollback restores an earlier configuration, which counts as completed.
+  bool HasCompleted() const {
+    return active && active->last_config_change_at <= completed_config;
   }
 
   std::string id;
@@ -116,6 +132,21 @@ struct Workload {
   std::unique_ptr<QueueEntry> queue;
 
   std::optional<PinnedImages> pinned_images;
+
+  // The latest configuration that has run to its end as a one-shot app, or that
+  // a deployment has brought to every agent.
+  Version completed_config;
+  // The successful runs of the active configuration of a one-shot app.
+  int finished_runs = 0;
+
+  // The next three fields are for an app that runs on every agent. This one has
+  // no value until the master has listed the agents, and is not stored.
+  std::optional<AgentSelection> agents;
+  // The open agents without an instance at the last evaluation. Not stored.
+  std::set<std::string> vacant;
+  // The agents where an upgrade has stopped the instance, until its replacement
+  // is available.
+  std::set<std::string> vacated;
 };
 
 }  // namespace quorate::marathon

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/json/stored.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/storage/records.pb.h"
@@ -188,6 +189,11 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   }
   for (const std::string& id : workload.destinations)
     record.add_destinations(id);
+  if (workload.completed_config != Version())
+    record.set_completed_config(Nanos(workload.completed_config));
+  if (workload.finished_runs > 0)
+    record.set_finished_runs(workload.finished_runs);
+  for (const std::string& id : workload.vacated) record.add_vacated(id);
   if (const auto& pinned = workload.pinned_images) {
     record.set_pinned_config(Nanos(pinned->config));
     record.mutable_pinned_digests()->Add(pinned->digests.begin(),
@@ -230,6 +236,9 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   }
   workload.destinations = {record.destinations().begin(),
                            record.destinations().end()};
+  workload.completed_config = Time(record.completed_config());
+  workload.finished_runs = record.finished_runs();
+  workload.vacated = {record.vacated().begin(), record.vacated().end()};
   if (record.has_pinned_config()) {
     workload.pinned_images = {
         Time(record.pinned_config()),
@@ -255,6 +264,7 @@ std::string EncodeInstance(const Instance& instance) {
   if (instance.readiness && instance.readiness->awaits_uptime)
     record.set_passed_readiness(true);
   if (instance.move_requested) record.set_move_requested(true);
+  if (instance.index > 0) record.set_index(instance.index);
   return record.SerializeAsString();
 }
 
@@ -275,9 +285,11 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
       .decommissioned = record.decommissioned(),
       .inactive = record.inactive(),
       .awaits_readiness = record.awaits_readiness(),
-      .move_requested = record.move_requested()};
-  instance.evacuating =
-      instance.move_requested && !HasLocalData(*instance.spec);
+      .move_requested = record.move_requested(),
+      .index = record.index()};
+  instance.evacuating = instance.move_requested &&
+                        !HasLocalData(*instance.spec) &&
+                        IsReplicated(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
   if (record.passed_readiness())
     instance.readiness = {.ready = true, .awaits_uptime = true};
@@ -303,6 +315,7 @@ std::string EncodeReservation(const Reservation& reservation) {
   if (reservation.copy != Reservation::Copy::kCurrent)
     record.set_copy(static_cast<uint32_t>(reservation.copy));
   if (!reservation.origin.empty()) record.set_origin(reservation.origin);
+  if (reservation.index > 0) record.set_index(reservation.index);
   if (reservation.expires_at) {
     record.set_expires_at(Nanos(*reservation.expires_at));
     record.set_definition(EncodeSpec(*reservation.spec));
@@ -347,7 +360,8 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .resized = record.resized(),
       .agent_gone = record.agent_gone(),
       .copy = static_cast<Reservation::Copy>(record.copy()),
-      .origin = record.origin()};
+      .origin = record.origin(),
+      .index = record.index()};
   if (record.has_expires_at()) {
     const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(record.definition());
     if (!spec.ok()) return spec.status();
