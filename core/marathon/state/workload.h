@@ -147,6 +147,8 @@ struct Workload {
   // The agents where an upgrade has stopped the instance, until its replacement
   // is available.
   std::set<std::string> vacated;
+
+  std::string image_wait;  // Why an upgrade waits for its image. Not stored.
 };
 
 }  // namespace quorate::marathon
