@@ -88,6 +88,7 @@ void Supervisor::UpdateQueue(Workload& workload) {
   if (!workload.queue) {
     workload.queue = std::make_unique<QueueEntry>();
     workload.queue->since = context_.clock.WallNow();
+    workload.queue->began = context_.clock.Now();
   }
   workload.queue->count = count;
   workload.queue->spec = spec;

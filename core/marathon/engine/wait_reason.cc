@@ -17,6 +17,9 @@ namespace {
 
 using absl::StrCat;
 
+// An agent that is connected has been offered by then.
+constexpr io::Duration kTimeForAnOffer = std::chrono::seconds(10);
+
 // "1 instance is" or "2 instances are".
 std::string InstancesAre(int count) {
   return StrCat(count, count == 1 ? " instance is" : " instances are");
@@ -97,6 +100,7 @@ std::string VolumeReason(const State& state, const Workload& workload,
                   workload.id, "')");
   }
   if (state.refused_roles.contains(first->role) || workload.suspended ||
+      now - workload.queue->began < kTimeForAnOffer ||
       workload.backoff.TimeLeft(now) > io::Duration::zero()) {
     return places;
   }

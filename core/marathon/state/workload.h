@@ -38,6 +38,7 @@ struct QueueEntry {
   RunSpecPtr spec;
   // The master's explanation of a long wait. May be empty.
   std::string lack_of_room;
+  io::Instant began = {};  // `since`, on the monotonic clock.
 };
 
 // An upgrade that waits for a promotion after its first new instances.
