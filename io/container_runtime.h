@@ -1,5 +1,5 @@
-// An OCI runtime, in production runc, and the facts about the machine that a
-// container's configuration needs.
+// An OCI runtime, in production runc or crun, and the facts about the machine
+// that a container's configuration needs.
 //
 // A bundle is a directory with a config.json and a rootfs.
 
@@ -54,6 +54,13 @@ class ContainerRuntime {
 
   // Fails, and says what is missing, if this process cannot run bundles.
   virtual absl::StatusOr<RuntimeHost> Host() = 0;
+
+  // The "cgroupsPath" of a cgroup `name` inside the cgroup that the container
+  // of `spec` will have.
+  virtual std::string CgroupPath(const ContainerSpec& /*spec*/,
+                                 const std::string& name) {
+    return name;
+  }
 
   // Rewrites a launch so that it starts the container of `bundle`.
   virtual void RunBundle(const std::string& bundle, ContainerSpec* spec,

@@ -149,12 +149,18 @@ class LaunchStep {
     return absl::OkStatus();
   }
 
+  // Whether Prepare may begin before the steps of the stage `earlier` are over.
+  // If one of those fails, this step is cancelled.
+  virtual bool MayOverlap(const Launch&, Stage /*earlier*/) const {
+    return false;
+  }
+
   // Called for every container. Calls `done` exactly once, and may do so before
   // it returns. `launch` stays valid until Cleanup has called back.
   virtual void Prepare(Launch& launch, Done done) = 0;
 
-  // The container was destroyed while Prepare was pending. The step should
-  // call that `done` soon, with any status.
+  // The container was destroyed, or another step has failed, while Prepare was
+  // pending. The step should call that `done` soon, with any status.
   virtual void Cancel(const Launch&) {}
 
   // The process has started, or a restarted agent has found it running.

@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "core/agent/containerizer/requirements.h"
+#include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
 
 StepSequence::StepSequence(std::vector<std::unique_ptr<LaunchStep>> steps)
     : steps_(std::move(steps)) {
+  CHECK_LE(steps_.size(), kMaxSteps);
   std::stable_sort(
       steps_.begin(), steps_.end(),
       [](const auto& a, const auto& b) { return a->stage() < b->stage(); });
@@ -28,22 +30,69 @@ absl::Status StepSequence::Check(const ContainerConfig& config) const {
 
 void StepSequence::Prepare(Launch& launch, Progress& progress,
                            LaunchStep::Done done) {
-  if (progress.cancelled || progress.entered == steps_.size()) {
-    return done(absl::OkStatus());
-  }
   progress.preparing = true;
-  steps_[progress.entered++]->Prepare(
-      launch, [this, &launch, &progress,
-               done = std::move(done)](const absl::Status& status) {
-        progress.preparing = false;
-        if (!status.ok()) return LaunchStep::Done(done)(status);
-        Prepare(launch, progress, done);
-      });
+  progress.launch = &launch;
+  progress.done = std::move(done);
+  for (size_t i = progress.entered; i < steps_.size(); ++i) {
+    progress.waiting[i] = true;
+  }
+  Advance(progress);
 }
 
-void StepSequence::Cancel(const Launch& launch, Progress& progress) {
-  if (std::exchange(progress.cancelled, true) || !progress.preparing) return;
-  steps_[progress.entered - 1]->Cancel(launch);
+void StepSequence::Cancel(const Launch&, Progress& progress) {
+  progress.cancelled = true;
+  if (progress.preparing) Advance(progress);
+}
+
+void StepSequence::Advance(Progress& progress) {
+  if (std::exchange(progress.advancing, true)) return;
+  while (progress.cancelled || !progress.status.ok()
+             ? InterruptPendingStep(progress)
+             : BeginReadyStep(progress)) {
+  }
+  progress.advancing = false;
+  if (progress.pending.any()) return;
+  progress.preparing = false;
+  std::exchange(progress.done, nullptr)(progress.status);
+}
+
+bool StepSequence::IsReady(size_t step, const Progress& progress) const {
+  if (!progress.waiting[step]) return false;
+  for (size_t i = 0; i < step; ++i) {
+    if ((progress.waiting[i] || progress.pending[i]) &&
+        !steps_[step]->MayOverlap(*progress.launch, steps_[i]->stage())) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool StepSequence::BeginReadyStep(Progress& progress) {
+  size_t step = 0;
+  while (step < steps_.size() && !IsReady(step, progress)) ++step;
+  if (step == steps_.size()) return false;
+  progress.waiting[step] = false;
+  progress.pending[step] = true;
+  progress.entered = Mutated(NamedBug("agent.overlapping_step_not_undone"))
+                         ? step + 1
+                         : std::max(progress.entered, step + 1);
+  steps_[step]->Prepare(*progress.launch,
+                        [this, step, &progress](const absl::Status& status) {
+                          progress.pending[step] = false;
+                          progress.status.Update(status);
+                          Advance(progress);
+                        });
+  return true;
+}
+
+bool StepSequence::InterruptPendingStep(Progress& progress) {
+  for (size_t step = 0; step < steps_.size(); ++step) {
+    if (!progress.pending[step] || progress.interrupted[step]) continue;
+    progress.interrupted[step] = true;
+    steps_[step]->Cancel(*progress.launch);
+    return true;
+  }
+  return false;
 }
 
 void StepSequence::OnStarted(const Launch& launch) {
@@ -74,6 +123,9 @@ void StepSequence::AddMetrics(metrics::Metrics& metrics) {
 
 void StepSequence::Cleanup(const Launch& launch, Progress& progress,
                            std::function<void()> done) {
+  while (progress.entered > 0 && progress.waiting[progress.entered - 1]) {
+    --progress.entered;
+  }
   if (progress.entered == 0) return done();
   steps_[--progress.entered]->Cleanup(
       launch, [this, &launch, &progress,

@@ -1,8 +1,10 @@
-// Runs the launch steps in order, one at a time for each container.
+// Runs the launch steps of each container. A step begins when the earlier ones
+// are over, except for those that it may overlap.
 
 #ifndef QUORATE_CORE_AGENT_CONTAINERIZER_STEP_SEQUENCE_H_
 #define QUORATE_CORE_AGENT_CONTAINERIZER_STEP_SEQUENCE_H_
 
+#include <bitset>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -17,12 +19,22 @@ namespace quorate::agent {
 // Callbacks may run before the call returns. Destruction drops them.
 class StepSequence {
  public:
+  static constexpr size_t kMaxSteps = 256;
+
   // How far one container has come. It must stay in place, like its Launch,
   // until the pending call has called back.
   struct Progress {
-    size_t entered = 0;  // Steps that need a Cleanup.
+    // The steps before this one need a Cleanup, unless they are `waiting`.
+    size_t entered = 0;
     bool preparing = false;
     bool cancelled = false;
+    std::bitset<kMaxSteps> waiting = {};      // Prepare has not been called.
+    std::bitset<kMaxSteps> pending = {};      // Prepare has not called back.
+    std::bitset<kMaxSteps> interrupted = {};  // Cancel has been called.
+    bool advancing = false;                   // Advance is on the stack.
+    Launch* launch = nullptr;
+    absl::Status status = {};
+    LaunchStep::Done done = nullptr;
   };
 
   explicit StepSequence(std::vector<std::unique_ptr<LaunchStep>> steps);
@@ -31,7 +43,8 @@ class StepSequence {
 
   absl::Status Check(const ContainerConfig& config) const;
 
-  // Stops at the first error, or after Cancel.
+  // Stops at the first error, or after Cancel. Calls back when no step is
+  // pending.
   void Prepare(Launch& launch, Progress& progress, LaunchStep::Done done);
   void Cancel(const Launch& launch, Progress& progress);
   void OnStarted(const Launch& launch);
@@ -47,6 +60,11 @@ class StepSequence {
   void Recover(std::vector<Launch*> live, std::function<void()> done);
 
  private:
+  void Advance(Progress& progress);
+  // These return false if there is no such step.
+  bool BeginReadyStep(Progress& progress);
+  bool InterruptPendingStep(Progress& progress);
+  bool IsReady(size_t step, const Progress& progress) const;
   void RecoverBefore(size_t end, std::shared_ptr<std::vector<Launch*>> live,
                      std::function<void()> done);
 

@@ -129,6 +129,11 @@ absl::Status ImageStep::Check(const ContainerConfig& config) const {
   return Annotate("This agent cannot run images", backend_->CheckAvailable());
 }
 
+// A container of type DOCKER may fetch its registry credentials.
+bool ImageStep::MayOverlap(const Launch& launch, Stage earlier) const {
+  return earlier == Stage::kFetch && !IsDockerType(launch.config.container);
+}
+
 void ImageStep::Prepare(Launch& launch, Done done) {
   if (!HasImage(launch.config.container)) return done(absl::OkStatus());
   const std::string& id = launch.config.id;

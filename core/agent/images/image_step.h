@@ -34,6 +34,7 @@ class ImageStep final : public LaunchStep {
     return {Feature::kImage, Feature::kDockerType};
   }
   absl::Status Check(const ContainerConfig& config) const override;
+  bool MayOverlap(const Launch& launch, Stage earlier) const override;
   void Prepare(Launch& launch, Done done) override;
   void Cancel(const Launch& launch) override;
   void Cleanup(const Launch& launch, Done done) override;

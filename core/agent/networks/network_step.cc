@@ -63,6 +63,14 @@ absl::Status NetworkStep::Check(const ContainerConfig& config) const {
   return plan.status();
 }
 
+// Other containers must not be sent to an alias throughout a long pull.
+bool NetworkStep::MayOverlap(const Launch& launch, Stage earlier) const {
+  if (earlier < Stage::kFetch || earlier > Stage::kVolumes) return false;
+  const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
+  return plan.ok() && plan->parameters.name.empty() &&
+         plan->parameters.network_aliases.empty();
+}
+
 void NetworkStep::Prepare(Launch& launch, Done done) {
   if (launch.config.kind == Kind::kDebug) return done(absl::OkStatus());
   const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);

@@ -40,6 +40,7 @@ class NetworkStep final : public LaunchStep {
   std::set<Feature> features() const override { return {Feature::kNetworks}; }
   OverlayMember* overlay_member() override { return overlay_.get(); }
   absl::Status Check(const ContainerConfig& config) const override;
+  bool MayOverlap(const Launch& launch, Stage earlier) const override;
   // Is not cancelled, because an interrupted plugin may leave anything behind.
   void Prepare(Launch& launch, Done done) override;
   void Cleanup(const Launch& launch, Done done) override;

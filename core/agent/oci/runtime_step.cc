@@ -140,6 +140,7 @@ void RuntimeStep::Run(Launch& launch, Done done) {
   auto plan = PlanContainer(launch, options_.runtime, *host);
   if (!plan.ok()) return done(plan.status());
   const std::string bundle = options_.BundleDir(launch.config.id);
+  plan->oci.cgroup = runtime_->CgroupPath(launch.spec, plan->oci.cgroup);
   PinMounts(bundle + "/pins", &*plan);
   launch.isolation.mounts = plan->pins;
   queue_.Run(
