@@ -9,6 +9,10 @@ namespace {
 
 // This is about twenty times what a framework needs to answer an offer.
 constexpr io::Duration kRevivePausePerOffer = std::chrono::milliseconds(2);
+// This bounds the rate of REVIVEs that bring no offers.
+constexpr io::Duration kMinRevivePause = std::chrono::milliseconds(5);
+// The most quiet time that counts towards later pauses.
+constexpr io::Duration kMaxReviveCredit = std::chrono::seconds(2);
 // The original Marathon always pauses this long.
 constexpr io::Duration kMaxRevivePause = std::chrono::seconds(5);
 
@@ -56,7 +60,7 @@ void OfferDemand::FlushSoon() {
     flush_scheduled_ = false;
     if (!calls_.subscribed()) return;
     SendSuppress();
-    if (!revive_paused_) SendRevive();
+    SendRevive();
   });
 }
 
@@ -73,6 +77,11 @@ void OfferDemand::SendSuppress() {
 }
 
 void OfferDemand::SendRevive() {
+  const io::Instant now = clock_.Now();
+  if (pause_start_.has_value() && RestedAt() > now) {
+    revive_pause_ = clock_.RunAfter(RestedAt() - now, [this] { FlushSoon(); });
+    return;
+  }
   CallQueue::Call call;
   for (auto& [name, role] : roles_) {
     if (!IsGranted(name)) continue;
@@ -83,23 +92,17 @@ void OfferDemand::SendRevive() {
   if (!call.has_revive()) return;
   call.set_type(CallQueue::Call::REVIVE);
   calls_.Send(std::move(call));
-  revive_paused_ = true;
+  const bool has_minimum = options_.min_revive_interval > io::Duration::zero();
+  const io::Instant earliest = has_minimum ? now : now - kMaxReviveCredit;
+  pause_start_ = pause_start_ ? std::max(earliest, RestedAt()) : earliest;
   offers_since_revive_ = 0;
-  revive_pause_ = clock_.RunAfter(options_.min_revive_interval, [this] {
-    OnRevivePauseOver(options_.min_revive_interval);
-  });
 }
 
-void OfferDemand::OnRevivePauseOver(io::Duration paused) {
-  const io::Duration needed = std::min<io::Duration>(
-      offers_since_revive_ * kRevivePausePerOffer, kMaxRevivePause);
-  if (needed > paused) {
-    revive_pause_ = clock_.RunAfter(
-        needed - paused, [this, needed] { OnRevivePauseOver(needed); });
-    return;
-  }
-  revive_paused_ = false;
-  FlushSoon();
+io::Instant OfferDemand::RestedAt() const {
+  const io::Duration pause =
+      std::clamp<io::Duration>(offers_since_revive_ * kRevivePausePerOffer,
+                               kMinRevivePause, kMaxRevivePause);
+  return *pause_start_ + std::max(pause, options_.min_revive_interval);
 }
 
 }  // namespace quorate::scheduler

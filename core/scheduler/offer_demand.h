@@ -5,7 +5,9 @@
 //
 // A REVIVE makes the master offer every agent again. The pause before the next
 // one therefore grows with the offers that have arrived since, so that handling
-// them takes a bounded share of the time in a cluster of any size.
+// them takes a bounded share of the time in a cluster of any size. Without a
+// minimum interval, quiet time counts towards later pauses, so that a burst of
+// launches does not wait.
 
 #ifndef QUORATE_CORE_SCHEDULER_OFFER_DEMAND_H_
 #define QUORATE_CORE_SCHEDULER_OFFER_DEMAND_H_
@@ -13,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -59,14 +62,16 @@ class OfferDemand {
   void FlushSoon();
   void SendSuppress();
   void SendRevive();
-  void OnRevivePauseOver(io::Duration paused);
+  // When the pauses that all REVIVEs so far have earned are over.
+  io::Instant RestedAt() const;
 
   io::Clock& clock_;
   CallQueue& calls_;
   const Options options_;
   std::map<std::string, Role> roles_;
   bool flush_scheduled_ = false;
-  bool revive_paused_ = false;
+  // The pause for the last REVIVE counts from here, which may precede it.
+  std::optional<io::Instant> pause_start_;
   int64_t offers_since_revive_ = 0;
   io::Timer flush_;
   io::Timer revive_pause_;

@@ -36,7 +36,7 @@ struct EngineOptions {
   std::string mesos_bridge_name = "mesos-bridge";
   int max_instances_per_offer = 100;
   io::Duration decline_offer_duration = std::chrono::seconds(120);
-  io::Duration min_revive_offers_interval = std::chrono::milliseconds(250);
+  io::Duration min_revive_offers_interval = io::Duration::zero();
   // From this long before its maintenance window, an agent gets no new
   // instances, and its instances are moved.
   io::Duration draining_time = std::chrono::minutes(5);

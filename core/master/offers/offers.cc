@@ -28,6 +28,8 @@ using mesos::v1::scheduler::Event;
 // allocations that a single launch needs do not wait.
 constexpr io::Duration kRest = std::chrono::milliseconds(5);
 constexpr int kBurst = 8;
+// For an allocation while every framework has suppressed its offers.
+constexpr io::Duration kRestWithoutDemand = kRest / 10;
 
 constexpr char kRuns[] = "allocator/mesos/allocation_runs";
 constexpr char kRunTime[] = "allocator/mesos/allocation_run_ms";
@@ -149,7 +151,9 @@ void Offers::SetQuota(const std::string& role, const allocator::Quota& quota) {
 
 void Offers::Run() {
   const io::Instant start = context_.clock().Now();
-  rested_ = std::max(rested_, start) + kRest;
+  const std::vector<allocator::Demand> demands = Demands();
+  rested_ =
+      std::max(rested_, start) + (demands.empty() ? kRestWithoutDemand : kRest);
   ++context_.metrics.AddCounter(kRuns);
   context_.metrics.AddTimer(kRunLatency)
       .Record(ToMilliseconds(start - poke_time_.value_or(start)));
@@ -158,7 +162,7 @@ void Offers::Run() {
   std::map<std::string, std::vector<const Offer*>> made;  // By framework.
   UpdateSupplies();
   for (allocator::Grant& grant :
-       allocator_->Run(Demands(), context_.clock().Now())) {
+       allocator_->Run(demands, context_.clock().Now())) {
     const Offer& offer = Make(std::move(grant));
     made[offer.framework_id].push_back(&offer);
   }

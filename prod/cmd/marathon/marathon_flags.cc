@@ -203,7 +203,7 @@ void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
   flags
       ->Add(&min_revive_offers_interval_ms_, "min_revive_offers_interval",
             "The shortest time between two requests for new offers. The pause "
-            "grows by itself, up to 5 s, if a request brings many offers.")
+            "grows by itself, up to 5 s, if requests bring many offers.")
       .ValueName("MILLISECONDS")
       .Check(Between(0, kMaxMillis));
   flags

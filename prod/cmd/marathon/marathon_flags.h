@@ -38,7 +38,7 @@ class MarathonFlags {
   int64_t draining_seconds_ = 300;
   int64_t volume_retention_seconds_ = 604'800;
   int64_t decline_offer_duration_ms_ = 120'000;
-  int64_t min_revive_offers_interval_ms_ = 250;
+  int64_t min_revive_offers_interval_ms_ = 0;
   int64_t task_launch_timeout_ms_ = 300'000;
   int64_t reconciliation_interval_ms_ = 600'000;
 };

@@ -375,6 +375,31 @@ TEST_F(SchedulerTest, ThePauseBetweenRevivesGrowsWithTheOffers) {
   EXPECT_NEAR(pause_after(0), 0.25, 0.05);
 }
 
+TEST_F(SchedulerTest, WithoutAMinimumOnlySustainedRevivesWait) {
+  StartMaster(first_, &script_);
+  Recorder& recorder = StartRecorder();
+  ASSERT_TRUE(AwaitCallback("subscribed framework-1"));
+  scheduler::CallQueue calls(recorder.clock, recorder.driver,
+                             [](const auto& send) { send(); });
+  scheduler::OfferDemand demand(recorder.clock, calls, {});
+  demand.Set("*", /*wanted=*/true);
+  const auto seconds_for = [&](int revives, int offers_each) {
+    const io::Instant start = recorder.clock.Now();
+    for (int i = 0; i < revives; ++i) {
+      const int64_t before = calls.counters().revives;
+      demand.Revive("*");
+      EXPECT_TRUE(world_.RunUntil(
+          [&] { return calls.counters().revives > before; }, seconds(60)));
+      demand.OnOffers(offers_each);
+    }
+    return std::chrono::duration<double>(recorder.clock.Now() - start).count();
+  };
+  EXPECT_LT(seconds_for(10, 100), 0.05);
+  EXPECT_NEAR(seconds_for(11, 100), 2, 0.1);
+  world_.RunFor(seconds(3));
+  EXPECT_LT(seconds_for(10, 100), 0.05);
+}
+
 // A framework without failover_timeout is removed when its stream ends: the new
 // one is there before.
 TEST_F(SchedulerTest, SubscribesAnewWhenACallIsNotAnswered) {
