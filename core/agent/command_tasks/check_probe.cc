@@ -1,5 +1,6 @@
 #include "core/agent/command_tasks/check_probe.h"
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +14,9 @@ namespace {
 using executor::ProbeResult;
 
 constexpr size_t kMaxProbeOutputBytes = 1024;
+// A command's exit can be reported before its last output. The wait is bounded,
+// because a process that the command has left behind may keep the pipe open.
+constexpr io::Duration kWaitForOutputOfFailure = std::chrono::seconds(1);
 
 class CheckProbe final : public executor::Probe {
  public:
@@ -28,7 +32,7 @@ class CheckProbe final : public executor::Probe {
 
   void Launch(ContainerConfig config, Consoles& consoles) {
     id_ = config.id;
-    awaits_output_ = config.network_only;
+    needs_output_ = config.network_only;
     containerizer_.Launch(
         std::move(config),
         [this, alive = std::weak_ptr<bool>(alive_), id = id_, &consoles,
@@ -72,20 +76,26 @@ class CheckProbe final : public executor::Probe {
              },
          .on_end =
              [this] {
-               if (std::exchange(awaits_output_, false)) FinishIfDone();
+               output_ended_ = true;
+               if (result_.has_value()) FinishWithOutput();
              }});
     console_->stdio().CloseInput();
   }
 
   void OnExited(const Termination& end) {
     result_ = executor::CommandResult(end.wait_status);
-    FinishIfDone();
+    if (output_ended_ || (!needs_output_ && result_->code == 0)) {
+      FinishWithOutput();
+    } else if (!needs_output_) {
+      output_deadline_ = clock_.RunAfter(kWaitForOutputOfFailure, [this] {
+        if (result_.has_value()) FinishWithOutput();
+      });
+    }
   }
 
-  void FinishIfDone() {
-    if (!result_.has_value() || awaits_output_) return;
+  void FinishWithOutput() {
     result_->output = output_;
-    Finish(*result_);
+    Finish(*std::exchange(result_, std::nullopt));
   }
 
   io::Clock& clock_;
@@ -93,9 +103,11 @@ class CheckProbe final : public executor::Probe {
   const Done done_;
   std::string id_;
   std::shared_ptr<Console> console_;  // Null until the command has started.
-  bool awaits_output_ = false;
+  bool needs_output_ = false;
+  bool output_ended_ = false;
   std::string output_;
   std::optional<ProbeResult> result_;
+  io::Timer output_deadline_;
   io::Timer finish_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

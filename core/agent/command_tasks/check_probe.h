@@ -14,7 +14,8 @@
 namespace quorate::agent {
 
 // All references outlive the probe's container. An error in `config` fails the
-// probe. The result has the command's output if `config` is `network_only`.
+// probe. The result has the command's output if it failed, or if `config` is
+// `network_only`.
 std::unique_ptr<executor::Probe> NewCheckProbe(
     io::Environment& environment, Containerizer& containerizer,
     Consoles& consoles, absl::StatusOr<ContainerConfig> config,
