@@ -4,6 +4,7 @@
 #ifndef QUORATE_IO_VOLUMES_H_
 #define QUORATE_IO_VOLUMES_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -34,6 +35,13 @@ class Volumes {
   // backend without owners does nothing.
   virtual absl::Status Protect(const std::string& /*directory*/,
                                const std::string& /*user*/) {
+    return absl::OkStatus();
+  }
+
+  // Sets the permissions and the owner of `path`, which is not a link and which
+  // no other user can reach. A backend without owners does nothing.
+  virtual absl::Status SetAccess(const std::string& /*path*/, uint32_t /*mode*/,
+                                 uint32_t /*uid*/, uint32_t /*gid*/) {
     return absl::OkStatus();
   }
 };

@@ -62,6 +62,12 @@ void StepAction::Read(const Field& in) {
 
 void Step::Read(const Field& in) { in.Required("actions", actions); }
 
+void MissingFiles::Read(const Field& in) {
+  in.Required("appId", app_id);
+  in.Required("containerPath", container_path);
+  in.Required("digest", digest);
+}
+
 void DryRun::Read(const Field& in) {
   in.Required("changes", changes);
   for (Change& change : changes) {
@@ -70,6 +76,7 @@ void DryRun::Read(const Field& in) {
   in.Optional("groups", groups);
   in.Optional("steps", steps);
   in.Optional("lockedBy", locked_by);
+  in.Optional("missingFiles", missing_files);
 }
 
 void AcceptedChange::Read(const Field& in) {

@@ -105,6 +105,15 @@ struct Step {
 };
 
 // The answer to a request with dryRun=true.
+// Files that a definition names, and that have not been uploaded.
+struct MissingFiles {
+  std::string app_id;
+  std::string container_path;
+  std::string digest;
+
+  void Read(const Field& in);
+};
+
 struct DryRun {
   static constexpr char kSubject[] = "Marathon's dry run";
 
@@ -112,6 +121,7 @@ struct DryRun {
   std::vector<Change> groups;
   std::vector<Step> steps;
   std::vector<std::string> locked_by;
+  std::vector<MissingFiles> missing_files;
 
   void Read(const Field& in);
 };

@@ -39,7 +39,13 @@ std::string ConfigOf(const Remote::Image& image) {
   json::JsonWriter writer(&text);
   writer.StartObject().Key("os").String("linux").Key("config").StartObject();
   writer.Key("Cmd").StartArray().String("/bin/sh").String("-c");
-  writer.String(image.command).EndArray().EndObject().EndObject();
+  writer.String(image.command).EndArray();
+  if (!image.health_check.empty()) {
+    writer.Key("Healthcheck").StartObject().Key("Test").StartArray();
+    writer.String("CMD-SHELL").String(image.health_check).EndArray();
+    writer.Key("Interval").Raw("5000000000").EndObject();
+  }
+  writer.EndObject().EndObject();
   return text;
 }
 
@@ -90,6 +96,8 @@ class Images final : public io::Images, private Backend {
     if (!absl::StrContains(spec.credentials, image.credentials)) {
       image.behavior.error = absl::UnavailableError("authentication required");
     }
+    // The conversion to an OCI manifest drops it.
+    if (!spec.keep_digest) image.health_check.clear();
     // As skopeo does, it decides at the start which layers it can skip.
     std::set<std::string> present;
     for (const std::string& layer : image.layers) {

@@ -25,7 +25,8 @@ struct Remote {
     std::string command = "sleep 1000000";       // The script of its CMD.
     std::string credentials;  // If not empty, a pull must present these.
     Behavior behavior;
-    bool stalls = false;  // No data arrives during the delay.
+    bool stalls = false;       // No data arrives during the delay.
+    std::string health_check;  // The script of its HEALTHCHECK, or empty.
   };
   struct File {
     std::string content;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/api/mesos.pb.h"
 #include "io/containers.h"
 #include "io/isolation.h"
@@ -73,6 +74,8 @@ struct ContainerConfig {
   // Called when a restarted agent has restored the Launch of the container, if
   // that has not ended by then.
   std::function<void()> on_recovered;
+  // For kTask: the task is checked with its image's HEALTHCHECK.
+  bool uses_image_health = false;
 
   // The user that the framework asked for, and that ACLs refer to.
   const std::string& requested_user() const {
@@ -105,6 +108,11 @@ struct Launch {
   // What the runtime adds for the container's GPUs. Null without any, and after
   // an agent restart.
   std::shared_ptr<const DeviceEdits> device_edits;
+  // The image's HEALTHCHECK if `config` uses it, and otherwise null. It has no
+  // command if the image has none. Set by Prepare and by Recover.
+  std::shared_ptr<const mesos::v1::HealthCheck> image_health;
+  // The archives of uploaded files by name, until they have been written.
+  std::map<std::string, std::shared_ptr<const std::string>> archives;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which
@@ -142,6 +150,14 @@ class LaunchStep {
   virtual std::set<Feature> features() const { return {}; }
   // The agent passes the master's messages about the cluster network to this.
   virtual OverlayMember* overlay_member() { return nullptr; }
+
+  // Starts or continues the pull `id` of the image for a container that will
+  // be launched later. Returns a sentence on its progress, or "" when the image
+  // is there. A pull that is no longer asked about is given up.
+  virtual absl::StatusOr<std::string> PullAhead(const std::string& /*id*/,
+                                                const Launch& /*future*/) {
+    return "";
+  }
 
   // Refuses a request that can never succeed on this agent. Has no effects.
   // The message reaches the framework.

@@ -24,6 +24,11 @@ CheckLoop::CheckLoop(io::Clock& clock, Schedule schedule, StartProbe start,
       on_result_(std::move(on_result)),
       timer_(clock.RunAfter(schedule.delay, [this] { Run(); })) {}
 
+void CheckLoop::Hasten(io::Duration delay) {
+  if (delay < schedule_.interval)
+    timer_ = clock_.RunAfter(delay, [this] { Run(); });
+}
+
 void CheckLoop::Run() {
   probe_ = start_([this](const ProbeResult& result) { Finish(result); });
   if (schedule_.timeout == io::Duration::zero()) return;

@@ -37,6 +37,10 @@ class CheckLoop {
   CheckLoop(io::Clock& clock, Schedule schedule, StartProbe start,
             Probe::Done on_result);
 
+  // Runs the next probe after `delay`, if that is less than the interval. Call
+  // it only from `on_result`.
+  void Hasten(io::Duration delay);
+
  private:
   void Run();
   void Finish(ProbeResult result);

@@ -40,6 +40,7 @@ class Store;
 namespace quorate::marathon {
 
 struct Adoption;
+class FileStore;
 class NameServers;
 class NamedVolumes;
 class Transfers;
@@ -149,6 +150,7 @@ class Engine {
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();
+  FileStore& files();
 
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);

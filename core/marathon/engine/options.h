@@ -67,6 +67,8 @@ struct EngineOptions {
   // Whose share of the connections the checks of an app or pod use. If it is
   // null, they are not divided.
   std::function<budget::Party(const std::string& id)> party_of = nullptr;
+  // The limit of all uploaded files together.
+  size_t max_file_bytes = 128 << 20;
 };
 
 }  // namespace quorate::marathon

@@ -166,7 +166,11 @@ struct HealthCheckSpec {
     kMesosHttp,
     kMesosHttps,
     kMesosTcp,
+    kImage,  // The HEALTHCHECK of an app's image.
   };
+  // With kImage, this is the value of the numbers that the image decides.
+  static constexpr int kAsInImage = -1;
+
   Protocol protocol = Protocol::kHttp;
   std::string path;  // Empty means "/".
   // Apps only. If neither is present, the check uses the app's only port.

@@ -26,6 +26,8 @@ inline constexpr absl::string_view kVolumeCopy = "copy:";  // The copy's id.
 inline constexpr absl::string_view kUnrecorded = "unrecorded:";
 // Deployment id. The value is the index of the running step, in decimal.
 inline constexpr absl::string_view kStep = "step:";
+// App id@digest. The value is an archive of uploaded files.
+inline constexpr absl::string_view kFiles = "files:";
 
 }  // namespace quorate::marathon::keys
 

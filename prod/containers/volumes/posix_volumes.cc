@@ -54,6 +54,13 @@ class PosixVolumes final : public io::Volumes {
         MakePrivateDirectory(std::filesystem::path(directory).parent_path()));
     return NewPosixVolumeLinks()->SetOwner(directory, user);
   }
+
+  absl::Status SetAccess(const std::string& path, uint32_t mode, uint32_t uid,
+                         uint32_t gid) override {
+    if (chown(path.c_str(), uid, gid) != 0 || chmod(path.c_str(), mode) != 0)
+      return ErrnoStatus(errno, "setting the owner and mode of " + path);
+    return absl::OkStatus();
+  }
 };
 
 absl::Status RemoveIfLink(int directory, const std::string& name) {
