@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/base/version.h"
+#include "core/chronos/facts.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
 #include "core/client/tasks.h"
@@ -68,6 +69,10 @@ void Leader::Serve(http::Request request, http::Responder responder) {
   }
   if (request.method == "GET" && path == "/info") {
     return responder.Send(http::Response::Json(InfoJson()));
+  }
+  if (request.method == "GET" && path == "/facts") {
+    return responder.Send(http::Response::Json(FactsJson(
+        process_.options, engine_.table(), process_.shell.CallerOf(request))));
   }
   http::Response response =
       HandleRequest(request, process_.options.defaults, Advance(), engine_,

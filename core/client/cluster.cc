@@ -98,7 +98,10 @@ void Allocation::Read(const Field& in) {
   in.Required("resources", resources);
 }
 
-void TaskUpdate::Read(const Field& in) { in.Optional("healthy", healthy); }
+void TaskUpdate::Read(const Field& in) {
+  in.Optional("healthy", healthy);
+  in.Optional("timestamp", time);
+}
 
 void Task::Read(const Field& in) {
   in.Required("id", id);

@@ -120,6 +120,7 @@ struct Allocation {
 
 struct TaskUpdate {
   std::optional<bool> healthy;
+  double time = 0;  // In seconds since 1970.
 
   void Read(const Field& in);
 };

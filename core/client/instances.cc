@@ -20,6 +20,7 @@ void AppTask::Read(const Field& in) {
   in.RequiredIf(IsLive(state), "host", host);
   in.Optional("appId", app_id);
   in.Optional("slaveId", agent_id);
+  in.Optional("version", version);
   in.Optional("stagedAt", staged_at);
   in.Optional("startedAt", started_at);
   in.Optional("ports", ports);

@@ -46,6 +46,7 @@ struct AppTask {
   std::vector<IpAddress> addresses;
   std::vector<LocalVolume> volumes;
   std::vector<HealthResult> health;
+  std::string version;  // That of its definition.
 
   void Read(const Field& in);
 };

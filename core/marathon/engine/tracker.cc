@@ -328,6 +328,14 @@ bool Tracker::NoteSilence(Instance& instance, int limit,
 }
 
 void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {
+  const App* app = instance.spec->app();
+  const auto& started_at = instance.tasks.front().started_at;
+  if (result.ready && started_at && app && !app->readiness_checks.empty() &&
+      !(instance.readiness && instance.readiness->ready)) {
+    Workload& workload = context_.state.WorkloadOf(instance);
+    workload.time_to_readiness = context_.clock.WallNow() - *started_at;
+    context_.Save(workload);
+  }
   Update(instance, [&] {
     instance.awaits_readiness = !result.ready || result.awaits_uptime;
     instance.readiness = std::move(result);

@@ -97,6 +97,9 @@ http::Response DeleteDrain(const Call& call);
 http::Response PostRebalance(const Call& call);
 http::Response DeleteRebalance(const Call& call);
 
+// facts.cc
+http::Response GetFacts(const Call& call);
+
 // server.cc
 http::Response GetInfo(const Call& call);
 http::Response GetLeader(const Call& call);

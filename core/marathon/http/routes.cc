@@ -97,6 +97,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/quorate/drains/{name}", h::GetDrain, kAdministerAll},
     {"PUT", "/v2/quorate/drains/{name}", h::PutDrain, kAdministerAll},
     {"DELETE", "/v2/quorate/drains/{name}", h::DeleteDrain, kAdministerAll},
+    {"GET", "/v2/quorate/facts", h::GetFacts, kReadSome},
     {"GET", "/v2/quorate/services", h::ListServices, kMonitorSome},
     {"GET", "/v2/quorate/volumes", h::ListVolumes, kReadBelow},
     {"POST", "/v2/quorate/volumes{id}::restore", h::RestoreVolumes, kDeployId,

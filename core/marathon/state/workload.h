@@ -133,6 +133,8 @@ struct Workload {
   std::unique_ptr<QueueEntry> queue;
 
   std::optional<PinnedImages> pinned_images;
+  // How long the latest instance to pass a readiness check had run by then.
+  std::optional<io::Duration> time_to_readiness;
 
   // The latest configuration that has run to its end as a one-shot app, or that
   // a deployment has brought to every agent.

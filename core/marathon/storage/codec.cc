@@ -194,6 +194,8 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
   if (workload.finished_runs > 0)
     record.set_finished_runs(workload.finished_runs);
   for (const std::string& id : workload.vacated) record.add_vacated(id);
+  if (workload.time_to_readiness)
+    record.set_time_to_readiness(workload.time_to_readiness->count());
   if (const auto& pinned = workload.pinned_images) {
     record.set_pinned_config(Nanos(pinned->config));
     record.mutable_pinned_digests()->Add(pinned->digests.begin(),
@@ -239,6 +241,8 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   workload.completed_config = Time(record.completed_config());
   workload.finished_runs = record.finished_runs();
   workload.vacated = {record.vacated().begin(), record.vacated().end()};
+  if (record.has_time_to_readiness())
+    workload.time_to_readiness = io::Duration(record.time_to_readiness());
   if (record.has_pinned_config()) {
     workload.pinned_images = {
         Time(record.pinned_config()),

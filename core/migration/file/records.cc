@@ -7,6 +7,7 @@
 #include "core/client/instances.h"
 #include "core/client/jobs.h"
 #include "core/client/maintenance.h"
+#include "core/migration/file/facts.h"
 #include "core/text/text.h"
 
 namespace quorate::migration {
@@ -75,6 +76,9 @@ absl::Status CheckRecords(const Export& file) {
       CheckEach<client::PodInstance>("pod_instance", file.pod_instances));
   status.Update(CheckEach<client::Deployment>("deployment", file.deployments));
   status.Update(CheckEach<client::Job>("job", file.jobs));
+  status.Update(CheckEach<MasterFacts>("cluster", {file.cluster}));
+  status.Update(CheckEach<MarathonFacts>("marathon", {file.marathon}));
+  status.Update(CheckEach<ChronosFacts>("chronos", {file.chronos}));
   return status;
 }
 

@@ -13,6 +13,7 @@
 #include "core/client/cluster.h"
 #include "core/client/framework_client.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/migration/file/facts.h"
 #include "core/migration/file/records.h"
 #include "core/migration/reading/answers.h"
 #include "io/status_macros.h"
@@ -93,8 +94,53 @@ void Exporter::ReadMasters(const Origin& leader) {
   Push(queue, {"the machines that are down", "/maintenance/status",
                Adding(answers::AddDownMachines)});
   if (!options_.master_flags) return;
+  ReadFacts(queue, "/quorum", export_.cluster, "quorum",
+            [this] { ReadMasterPlaces(); });
   for (const Origin& master : masters.origins) {
     ReadServer(master, With({}, "type", Text("master")));
+  }
+}
+
+void Exporter::ReadFacts(Queue& queue, const std::string& target, Value& record,
+                         const char* key, const std::function<void()>& then) {
+  if (!options_.master_flags ||
+      client::As<client::MasterState>(export_.cluster).build_user != kBuildUser)
+    return;
+  const auto store = [&record, key, then](absl::string_view body) {
+    absl::StatusOr<Value> answer = json::Parse(body);
+    RETURN_IF_ERROR(answer.status());
+    record = With(record, key, *std::move(answer));
+    then();
+    return absl::OkStatus();
+  };
+  Push(queue, {"what a simulation needs", target, store, [] {}});
+}
+
+void Exporter::ReadMasterPlaces() {
+  const auto quorum = client::As<MasterFacts>(export_.cluster).quorum;
+  if (!quorum) return;
+  for (const client::QuorumMember& member : quorum->members) {
+    const Origin& leader = first_client_.origin();
+    const std::vector<Origin> origins =
+        member.self ? std::vector{leader}
+                    : OriginsIn(member.address, leader.tls);
+    if (member.state == "silent" || origins.empty()) continue;
+    const auto store = [this,
+                        address = member.address](absl::string_view body) {
+      const auto place = client::DecodeText<MasterPlace>(std::string(body));
+      RETURN_IF_ERROR(place.status());
+      const Value flags(Value::Object{{"hostname", Text(place->hostname)},
+                                      {"domain", Text(place->domain)}});
+      export_.cluster = With(
+          export_.cluster, "places",
+          With(export_.cluster["places"], address, With({}, "flags", flags)));
+      return absl::OkStatus();
+    };
+    Push(NewQueue({origins, options_.cluster.masters.authorization}),
+         {.object = member.address,
+          .target = "/flags",
+          .handler = store,
+          .optional = true});
   }
 }
 
@@ -234,6 +280,8 @@ void Exporter::ReadInstances(Queue& queue) {
           kBuildUser)) {
     Push(queue, {"Marathon's reservations", "/v2/quorate/reservations",
                  Adding(answers::AddIdleResidents)});
+    ReadFacts(queue, "/v2/quorate/facts", export_.marathon, "facts");
+    ReadFacts(queue, "/quorate/replicas", export_.marathon, "replicas");
   }
   Push(queue, {"Marathon's deployments", "/v2/deployments",
                Adding(answers::AddDeployments)});
@@ -252,6 +300,8 @@ void Exporter::ReadChronos() {
       export_.chronos =
           With(With(record, "api", Value(api)), "address",
                AddressOf(Preferring(queue.client->origin(), queue.service)));
+      ReadFacts(queue, api + "/facts", export_.chronos, "facts");
+      ReadFacts(queue, "/quorate/replicas", export_.chronos, "replicas");
       return absl::OkStatus();
     };
     return Read{"Chronos", api + "/jobs", on_jobs};
@@ -317,7 +367,7 @@ void Exporter::OnAnswer(Queue& queue, const absl::StatusOr<std::string>& body) {
     return read.if_missing();
   }
   const absl::Status status = body.ok() ? read.handler(*body) : body.status();
-  if (status.ok()) return;
+  if (status.ok() || read.optional) return;
   const std::string error =
       absl::StrCat("GET ", read.target, ": ", status.message());
   Omit(read.object, error);

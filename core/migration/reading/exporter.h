@@ -33,6 +33,7 @@ class Exporter {
   struct Options {
     Transport transport;
     ClusterAddress cluster;
+    // Also reads what core/migration/file/facts.h describes.
     bool master_flags = true;
     bool agent_flags = true;
     OnProgress on_progress = [](size_t, size_t) {};
@@ -52,6 +53,8 @@ class Exporter {
     Handler handler;
     // Runs for a 404, which is then no omission.
     std::function<void()> if_missing = nullptr;
+    // No failure is an omission, because the file's readers notice the lack.
+    bool optional = false;
   };
   // The reads of one service, which are sent in order.
   struct Queue {
@@ -62,6 +65,11 @@ class Exporter {
 
   void OnState(const absl::StatusOr<std::string>& body);
   void ReadMasters(const Origin& leader);
+  void ReadMasterPlaces();
+  // Stores the answer as `key` in `record`, unless the server lacks the route.
+  void ReadFacts(
+      Queue& queue, const std::string& target, json::Value& record,
+      const char* key, const std::function<void()>& then = [] {});
   void ReadMarathon();
   void ReadInstances(Queue& queue);
   void ReadChronos();

@@ -1,40 +1,12 @@
 #include "prod/cmd/master/offers/offer_flags.h"
 
-#include <map>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "core/master/options.h"
 #include "core/resources/domain/domain.h"
-#include "core/resources/resources.h"
+#include "core/resources/minimums.h"
 
 namespace quorate::options {
-namespace {
-
-using Minimums = std::vector<std::map<std::string, int64_t>>;
-
-absl::StatusOr<Minimums> ParseMinimums(absl::string_view text) {
-  Minimums minimums;
-  for (absl::string_view part :
-       absl::StrSplit(text, '|', absl::SkipWhitespace())) {
-    const absl::StatusOr<Resources> amounts = Resources::ParseText(part);
-    if (!amounts.ok()) return amounts.status();
-    if (!amounts->HasOnlyScalars() || amounts->HasReservations()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", part,
-          "' must name scalars without a role, as in cpus:1;mem:32"));
-    }
-    auto& minimum = minimums.emplace_back();
-    amounts->VisitScalars(
-        [&minimum](const std::string& name, const std::string&,
-                   int64_t millis) { minimum[name] += millis; });
-  }
-  return minimums;
-}
-
-}  // namespace
 
 void OfferFlags::AddTo(flags::FlagSet* flags) {
   flags
@@ -61,7 +33,8 @@ void OfferFlags::AddTo(flags::FlagSet* flags) {
 }
 
 absl::Status OfferFlags::ApplyTo(master::MasterOptions* options) const {
-  absl::StatusOr<Minimums> minimums = ParseMinimums(min_allocatable_resources);
+  absl::StatusOr<OfferMinimums> minimums =
+      ParseMinimums(min_allocatable_resources);
   if (!minimums.ok()) return minimums.status();
   options->min_allocatable_resources = *std::move(minimums);
   options->require_agent_domain = require_agent_domain;
