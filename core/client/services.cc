@@ -54,6 +54,7 @@ void ServiceList::Read(const Field& in) {
   in.Optional("agents", agents);
   in.Optional("servers", servers);
   in.Optional("barrier", barrier);
+  in.Optional("certificates", certificates);
 }
 
 void Event::Read(const Field& in) {

@@ -80,6 +80,7 @@ struct ServiceList {
   std::vector<std::string> agents;             // Each is "ip:port".
   std::map<std::string, std::string> servers;  // IP addresses, by name.
   int64_t barrier = 0;
+  std::string certificates;  // The SHA-256 of the CertificateBundle, if any.
 
   void Read(const Field& in);
 };

@@ -90,6 +90,7 @@ struct MarathonInfo {
   // Likewise: the IP addresses of "master0", "master1", ... and of frameworks,
   // whose names are not validated.
   std::map<std::string, std::string> servers = {};
+  std::string certificates = {};  // The hash of the bundle, if there is one.
   bool operator==(const MarathonInfo&) const = default;
 };
 

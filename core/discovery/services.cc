@@ -150,7 +150,8 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
   info = {.framework_name = list->framework_name,
           .ip = AddressOf(list->marathon_ip),
           .master = io::ParseEndpoint(list->master).value_or(io::Endpoint()),
-          .barrier = list->barrier};
+          .barrier = list->barrier,
+          .certificates = list->certificates};
   for (const std::string& item : list->agents) {
     const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
     if (agent.ok() && IsIpv4Address(agent->ip)) info.agents.insert(*agent);

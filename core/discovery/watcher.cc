@@ -97,6 +97,15 @@ class Watcher::Session {
     });
   }
 
+  void Get(std::string target, const OnBody& on_answer) {
+    gets_ = NewConnection(reads_->server());
+    gets_->Send(RequestFor(std::move(target), "application/json"),
+                [on_answer](absl::StatusOr<http::Response> response) {
+                  if (!response.ok()) return;
+                  on_answer(response->status, std::move(response->body));
+                });
+  }
+
  private:
   http::Request RequestFor(std::string target, absl::string_view accept) const {
     http::Request request{.target = std::move(target)};
@@ -313,6 +322,7 @@ class Watcher::Session {
   std::unique_ptr<http::ClientConnection> events_;
   std::unique_ptr<http::ClientConnection> reads_;
   std::unique_ptr<http::ClientConnection> puts_;
+  std::unique_ptr<http::ClientConnection> gets_;
   std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
   // What events have named since the last read began.
@@ -352,6 +362,10 @@ void Watcher::Put(std::string target, std::string body,
                   std::function<void(int status)> on_answer) {
   put_ = {std::move(target), std::move(body), std::move(on_answer)};
   if (session_) session_->SendPut();
+}
+
+void Watcher::Get(std::string target, const OnBody& on_answer) {
+  if (following()) session_->Get(std::move(target), on_answer);
 }
 
 void Watcher::SetMarathons(std::vector<MarathonAddress> marathons) {

@@ -104,6 +104,11 @@ class Watcher {
   void Put(std::string target, std::string body,
            std::function<void(int status)> on_answer);
 
+  // Asks the followed instance once. Nothing is called if none answers, or if a
+  // later call comes first.
+  using OnBody = std::function<void(int status, std::string body)>;
+  void Get(std::string target, const OnBody& on_answer);
+
  private:
   class Session;
 

@@ -110,7 +110,7 @@ void Restrict(Grant& grant, const Settings& settings,
   if (settings.serves_https()) return;
   if (settings.http_port == 0) {
     note("the virtual hosts", "it runs without --http_port");
-  } else if (exposure.redirect_to_https) {
+  } else if (exposure.redirect_to_https && exposure.certified_hosts.empty()) {
     note("the virtual hosts",
          "the label REDIRECT_TO_HTTPS needs --ssl_certs and --https_port");
   } else {

@@ -34,6 +34,8 @@ struct Exposure {
   // Configuration text, by the label's name after "HAPROXY_n_".
   std::map<std::string, std::string> templates;
   std::optional<HealthCheck> check;  // Set only if there are templates.
+  // The virtual hosts for which the label ACME asks for certificates.
+  std::set<std::string> certified_hosts = {};
   bool operator==(const Exposure&) const = default;
 };
 

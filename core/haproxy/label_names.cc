@@ -28,7 +28,7 @@ constexpr absl::string_view kAppKeys[] = {"GROUP",
 constexpr absl::string_view kPlainKeys[] = {
     "BACKEND_WEIGHT", "BALANCE", "HTTP_BACKEND_PROXYPASS_PATH",
     "MODE",           "PORT",    "STICKY",
-    "USE_HSTS",       "VHOST"};
+    "USE_HSTS",       "VHOST",   "ACME"};
 
 constexpr absl::string_view kAccessKeys[] = {
     "BACKEND_NETWORK_ALLOWED_ACL", "BIND_ADDR", "ENABLED", "GROUP", "PATH",

@@ -26,6 +26,11 @@ bool ApplySettings(const Settings& settings, PortRequest& port) {
   };
   Exposure& exposure = port.exposure;
   if (exposure.bind.ip.empty()) exposure.bind.ip = settings.bind_address;
+  // Until the certificate exists, this would be a listener without TLS.
+  if (!exposure.certified_hosts.empty() &&
+      exposure.bind.port == settings.https_port) {
+    exposure.bind.port = 0;
+  }
   // A label may narrow --bind_address, but not widen it.
   if (exposure.bind.ip != settings.bind_address &&
       settings.bind_address != "0.0.0.0") {

@@ -194,6 +194,24 @@ void ReadHttp(PortLabels& labels, Exposure& exposure) {
   if (has_paths && exposure.paths.empty()) exposure.hosts.clear();
 }
 
+void ReadAcme(PortLabels& labels, Exposure& exposure) {
+  constexpr IfInvalid kIgnore = IfInvalid::kIgnoreLabel;
+  if (!labels.Flag("ACME", kIgnore)) return;
+  if (exposure.hosts.empty()) {
+    labels.Fail("ACME", kIgnore, "needs a host name; add a VHOST label");
+  }
+  for (const std::string& host : exposure.hosts) {
+    if (IsCertifiable(host)) {
+      exposure.certified_hosts.insert(host);
+    } else {
+      labels.Fail("ACME", kIgnore,
+                  absl::StrCat("does not apply to ", Quoted(host),
+                               "; use a DNS name such as www.example.com, of "
+                               "at most 64 letters, digits, dots and dashes"));
+    }
+  }
+}
+
 void ReadMode(PortLabels& labels, const ServicePort& declared,
               PortRequest& port) {
   Exposure& exposure = port.exposure;
@@ -242,6 +260,7 @@ bool ReadPort(const LabelValues& values, PortRequest& port) {
   exposure.bind.port = static_cast<uint16_t>(declared.number);
   ReadListener(labels, exposure);
   ReadHttp(labels, exposure);
+  ReadAcme(labels, exposure);
   ReadMode(labels, declared, port);
   for (const auto& [key, value] : values) {
     if (!IsTemplateKey(key) || labels.Text(key).empty()) continue;
@@ -378,6 +397,18 @@ AppRequest ReadLabels(const std::string& id, const Service& service) {
                      ": it has no TCP port; add one, or remove HAPROXY_GROUP"));
   }
   return app;
+}
+
+bool IsCertifiable(const std::string& host) {
+  // lego puts the name into the certificate's subject, which holds no more.
+  constexpr size_t kMaxCommonNameBytes = 64;
+  const std::vector<std::string> parts = absl::StrSplit(host, '.');
+  const auto is_label = [](const std::string& part) {
+    return HasOnly(part, "-") && part.front() != '-' && part.back() != '-';
+  };
+  return host.size() <= kMaxCommonNameBytes && parts.size() > 1 &&
+         std::ranges::all_of(parts, is_label) &&
+         absl::ascii_isalpha(parts.back().front());
 }
 
 std::string TemplateProblem(const PortRequest& port) {

@@ -53,6 +53,9 @@ struct AppRequest {
 // The result points to `service`.
 AppRequest ReadLabels(const std::string& id, const Service& service);
 
+// Whether a certificate can be ordered for `host`, which is in lower case.
+bool IsCertifiable(const std::string& host);
+
 // What a load balancer that allows no templates says about a port with one.
 std::string TemplateProblem(const PortRequest& port);
 

@@ -105,6 +105,35 @@ void RenderRoutes(const Config& config, std::string& text) {
   }
 }
 
+std::string CertificateOptions(const Settings& settings) {
+  std::string options;
+  if (!settings.certificates.empty()) {
+    options =
+        settings.certificate_list.empty()
+            ? " crt '" + absl::StrJoin(settings.certificates, "' crt '") + "'"
+            : " crt-list " + QuotedPath(settings.certificate_list);
+  }
+  if (const PublicCertificates& acme = settings.public_certificates;
+      !acme.issued.empty()) {
+    options += " crt-list " + QuotedPath(acme.directory + "/crt-list");
+  }
+  return options;
+}
+
+// The answer follows from the token, so load balancers share no challenges. The
+// frontend's rule precedes the redirects and access rules of the backends.
+// Other host names are left to their apps, which may be ACME clients too.
+void RenderChallenges(const PublicCertificates& acme, std::string& text) {
+  if (acme.challenged.empty()) return;
+  for (const std::string& host : acme.challenged) {
+    Line(text, "acl acme_host var(txn.host) -m str ", host);
+  }
+  Line(text, "http-request return status 200 content-type text/plain ",
+       "lf-string %[path,field(-1,/)].", acme.thumbprint, " if { path_reg '^",
+       absl::StrReplaceAll(kChallengePath, {{".", "[.]"}}),
+       "[-_A-Za-z0-9]+$' } acme_host");
+}
+
 void RenderVirtualHosts(const Config& config, const Settings& settings,
                         std::string& text) {
   if (settings.http_port == 0 && !settings.serves_https()) return;
@@ -113,14 +142,12 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
     Line(text, "bind ", settings.bind_address, ":", settings.http_port);
   }
   if (settings.serves_https()) {
-    Line(text, "bind ", settings.bind_address, ":", settings.https_port,
-         " ssl ",
-         settings.certificate_list.empty()
-             ? "crt '" + absl::StrJoin(settings.certificates, "' crt '") + "'"
-             : "crt-list " + QuotedPath(settings.certificate_list));
+    Line(text, "bind ", settings.bind_address, ":", settings.https_port, " ssl",
+         CertificateOptions(settings));
   }
   RenderMode(/*http=*/true, settings, text);
   Line(text, kSetHost);
+  RenderChallenges(settings.public_certificates, text);
   RenderRoutes(config, text);
   // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
@@ -290,6 +317,9 @@ std::string Render(const Config& config, const Settings& settings) {
   Line(text, "noreuseport");
   Line(text, "spread-checks 5");
   Line(text, "ssl-default-bind-options ssl-min-ver TLSv1.2");
+  if (!settings.public_certificates.issued.empty()) {
+    Line(text, "crt-base ", QuotedPath(settings.public_certificates.directory));
+  }
   if (!settings.request_log.empty()) {
     Line(text, "log ", settings.request_log,
          settings.request_log == "stdout" ? " format raw" : "", " local0");

@@ -4,10 +4,22 @@
 #define QUORATE_CORE_HAPROXY_SETTINGS_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace quorate::haproxy {
+
+inline constexpr char kChallengePath[] = "/.well-known/acme-challenge/";
+
+// The certificates that Marathon obtains for the label ACME.
+struct PublicCertificates {
+  std::string digest;      // Changes with any certificate or other member.
+  std::string thumbprint;  // Identifies the cluster's ACME account.
+  std::set<std::string> challenged;  // The names that Marathon orders for.
+  std::set<std::string> issued;      // The names that have a certificate.
+  std::string directory;             // See CertificateCopy.
+};
 
 // Addresses are valid IPv4 addresses. A port of 0 is turned off.
 struct Settings {
@@ -27,8 +39,12 @@ struct Settings {
   bool allow_templates = false;
   // The target of HAProxy's `log` directive, or empty for no request log.
   std::string request_log = "stdout";
+  PublicCertificates public_certificates = {};
 
-  bool serves_https() const { return https_port != 0 && !certificates.empty(); }
+  bool serves_https() const {
+    return https_port != 0 &&
+           !(certificates.empty() && public_certificates.issued.empty());
+  }
   bool is_virtual_host_port(uint16_t port) const {
     return port != 0 &&
            (port == http_port || (port == https_port && serves_https()));

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace quorate::haproxy {
@@ -36,6 +37,7 @@ Updater::Updater(io::Clock& clock, Haproxy& haproxy, Settings settings)
 void Updater::RestoreHolders(absl::string_view saved_config) {
   holders_ = ParseHolders(saved_config);
   templates_.Restore(saved_config);
+  https_.open = absl::StrContains(saved_config, "\n  crt-base ");
 }
 
 void Updater::Update(const Services& services) {
@@ -44,16 +46,36 @@ void Updater::Update(const Services& services) {
   Step();
 }
 
+void Updater::SetCertificates(const PublicCertificates& certificates,
+                              const std::string& error) {
+  https_.available = certificates;
+  https_.copy_error = error;
+  if (services_ != nullptr) Step();
+}
+
+BuiltConfig Updater::Build() {
+  const auto build = [this] {
+    return BuildConfig(
+        *services_, settings_,
+        [this](const io::Endpoint& at) { return haproxy_.CanListen(at); },
+        holders_);
+  };
+  BuiltConfig built = build();
+  if (https_.Apply(built, haproxy_, settings_)) {
+    certificates_changed_ = true;
+    built = build();
+  }
+  https_.AddProblems(built);
+  return built;
+}
+
 void Updater::Step() {
   if (busy_) return;
   if (running_ && save_at_ && clock_.Now() >= *save_at_) {
     save_at_.reset();
     haproxy_.Save(TextOf(*running_));
   }
-  BuiltConfig wanted = BuildConfig(
-      *services_, settings_,
-      [this](const io::Endpoint& at) { return haproxy_.CanListen(at); },
-      holders_);
+  BuiltConfig wanted = Build();
   if (wanted.holders != holders_) {
     holders_ = std::move(wanted.holders);
     SaveLater();
@@ -76,7 +98,8 @@ void Updater::Step() {
     return a.second.servers == b.second.servers;
   };
   const bool needs_reload =
-      !running_ || !HaveSameProxies(*running_, wanted.config) ||
+      !running_ || certificates_changed_ ||
+      !HaveSameProxies(*running_, wanted.config) ||
       !std::ranges::equal(*running_, wanted.config, same_servers) ||
       CountRetired(*running_) > kMaxRetired;
   if (needs_reload && !reload_paused_) Reload(std::move(wanted.config));
@@ -135,6 +158,7 @@ void Updater::Reload(Config wanted) {
       LOG(INFO) << "reloaded HAProxy with " << wanted.size()
                 << " service ports";
       running_ = std::move(wanted);
+      certificates_changed_ = false;
       // The comments may have changed during the reload.
       if (!comments) save_at_.reset();
     } else {

@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/haproxy.h"
+#include "core/haproxy/https_port.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
 #include "core/haproxy/template_checks.h"
@@ -53,6 +54,10 @@ class Updater {
   // `services` must stay valid; call this again after each change to it.
   void Update(const Services& services);
 
+  // Takes what a CertificateCopy reports, also before the first Update.
+  void SetCertificates(const PublicCertificates& certificates,
+                       const std::string& error);
+
   struct Counters {
     int64_t reloads = 0;
     int64_t failed_reloads = 0;
@@ -66,6 +71,7 @@ class Updater {
 
  private:
   void Step();
+  BuiltConfig Build();
   void Report(Problems problems);
   void SaveLater();
   std::string TextOf(const Config& config) const;
@@ -74,7 +80,9 @@ class Updater {
 
   io::Clock& clock_;
   Haproxy& haproxy_;
-  const Settings settings_;
+  Settings settings_;
+  HttpsPort https_;
+  bool certificates_changed_ = false;  // Since the last successful reload.
   const Services* services_ = nullptr;
   std::optional<Config> running_;  // No value while it is not known.
   TemplateChecks templates_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/framework_host/framework_host.h"
+#include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/api.h"
 #include "core/marathon/tasks/ids.h"
@@ -36,10 +37,11 @@ std::string AgentOfCommandTask(const State& state, const std::string& spec_id,
 
 class MarathonLeader final : public framework_host::Leader {
  public:
-  MarathonLeader(std::unique_ptr<Engine> engine,
+  MarathonLeader(std::unique_ptr<Engine> engine, std::unique_ptr<Issuer> issuer,
                  framework_host::FrameworkHost& host, io::Clock& clock,
                  ApiOptions options)
       : engine_(std::move(engine)),
+        issuer_(std::move(issuer)),
         api_(*engine_, host, clock, std::move(options)) {}
 
   void Serve(http::Request request, http::Responder responder) override {
@@ -65,6 +67,7 @@ class MarathonLeader final : public framework_host::Leader {
 
  private:
   const std::unique_ptr<Engine> engine_;
+  const std::unique_ptr<Issuer> issuer_;
   Api api_;
 };
 
@@ -98,11 +101,19 @@ class Marathon final : public framework_host::Framework {
         environment_, term.store, host_.options().master, std::move(options),
         [this](const std::string& reason) { host_.Abdicate(reason); });
     if (!engine.ok()) return engine.status();
-    return std::make_unique<MarathonLeader>(
-        *std::move(engine), host_, environment_.clock(),
-        ApiOptions{.rules = options_.rules,
+    std::unique_ptr<Issuer> issuer;
+    if (options_.new_acme_backend) {
+      issuer =
+          std::make_unique<Issuer>(environment_, term.store, (*engine)->state(),
+                                   options_.new_acme_backend(environment_));
+    }
+    ApiOptions api{.rules = options_.rules,
                    .event_stream_max_outstanding_messages =
-                       options_.event_stream_max_outstanding_messages});
+                       options_.event_stream_max_outstanding_messages,
+                   .issuer = issuer.get()};
+    return std::make_unique<MarathonLeader>(
+        *std::move(engine), std::move(issuer), host_, environment_.clock(),
+        std::move(api));
   }
 
  private:

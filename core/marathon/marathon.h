@@ -7,12 +7,15 @@
 #ifndef QUORATE_CORE_MARATHON_MARATHON_H_
 #define QUORATE_CORE_MARATHON_MARATHON_H_
 
+#include <functional>
+
 #include "core/framework_host/framework.h"
 #include "core/marathon/engine/options.h"
 #include "core/marathon/spec/rules.h"
 
 namespace quorate::marathon {
 
+struct AcmeBackend;
 class Engine;
 
 struct MarathonOptions {
@@ -21,6 +24,8 @@ struct MarathonOptions {
   EngineOptions engine;
   SpecRules rules;
   size_t event_stream_max_outstanding_messages = 1024;
+  // Called for each term. If null, no public certificates can be ordered.
+  std::function<AcmeBackend(io::Environment&)> new_acme_backend = nullptr;
 };
 
 framework_host::FrameworkFactory NewFactory(MarathonOptions options);

@@ -105,6 +105,16 @@ absl::Status Caller::CheckBounds(absl::string_view id,
       team.name, "; change the definition, or ask for that in --rights"));
 }
 
+absl::Status Caller::CheckFetchKeys() const {
+  if (MayAll(Right::kAdminister)) return absl::OkStatus();
+  const auto grants = rules_->by_principal.find(principal_.value_or(""));
+  if (grants != rules_->by_principal.end() && grants->second.fetches_keys) {
+    return absl::OkStatus();
+  }
+  return NotAuthorized(
+      "the caller lacks the right \"fetch_keys\", which is for load balancers");
+}
+
 std::string Caller::RoleOfJob(absl::string_view name,
                               const std::string& usual) const {
   if (rules_ == nullptr) return usual;

@@ -49,6 +49,8 @@ class Caller {
   // Fails unless the caller may deploy `id` with these demands. An overall
   // administrator has no bounds.
   absl::Status CheckBounds(absl::string_view id, const Demands& demands) const;
+  // Fails unless the caller may have the keys of the public certificates.
+  absl::Status CheckFetchKeys() const;
 
   // The role of a job that names none, whoever the caller is. That is `usual`,
   // unless the job's team has only other roles: then it is the one with the

@@ -37,6 +37,7 @@ struct Team {
 struct Grants {
   Right overall = Right::kNone;
   std::map<size_t, Right> by_team;  // By index in Rules::teams.
+  bool fetches_keys = false;  // It may have the public certificates' keys.
 };
 
 struct Rules {

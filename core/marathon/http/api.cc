@@ -242,7 +242,8 @@ http::Response Api::Handle(const http::Request& request,
                      .query = *std::move(query),
                      .id = std::move(match.id),
                      .name = std::move(match.name),
-                     .body = *std::move(body)});
+                     .body = *std::move(body),
+                     .issuer = options_.issuer});
 }
 
 std::map<std::string, double> Api::Metrics() const {

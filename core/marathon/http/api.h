@@ -27,12 +27,14 @@ namespace quorate::marathon {
 class BalancerReports;
 class Engine;
 class EventStream;
+class Issuer;
 class RequestMetrics;
 class WarningCache;
 
 struct ApiOptions {
   SpecRules rules;
   size_t event_stream_max_outstanding_messages = 1024;
+  Issuer* issuer = nullptr;  // Outlives the Api. Null without an ACME client.
 };
 
 class Api {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/takeover.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
@@ -269,8 +270,12 @@ http::Response Acknowledge(const Call& call,
 WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
   WarningsById warnings = call.warnings.Find(call.state(), ids);
   for (const std::string& id : ids) {
-    if (!call.balancers.empty() && call.catalog().FindSpec(id)) {
+    const RunSpecPtr spec = call.catalog().FindSpec(id);
+    if (!spec) continue;
+    if (!call.balancers.empty())
       call.balancers.AddNotes(id, warnings[id].notes);
+    if (call.issuer != nullptr && !CertifiedNamesOf(*spec).empty()) {
+      call.issuer->AddNotes(*spec, warnings[id].notes);
     }
   }
   return ForCaller(call, std::move(warnings));

@@ -27,6 +27,7 @@ namespace quorate::marathon {
 
 class BalancerReports;
 class EventStream;
+class Issuer;
 
 struct Call {
   Engine& engine;
@@ -44,6 +45,7 @@ struct Call {
   std::string id;    // The app, pod or group in the path; "/" if it has none.
   std::string name;  // The task, instance, version or deployment in the path.
   json::Value body;  // Null unless the route takes a body.
+  Issuer* issuer = nullptr;  // See ApiOptions.
 
   const State& state() const { return engine.state(); }
   const Catalog& catalog() const { return engine.state().catalog; }

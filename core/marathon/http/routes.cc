@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/http/certificates.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/spec/id.h"
 
@@ -121,6 +122,11 @@ constexpr Route kRoutes[] = {
      kAdministerAll, kEdit},
     {"POST", "/v2/quorate/detach/{name}", h::DetachReservation, kAdministerAll,
      kDryRun},
+    {"PUT", "/v2/quorate/acme", h::PutAcme, kAdministerAll, kBody},
+    {"DELETE", "/v2/quorate/acme", h::DeleteAcme, kAdministerAll},
+    {"GET", "/v2/quorate/certificates", h::ListCertificates, kMonitorSome},
+    {"GET", "/v2/quorate/certificates/bundle", h::GetCertificateBundle,
+     kMonitorAll},
     {"GET", "/v2/quorate/balancers", h::ListBalancers, kMonitorAll},
     {"PUT", "/v2/quorate/balancers/{name}", h::PutBalancer, kMonitorAll, kBody},
     {"DELETE", "/v2/quorate/balancers/{name}", h::RetireBalancer,

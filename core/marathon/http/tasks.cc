@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/framework_host/framework_host.h"
+#include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/name_servers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -258,6 +259,7 @@ http::Response ListServices(const Call& call) {
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("frameworkName", call.engine.options().framework_name);
     out.Put("barrier", call.engine.name_servers().latest_barrier());
+    if (call.issuer) out.PutIfSet("certificates", call.issuer->digest());
     out.Put("marathonIp", call.shell.options().advertise.ip);
     if (const io::Endpoint& master = call.engine.master_endpoint();
         !master.ip.empty()) {

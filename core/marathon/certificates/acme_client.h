@@ -1,0 +1,67 @@
+// A client of an ACME server (RFC 8555). Production runs lego.
+
+#ifndef QUORATE_CORE_MARATHON_CERTIFICATES_ACME_CLIENT_H_
+#define QUORATE_CORE_MARATHON_CERTIFICATES_ACME_CLIENT_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/auth/cipher.h"
+#include "io/clock.h"
+#include "io/job.h"
+
+namespace quorate::marathon {
+
+// The cluster's one account.
+struct AcmeAccount {
+  std::string key;
+  std::string thumbprint;  // RFC 7638, in base64url.
+};
+
+// What the administrator has chosen. There is no default server.
+struct AcmeSettings {
+  std::string server;  // The directory's URL. Empty while ordering is off.
+  std::string email;
+  std::string server_ca;  // PEM. Empty for the system's authorities.
+  // The "host:port" at which challenges are tested. Empty for port 80 of the
+  // certificate's name.
+  std::string check_address;
+};
+
+struct IssuedCertificate {
+  std::string pem;  // The chain, followed by the key.
+  io::WallTime begin;
+  io::WallTime end;
+};
+
+class AcmeClient {
+ public:
+  using OnOrdered = std::function<void(absl::StatusOr<IssuedCertificate>)>;
+
+  virtual ~AcmeClient() = default;
+
+  // Makes a key, without contacting a server.
+  virtual absl::StatusOr<AcmeAccount> NewAccount() = 0;
+
+  // Registers the account if necessary, and orders a certificate with a new
+  // key. The load balancers answer the HTTP challenge.
+  virtual std::unique_ptr<io::Job> Order(const AcmeSettings& settings,
+                                         const AcmeAccount& account,
+                                         const std::string& name,
+                                         OnOrdered done) = 0;
+};
+
+// What one Marathon process needs to obtain and store certificates.
+struct AcmeBackend {
+  std::unique_ptr<AcmeClient> client;
+  std::unique_ptr<const auth::Cipher> cipher;
+  // Returns at least one key. The first encrypts, and all decrypt.
+  std::function<absl::StatusOr<std::vector<std::string>>()> read_keys;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CERTIFICATES_ACME_CLIENT_H_

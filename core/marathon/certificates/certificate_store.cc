@@ -1,0 +1,137 @@
+#include "core/marathon/certificates/certificate_store.h"
+
+#include <utility>
+
+#include "absl/strings/strip.h"
+#include "core/base/mutation.h"
+#include "core/marathon/json/object.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr char kAccountKey[] = "acme";
+constexpr char kRecordPrefix[] = "certificate:";
+
+std::string EncodeRecord(const CertificateRecord& record) {
+  return ObjectText([&](ObjectWriter& out) {
+    out.Put("pem", record.certificate.pem);
+    out.Put("begin", record.certificate.begin);
+    out.Put("end", record.certificate.end);
+    out.Put("server", record.server);
+    out.Put("attempts", record.attempts);
+    out.Put("attemptedAt", record.attempted_at);
+    out.Put("error", record.error);
+  });
+}
+
+std::string TextAt(const json::Value& object, absl::string_view key) {
+  return std::string(object[key].AsString());
+}
+
+CertificateRecord DecodeRecord(const json::Value& in) {
+  const auto time_at = [&](absl::string_view key) {
+    return ParseTimestamp(in[key].AsString()).value_or(Version());
+  };
+  return {.certificate = {TextAt(in, "pem"), time_at("begin"), time_at("end")},
+          .server = TextAt(in, "server"),
+          .attempts = Mutated(NamedBug("marathon.acme_back_off_forgotten"))
+                          ? 0
+                          : in["attempts"].AsInt(),
+          .attempted_at = time_at("attemptedAt"),
+          .error = TextAt(in, "error")};
+}
+
+}  // namespace
+
+bool CertificateStore::HasAccount() const {
+  return store_.state().contains(kAccountKey);
+}
+
+absl::Status CertificateStore::Load() {
+  absl::StatusOr<std::vector<std::string>> keys = backend_.read_keys();
+  if (!keys.ok()) return absl::FailedPreconditionError(keys.status().message());
+  keys_ = *std::move(keys);
+  if (!HasAccount()) return absl::OkStatus();
+  const auto in = Open(kAccountKey, store_.state().at(kAccountKey));
+  if (in) {
+    settings_ = {TextAt(*in, "server"), TextAt(*in, "email"),
+                 TextAt(*in, "serverCa"), TextAt(*in, "checkAddress")};
+    account_ = {TextAt(*in, "key"), TextAt(*in, "thumbprint")};
+  }
+  bool whole = in.has_value();
+  for (const auto& [key, value] :
+       store::WithPrefix(store_.state(), kRecordPrefix)) {
+    const std::optional<json::Value> record = Open(key, value);
+    whole &= record.has_value();
+    if (!record) continue;
+    records_.emplace(absl::StripPrefix(key, kRecordPrefix),
+                     DecodeRecord(*record));
+  }
+  if (whole) return absl::OkStatus();
+  return absl::DataLossError(
+      "the leading Marathon's --certificates_key does not decrypt the stored "
+      "certificates; give all instances the same file, or if it is lost, run "
+      "'mesos https enable' to order new ones");
+}
+
+void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
+  settings_ = std::move(settings);
+  account_ = std::move(account);
+  const std::string text = ObjectText([&](ObjectWriter& out) {
+    out.Put("server", settings_.server).Put("email", settings_.email);
+    out.Put("serverCa", settings_.server_ca);
+    out.Put("checkAddress", settings_.check_address);
+    out.Put("key", account_.key).Put("thumbprint", account_.thumbprint);
+  });
+  store::Transaction change;
+  Seal(kAccountKey, text, change);
+  for (const auto& entry : store::WithPrefix(store_.state(), kRecordPrefix)) {
+    change.Delete(entry.first);
+  }
+  for (auto& [name, record] : records_) {
+    record.attempts = 0;
+    record.error.clear();
+    Seal(kRecordPrefix + name, EncodeRecord(record), change);
+  }
+  store_.Commit(std::move(change), nullptr);
+}
+
+void CertificateStore::Save(const std::string& name,
+                            const CertificateRecord& record,
+                            std::function<void()> on_durable) {
+  records_[name] = record;
+  store::Transaction change;
+  Seal(kRecordPrefix + name, EncodeRecord(record), change);
+  store_.Commit(std::move(change), std::move(on_durable));
+}
+
+void CertificateStore::Delete(const std::string& name) {
+  store::Transaction change;
+  change.Delete(kRecordPrefix + name);
+  records_.erase(name);
+  store_.Commit(std::move(change), nullptr);
+}
+
+void CertificateStore::Seal(const std::string& key, const std::string& text,
+                            store::Transaction& change) {
+  std::string nonce(auth::Cipher::kNonceBytes, '\0');
+  for (char& byte : nonce) byte = static_cast<char>(random_.Next());
+  change.Put(key,
+             nonce + backend_.cipher->Seal({keys_.front(), nonce, key}, text));
+}
+
+std::optional<json::Value> CertificateStore::Open(
+    const std::string& key, absl::string_view value) const {
+  if (value.size() < auth::Cipher::kNonceBytes) return std::nullopt;
+  const absl::string_view nonce = value.substr(0, auth::Cipher::kNonceBytes);
+  for (const std::string& each : keys_) {
+    const std::optional<std::string> text =
+        backend_.cipher->Open({each, nonce, key}, value.substr(nonce.size()));
+    if (!text) continue;
+    absl::StatusOr<json::Value> parsed = json::Parse(*text);
+    if (parsed.ok()) return *std::move(parsed);
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorate::marathon

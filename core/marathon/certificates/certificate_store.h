@@ -1,0 +1,74 @@
+// The ACME account and the certificates in Marathon's store, under the keys
+// "acme" and "certificate:NAME". A value is a nonce and encrypted JSON.
+
+#ifndef QUORATE_CORE_MARATHON_CERTIFICATES_CERTIFICATE_STORE_H_
+#define QUORATE_CORE_MARATHON_CERTIFICATES_CERTIFICATE_STORE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/json/value.h"
+#include "core/marathon/certificates/acme_client.h"
+#include "core/store/store.h"
+#include "io/random.h"
+
+namespace quorate::marathon {
+
+// A name has a record from its first order on.
+struct CertificateRecord {
+  IssuedCertificate certificate;  // Its `pem` is empty until an order succeeds.
+  std::string server;             // The ACME server that issued it.
+  int64_t attempts = 0;  // The orders that were begun since the last success.
+  io::WallTime attempted_at;
+  std::string error;  // Why the last order failed.
+};
+
+class CertificateStore {
+ public:
+  using Records = std::map<std::string, CertificateRecord>;  // By name.
+
+  // The arguments outlive this object.
+  CertificateStore(store::Store& store, io::Random& random,
+                   const AcmeBackend& backend)
+      : store_(store), random_(random), backend_(backend) {}
+
+  // Whether an account is stored, even one that cannot be decrypted.
+  bool HasAccount() const;
+  // Reads the keys and all that they decrypt. DataLoss if that leaves something
+  // out. After any other error, nothing may be saved.
+  absl::Status Load();
+
+  const AcmeSettings& settings() const { return settings_; }
+  const AcmeAccount& account() const { return account_; }
+  const Records& records() const { return records_; }
+
+  // Also ends every back-off, encrypts all records with the first key, and
+  // deletes those that Load has left out.
+  void Configure(AcmeSettings settings, AcmeAccount account);
+  void Save(const std::string& name, const CertificateRecord& record,
+            std::function<void()> on_durable = nullptr);
+  void Delete(const std::string& name);
+
+ private:
+  void Seal(const std::string& key, const std::string& text,
+            store::Transaction& change);
+  std::optional<json::Value> Open(const std::string& key,
+                                  absl::string_view value) const;
+
+  store::Store& store_;
+  io::Random& random_;
+  const AcmeBackend& backend_;
+  std::vector<std::string> keys_;
+  AcmeSettings settings_;
+  AcmeAccount account_;
+  Records records_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CERTIFICATES_CERTIFICATE_STORE_H_

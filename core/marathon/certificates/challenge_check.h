@@ -1,0 +1,24 @@
+// Fetches a challenge as the ACME server would. A name whose DNS record is not
+// ready thus uses up none of the failures that the server allows.
+
+#ifndef QUORATE_CORE_MARATHON_CERTIFICATES_CHALLENGE_CHECK_H_
+#define QUORATE_CORE_MARATHON_CERTIFICATES_CHALLENGE_CHECK_H_
+
+#include <memory>
+#include <string>
+
+#include "io/environment.h"
+#include "io/job.h"
+
+namespace quorate::marathon {
+
+// `address` is AcmeSettings::check_address.
+std::unique_ptr<io::Job> CheckChallenge(io::Environment& environment,
+                                        const std::string& name,
+                                        const std::string& address,
+                                        const std::string& thumbprint,
+                                        io::Job::Done done);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_CERTIFICATES_CHALLENGE_CHECK_H_
