@@ -24,6 +24,13 @@ constexpr size_t kMaxTrailerBytes = 8 << 10;
 
 bool IsControl(char c) { return absl::ascii_iscntrl(c) && c != '\t'; }
 
+// Old v0 drivers send their messages in chunks, although HTTP/1.0 has none.
+bool IsLibprocessMessage(const Head& head) {
+  return head.method == "POST" && absl::StrContains(head.target, "/mesos.") &&
+         absl::StartsWith(head.headers.Get("User-Agent").value_or(""),
+                          "libprocess/");
+}
+
 // Beast's tokenizer, fed with the bytes of one whole head: what it accepts of
 // an incomplete one depends on where the bytes are cut, and its chunk decoder
 // is not bounded. The body is read by Parser itself.
@@ -337,7 +344,7 @@ bool Parser::DecideFraming() {
       Fail(501, "a Transfer-Encoding other than chunked");
       return false;
     }
-    if (head_.minor_version == 0) {
+    if (head_.minor_version == 0 && !IsLibprocessMessage(head_)) {
       Fail(400, "Transfer-Encoding in HTTP/1.0");
       return false;
     }

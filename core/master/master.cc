@@ -352,7 +352,23 @@ class Master::Core final : public Leadership::Listener {
                 [this](const std::string& id) {
                   const Framework* framework = cluster().FindFramework(id);
                   return framework != nullptr && framework->connected();
-                }};
+                },
+            .deactivate = [this](const std::string& id) { Deactivate(id); },
+            .on_authenticate =
+                [this] {
+                  ++components_->context.metrics.AddCounter(
+                      "master/messages_authenticate");
+                },
+            .has_zookeeper = options_.zk.has_value()};
+  }
+
+  void Deactivate(const std::string& framework_id) {
+    Context& context = components_->context;
+    ++context.metrics.AddCounter("master/messages_deactivate_framework");
+    Framework* framework = context.cluster.FindFramework(framework_id);
+    if (framework == nullptr) return;
+    framework->deactivated = true;
+    context.cluster.Notify(&ClusterObserver::OnFrameworkChanged, *framework);
   }
 
   void Serve(http::Request request, http::Responder responder) {

@@ -74,15 +74,21 @@ absl::StatusOr<Message> ParseMessage(http::Request request,
 }
 
 // With this User-Agent, some drivers do not answer. mesos-go closes the
-// connection unless "Keep-Alive" is spelled exactly so.
+// connection unless "Keep-Alive" is spelled exactly so. pymesos reads only a
+// body of one chunk, as Mesos sends it.
 std::string EncodeMessage(const Upid& from, const Upid& to,
                           absl::string_view name, absl::string_view body) {
-  return absl::StrCat(
+  std::string request = absl::StrCat(
       "POST /", to.id, "/", name, " HTTP/1.1\r\n",
       "User-Agent: ", kUserAgentPrefix, from.ToString(),
       "\r\nLibprocess-From: ", from.ToString(),
-      "\r\nConnection: Keep-Alive\r\nHost: ", to.address.ToString(),
-      "\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
+      "\r\nConnection: Keep-Alive\r\nHost: ", to.address.ToString(), "\r\n");
+  if (!body.empty()) {
+    absl::StrAppend(&request, "Transfer-Encoding: chunked\r\n\r\n",
+                    absl::Hex(body.size()), "\r\n", body, "\r\n0\r\n");
+  }
+  request += "\r\n";
+  return request;
 }
 
 }  // namespace quorate::v0

@@ -30,6 +30,7 @@ Messenger::Messenger(io::Environment& environment, const Options& options,
                      Upid self)
     : environment_(environment),
       enabled_(options.enabled),
+      allows_reconnect_(options.allow_reconnect),
       self_(std::move(self)),
       policy_{self_.address.ip, options.callback_networks} {}
 

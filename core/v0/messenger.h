@@ -49,6 +49,7 @@ class Messenger {
   void Warn(absl::string_view text);
 
   io::Environment& environment() { return environment_; }
+  bool allows_reconnect() const { return allows_reconnect_; }
   const Upid& self() const { return self_; }
   const CallbackPolicy& policy() const { return policy_; }
 
@@ -60,6 +61,7 @@ class Messenger {
 
   io::Environment& environment_;
   const bool enabled_;
+  const bool allows_reconnect_;
   const Upid self_;
   const CallbackPolicy policy_;
   const std::shared_ptr<MemoryBudget> unread_ =

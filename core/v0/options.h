@@ -19,6 +19,8 @@ struct Options {
   // A driver may ask to be called back at these addresses, besides the one that
   // it connects from.
   std::vector<Subnet> callback_networks;
+  // Lets a subscribed scheduler keep its principal on another connection.
+  bool allow_reconnect = false;
 };
 
 }  // namespace quorate::v0

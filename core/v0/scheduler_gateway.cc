@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/v0/messages.pb.h"
 #include "core/v0/scheduler_translation.h"
 
 namespace quorate::v0 {
@@ -36,9 +37,12 @@ void SchedulerGateway::Receive(http::Request request,
                                http::Responder responder) {
   const std::optional<Message> message =
       messenger_.Admit(std::move(request), std::move(responder));
+  if (!message) return;
+  if (message->Is<mesos::internal::AuthenticateMessage>())
+    master_.on_authenticate();
   // Authentication does not wait for leadership. Drivers see a new leader
   // before it has recovered, and would retry only after a long timeout.
-  if (!message || authenticator_.Receive(*message)) return;
+  if (authenticator_.Receive(*message)) return;
   const absl::Status status = Dispatch(*message);
   if (!status.ok()) messenger_.Drop(*message, status.message());
 }

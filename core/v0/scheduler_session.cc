@@ -57,6 +57,9 @@ absl::Status SchedulerSession::SetPrincipal(const std::string& principal) {
 
 void SchedulerSession::Receive(const Message& message,
                                SchedulerRequest request) {
+  // The session is active only while our own link to the driver is unbroken.
+  // The old connection may look open, if a firewall has reset only one end.
+  if (messenger_.allows_reconnect() && is_active()) connection_open_ = nullptr;
   if (IsImpostor(message)) {
     return messenger_.Drop(
         message, "the scheduler with that UPID uses another connection");
@@ -65,9 +68,10 @@ void SchedulerSession::Receive(const Message& message,
   // authenticates again only when it starts or finds a new leader.
   if (master_.security.config().frameworks && connection_open_ != nullptr &&
       connection_open_ != message.connection_open) {
-    return End(absl::StrCat(kDisconnectedError,
-                            ": its authenticated connection has closed; start "
-                            "the driver again"));
+    return End(absl::StrCat(
+        kDisconnectedError,
+        ": its authenticated connection has closed; start "
+        "the driver again, and consider the masters' --v0_allow_reconnect"));
   }
   if (principal_) connection_open_ = message.connection_open;
   if (request.call.type() == Call::SUBSCRIBE) {
@@ -167,7 +171,9 @@ void SchedulerSession::OnCall(const Message& message,
   }
   tears_down_ |= call.type() == Call::TEARDOWN;
   Submit(call);
-  if (request.deactivate) DeclineOffers();
+  if (!request.deactivate) return;
+  master_.deactivate(framework_id_.value());
+  DeclineOffers();
 }
 
 void SchedulerSession::Submit(const Call& call) {
@@ -219,6 +225,18 @@ void SchedulerSession::RescindOffers() {
   }
 }
 
+// A driver sends framework messages to the pid of an offer, and an agent could
+// not verify their sender. It keeps that pid beyond a failover, so a driver
+// that follows the leader gets an empty one, for which it uses the current
+// leader. Only libmesos ("scheduler-UUID") and mesos-go ("scheduler(1)") are
+// known to do that, and libmesos then warns at each launch.
+std::string SchedulerSession::PidOfOffers() const {
+  const std::string& id = sender_.upid.id;
+  const bool follows = id.starts_with("scheduler(") ||
+                       (id.starts_with("scheduler-") && master_.has_zookeeper);
+  return follows ? "" : messenger_.self().ToString();
+}
+
 void SchedulerSession::OnEvent(absl::string_view bytes) {
   using Event = mesos::v1::scheduler::Event;
   Event event;
@@ -239,8 +257,8 @@ void SchedulerSession::OnEvent(absl::string_view bytes) {
   for (const mesos::v1::Offer& offer : event.offers().offers()) {
     offers_.insert(offer.id().value());
   }
-  const auto message =
-      ToSchedulerMessage(std::move(event), framework_id_, messenger_.self());
+  const auto message = ToSchedulerMessage(std::move(event), framework_id_,
+                                          messenger_.self(), PidOfOffers());
   if (message != nullptr) link_->Send(*message);
 }
 

@@ -29,6 +29,13 @@ struct MasterHooks {
   std::function<bool()> leads;
   // Whether a scheduler of either protocol is subscribed with this id.
   std::function<bool(const std::string& framework_id)> is_subscribed;
+
+  // Marks a subscribed framework as inactive until it subscribes again.
+  std::function<void(const std::string& framework_id)> deactivate =
+      [](const std::string&) {};
+  std::function<void()> on_authenticate = [] {};
+  // Whether drivers can find the leader in ZooKeeper.
+  bool has_zookeeper = true;
 };
 
 class SchedulerSession {
@@ -63,6 +70,7 @@ class SchedulerSession {
     return !is_active() && framework_id_.has_value() && !tears_down_;
   }
   bool IsImpostor(const Message& message);
+  std::string PidOfOffers() const;
   void OnSubscribe(const Message& message, SchedulerRequest request);
   // Returns the error for a subscription that the v1 API would not refuse
   // itself, or an empty string.

@@ -186,13 +186,10 @@ std::pair<std::string, SchedulerReader> SchedulerReaderOf() {
           }};
 }
 
-// A driver sends framework messages straight to the pid of an offer, where
-// their sender could not be verified. With an empty pid it sends them to the
-// current leader. The master's own pid would be kept beyond a failover.
-auto OffersMessage(SchedulerEvent::Offers& offers) {
+auto OffersMessage(SchedulerEvent::Offers& offers, const std::string& pid) {
   auto message = std::make_unique<internal::ResourceOffersMessage>();
   message->mutable_offers()->Swap(offers.mutable_offers());
-  for (int i = 0; i < message->offers_size(); ++i) message->add_pids("");
+  for (int i = 0; i < message->offers_size(); ++i) message->add_pids(pid);
   return message;
 }
 
@@ -257,10 +254,10 @@ absl::StatusOr<SchedulerRequest> ToSchedulerRequest(const Message& message) {
 
 std::unique_ptr<google::protobuf::MessageLite> ToSchedulerMessage(
     SchedulerEvent event, const mesos::v1::FrameworkID& framework_id,
-    const Upid& master) {
+    const Upid& master, const std::string& pid_of_offers) {
   switch (event.type()) {
     case SchedulerEvent::OFFERS:
-      return OffersMessage(*event.mutable_offers());
+      return OffersMessage(*event.mutable_offers(), pid_of_offers);
     case SchedulerEvent::RESCIND: {
       auto rescind = std::make_unique<internal::RescindResourceOfferMessage>();
       *rescind->mutable_offer_id() = event.rescind().offer_id();

@@ -34,7 +34,8 @@ absl::StatusOr<SchedulerRequest> ToSchedulerRequest(const Message& message);
 // translated here.
 std::unique_ptr<google::protobuf::MessageLite> ToSchedulerMessage(
     mesos::v1::scheduler::Event event,
-    const mesos::v1::FrameworkID& framework_id, const Upid& master);
+    const mesos::v1::FrameworkID& framework_id, const Upid& master,
+    const std::string& pid_of_offers = "");
 
 }  // namespace quorate::v0
 

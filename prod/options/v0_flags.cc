@@ -21,6 +21,12 @@ void V0Flags::AddTo(flags::FlagSet* flags) {
       .Check([](const std::string& text) {
         return v0::ParseSubnets(text).status();
       });
+  if (role_ != kMaster) return;
+  flags->Add(&allow_reconnect_, "v0_allow_reconnect",
+             "Lets an authenticated v0 scheduler go on over a new connection, "
+             "as Mesos does. Any process on its host that knows its UPID can "
+             "then act as the framework. Without this flag, the loss of its "
+             "connection aborts the driver.");
 }
 
 absl::StatusOr<v0::Options> V0Flags::ToOptions(
@@ -28,6 +34,10 @@ absl::StatusOr<v0::Options> V0Flags::ToOptions(
   if (!enabled_ && !callback_networks_.empty()) {
     return absl::InvalidArgumentError(
         "--v0_callback_networks has no effect without --v0_drivers");
+  }
+  if (!enabled_ && allow_reconnect_) {
+    return absl::InvalidArgumentError(
+        "--v0_allow_reconnect has no effect without --v0_drivers");
   }
   if (enabled_ && tls.enabled && !tls.support_downgrade &&
       !tls.allow_plain_executors) {
@@ -38,7 +48,8 @@ absl::StatusOr<v0::Options> V0Flags::ToOptions(
                          : "--ssl_allow_plain_executors"));
   }
   // The flag's check has parsed it.
-  return v0::Options{enabled_, *v0::ParseSubnets(callback_networks_)};
+  return v0::Options{enabled_, *v0::ParseSubnets(callback_networks_),
+                     allow_reconnect_};
 }
 
 }  // namespace quorate::options

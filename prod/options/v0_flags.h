@@ -27,6 +27,7 @@ class V0Flags {
  private:
   const Role role_;
   bool enabled_ = false;
+  bool allow_reconnect_ = false;
   std::string callback_networks_;
 };
 

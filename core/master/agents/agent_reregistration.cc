@@ -258,6 +258,7 @@ void AgentReregistration::Refresh(Agent& agent,
                : WithoutOperations(total) == WithoutOperations(agent.total)) {
     return;
   }
+  ++context_.metrics.AddCounter("master/messages_update_slave");
   offers_.RescindAll(agent);
   offers_.Forget(agent);
   context_.cluster.SetTotal(agent, std::move(total));

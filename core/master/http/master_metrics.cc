@@ -35,6 +35,8 @@ constexpr Named kCounters[] = {
      "Acknowledgements for an agent that was unknown or disconnected."},
     {"invalid_status_updates",
      "Status updates for an unknown framework or without a valid UUID."},
+    {"messages_authenticate", "Authentication attempts of v0 schedulers."},
+    {"messages_deactivate_framework", "Notices of v0 schedulers that abort."},
     {"messages_decline_offers", "DECLINE calls."},
     {"messages_executor_to_framework", "Messages from executors."},
     {"messages_exited_executor", "Reports that an executor has exited."},
@@ -56,6 +58,8 @@ constexpr Named kCounters[] = {
     {"messages_suppress_offers", "SUPPRESS calls."},
     {"messages_unregister_framework", "TEARDOWN calls of schedulers."},
     {"messages_unregister_slave", "Notices of agents that are shutting down."},
+    {"messages_update_slave",
+     "Registrations that changed the resources of a registered agent."},
     {"recovery_slave_removals",
      "Agents marked unreachable because they did not register again after a "
      "failover."},
@@ -98,6 +102,7 @@ struct Census {
   double connected_agents = 0;
   double active_agents = 0;
   double connected_frameworks = 0;
+  double active_frameworks = 0;
   std::array<double, mesos::v1::TaskState_ARRAYSIZE> tasks{};
   Quantities total;
   Quantities used;
@@ -123,6 +128,7 @@ Census TakeCensus(const Context& context) {
   }
   for (const auto& [id, framework] : context.cluster.frameworks()) {
     census.connected_frameworks += framework->connected();
+    census.active_frameworks += framework->active();
     for (size_t state = 0; state < census.tasks.size(); ++state) {
       census.tasks[state] += framework->task_counts[state];
     }
@@ -167,18 +173,24 @@ class Gauges {
           return static_cast<double>(
               context.registry->state().unreachable().size());
         });
-    for (const char* name : {"frameworks_connected", "frameworks_active"}) {
-      Add(name, "Frameworks that are subscribed.",
-          [](const Census& c) { return c.connected_frameworks; });
-    }
-    for (const char* name :
-         {"frameworks_disconnected", "frameworks_inactive"}) {
-      Add(name, "Frameworks that are within their failover timeout.",
-          [&cluster](const Census& c) {
-            return static_cast<double>(cluster.frameworks().size()) -
-                   c.connected_frameworks;
-          });
-    }
+    const auto frameworks = [&cluster] {
+      return static_cast<double>(cluster.frameworks().size());
+    };
+    Add("frameworks_connected", "Frameworks that are subscribed.",
+        [](const Census& c) { return c.connected_frameworks; });
+    Add("frameworks_active",
+        "Frameworks that are subscribed and have not aborted.",
+        [](const Census& c) { return c.active_frameworks; });
+    Add("frameworks_disconnected",
+        "Frameworks that are within their failover timeout.",
+        [frameworks](const Census& c) {
+          return frameworks() - c.connected_frameworks;
+        });
+    Add("frameworks_inactive",
+        "Frameworks that are disconnected or have aborted.",
+        [frameworks](const Census& c) {
+          return frameworks() - c.active_frameworks;
+        });
     Add("outstanding_offers", "Offers that frameworks hold.",
         [&cluster](const Census&) {
           return static_cast<double>(cluster.offers().size());

@@ -316,6 +316,13 @@ void Offers::Describe(const Offer& offer, const Framework& framework,
       framework.Has(FrameworkInfo::Capability::RESERVATION_REFINEMENT)
           ? Resources::Form::kRefined
           : Resources::Form::kClassic);
+  // Frameworks such as Spark use resources in the order of the offer.
+  std::stable_partition(proto.mutable_resources()->pointer_begin(),
+                        proto.mutable_resources()->pointer_end(),
+                        [](const mesos::v1::Resource* resource) {
+                          return resource->reservations_size() > 0 ||
+                                 resource->role() != "*";
+                        });
   if (framework.Has(FrameworkInfo::Capability::MULTI_ROLE)) {
     auto* const allocation = proto.mutable_allocation_info();
     allocation->set_role(offer.role);

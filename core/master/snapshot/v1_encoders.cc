@@ -94,7 +94,7 @@ void FilterAgent(const auth::ViewFilter& filter, AgentMessage* agent) {
 
 void FillFramework(const Framework& framework, FrameworkMessage* out) {
   *out->mutable_framework_info() = framework.info;
-  out->set_active(framework.connected());
+  out->set_active(framework.active());
   out->set_connected(framework.connected());
   out->set_recovered(framework.recovered);
   *out->mutable_registered_time() = MakeTime(framework.registered_time);

@@ -169,6 +169,7 @@ void Cluster::SetPeer(Agent& agent, AgentPeer* peer) {
 void Cluster::SetSubscriber(Framework& framework,
                             std::unique_ptr<Subscriber> subscriber) {
   framework.subscriber = std::move(subscriber);
+  framework.deactivated = false;
   ++changes_;
   Notify(&ClusterObserver::OnFrameworkChanged, framework);
 }

@@ -226,11 +226,14 @@ struct Framework {
       offer_constraints;
   std::map<std::string, mesos::v1::InverseOffer> inverse_offers;  // By id.
   SharedId shared_id;  // Equal to `id`; set by Cluster.
+  // Set when a v0 driver aborts, and cleared when its subscription ends.
+  bool deactivated = false;
 
   Framework();
   ~Framework();
 
   bool connected() const { return subscriber != nullptr; }
+  bool active() const { return connected() && !deactivated; }
   bool Has(mesos::v1::FrameworkInfo::Capability::Type capability) const;
   // The roles for which the framework wants offers.
   std::vector<std::string> roles() const;

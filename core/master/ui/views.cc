@@ -64,7 +64,7 @@ absl::string_view StateOf(const Agent& agent) {
 
 absl::string_view StateOf(const Cluster& cluster, const Framework& framework) {
   if (cluster.FindFramework(framework.id) != &framework) return "completed";
-  if (framework.connected()) return "active";
+  if (framework.active()) return "active";
   return framework.recovered ? "recovering" : "disconnected";
 }
 

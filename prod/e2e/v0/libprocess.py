@@ -85,9 +85,13 @@ class Peer:
 
             def do_POST(self) -> None:  # Like libmesos 1.0, it never answers.
                 peer._links.append(self.connection)
-                size = int(self.headers["Content-Length"])
+                assert "Content-Length" not in self.headers
+                body = b""
+                if self.headers["Transfer-Encoding"]:  # One chunk.
+                    body = self.rfile.read(int(self.rfile.readline(), 16))
+                    assert self.rfile.read(7) == b"\r\n0\r\n\r\n"
                 peer.received.put(Message(self.headers["Libprocess-From"],
-                                          self.path, self.rfile.read(size)))
+                                          self.path, body))
 
         self._listener = http.server.ThreadingHTTPServer((HOST, 0), Handler)
         threading.Thread(target=self._listener.serve_forever, args=(0.02,),

@@ -173,9 +173,11 @@ class TranscriptTest(unittest.TestCase):
         self.assertEqual(len(self.frameworks()), 1)
         self.check_bad_messages(first)
 
-        # An old driver names itself only in User-Agent.
+        # An old driver names itself only in User-Agent, and uses HTTP/1.0.
         revive = first.request(CALL, {1: {1: first.id}, 2: REVIVE})
-        first.write(revive.replace(b"Libprocess-From", b"X-Ignored"))
+        revive = revive.replace(b"Libprocess-From", b"X-Ignored")
+        self.assertEqual(first.write(revive.replace(b"HTTP/1.1", b"HTTP/1.0")),
+                         [202])
         first.accept(lambda agent: {1: 1, 2: {1: {
             1: "t", 2: {1: "t"}, 3: {1: agent}, 7: {3: "sleep 600"},
             4: resources(cpus=0.1, mem=32)}}})
@@ -199,6 +201,7 @@ class TranscriptTest(unittest.TestCase):
         self.assertEqual(second.error(), "Framework disconnected")
         third = self.scheduler(first.id)
         third.register(force=True)
+        self.assertTrue(self.frameworks()[0]["active"])
         third.call(KILL, {6: {1: {1: "t"}}})
         self.assertEqual(third.next_update(), ("t", KILLED))
         third.call(ACCEPT, {4: {2: {1: 2, 12: {1: "operation"}}}})
@@ -231,7 +234,7 @@ class TranscriptTest(unittest.TestCase):
 
     def check_offers_are_taken_back(self, scheduler):
         offers = scheduler.expect("ResourceOffers")
-        self.assertEqual(field(offers, 2), b"")
+        self.assertEqual(field(offers, 2), self.master.encode())
         # A late repeat of the registration leaves the offer valid.
         scheduler.write(scheduler.subscription(force=True))
         scheduler.expect("FrameworkRegistered")
@@ -248,6 +251,49 @@ class TranscriptTest(unittest.TestCase):
         self.assertEqual(field(scheduler.expect("RescindResourceOffer"), 1),
                          field(offers, 1, 1))
         self.assertEqual(self.frameworks()[0]["offers"], [])
+        self.assertFalse(self.frameworks()[0]["active"])
+        self.assertTrue(self.frameworks()[0]["connected"])
+        self.assert_metrics(messages_deactivate_framework=1,
+                            frameworks_inactive=1, messages_update_slave=0)
+
+    def assert_metrics(self, **expected):
+        metrics = local.get_json(self.port, "/metrics/snapshot")
+        self.assertEqual({name: metrics["master/" + name] for name in expected},
+                         expected)
+
+    def test_offers_begin_with_reserved_resources(self):
+        self.start(["--v0_drivers"])
+        agent = local.get_json(self.port, "/slaves")["slaves"][0]["id"]
+        http_client.request((HOST, self.port), "POST", "/api/v1", {
+            "type": "RESERVE_RESOURCES", "reserve_resources": {
+                "agent_id": {"value": agent}, "resources": [{
+                    "name": "mem", "type": "SCALAR", "scalar": {"value": 64},
+                    "reservations": [{"type": "DYNAMIC", "role": "spark"}]}]}
+        }).check()
+        # pymesos needs a pid, and mesos-go would keep one beyond a failover.
+        for name, pid in ("scheduler", self.master), ("scheduler(1)", ""):
+            driver = self.own(Peer(name, self.master))
+            driver.send("RegisterFramework", {1: {1: "u", 2: "n", 6: "spark"}})
+            framework = field(driver.expect("FrameworkRegistered"), 1)
+            offers = driver.expect("ResourceOffers")
+            self.assertEqual(field(offers, 1, 5, 6), b"spark")
+            self.assertEqual(field(offers, 2), pid.encode())
+            driver.send("UnregisterFramework", {1: framework})
+
+    def test_a_flag_lets_an_authenticated_scheduler_reconnect(self):
+        self.start(["--v0_drivers", "--authenticate_frameworks",
+                    "--v0_allow_reconnect", "--credentials=" + CREDENTIALS])
+        scheduler = self.scheduler()
+        self.authenticate(scheduler, "tim", "example", "Completed")
+        self.assert_metrics(messages_authenticate=1)
+        scheduler.register()
+        scheduler.reconnect()
+        scheduler.assert_served()
+        # The principal ends with the master's own link.
+        scheduler.break_links()
+        self.assertEqual(scheduler.error(), "Framework disconnected")
+        scheduler.write(scheduler.subscription(force=True))
+        self.assertIn("is not authenticated", scheduler.error())
 
     def test_authentication(self):
         self.start(["--v0_drivers", "--authenticate_frameworks",
@@ -289,7 +335,7 @@ class TranscriptTest(unittest.TestCase):
         scheduler.reconnect()
         await_true("the abort", lambda: other.write(teardown)
                    and "connection has closed" in log.read_text())
-        self.assertIn("connection has closed", scheduler.error())
+        self.assertIn("--v0_allow_reconnect", scheduler.error())
         self.assertEqual(len(self.frameworks()), 1)
 
         successor = self.scheduler(scheduler.id)
