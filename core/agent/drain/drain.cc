@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/agent/executors/launching.h"
+#include "core/wire/agent_list.h"
 
 namespace quorate::agent {
 namespace {
@@ -27,6 +28,12 @@ bool HasLiveTasks(const Workload& workload) {
     }
   }
   return false;
+}
+
+bool IsDrainedLast(const Task& task) {
+  return std::ranges::any_of(
+      task.info.labels().labels(),
+      [](const auto& label) { return label.key() == wire::kDrainLastLabel; });
 }
 
 }  // namespace
@@ -55,7 +62,22 @@ void Drain::Resume() {
   Poll();
 }
 
+bool Drain::MayKillLastTasks() const {
+  for (const auto& [framework_id, framework] :
+       executors_.workload().frameworks()) {
+    for (const auto& [executor_id, executor] : framework->executors) {
+      for (const auto& [task_id, task] : executor->tasks) {
+        if (task.phase != Task::Phase::kTerminated && !IsDrainedLast(task))
+          return IsOverdue();
+      }
+    }
+  }
+  return true;
+}
+
 void Drain::KillTasks() {
+  const bool kills_all = MayKillLastTasks();
+  spares_last_tasks_ = false;
   std::vector<wire::KillTask> kills;
   const Workload& workload = executors_.workload();
   for (const auto& [framework_id, framework] : workload.frameworks()) {
@@ -73,6 +95,10 @@ void Drain::KillTasks() {
         workload.FindTask(kill.framework_id().value(), kill.task_id().value())
             .task;
     if (task == nullptr || task->phase == Task::Phase::kTerminated) continue;
+    if (!kills_all && IsDrainedLast(*task)) {
+      spares_last_tasks_ = true;
+      continue;
+    }
     LimitGrace(&kill);
     executors_.KillTask(kill);
   }
@@ -81,6 +107,7 @@ void Drain::KillTasks() {
 
 void Drain::Poll() {
   poll_ = clock_.RunAfter(kPollInterval, [this] { Poll(); });
+  if (spares_last_tasks_ && MayKillLastTasks()) KillTasks();
   if (IsOverdue()) ShutDownExecutors(/*overdue=*/true);
   FinishIfDone();
 }

@@ -39,6 +39,8 @@ class Drain {
   void Amend(const Framework& framework, mesos::v1::TaskStatus* status) const;
 
  private:
+  // Whether it is the turn of the tasks with wire::kDrainLastLabel.
+  bool MayKillLastTasks() const;
   void KillTasks();
   void Poll();
   // Shuts down the executors without live tasks. With `overdue`, also the
@@ -50,6 +52,7 @@ class Drain {
   Store& store_;
   Executors& executors_;
   std::optional<DrainRecord> record_;
+  bool spares_last_tasks_ = false;
   io::Timer poll_;
   io::Timer kill_again_;
 };

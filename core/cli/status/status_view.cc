@@ -186,7 +186,8 @@ void AddApps(const client::AppList& apps, Part& part) {
   std::map<std::string, std::vector<std::string>> by_status;
   for (const client::AppSummary& app : apps.apps) {
     const std::string& status = app.status;
-    if (status == "Running" || status == "Suspended") continue;
+    if (status == "Running" || status == "Suspended" || status == "Completed")
+      continue;
     by_status[status].emplace_back(app.id);
   }
   absl::StrAppend(&part.summary, "; ", Counted(apps.apps.size(), "app"));

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 
 namespace quorate::marathon {
@@ -17,7 +18,7 @@ bool IsNewer(const RunSpec& spec, const RunSpec& other) {
 
 bool NeedsCanary(const SpecChange& change) {
   return change.Restarts() && IsNewer(*change.after, *change.before) &&
-         change.before->instances > 0 &&
+         change.before->instances > 0 && IsReplicated(*change.before) &&
          CanaryPolicyOf(*change.after).instances > 0;
 }
 

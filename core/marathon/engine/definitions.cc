@@ -146,7 +146,11 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
     EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
     workload.queue.reset();
     workload.shares_from.reset();
+    workload.agents.reset();
+    workload.finished_runs = 0;
   }
+  if (spec)
+    workload.finished_runs = std::min(workload.finished_runs, spec->instances);
   workload.active = spec;
   workload.instances.SetCurrent(spec);
   Resume(context, workload);

@@ -13,12 +13,15 @@
 #include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/definitions.h"
+#include "core/marathon/engine/one_shots.h"
 #include "core/marathon/engine/pinned_images.h"
 #include "core/marathon/engine/takeover.h"
 #include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "io/status_macros.h"
@@ -108,18 +111,25 @@ bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
   });
 }
 
-bool IsComplete(const Workload& workload, const SpecChange& change) {
+bool IsComplete(const Workload& workload, const SpecChange& change,
+                io::WallTime now) {
   const InstanceSet& instances = workload.instances;
   if (!change.after) return instances.all().empty();
+  if (RunsOnce(*change.after)) {
+    return instances.all().empty() &&
+           (workload.Wanted() == 0 || workload.suspended);
+  }
+  if (RunsOnEveryAgent(*change.after) && change.after->instances > 0)
+    return CoversEveryAgent(workload, now);
   if (workload.replacing) {
-    return HasConverged(instances, *change.after, Mode::kReplace);
+    return HasConverged(instances, *workload.Target(), Mode::kReplace);
   }
   // Scaling down does not wait for the remaining instances to be healthy.
   if (change.after->instances < change.before->instances) {
     return instances.Live() <= change.after->instances &&
            instances.Count(Availability::kStopping) == 0;
   }
-  return HasConverged(instances, *change.after, Mode::kMaintain);
+  return HasConverged(instances, *workload.Target(), Mode::kMaintain);
 }
 
 // The removals that `plan` has left for after its other steps, and not begun.
@@ -203,6 +213,7 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
     }
   }
   if (!locks.empty() && !force) return Locked(locks);
+  RETURN_IF_ERROR(CheckStepsHaveRun(state, *change));
   const size_t limit = context_.options.max_running_deployments;
   if (!change->specs.empty() && locks.empty() &&
       state.deployments.size() >= limit) {
@@ -385,6 +396,10 @@ void Deployer::StartStep(const Deployment& deployment) {
     // A new definition may find the instances of a removed one with its id.
     workload.replacing = !change.before || change.Restarts();
     workload.verifying = change.after && (plan->verify || workload.canary);
+    if (!plan->rollback_of.empty() && IsUnfinishedOneShot(workload)) {
+      workload.suspended = true;  // A rollback runs no one-shot app.
+      context_.Save(workload);
+    }
     progress_.at(plan->id).unfinished.insert(action.id);
     context_.Touch(workload);
   }
@@ -444,11 +459,12 @@ void Deployer::OnEvaluated(Workload& workload) {
     return;
   }
   const SpecChange& change = plan->change->specs.at(workload.id);
-  if (workload.suspended) {
+  const bool is_one_shot = IsUnfinishedOneShot(workload);
+  if (workload.suspended && (!is_one_shot || plan->rollback_of.empty())) {
     // A user who sets just QUORATE_MAX_FAILURES expects to find the app
     // suspended, and not rolled back.
     const RunSpec& spec = *workload.active;
-    const bool asked = workload.verifying ||
+    const bool asked = is_one_shot || workload.verifying ||
                        spec.labels.contains(kDeployOnFailureLabel) ||
                        spec.labels.contains(kDeployDeadlineLabel);
     return Fail(plan->id,
@@ -456,7 +472,11 @@ void Deployer::OnEvaluated(Workload& workload) {
                 asked && RollsBack(spec) && plan->rollback_of.empty());
   }
   if (workload.AwaitsPromotion()) return canaries_.OnEvaluated(workload);
-  if (!IsComplete(workload, change)) return;
+  if (!IsComplete(workload, change, context_.clock.WallNow())) return;
+  if (change.after && RunsOnEveryAgent(*change.after)) {
+    workload.completed_config = change.after->last_config_change_at;
+    context_.Save(workload);
+  }
   if (!change.after) {
     context_.Emit({.type = Type::kAppTerminated, .spec = change.before});
   }
@@ -537,6 +557,7 @@ void Deployer::End(const std::string& id, Result result,
                    const std::string& reason, const std::string& rollback_id) {
   State& state = context_.state;
   const auto [plan, step] = state.deployments.at(id);
+  const TaskFailure run = UnsuccessfulRunOf(state, *plan);
   for (const auto& [spec_id, change] : plan->change->specs) {
     Workload& workload = state.WorkloadFor(spec_id);
     if (workload.deployment_id != plan->id) continue;  // A remainder has it.
@@ -561,7 +582,9 @@ void Deployer::End(const std::string& id, Result result,
                             .result = result,
                             .reason = reason,
                             .rollback_id = rollback_id,
-                            .finished_at = context_.clock.WallNow()});
+                            .finished_at = context_.clock.WallNow(),
+                            .task_id = run.task_id,
+                            .agent_id = run.agent_id});
   context_.journal.Save(state.outcomes.back());
   while (state.outcomes.size() > State::kMaxOutcomes) {
     context_.journal.Delete(state.outcomes.front());

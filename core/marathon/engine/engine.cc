@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agent_addresses.h"
+#include "core/marathon/engine/agent_coverage.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
@@ -28,6 +29,8 @@
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volume_survey.h"
 #include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/problem.h"
 #include "core/marathon/storage/load.h"
 #include "core/overlay/names.h"
 #include "core/scheduler/scheduler.h"
@@ -87,6 +90,7 @@ class Engine::Core final : public scheduler::Scheduler {
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
+    supervisor.set_coverage(&coverage);
     tracker.Recover();
     reservations.Recover();
     deployer.Recover();
@@ -148,6 +152,7 @@ class Engine::Core final : public scheduler::Scheduler {
   Launcher launcher;
   Deployer deployer;
   NetworkPublisher network{context, calls};
+  AgentCoverage coverage{context, calls, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
   RoomRequests room{context, calls, launcher};
@@ -169,6 +174,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
                 .id = id.value(),
                 .text = master});
   launcher.SetHomeRegion(info.domain().fault_domain().region().name());
+  coverage.OnSubscribed(info.domain().fault_domain().region().name());
   demand.OnSubscribed();
   reconciler.OnSubscribed();
   killer.OnSubscribed();
@@ -179,6 +185,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   if (transfers.OnEvent(event) || volume_survey.OnEvent(event)) return;
+  if (coverage.OnEvent(event)) return;
   if (event.has_offers()) {
     bool returned = false;
     for (const mesos::v1::Offer& offer : event.offers().offers()) {
@@ -214,6 +221,7 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
 void Engine::Core::OnDisconnected() {
   master.clear();
   reconciler.OnDisconnected();
+  coverage.OnDisconnected();
   tracker.OnDisconnected();
   context.Emit({.type = Event::Type::kSchedulerDisconnected});
 }
@@ -352,6 +360,12 @@ absl::StatusOr<Submitted> Engine::KillAndScale(
     if (!spec || instance->decommissioned ||
         !seen.insert(instance->id).second) {
       continue;
+    }
+    if (RunsOnEveryAgent(*spec)) {
+      return InvalidField("/instances",
+                          absl::StrCat(spec->id,
+                                       " runs on every agent; exclude an agent "
+                                       "with a constraint instead"));
     }
     int& count = counts.try_emplace(spec->id, spec->instances).first->second;
     count = std::max(0, count - 1);

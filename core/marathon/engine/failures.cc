@@ -8,7 +8,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/marathon/engine/one_shots.h"
 #include "core/marathon/engine/pinned_images.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 
@@ -112,6 +115,33 @@ std::string RejectionOf(const Instance& instance, const Task& task,
       message.empty() ? "" : ": ", message);
 }
 
+// Counts an instance that has ended for good.
+void RecordSuccess(Context& context, Workload& workload) {
+  const RunSpec& spec = *workload.active;
+  if (++workload.finished_runs >= spec.instances && RunsOnce(spec))
+    workload.completed_config = spec.last_config_change_at;
+  Resume(context, workload);
+}
+
+// Decides on another attempt after the workload's `last_failure`. A lost run
+// gets none, because it may still be at work. A dropped one never started.
+void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
+                     Ending ending) {
+  if (Mutated(NamedBug("marathon.ignores_failed_step")))
+    return RecordSuccess(context, workload);
+  TaskFailure& failure = *workload.last_failure;
+  const int attempts = FailurePolicyOf(*run.spec).max_failures.value_or(1);
+  if (failure.condition == Condition::kDropped ||
+      (ending == Ending::kCrashed && ++workload.failures < attempts)) {
+    return Delay(context, workload, run);
+  }
+  workload.suspended = true;
+  failure.message =
+      absl::StrCat("the one-shot task ", failure.task_id, " on ", failure.host,
+                   " is ", TaskStateName(failure.condition),
+                   failure.message.empty() ? "" : ": ", failure.message);
+}
+
 }  // namespace
 
 const TaskFailure* ExcusedFailure(const Workload& workload) {
@@ -132,6 +162,9 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   RateAgent(context, instance, task, ending);
   // A suspended workload keeps showing the failure that suspended it.
   if (workload.suspended) return;
+  if (ending == Ending::kFinished && workload.instances.IsCurrent(instance) &&
+      (RunsOnce(*instance.spec) || RestartsOnlyOnFailure(*instance.spec)))
+    return RecordSuccess(context, workload);
   const io::WallTime now = context.clock.WallNow();
   const bool rejects = workload.instances.IsCurrent(instance) &&
                        FailsVerification(workload, instance, ending) &&
@@ -149,7 +182,9 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   }
   UnpinMissingImages(message, workload);
   const bool delays = ending != Ending::kUnhealthy && ending != Ending::kLost;
-  if (workload.instances.IsCurrent(instance)) {
+  if (IsAwaitedRun(workload, instance)) {
+    RecordFailedRun(context, workload, instance, ending);
+  } else if (workload.instances.IsCurrent(instance)) {
     const BackoffStrategy& strategy = workload.active->backoff;
     const bool paused =
         now - previous >

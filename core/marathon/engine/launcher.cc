@@ -12,7 +12,9 @@
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/health/monitor.h"
+#include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/suspects.h"
 #include "core/marathon/tasks/ids.h"
@@ -57,10 +59,29 @@ bool IsSecondChoice(const Workload& workload, const Matcher& matcher,
 // True if a new instance of `spec` must prove itself before it may take the
 // place of another one.
 bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
+  if (RunsOnce(spec)) return false;
   if (workload.deploying && (workload.verifying || NeedsReadiness(spec)))
     return true;
-  return workload.instances.Count(Availability::kLeaving) > 0 &&
+  return (workload.instances.Count(Availability::kLeaving) > 0 ||
+          !workload.vacated.empty()) &&
          (NeedsReadiness(spec) || !HasHealthChecks(spec));
+}
+
+// True if an app that runs on every agent wants no new instance on this one.
+bool IsCovered(const Workload& workload, const OpenOffer& offer) {
+  return workload.agents && !workload.vacant.contains(offer.agent()->id);
+}
+
+void AssignIndex(Context& context, const Workload& workload,
+                 Instance& instance) {
+  const RunSpec& spec = *instance.spec;
+  if (!IsIndexed(spec)) return;
+  instance.index = RunsOnce(spec) ? workload.finished_runs + 1
+                                  : NextIndex(context.state, spec, instance.id);
+  if (!HasPersistentVolumes(spec)) return;
+  Reservation& reservation = context.state.reservations.at(instance.id);
+  reservation.index = instance.index;
+  context.journal.Save(reservation);
 }
 
 }  // namespace
@@ -95,7 +116,7 @@ void Launcher::Want(Workload& workload) {
            .reserve_gpu_agents =
                options.gpu_resources && options.restrict_gpu_agents,
            .draining_time = options.draining_time}),
-      .turn = next_turn_++};
+      .turn = next_turn_++ - (RunsOnEveryAgent(*spec) ? kHeadStart : 0)};
   Candidate& added =
       candidates_.emplace(workload.id, std::move(candidate)).first->second;
   line_.emplace(added.turn, &added);
@@ -169,7 +190,7 @@ void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
   if (launched > 0) candidate.holds_since.reset();
   if (RecordUnused(candidate, offers.pool) && result.held_back > 0)
     StartHold(candidate);
-  if (launched == 0) return;
+  if (launched == 0 || candidate.turn < kHeadStart) return;
   line_.erase(candidate.turn);
   candidate.turn = next_turn_++;
   line_.emplace(candidate.turn, &candidate);
@@ -195,7 +216,8 @@ io::Duration Launcher::LongestHold() const {
 
 // When a hold has run out, this forgets the offers that did not return.
 bool Launcher::MayHold(const Candidate& candidate) {
-  if (!candidate.workload->destinations.empty()) return false;
+  if (!candidate.workload->destinations.empty() || candidate.workload->agents)
+    return false;
   if (!candidate.holds_since || !candidate.hold_is_over) return true;
   std::erase_if(latest_, [&](const auto& entry) {
     return entry.second->arrived_at < *candidate.holds_since;
@@ -282,6 +304,7 @@ bool Launcher::RecordUnused(Candidate& candidate, OfferPool& pool) {
   bool any_fits = false;
   for (auto next = pool.slots().begin(); next != pool.slots().end();) {
     OfferSlot& slot = **next++;
+    if (IsCovered(workload, slot.offer)) continue;
     Rejections reasons = CheckNew(candidate, slot.offer);
     if (reasons.none()) {
       any_fits = true;
@@ -329,7 +352,8 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
   if (!NamedVolumesAdmit(context_.state, spec, offer.agent()->id) ||
       !ReservationObstacle(context_.state, spec).empty())
     return Only(Rejection::kNoCorrespondingReservationFound);
-  if (HasSuspectOn(workload.instances, offer.agent()->id))
+  if (IsCovered(workload, offer) ||
+      HasSuspectOn(workload.instances, offer.agent()->id))
     return Only(Rejection::kUnfulfilledConstraint);
   if (!HasPersistentVolumes(spec)) {
     return is_active ? check(workload.instances.spread())
@@ -369,6 +393,8 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
     instance.volume_ids =
         context_.state.reservations.at(instance.id).volume_ids;
   }
+  AssignIndex(context_, workload, instance);
+  workload.vacant.erase(agent->id);
   instance.awaits_readiness = AwaitsReadiness(workload, *spec);
   std::vector<std::string>& destinations = workload.destinations;
   if (const auto reached = std::ranges::find(destinations, agent->id);

@@ -120,7 +120,9 @@ class Launcher {
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.
   std::map<uint64_t, Candidate*> line_;
-  uint64_t next_turn_ = 0;
+  // An app that runs on every agent has no choice of offers, so it goes first.
+  static constexpr uint64_t kHeadStart = uint64_t{1} << 62;
+  uint64_t next_turn_ = kHeadStart;
   LatestOffers latest_;
   Counters counters_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/marathon/placement/matcher.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
@@ -78,7 +79,7 @@ void Maintenance::Apply() {
 void Maintenance::Apply(Instance& instance) {
   const bool evacuating =
       (instance.move_requested || evacuated_.contains(instance.agent->id)) &&
-      !HasLocalData(*instance.spec);
+      !HasLocalData(*instance.spec) && IsReplicated(*instance.spec);
   if (evacuating != instance.evacuating)
     tracker_.SetEvacuating(instance, evacuating);
 }

@@ -174,6 +174,9 @@ void Reservations::Evaluate(const Workload& workload) {
   FollowDefinition(workload);
   if (!workload.active) return;
   auto reservations = context_.state.ReservationsOf(workload.id);
+  std::ranges::stable_sort(reservations, {}, [](const Reservation* each) {
+    return std::pair(each->index == 0, each->index);
+  });
   std::ranges::stable_sort(reservations, {}, &Reservation::spare);
   int64_t excess =
       std::ranges::count(reservations, Goal::kRun, &Reservation::goal) -

@@ -20,7 +20,7 @@ bool IsShortOfInstances(const Workload& workload) {
           !each->unreachable_since && each->suspicion == Suspicion::kNone;
     }
   }
-  return present < workload.active->instances;
+  return present < workload.Wanted();
 }
 
 wire::RoomRequest RoomRequestOf(const Workload& workload) {

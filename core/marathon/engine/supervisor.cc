@@ -4,7 +4,11 @@
 #include <memory>
 #include <vector>
 
+#include "core/marathon/engine/agent_coverage.h"
 #include "core/marathon/engine/definitions.h"
+#include "core/marathon/engine/one_shots.h"
+#include "core/marathon/planner/every_agent.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
@@ -16,8 +20,12 @@ Mode ModeOf(const Workload& workload) {
 
 std::vector<Instance*> VictimsOf(const Workload& workload) {
   const RunSpecPtr& spec = workload.active;
+  if (spec && RunsOnce(*spec)) return ChooseUnwantedRuns(workload);
+  if (spec && RunsOnEveryAgent(*spec) && spec->instances > 0)
+    return ChooseKillsOnEveryAgent(workload);
   if (!workload.AwaitsPromotion()) {
-    return ChooseKills(workload.instances, spec.get(), ModeOf(workload));
+    return ChooseKills(workload.instances, workload.Target().get(),
+                       ModeOf(workload));
   }
   return ChooseKills(workload.instances, *spec,
                      HoldOf(*spec, *workload.canary->stable));
@@ -31,8 +39,12 @@ struct Launches {
 Launches LaunchesOf(const Workload& workload) {
   const RunSpecPtr& spec = workload.active;
   if (!spec) return {};
+  if (RunsOnce(*spec)) return {spec, NeedsRun(workload) ? 1 : 0};
+  if (RunsOnEveryAgent(*spec))
+    return {spec, static_cast<int>(workload.vacant.size())};
   if (!workload.AwaitsPromotion()) {
-    return {spec, LaunchesNeeded(workload.instances, *spec, ModeOf(workload))};
+    return {spec, LaunchesNeeded(workload.instances, *workload.Target(),
+                                 ModeOf(workload))};
   }
   // The canaries go first, since the upgrade may repair a stable definition
   // that cannot be launched.
@@ -62,11 +74,13 @@ void Supervisor::Evaluate(Workload& workload) {
   if (workload.deployment_id.empty()) {
     Activate(context_, workload, state.catalog.FindSpec(workload.id));
   }
-  const int wanted = workload.active ? workload.active->instances : 0;
+  if (coverage_ != nullptr) coverage_->Select(workload);
+  const int wanted = workload.Wanted();
   for (Instance* replaced : ChooseExpired(workload.instances, wanted)) {
     tracker_.Decommission(*replaced);
   }
   for (Instance* victim : VictimsOf(workload)) tracker_.Decommission(*victim);
+  if (coverage_ != nullptr) coverage_->FindVacancies(workload);
   reservations_.Evaluate(workload);
   UpdateQueue(workload);
   ForgetUnusedDestinations(workload);

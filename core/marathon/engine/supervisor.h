@@ -19,6 +19,8 @@
 
 namespace quorate::marathon {
 
+class AgentCoverage;
+
 class Supervisor {
  public:
   Supervisor(Context& context, Tracker& tracker, Reservations& reservations,
@@ -33,6 +35,8 @@ class Supervisor {
   void Settle();
   // Settle then keeps `network` up to date, which outlives the supervisor.
   void PublishTo(NetworkPublisher& network) { network_ = &network; }
+  // Required for apps that run on every agent. It outlives the supervisor.
+  void set_coverage(AgentCoverage* coverage) { coverage_ = coverage; }
 
  private:
   void Evaluate(Workload& workload);
@@ -45,6 +49,7 @@ class Supervisor {
   Launcher& launcher_;
   Deployer& deployer_;
   NetworkPublisher* network_ = nullptr;
+  AgentCoverage* coverage_ = nullptr;
   std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.
 };
 

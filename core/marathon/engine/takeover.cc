@@ -5,6 +5,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/engine/canaries.h"
+#include "core/marathon/engine/one_shots.h"
 
 namespace quorate::marathon {
 namespace {
@@ -29,7 +30,8 @@ RunSpecPtr StillServing(const State& state, const Workload& workload) {
   // Nothing may return to the definition that a rollback removes.
   if (!plan.rollback_of.empty() && !IsVerified(state, workload)) return nullptr;
   const bool is_due = SpecChange{workload.active, upgrade.after}.Restarts();
-  return is_due || workload.instances.Live(Config::kOutdated) > 0
+  return is_due || IsUnfinishedOneShot(workload) ||
+                 workload.instances.Live(Config::kOutdated) > 0
              ? upgrade.before
              : nullptr;
 }

@@ -10,7 +10,9 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/network_publisher.h"
+#include "core/marathon/engine/one_shots.h"
 #include "core/marathon/engine/status.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/ids.h"
@@ -65,7 +67,8 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
 
 // True if the return of an inactive instance can end an available one.
 bool WouldDisplace(const Workload& workload, const Instance& instance) {
-  return workload.active && !instance.decommissioned &&
+  return workload.active && IsReplicated(*workload.active) &&
+         !instance.decommissioned &&
          instance.condition() == Condition::kRunning &&
          workload.instances.Count(Availability::kAvailable) +
                  workload.instances.Count(Availability::kInactive) >
@@ -115,6 +118,10 @@ const Instance& Tracker::Add(Instance instance) {
 
 void Tracker::Decommission(Instance& instance) {
   if (instance.decommissioned) return;
+  if (IsAwaitedRun(context_.state.WorkloadOf(instance), instance)) {
+    RecordEnding(context_, instance, instance.tasks.front(), Ending::kLost,
+                 Condition::kKilled, "It was stopped before its end");
+  }
   Update(instance, [&] { instance.decommissioned = true; });
   context_.journal.Save(instance);
   context_.Emit({.type = Type::kInstanceChanged}, instance);
@@ -235,7 +242,8 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
 
 void Tracker::OnTaskEnded(const TaskStatus& status, const Instance& instance,
                           const Task& task) {
-  const std::optional<Ending> ending = EndingOf(status, task);
+  std::optional<Ending> ending = EndingOf(status, task);
+  if (!ending && RunsOnce(*instance.spec)) ending = Ending::kLost;
   if (!ending ||
       (ending == Ending::kFinished && !IsTerminal(instance.condition()))) {
     return;

@@ -9,6 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/engine/agent_coverage.h"
+#include "core/marathon/engine/one_shots.h"
 #include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 
@@ -187,7 +189,9 @@ std::string WaitReason(const State& state, const Workload& workload,
     if (!reason.empty()) return reason;
   }
   const InstanceSet& instances = workload.instances;
-  std::vector<std::string> parts;
+  std::vector<std::string> parts = {OneShotReason(workload),
+                                    CoverageReason(workload)};
+  std::erase(parts, "");
   if (workload.queue && workload.active) {
     parts.push_back(QueueReason(state, workload, now));
     std::string volumes = VolumeReason(state, workload, now);

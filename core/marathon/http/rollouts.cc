@@ -14,6 +14,7 @@
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/resources/amount.h"
 
@@ -26,7 +27,9 @@ InstanceList InstancesOnAgent(const Call& call) {
   InstanceList found;
   for (const auto& [id, workload] : call.state().workloads) {
     for (const auto& [instance_id, instance] : workload.instances.all()) {
-      if (instance.agent->id == call.name) found.push_back(&instance);
+      // The agent itself stops an app that runs on every agent, at the end.
+      if (instance.agent->id == call.name && !RunsOnEveryAgent(*instance.spec))
+        found.push_back(&instance);
     }
   }
   return found;
@@ -68,6 +71,7 @@ std::string WhyNeeded(const State& state, const Instance& instance) {
 absl::string_view DrainStateOf(const State& state, const Instance& instance) {
   const Availability availability = instance.availability();
   if (availability == Availability::kStopping) return "stopping";
+  if (RunsOnce(*instance.spec)) return "finishing";
   if (HasLocalData(*instance.spec))
     return ResidentDrainStateOf(state, instance);
   if (availability == Availability::kFailing ||
@@ -127,7 +131,7 @@ Rebalancing PlanFor(const Workload& workload,
   plan.moving = std::ranges::count_if(instances.all(), [](const auto& entry) {
     return entry.second.move_requested && entry.second.evacuating;
   });
-  if (plan.moving > 0) return plan;
+  if (plan.moving > 0 || !IsReplicated(spec)) return plan;
   absl::string_view cause =
       "no other active agent has room and satisfies its constraints";
   if (HasLocalData(spec)) {

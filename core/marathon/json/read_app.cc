@@ -9,6 +9,7 @@
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/read_networking.h"
 #include "core/marathon/json/read_parts.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/volume_protocol/name.h"
 
@@ -210,6 +211,7 @@ void ReadStrategies(const Field& field, RunSpec& spec) {
   const bool has_residency = field["residency"].IsObject();
   if (has_residency || HasPersistentVolumes(spec)) SetResidentDefaults(spec);
   if (HasExclusiveVolume(spec)) spec.upgrade = {0, 0};
+  if (RunsOnEveryAgent(spec)) spec.upgrade.maximum_over_capacity = 0;
   if (const Field upgrade = field["upgradeStrategy"]; upgrade.IsObject()) {
     upgrade["minimumHealthCapacity"].Read(spec.upgrade.minimum_health_capacity);
     upgrade["maximumOverCapacity"].Read(spec.upgrade.maximum_over_capacity);

@@ -8,6 +8,8 @@
 #include <string>
 
 #include "core/base/mutation.h"
+#include "core/marathon/planner/indexes.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/suspects.h"
 
@@ -103,6 +105,13 @@ void TakeStraysFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
 // Chooses the instances beyond `wanted`, the least useful ones first.
 void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
                   std::initializer_list<Config> configs, Victims& victims) {
+  if (IsIndexed(spec)) {
+    if (const auto chosen =
+            ChooseExcessByIndex(instances, spec, wanted, configs)) {
+      victims.insert(victims.end(), chosen->begin(), chosen->end());
+      return;
+    }
+  }
   int excess = -wanted;
   int spare = -wanted;  // Available instances that are not needed.
   for (const Config config : configs) {
@@ -134,6 +143,15 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
   }
 }
 
+// Like Take, for instances that have successors.
+int TakeReplaced(const InstanceSet& instances, const RunSpec& spec,
+                 const InstanceSet::Bucket& bucket, int limit,
+                 Victims& victims) {
+  return IsIndexed(spec)
+             ? TakeReplacedFirst(instances, spec, bucket, limit, victims)
+             : Take(bucket, spec.kill_selection, limit, victims);
+}
+
 // Chooses the outdated instances that the minimum capacity can do without.
 void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
                     Victims& victims) {
@@ -141,8 +159,9 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
                           ? 0
                           : CapacityOf(spec).minimum_healthy;
   const auto take = [&](Availability availability, int limit) {
-    return Take(instances.bucket(Config::kOutdated, availability),
-                spec.kill_selection, limit, victims);
+    return TakeReplaced(instances, spec,
+                        instances.bucket(Config::kOutdated, availability),
+                        limit, victims);
   };
   // An old instance that is not available may be about to recover, so it goes
   // only when an available new one has taken its place.
@@ -159,7 +178,7 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
          instances.Count(Config::kOutdated, Availability::kInactive));
   }
   take(Availability::kUnconfirmed, surplus);
-  if (instances.all().size() > kMaxBalancedUpgrade) {
+  if (instances.all().size() > kMaxBalancedUpgrade || IsIndexed(spec)) {
     take(Availability::kAvailable, spare);
     return;
   }
@@ -176,8 +195,9 @@ void ChooseLeaving(const InstanceSet& instances, const RunSpec& spec,
               instances.Count(Availability::kLeaving) -
               CapacityOf(spec).minimum_healthy;
   for (const Config config : {Config::kOutdated, Config::kCurrent}) {
-    spare -= Take(instances.bucket(config, Availability::kLeaving),
-                  spec.kill_selection, spare, victims);
+    spare -= TakeReplaced(instances, spec,
+                          instances.bucket(config, Availability::kLeaving),
+                          spare, victims);
   }
 }
 

@@ -23,6 +23,10 @@ bool IsReplicated(const RunSpec& spec) {
   return !RunsOnce(spec) && !RunsOnEveryAgent(spec);
 }
 
+bool RestartsOnlyOnFailure(const RunSpec& spec) {
+  return HasLabelValue(spec, kRestartLabel, "on-failure");
+}
+
 bool IsIndexed(const RunSpec& spec) {
   return HasLabelValue(spec, kIndexedLabel, "true");
 }

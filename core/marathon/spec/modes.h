@@ -11,6 +11,7 @@ namespace quorate::marathon {
 inline constexpr char kModeLabel[] = "QUORATE_MODE";
 inline constexpr char kOnceMode[] = "once";
 inline constexpr char kEveryAgentMode[] = "every-agent";
+inline constexpr char kRestartLabel[] = "QUORATE_RESTART";
 inline constexpr char kIndexedLabel[] = "QUORATE_INDEXED";
 inline constexpr char kTemplatesLabel[] = "QUORATE_TEMPLATES";
 inline constexpr char kSlotTemplate[] = "{{.Task.Slot}}";
@@ -22,6 +23,9 @@ inline constexpr int kMaxIndexedInstances = 1000;
 bool RunsOnce(const RunSpec& spec);
 bool RunsOnEveryAgent(const RunSpec& spec);
 bool IsReplicated(const RunSpec& spec);
+
+// True if an instance that exits with 0 is not replaced.
+bool RestartsOnlyOnFailure(const RunSpec& spec);
 
 bool IsIndexed(const RunSpec& spec);
 bool UsesTemplates(const RunSpec& spec);

@@ -80,6 +80,13 @@ struct Workload {
   }
   // The number of instances that should run now.
   int Wanted() const;
+  // The same for the catalog's definition, which may not be active yet.
+  int Wanted(const RunSpec& spec) const {
+    return active && active->version == spec.version ? Wanted()
+                                                     : spec.instances;
+  }
+  // `active`, without the instances that have finished for good.
+  RunSpecPtr Target() const;
   // A rollback restores an earlier configuration, which counts as completed.
   bool HasCompleted() const {
     return active && active->last_config_change_at <= completed_config;
@@ -139,7 +146,8 @@ struct Workload {
   // The latest configuration that has run to its end as a one-shot app, or that
   // a deployment has brought to every agent.
   Version completed_config;
-  // The successful runs of the active configuration of a one-shot app.
+  // The instances of the active configuration that have exited with 0, and are
+  // not replaced.
   int finished_runs = 0;
 
   // The next three fields are for an app that runs on every agent. This one has

@@ -459,6 +459,10 @@ std::string EncodeOutcome(const DeploymentOutcome& outcome) {
   record.set_reason(outcome.reason);
   record.set_rollback_id(outcome.rollback_id);
   record.set_finished_at(Nanos(outcome.finished_at));
+  if (!outcome.task_id.empty()) {
+    record.set_task_id(outcome.task_id);
+    record.set_agent_id(outcome.agent_id);
+  }
   return record.SerializeAsString();
 }
 
@@ -474,7 +478,9 @@ absl::StatusOr<DeploymentOutcome> DecodeOutcome(const std::string& bytes) {
                            .result = static_cast<Result>(record.result()),
                            .reason = record.reason(),
                            .rollback_id = record.rollback_id(),
-                           .finished_at = Time(record.finished_at())};
+                           .finished_at = Time(record.finished_at()),
+                           .task_id = record.task_id(),
+                           .agent_id = record.agent_id()};
 }
 
 }  // namespace quorate::marathon

@@ -6,7 +6,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "core/json/writer.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/tasks/ids.h"
 
 namespace quorate::marathon {
@@ -32,8 +34,11 @@ void Set(Env& env, std::string name, const absl::AlphaNum& value) {
                        EnvValue{.text = std::string(value.Piece())});
 }
 
-void Override(Env& env, const Env& own) {
-  for (const auto& [name, value] : own) env.insert_or_assign(name, value);
+void Override(Env& env, const Env& own, const Instance& instance, size_t task) {
+  for (const auto& [name, value] : own) {
+    EnvValue& added = env[name] = value;
+    if (!added.is_secret) ExpandTemplates(instance, task, added.text);
+  }
 }
 
 void AddResources(Env& env, absl::string_view prefix,
@@ -92,6 +97,18 @@ void AddEndpoints(Env& env, const std::vector<BoundPort>& ports) {
 
 }  // namespace
 
+void ExpandTemplates(const Instance& instance, size_t task, std::string& text) {
+  if (text.find("{{") == text.npos || !UsesTemplates(*instance.spec)) return;
+  const Agent& agent = *instance.agent;
+  const std::string slot =
+      instance.index > 0 ? absl::StrCat(instance.index) : agent.id;
+  absl::StrReplaceAll({{kSlotTemplate, slot},
+                       {"{{.Task.ID}}", instance.tasks[task].id},
+                       {"{{.Node.ID}}", agent.id},
+                       {"{{.Node.Hostname}}", agent.hostname}},
+                      &text);
+}
+
 Env TaskEnvironment(const Instance& instance, size_t task,
                     const std::vector<BoundPort>& ports,
                     absl::string_view prefix, bool enforce_role) {
@@ -100,6 +117,7 @@ Env TaskEnvironment(const Instance& instance, size_t task,
   Set(env, absl::StrCat(prefix, "HOST"), instance.agent->hostname);
   Set(env, "MESOS_TASK_ID", instance.tasks[task].id);
   Set(env, "MARATHON_APP_ID", spec.id);
+  if (instance.index > 0) Set(env, "QUORATE_INSTANCE_INDEX", instance.index);
   Set(env, "MARATHON_APP_VERSION", FormatTimestamp(spec.version));
   Set(env, "MARATHON_APP_ENFORCE_GROUP_ROLE", enforce_role ? "TRUE" : "FALSE");
   if (const App* app = spec.app()) {
@@ -109,7 +127,7 @@ Env TaskEnvironment(const Instance& instance, size_t task,
     AddResources(env, "MARATHON_APP_RESOURCE_", app->resources);
     AddLabels(env, spec.labels);
     AddAppPorts(env, prefix, ports);
-    Override(env, spec.env);
+    Override(env, spec.env, instance, task);
     return env;
   }
   const PodContainer& container = spec.pod()->containers[task];
@@ -120,8 +138,8 @@ Env TaskEnvironment(const Instance& instance, size_t task,
   labels.insert(spec.labels.begin(), spec.labels.end());
   AddLabels(env, labels);
   AddEndpoints(env, ports);
-  Override(env, spec.env);
-  Override(env, container.env);
+  Override(env, spec.env, instance, task);
+  Override(env, container.env, instance, task);
   return env;
 }
 

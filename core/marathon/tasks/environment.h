@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MARATHON_TASKS_ENVIRONMENT_H_
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -19,6 +20,9 @@ namespace quorate::marathon {
 Env TaskEnvironment(const Instance& instance, size_t task,
                     const std::vector<BoundPort>& ports,
                     absl::string_view prefix, bool enforce_role);
+
+// Replaces {{.Task.Slot}} and the like, if the definition UsesTemplates.
+void ExpandTemplates(const Instance& instance, size_t task, std::string& text);
 
 }  // namespace quorate::marathon
 

@@ -9,11 +9,13 @@
 #include "core/auth/secret_name.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/checks.h"
 #include "core/marathon/tasks/containers.h"
 #include "core/marathon/tasks/environment.h"
 #include "core/marathon/tasks/ids.h"
+#include "core/wire/agent_list.h"
 
 namespace quorate::marathon {
 namespace {
@@ -139,6 +141,14 @@ void UseCustomExecutor(const Launch& launch, Allocation& allocation,
   task->set_data(EncodeSpec(launch.spec));
 }
 
+void ExpandHostname(const Instance& instance, mesos::v1::ContainerInfo* info) {
+  if (!info->has_docker()) return;
+  for (auto& parameter : *info->mutable_docker()->mutable_parameters()) {
+    if (parameter.key() == "hostname")
+      ExpandTemplates(instance, /*task=*/0, *parameter.mutable_value());
+  }
+}
+
 void BuildAppTask(const Launch& launch, Allocation& allocation,
                   TaskInfo* task) {
   const RunSpec& spec = launch.spec;
@@ -152,11 +162,14 @@ void BuildAppTask(const Launch& launch, Allocation& allocation,
   AddArtifacts(app.fetch, command);
   if (!spec.labels.empty()) SetLabels(spec.labels, task->mutable_labels());
   SetSecretScope(spec, task);
+  if (RunsOnEveryAgent(spec))
+    SetLabels({{wire::kDrainLastLabel, "true"}}, task->mutable_labels());
   SetLimits(app.limits, task);
   SetGracePeriod(app.kill_grace_period_seconds, task);
   if (app.container || app.tty.value_or(false)) {
     SetAppContainer(spec, launch.settings, launch.ports,
                     task->mutable_container());
+    ExpandHostname(launch.instance, task->mutable_container());
   }
   SetHealthCheck(app.health_checks, launch.ports, task);
   if (app.check) SetCheck(*app.check, launch.ports, task);

@@ -6,8 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/validation/modes.h"
 #include "core/marathon/validation/parts.h"
 #include "core/marathon/validation/scope.h"
 #include "core/overlay/names.h"
@@ -89,6 +91,11 @@ void ValidateInstances(const RunSpec& spec, absl::string_view path,
       spec.app() ? root["instances"] : root["scaling"]["instances"];
   scope.InRange(spec.instances, 0, kMaxInstances);
   if (spec.instances <= 1) return;
+  scope.Check(!RunsOnEveryAgent(spec),
+              "must be 1 for one instance on every agent, or 0 for none");
+  scope.Check(!IsIndexed(spec) || spec.instances <= kMaxIndexedInstances,
+              absl::StrCat("must be at most ", kMaxIndexedInstances,
+                           " with the label ", kIndexedLabel));
   scope.Check(
       !IsSingleInstance(spec),
       absl::StrCat("must be at most 1 with the label ", kSingleInstanceLabel));
@@ -113,6 +120,7 @@ void Validate(const RunSpec& spec, const SpecRules& rules,
   ValidateOwnId(spec.id, scope["id"]);
   ValidateInstances(spec, path, problems);
   ValidatePolicyLabels(spec.labels, scope["labels"].path(), problems);
+  ValidateModes(scope);
   ValidateNetworks(scope["networks"]);
   scope["dependencies"].Each(spec.dependencies, ValidateAnyId);
   for (const auto& [name, source] : spec.secrets) {

@@ -46,7 +46,7 @@ constexpr struct {
 
 AppFigures CountFigures(const RunSpec& spec, const Workload& workload) {
   AppFigures figures{.id = &spec.id};
-  figures.wanted = spec.instances;
+  figures.wanted = workload.Wanted(spec);
   figures.failures = static_cast<double>(workload.total_failures);
   figures.suspended = workload.suspended;
   figures.deploying = !workload.deployment_id.empty();

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/views/deployments.h"
@@ -36,7 +37,9 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
   if (workload.canary && workload.canary->phase == Canary::Phase::kHeld)
     return "Canary";
   if (!workload.deployment_id.empty()) return "Deploying";
-  return spec->instances == 0 ? "Suspended" : "Running";
+  if (spec->instances == 0) return "Suspended";
+  return workload.Wanted() == 0 && !RunsOnEveryAgent(*spec) ? "Completed"
+                                                            : "Running";
 }
 
 // The warnings of the definition, and one about a spread that has decayed.
@@ -88,7 +91,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   const TaskCounts counts = CountTasks(instances);
   out.Put("id", workload.id)
       .Put("status", StatusOf(workload, spec.get(), own, now));
-  out.Put("instances", spec ? spec->instances : 0);
+  out.Put("instances", spec ? workload.Wanted(*spec) : 0);
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
     out.Put("hasHealthChecks", HasHealthChecks(*spec));
@@ -97,11 +100,16 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   }
   out.Put("staged", counts.staged).Put("running", counts.running);
   out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
+  // An agent that a deployment has skipped catches up when it is back.
+  const bool catches_up = workload.agents && workload.HasCompleted() &&
+                          workload.deployment_id.empty();
   out.Put("outdated",
-          std::ranges::count_if(instances, [&](const Instance* instance) {
-            return !spec || instance->spec->last_config_change_at !=
-                                spec->last_config_change_at;
-          }));
+          catches_up
+              ? 0
+              : std::ranges::count_if(instances, [&](const Instance* instance) {
+                  return !spec || instance->spec->last_config_change_at !=
+                                      spec->last_config_change_at;
+                }));
   out.PutIfSet("deploymentId", workload.deployment_id);
   PutCanary(workload, out);
   if (const auto moving =
@@ -151,6 +159,7 @@ void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {
   out.Put("finishedAt", outcome.finished_at);
   out.PutIfSet("reason", outcome.reason);
   out.PutIfSet("rollbackId", outcome.rollback_id);
+  out.PutIfSet("taskId", outcome.task_id).PutIfSet("agentId", outcome.agent_id);
 }
 
 }  // namespace quorate::marathon

@@ -18,6 +18,7 @@
 #include "core/overlay/names.h"
 #include "core/registry/registrar.h"
 #include "core/volume_protocol/channel.h"
+#include "core/wire/agent_list.h"
 #include "core/wire/leader_term.h"
 
 namespace quorate::master {
@@ -47,6 +48,26 @@ volumes::Report AgentsWithDisks(const Context& context) {
   for (const auto& [id, time] : context.registry->state().unreachable())
     add(id, "");
   return report;
+}
+
+// See wire::kAgentList.
+std::string EncodeAgentList(const Cluster& cluster) {
+  mesos::v1::scheduler::Event::Offers list;
+  for (const auto& [id, agent] : cluster.agents()) {
+    if (!agent->connected() || agent->suspected) continue;
+    mesos::v1::Offer& entry = *list.add_offers();
+    entry.mutable_agent_id()->set_value(id);
+    entry.set_hostname(agent->info.hostname());
+    *entry.mutable_attributes() = agent->info.attributes();
+    if (agent->info.has_domain())
+      *entry.mutable_domain() = agent->info.domain();
+    if (agent->deactivated) {
+      entry.mutable_unavailability()->mutable_start()->set_nanoseconds(0);
+    } else if (agent->unavailability) {
+      *entry.mutable_unavailability() = *agent->unavailability;
+    }
+  }
+  return list.SerializePartialAsString();
 }
 
 }  // namespace
@@ -249,6 +270,11 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   if (call.agent_id().value().empty() && context_.on_network_services &&
       call.executor_id().value() == overlay::kPublicationId) {
     return context_.on_network_services(framework, call.data());
+  }
+  if (call.agent_id().value().empty() &&
+      call.executor_id().value() == wire::kAgentList) {
+    return SendMessage(framework, "", wire::kAgentList,
+                       EncodeAgentList(context_.cluster));
   }
   const bool about_volumes = call.executor_id().value() == volumes::kChannel;
   if (about_volumes && call.agent_id().value().empty()) {

@@ -94,8 +94,7 @@ class MovableNamedVolume final : public MovableVolume {
         return true;
     }
     return std::ranges::all_of(Workloads(), [](const Workload* each) {
-      return each->instances.Count(Availability::kAvailable) >=
-             each->active->instances;
+      return each->instances.Count(Availability::kAvailable) >= each->Wanted();
     });
   }
   bool CoversForAnother() const override { return false; }

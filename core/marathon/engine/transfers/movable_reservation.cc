@@ -99,7 +99,8 @@ class MovableReservation final : public MovableVolume {
             .spare = true,
             .resized = taken->tasks.empty(),
             .copy = Reservation::Copy::kIncomplete,
-            .origin = current().series()};
+            .origin = current().series(),
+            .index = current().index};
     engine.journal.Save(copy);
     return id;
   }

@@ -32,6 +32,7 @@ const URGENCY = [
   "Deploying",
   "Stopping",
   "Running",
+  "Completed",
   "Suspended",
 ];
 

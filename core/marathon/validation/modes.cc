@@ -1,0 +1,136 @@
+#include "core/marathon/validation/modes.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/validation/parts.h"
+
+namespace quorate::marathon {
+namespace {
+
+// A label that begins with `stem` is taken for a misspelling of `name`.
+void ValidateChoice(const Scope& scope, const char* name, const char* stem,
+                    std::initializer_list<absl::string_view> choices) {
+  for (const auto& [key, value] : scope.spec().labels) {
+    if (!absl::StartsWithIgnoreCase(key, stem)) continue;
+    const Scope label = scope["labels"][key];
+    if (!label.Check(key == name,
+                     absl::StrCat("is not a known label; use ", name)))
+      continue;
+    label.Check(
+        std::ranges::count(choices, value) > 0,
+        absl::StrCat("must be '", absl::StrJoin(choices, "' or '"), "'"));
+  }
+}
+
+// Reports the features that the value of one label rules out.
+class Exclusions {
+ public:
+  Exclusions(const Scope& scope, const char* label)
+      : label_(scope["labels"][label]), value_(scope.spec().labels.at(label)) {
+    const RunSpec& spec = scope.spec();
+    Refuse(spec.pod() != nullptr, "a pod", "use an app");
+    Refuse(HasPersistentVolumes(spec), "persistent volumes",
+           RunsOnEveryAgent(spec) ? "use a hostPath" : "use a named volume");
+    Refuse(spec.labels.contains(kCanaryInstancesLabel), kCanaryInstancesLabel);
+  }
+
+  void Refuse(bool is_used, absl::string_view feature,
+              absl::string_view remedy = "remove one of the two") const {
+    label_.Check(!is_used, absl::StrCat("cannot be '", value_, "' with ",
+                                        feature, "; ", remedy));
+  }
+
+ private:
+  Scope label_;
+  std::string value_;
+};
+
+void ValidateOneShot(const Scope& scope) {
+  const RunSpec& spec = scope.spec();
+  const Exclusions once(scope, kModeLabel);
+  once.Refuse(HasHealthChecks(spec) ||
+                  (spec.app() && !spec.app()->readiness_checks.empty()),
+              "health or readiness checks",
+              "remove them, since the exit status decides");
+  once.Refuse(
+      FailurePolicyOf(spec).on_failure == FailurePolicy::OnFailure::kStop,
+      "QUORATE_DEPLOY_ON_FAILURE=stop",
+      "remove that, or its dependants would start after a failure");
+}
+
+bool CountsInstances(const Constraint& constraint) {
+  using enum Constraint::Op;
+  return constraint.op == kUnique || constraint.op == kGroupBy ||
+         constraint.op == kMaxPer ||
+         (constraint.op == kCluster && constraint.value.value_or("").empty());
+}
+
+void ValidateEveryAgent(const Scope& scope) {
+  const RunSpec& spec = scope.spec();
+  const Exclusions everywhere(scope, kModeLabel);
+  everywhere.Refuse(!NamedVolumesOf(spec).empty(),
+                    "a named volume, which is on one agent", "use a hostPath");
+  everywhere.Refuse(std::ranges::any_of(spec.constraints, CountsInstances),
+                    "a constraint that counts instances",
+                    "select agents with IS, LIKE or UNLIKE");
+  everywhere.Refuse(spec.upgrade.maximum_over_capacity > 0,
+                    "a maximumOverCapacity",
+                    "set that to 0, since an agent never has two instances");
+  everywhere.Refuse(IsIndexed(spec), kIndexedLabel,
+                    "use $HOST instead of an index");
+  everywhere.Refuse(IsSingleInstance(spec), kSingleInstanceLabel);
+}
+
+bool NamesSlot(const Env& env) {
+  return std::ranges::any_of(env, [](const auto& each) {
+    return absl::StrContains(each.second.text, kSlotTemplate);
+  });
+}
+
+bool NamesSlot(const RunSpec& spec) {
+  if (NamesSlot(spec.env)) return true;
+  if (const Pod* pod = spec.pod()) {
+    return std::ranges::any_of(
+        pod->containers, [](const auto& each) { return NamesSlot(each.env); });
+  }
+  const auto& container = spec.app()->container;
+  return container &&
+         std::ranges::any_of(container->parameters, [](const auto& each) {
+           return each.first == "hostname" &&
+                  absl::StrContains(each.second, kSlotTemplate);
+         });
+}
+
+}  // namespace
+
+void ValidateModes(const Scope& scope) {
+  const RunSpec& spec = scope.spec();
+  ValidateChoice(scope, kModeLabel, kModeLabel, {kOnceMode, kEveryAgentMode});
+  ValidateChoice(scope, kRestartLabel, kRestartLabel, {"always", "on-failure"});
+  ValidateChoice(scope, kIndexedLabel, "QUORATE_INDEX", {"true", "false"});
+  ValidateChoice(scope, kTemplatesLabel, "QUORATE_TEMPLATE", {"true", "false"});
+  if (RunsOnce(spec)) ValidateOneShot(scope);
+  if (RunsOnEveryAgent(spec)) ValidateEveryAgent(scope);
+  if (RestartsOnlyOnFailure(spec))
+    Exclusions(scope, kRestartLabel).Refuse(IsIndexed(spec), kIndexedLabel);
+  if (spec.labels.contains(kRestartLabel)) {
+    scope["labels"][kRestartLabel].Check(
+        IsReplicated(spec),
+        absl::StrCat("must be left out with the label ", kModeLabel));
+  }
+  if (UsesTemplates(spec) && NamesSlot(spec)) {
+    scope["labels"][kIndexedLabel].Check(
+        IsIndexed(spec) || RunsOnEveryAgent(spec),
+        absl::StrCat("must be 'true' in order to use ", kSlotTemplate));
+  }
+}
+
+}  // namespace quorate::marathon
