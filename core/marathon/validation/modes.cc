@@ -15,11 +15,12 @@
 namespace quorate::marathon {
 namespace {
 
-// A label that begins with `stem` is taken for a misspelling of `name`.
-void ValidateChoice(const Scope& scope, const char* name, const char* stem,
+// Also reports `name` in another case, and its likely `misspelling`.
+void ValidateChoice(const Scope& scope, const char* name,
+                    const char* misspelling,
                     std::initializer_list<absl::string_view> choices) {
   for (const auto& [key, value] : scope.spec().labels) {
-    if (!absl::StartsWithIgnoreCase(key, stem)) continue;
+    if (!absl::EqualsIgnoreCase(key, name) && key != misspelling) continue;
     const Scope label = scope["labels"][key];
     if (!label.Check(key == name,
                      absl::StrCat("is not a known label; use ", name)))
@@ -113,8 +114,10 @@ bool NamesSlot(const RunSpec& spec) {
 
 void ValidateModes(const Scope& scope) {
   const RunSpec& spec = scope.spec();
-  ValidateChoice(scope, kModeLabel, kModeLabel, {kOnceMode, kEveryAgentMode});
-  ValidateChoice(scope, kRestartLabel, kRestartLabel, {"always", "on-failure"});
+  ValidateChoice(scope, kModeLabel, "QUORATE_MODES",
+                 {kOnceMode, kEveryAgentMode});
+  ValidateChoice(scope, kRestartLabel, "QUORATE_RESTART_POLICY",
+                 {"always", "on-failure"});
   ValidateChoice(scope, kIndexedLabel, "QUORATE_INDEX", {"true", "false"});
   ValidateChoice(scope, kTemplatesLabel, "QUORATE_TEMPLATE", {"true", "false"});
   if (RunsOnce(spec)) ValidateOneShot(scope);
