@@ -15,7 +15,7 @@ CORE_ORDER = (
     "allocator dns election haproxy log",
     "auth registry store",
     "backup rights scheduler v0",
-    "executor framework_host",
+    "executor framework_host history",
     "agent chronos marathon master",
     "cli",
     "migration",

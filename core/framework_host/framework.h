@@ -43,11 +43,15 @@ struct Term {
 struct TaskLocation {
   std::string owner;  // The id of the app, pod or job, to which rights apply.
   std::string framework_id;
-  // Only for a task whose executor has the task's id. If this is empty, the
-  // master is asked.
+  // This suffices for a task whose executor has the task's id. If it is empty,
+  // the master is asked.
   std::string agent_id = {};
   // The task has a sandbox of its own within the executor's.
   bool in_task_group = false;
+  // With `agent_id`, these locate the sandbox of any other task. `directory` is
+  // below the executor's directory "runs", and is "latest" if it is empty.
+  std::string executor_id = {};
+  std::string directory = {};
 };
 
 // All that a framework does only while it leads: its scheduler driver, its

@@ -19,6 +19,8 @@ using http::PercentEncode;
 constexpr size_t kMaxAgentResponseBytes = 4 << 20;
 constexpr size_t kMaxQuotedErrorBytes = 500;
 constexpr char kNotRunning[] = "The task is not running, so it has no usage.";
+constexpr char kNoSamples[] =
+    "The agent has no samples of this task from the last hour.";
 
 // The parameters of /files/read that the caller chooses.
 std::string RangeParameters(const http::Request& request) {
@@ -32,10 +34,8 @@ std::string RangeParameters(const http::Request& request) {
 }
 
 // ResourceStatistics has numbers, and messages that only some isolators fill.
-std::string UsageJson(const json::Value& statistics) {
-  std::string text;
-  json::JsonWriter out(&text);
-  out.StartObject().Key("statistics").StartObject();
+void WriteNumbers(const json::Value& statistics, json::JsonWriter& out) {
+  out.StartObject();
   for (const auto& [key, value] : statistics.members()) {
     if (value.is_int()) {
       out.Key(key).Int(value.AsInt());
@@ -43,7 +43,23 @@ std::string UsageJson(const json::Value& statistics) {
       out.Key(key).Double(value.AsDouble());
     }
   }
-  out.EndObject().EndObject();
+  out.EndObject();
+}
+
+std::string UsageJson(const json::Value& statistics) {
+  std::string text;
+  json::JsonWriter out(&text);
+  WriteNumbers(statistics, out.StartObject().Key("statistics"));
+  out.EndObject();
+  return text;
+}
+
+std::string UsageHistoryJson(const json::Value& samples) {
+  std::string text;
+  json::JsonWriter out(&text);
+  out.StartObject().Key("history").StartArray();
+  for (const json::Value& sample : samples.items()) WriteNumbers(sample, out);
+  out.EndArray().EndObject();
   return text;
 }
 
@@ -53,9 +69,10 @@ struct TaskProxy::Exchange {
   http::Responder responder;
   TaskLocation location;
   std::string task_id;
-  std::string resource;  // "stdout", "stderr" or "usage".
+  std::string resource;  // The last part of the path.
   std::string range;
-  std::string executor_id = task_id;
+  std::string executor_id =
+      location.executor_id.empty() ? task_id : location.executor_id;
   std::string subdirectory = {};  // Of the executor's sandbox.
   io::Timer deadline = {};
   std::unique_ptr<http::ClientConnection> master = nullptr;
@@ -88,8 +105,11 @@ void TaskProxy::Serve(const Leader& leader, const rights::Caller& caller,
   const std::vector<std::string> parts =
       absl::StrSplit(absl::StripPrefix(request.path, kPrefix), '/');
   if (parts.size() != 2 ||
-      (parts[1] != "stdout" && parts[1] != "stderr" && parts[1] != "usage")) {
-    return refuse(404, "Use /quorate/tasks/TASK_ID/stdout, stderr or usage.");
+      (parts[1] != "stdout" && parts[1] != "stderr" && parts[1] != "usage" &&
+       parts[1] != "usage-history")) {
+    return refuse(
+        404,
+        "Use /quorate/tasks/TASK_ID/stdout, stderr, usage or usage-history.");
   }
   std::optional<TaskLocation> location = leader.FindTask(parts[0]);
   if (!location) return refuse(404, "This is not the id of a task.");
@@ -159,10 +179,17 @@ void TaskProxy::AskAgent(uint64_t id) {
     return Get(id, "/ui/agent/containers" + agent, kNotRunning,
                &TaskProxy::OnContainers);
   }
-  const std::string path =
-      absl::StrCat("/frameworks/", exchange.location.framework_id,
-                   "/executors/", exchange.executor_id, "/runs/latest/",
-                   exchange.subdirectory, exchange.resource);
+  if (exchange.resource == "usage-history") {
+    return Get(id,
+               absl::StrCat("/ui/agent/containers", agent,
+                            "&history=", PercentEncode(exchange.executor_id)),
+               kNoSamples, &TaskProxy::OnContainers);
+  }
+  const std::string& directory = exchange.location.directory;
+  const std::string path = absl::StrCat(
+      "/frameworks/", exchange.location.framework_id, "/executors/",
+      exchange.executor_id, "/runs/", directory.empty() ? "latest" : directory,
+      "/", exchange.subdirectory, exchange.resource);
   Get(id,
       absl::StrCat("/ui/agent/files/read", agent, "&path=", PercentEncode(path),
                    exchange.range),
@@ -177,14 +204,18 @@ void TaskProxy::OnContainers(uint64_t id, const std::string& body) {
   if (!containers.is_array()) {
     return Fail(id, 502, "The agent's list of containers is malformed.");
   }
+  const bool is_current = exchange.resource == "usage";
   for (const json::Value& each : containers.items()) {
-    if (each["framework_id"].AsString() == exchange.location.framework_id &&
-        each["executor_id"].AsString() == exchange.executor_id &&
-        each["statistics"].is_object()) {
-      return Succeed(id, UsageJson(each["statistics"]));
+    if (each["framework_id"].AsString() != exchange.location.framework_id ||
+        each["executor_id"].AsString() != exchange.executor_id) {
+      continue;
     }
+    if (is_current && each["statistics"].is_object())
+      return Succeed(id, UsageJson(each["statistics"]));
+    if (!is_current && each["history"].is_array())
+      return Succeed(id, UsageHistoryJson(each["history"]));
   }
-  Fail(id, 404, kNotRunning);
+  Fail(id, 404, is_current ? kNotRunning : kNoSamples);
 }
 
 void TaskProxy::Get(uint64_t id, std::string target,

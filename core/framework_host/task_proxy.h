@@ -27,7 +27,7 @@ namespace quorate::framework_host {
 
 class TaskProxy {
  public:
-  // Followed by "TASK_ID/stdout", "TASK_ID/stderr" or "TASK_ID/usage".
+  // Followed by "TASK_ID/" and "stdout", "stderr", "usage" or "usage-history".
   static constexpr absl::string_view kPrefix = "/quorate/tasks/";
   static constexpr size_t kMaxRequests = 128;
   static constexpr io::Duration kTimeout = std::chrono::seconds(25);

@@ -133,6 +133,10 @@ void Endpoints::AddRoutes(http::Router& router) {
   AddMonitoringRoutes(router);
   router.Add("GET", "/containers",
              [this](const Request& request, Responder responder) {
+               if (request.query.contains("history")) {
+                 return responder.Send(http::Response::Json(usage_history_.Json(
+                     request.query.at("history"), auth::ViewFilter(request))));
+               }
                const auto id = request.query.find("container_id");
                responder.Send(http::Response::Json(ContainersJson(
                    context_.snapshot().workload, context_.containerizer,

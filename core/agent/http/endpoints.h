@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/agent/containerizer/containerizer.h"
+#include "core/agent/http/usage_history.h"
 #include "core/agent/http/usage_metrics.h"
 #include "core/agent/http/views.h"
 #include "core/agent/nested/nested_api.h"
@@ -60,6 +61,9 @@ class Endpoints {
   const Context context_;
   monitoring::LoggingLevel logging_;
   UsageMetrics usage_;
+  UsageHistory usage_history_{
+      context_.clock, context_.containerizer,
+      [this]() -> const Workload& { return context_.snapshot().workload; }};
 };
 
 }  // namespace quorate::agent

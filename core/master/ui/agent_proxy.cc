@@ -20,7 +20,8 @@ http::Request RequestToAgent(absl::string_view path,
                              const http::Request& request) {
   http::Request passed{.target = std::string(path)};
   const char* separator = "?";
-  for (const char* key : {"path", "offset", "length", "rotated", "base64"}) {
+  for (const char* key :
+       {"path", "offset", "length", "rotated", "base64", "history"}) {
     const auto it = request.query.find(key);
     if (it == request.query.end()) continue;
     absl::StrAppend(&passed.target, std::exchange(separator, "&"), key, "=",

@@ -1,0 +1,21 @@
+// GET /quorate/history, which Marathon and Chronos serve alike.
+
+#ifndef QUORATE_CORE_HISTORY_VIEW_H_
+#define QUORATE_CORE_HISTORY_VIEW_H_
+
+#include "core/history/history.h"
+#include "core/http/message.h"
+#include "core/rights/caller.h"
+
+namespace quorate::history {
+
+inline constexpr char kPath[] = "/quorate/history";
+
+// Answers with the entries that `caller` may read, oldest first.
+// docs/using/events.md has the parameters.
+http::Response Answer(const History& history, const http::Request& request,
+                      const rights::Caller& caller);
+
+}  // namespace quorate::history
+
+#endif  // QUORATE_CORE_HISTORY_VIEW_H_
