@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "core/framework_host/framework_host.h"
+#include "core/history/view.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/engine.h"
+#include "core/marathon/engine/recorder.h"
 #include "core/marathon/http/api.h"
 #include "core/marathon/tasks/ids.h"
 #include "io/transport/transport.h"
@@ -41,17 +43,37 @@ class MarathonLeader final : public framework_host::Leader {
                  framework_host::FrameworkHost& host, io::Clock& clock,
                  ApiOptions options)
       : engine_(std::move(engine)),
+        host_(host),
         issuer_(std::move(issuer)),
         api_(*engine_, host, clock, std::move(options)) {}
 
   void Serve(http::Request request, http::Responder responder) override {
+    Recorder& recorder = engine_->recorder();
+    if (request.method == "GET" && request.path == history::kPath) {
+      return engine_->WhenDurable(
+          [to = std::make_shared<http::Responder>(std::move(responder)),
+           response = history::Answer(recorder.history(), request,
+                                      host_.CallerOf(request))]() mutable {
+            to->Send(std::move(response));
+          });
+    }
+    recorder.set_actor(request.principal.value_or(""));
     api_.Serve(std::move(request), std::move(responder));
+    recorder.set_actor("");
   }
 
   std::optional<framework_host::TaskLocation> FindTask(
       const std::string& task_id) const override {
     const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
     if (!parts) return std::nullopt;
+    if (const history::EndedTask* ended =
+            engine_->recorder().history().FindTask(parts->spec_id, task_id)) {
+      return framework_host::TaskLocation{.owner = parts->spec_id,
+                                          .framework_id = ended->framework_id,
+                                          .agent_id = ended->agent_id,
+                                          .executor_id = ended->executor_id,
+                                          .directory = ended->directory};
+    }
     const State& state = engine_->state();
     return framework_host::TaskLocation{
         .owner = parts->spec_id,
@@ -67,6 +89,7 @@ class MarathonLeader final : public framework_host::Leader {
 
  private:
   const std::unique_ptr<Engine> engine_;
+  framework_host::FrameworkHost& host_;
   const std::unique_ptr<Issuer> issuer_;
   Api api_;
 };

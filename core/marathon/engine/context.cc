@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/marathon/engine/recorder.h"
+
 namespace quorate::marathon {
 
 void Context::Touch(const Workload& workload) {
@@ -16,6 +18,7 @@ void Context::Save(const Workload& workload) {
 }
 
 void Context::Emit(Event event) {
+  if (recorder) recorder->OnEvent(event);
   if (!observer) return;
   event.time = clock.WallNow();
   journal.After([this, event = std::move(event)] {
@@ -25,10 +28,16 @@ void Context::Emit(Event event) {
 }
 
 void Context::Emit(Event event, const Instance& instance) {
+  if (recorder) recorder->OnEvent(event, instance);
   if (!observer) return;
   event.spec = instance.spec;
   event.instance = std::make_shared<const Instance>(instance);
   Emit(std::move(event));
+}
+
+void Context::Record(const Instance& instance, const char* kind,
+                     std::string message) {
+  if (recorder) recorder->Add(instance, kind, std::move(message));
 }
 
 }  // namespace quorate::marathon

@@ -17,6 +17,8 @@
 
 namespace quorate::marathon {
 
+class Recorder;
+
 struct Context {
   // Has the supervisor evaluate `workload` before this turn is committed.
   void Touch(const Workload& workload);
@@ -29,6 +31,9 @@ struct Context {
   // The same, with the definition and a copy of `instance` filled in.
   void Emit(Event event, const Instance& instance);
 
+  // Adds an event of a history::kind to the history of the instance's workload.
+  void Record(const Instance& instance, const char* kind, std::string message);
+
   io::Clock& clock;
   io::Random& random;
   const EngineOptions& options;
@@ -37,6 +42,7 @@ struct Context {
   std::set<std::string> touched;
   std::function<void(const Event&)> observer;
   scheduler::LaunchFailures launch_failures = {};
+  Recorder* recorder = nullptr;  // Null outside an Engine.
 };
 
 }  // namespace quorate::marathon

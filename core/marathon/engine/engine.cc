@@ -21,6 +21,7 @@
 #include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/offer_demand.h"
 #include "core/marathon/engine/reconciler.h"
+#include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/reservations.h"
 #include "core/marathon/engine/room_requests.h"
 #include "core/marathon/engine/stranded.h"
@@ -119,6 +120,7 @@ class Engine::Core final : public scheduler::Scheduler {
     early_stops.Watch();
     room.Watch();
     demand.Flush();
+    recorder.Flush();
   }
 
   io::Environment& environment_;
@@ -136,6 +138,7 @@ class Engine::Core final : public scheduler::Scheduler {
   int64_t refused_calls = 0;
   Journal journal;
   Context context;
+  Recorder recorder{context};
   scheduler::Driver driver;
   CallQueue calls;
   Killer killer;
@@ -190,6 +193,7 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
     bool returned = false;
     for (const mesos::v1::Offer& offer : event.offers().offers()) {
       returned |= tracker.suspicions().OnOffer(offer.agent_id().value());
+      recorder.RememberHost(offer.agent_id().value(), offer.hostname());
     }
     if (returned) OnAgentReturned();
     stranded.OnOffers(event.offers());
@@ -197,6 +201,8 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
     launcher.OnOffers(event.offers());
   } else if (event.has_inverse_offers()) {
     maintenance.OnInverseOffers(event.inverse_offers());
+  } else if (event.has_failure() && !event.failure().has_executor_id()) {
+    recorder.OnAgentRemoved(event.failure().agent_id().value());
   } else if (event.has_update()) {
     ++status_updates;
     reservations.OnStatus(event.update().status());
@@ -256,6 +262,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
       std::make_unique<Core>(environment, store, master, std::move(options),
                              std::move(state), std::move(abdicate));
   RETURN_IF_ERROR(core->transfers.Load(store.state()));
+  core->recorder.history().Load(store.state());
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }
@@ -317,7 +324,9 @@ absl::Status Engine::Promote(const std::string& id, bool force) {
     return absl::NotFoundError(
         absl::StrCat("There is no app or pod '", id, "'"));
   }
-  return core_->deployer.Promote(*workload, force);
+  RETURN_IF_ERROR(core_->deployer.Promote(*workload, force));
+  recorder().Add({id, history::kind::kRequested, "promote the canaries"});
+  return absl::OkStatus();
 }
 
 void Engine::Move(const Instance& instance, const std::string& destination) {
@@ -341,7 +350,9 @@ void Engine::Kill(const std::vector<const Instance*>& instances) {
   for (const Instance* each : instances)
     task_ids.insert(each->tasks.front().id);
   for (const std::string& task_id : task_ids) {
-    core_->tracker.Decommission(*core_->state->FindByTask(task_id));
+    Instance& instance = *core_->state->FindByTask(task_id);
+    recorder().Add(instance, history::kind::kRequested, "kill an instance");
+    core_->tracker.Decommission(instance);
   }
 }
 
@@ -411,6 +422,8 @@ std::string Engine::WaitReason(const Workload& workload) const {
 }
 
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
+
+Recorder& Engine::recorder() { return core_->recorder; }
 
 Transfers& Engine::transfers() { return core_->transfers; }
 

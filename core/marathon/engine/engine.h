@@ -43,6 +43,7 @@ struct Adoption;
 class FileStore;
 class NameServers;
 class NamedVolumes;
+class Recorder;
 class Transfers;
 class VolumeSurvey;
 
@@ -150,6 +151,7 @@ class Engine {
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();
+  Recorder& recorder();
   FileStore& files();
 
   // Events are built only while there is an observer. Null removes it.

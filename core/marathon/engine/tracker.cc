@@ -11,6 +11,7 @@
 #include "core/marathon/engine/failures.h"
 #include "core/marathon/engine/network_publisher.h"
 #include "core/marathon/engine/one_shots.h"
+#include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/status.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
@@ -35,6 +36,10 @@ constexpr io::Duration kTimeToConfirm = std::chrono::seconds(15);
 // True if the task may be running, and a KILL call can reach it.
 bool IsKillable(Condition condition) {
   return condition < Condition::kUnreachable;
+}
+
+bool IsOutOfReach(const Instance& instance) {
+  return instance.unreachable_since || instance.inactive;
 }
 
 // No value for a task that an operator has killed.
@@ -129,6 +134,12 @@ void Tracker::Decommission(Instance& instance) {
 }
 
 void Tracker::SetEvacuating(Instance& instance, bool evacuating) {
+  if (evacuating && !instance.decommissioned) {
+    context_.Record(instance, history::kind::kMoving,
+                    instance.move_requested
+                        ? "a drain or a rebalancing moves it off this host"
+                        : "it leaves this host before the maintenance");
+  }
   Update(instance, [&] { instance.evacuating = evacuating; });
 }
 
@@ -201,12 +212,15 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
                            size_t index) {
   const Task& task = instance.tasks[index];
   const bool was_reachable = !instance.unreachable_since;
+  const Condition before = task.condition;
   StatusEffect effect;
   Update(instance, [&] {
     effect = ApplyStatus(status, instance, index, context_.clock.WallNow());
     if (!was_reachable && !instance.unreachable_since) instance.expired = false;
   });
   suspicions_.OnReported(instance);
+  if (context_.recorder)
+    context_.recorder->OnStatus(status, instance, task, before);
   if (effect.task_changed || !effect.changed_checks.empty()) {
     context_.journal.Save(instance);
     context_.Emit({.type = Type::kStatusUpdate, .task = index}, instance);
@@ -360,7 +374,12 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const Condition condition = instance.condition();
   const std::optional<bool> healthy = instance.healthy();
   const auto published = NetworkPublisher::StateOf(instance);
+  const bool was_away = IsOutOfReach(instance);
   workload.instances.Update(instance, change);
+  if (context_.recorder && IsOutOfReach(instance) != was_away &&
+      !IsTerminal(instance.condition())) {
+    context_.recorder->OnReachability(instance, /*reachable=*/was_away);
+  }
   if (instance.availability() != availability ||
       NetworkPublisher::StateOf(instance) != published)
     context_.Touch(workload);
@@ -452,6 +471,8 @@ void Tracker::OnTimeout(Instance& instance) {
   if (!instance.unreachable_since) {
     LOG(WARNING) << "killing instance " << instance.id
                  << ": it did not start within --task_launch_timeout";
+    context_.Record(instance, history::kind::kFailed,
+                    "it did not start within --task_launch_timeout");
     RecordEnding(context_, instance, instance.tasks.front(), Ending::kCrashed,
                  Condition::kKilled,
                  "The task did not start within --task_launch_timeout");
@@ -485,6 +506,7 @@ void Tracker::KillTasks(const Instance& instance) {
 }
 
 void Tracker::Expunge(const Instance& instance) {
+  if (context_.recorder) context_.recorder->OnExpunged(instance);
   monitor_.Forget(instance);
   timeouts_.erase(instance.id);
   context_.journal.Delete(instance);

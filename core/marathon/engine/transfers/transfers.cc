@@ -7,9 +7,11 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/marathon/engine/recorder.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
@@ -160,6 +162,21 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   record.set_finished_at(context_.WallSeconds());
   LOG(INFO) << "transfer " << record.id() << " of " << record.volume()
             << " has ended: " << absl::CHexEscape(status.ToString());
+  if (Recorder* recorder = context_.engine.recorder) {
+    // An error may name the repository, which only administrators see.
+    recorder->Add(
+        {.subject = record.volume(),
+         .kind =
+             status.ok() ? history::kind::kTransferred : history::kind::kFailed,
+         .message = absl::StrCat(
+             "volume ",
+             absl::AsciiStrToLower(records::Transfer::Kind_Name(record.kind())),
+             record.kind() == record.MOVE && !record.to().empty()
+                 ? " to " + record.to()
+                 : "",
+             status.ok() ? "" : "; 'mesos volume show' has the error"),
+         .host = record.from()});
+  }
   if (record.kind() == record.BACKUP) {
     plans_.OnBackupEnded(record);
     if (!record.scheduled())
