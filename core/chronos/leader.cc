@@ -15,6 +15,7 @@
 #include "core/chronos/http/views.h"
 #include "core/client/tasks.h"
 #include "core/framework_host/framework_host.h"
+#include "core/history/view.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
@@ -52,6 +53,7 @@ Leader::Leader(const Process& process, store::Store& store)
 
 absl::Status Leader::Start() {
   RETURN_IF_ERROR(engine_.Recover(store_.state()));
+  history_.Load(store_.state());
   LOG(INFO) << "loaded " << engine_.table().jobs().size() << " jobs";
   ArmWakeTimer();
   session_.Start();
@@ -74,10 +76,13 @@ void Leader::Serve(http::Request request, http::Responder responder) {
     return responder.Send(http::Response::Json(FactsJson(
         process_.options, engine_.table(), process_.shell.CallerOf(request))));
   }
+  const rights::Caller caller = process_.shell.CallerOf(request);
   http::Response response =
-      HandleRequest(request, process_.options.defaults, Advance(), engine_,
-                    io::UrlPrefix(process_.environment.network()),
-                    process_.shell.CallerOf(request));
+      request.method == "GET" && request.path == history::kPath
+          ? history::Answer(history_, request, caller)
+          : HandleRequest(
+                request, process_.options.defaults, Advance(), engine_,
+                io::UrlPrefix(process_.environment.network()), caller);
   // A job that has just been posted may be due at once.
   Advance();
   // Reads wait as well, so that no client sees what a failover could undo, or
@@ -94,6 +99,11 @@ std::optional<framework_host::TaskLocation> Leader::FindTask(
   if (!id.is_run()) return std::nullopt;
   framework_host::TaskLocation location{std::string(id.name),
                                         engine_.table().framework_id()};
+  if (const history::EndedTask* ended =
+          history_.FindTask(history::kJobPrefix + location.owner, task_id)) {
+    location.framework_id = ended->framework_id;
+    location.agent_id = ended->agent_id;
+  }
   const Job* job = engine_.table().Find(location.owner);
   if (job == nullptr) return location;
   for (const auto* runs : {&job->open_runs, &job->history}) {
@@ -130,6 +140,11 @@ void Leader::Commit(std::function<void()> then) {
   store::Transaction changes = engine_.table().TakeChanges();
   if (!changes.empty()) changes_.Notify();
   Outbox outbox = engine_.TakeOutbox();
+  for (history::Event& event : outbox.events) {
+    event.subject.insert(0, history::kJobPrefix);
+    history_.Add(std::move(event), process_.environment.clock().WallNow());
+  }
+  history_.TakeChanges(changes);
   std::vector<std::string> bodies;
   if (process_.notifier != nullptr) {
     for (const Notification& notification : outbox.notifications) {

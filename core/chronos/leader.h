@@ -12,6 +12,7 @@
 #include "core/chronos/mesos/session.h"
 #include "core/chronos/options.h"
 #include "core/framework_host/framework.h"
+#include "core/history/history.h"
 #include "core/store/store.h"
 #include "core/web/change_stream.h"
 #include "io/environment.h"
@@ -61,6 +62,7 @@ class Leader final : public framework_host::Leader, private Session::Host {
   const Process process_;
   store::Store& store_;
   Engine engine_;
+  history::History history_;
   Session session_;
   web::ChangeStream changes_;
   auth::RequestShares streams_{"event streams",

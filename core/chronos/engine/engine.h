@@ -56,6 +56,9 @@ class Engine {
   TaskTracker& tasks() { return tasks_; }
   JobEditor& editor() { return editor_; }
 
+  void Record(history::Event event) {
+    outbox_.events.push_back(std::move(event));
+  }
   Outbox TakeOutbox() { return std::exchange(outbox_, {}); }
 
  private:

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "core/history/event.h"
+
 namespace quorate::chronos {
 
 struct TaskRef {
@@ -23,6 +25,8 @@ struct Notification {
 struct Outbox {
   std::vector<TaskRef> kills;
   std::vector<Notification> notifications;
+  // These are stored with the changes. Their subjects are the names of jobs.
+  std::vector<history::Event> events;
 };
 
 // Events since the process started.

@@ -175,6 +175,10 @@ void RunLedger::Record(Job& job, Run& run, Run::State outcome,
   } else if (outcome == Run::MISSED) {
     const int64_t count = std::max<int64_t>(run.range_count(), 1);
     counters_.missed += count;
+    outbox_.events.push_back(
+        {job.name(), history::kind::kMissed,
+         count == 1 ? run.reason()
+                    : absl::StrCat(count, " runs: ", run.reason())});
     job.state.set_missed_count(job.state.missed_count() + count);
   } else {
     CountError(job, run, now);
@@ -233,6 +237,8 @@ void RunLedger::Disable(Job& job, absl::string_view reason) {
   definition.set_disabled(true);
   table_.Define(std::move(definition));
   LOG(INFO) << "disabled job " << job.name() << ": " << reason;
+  outbox_.events.push_back(
+      {job.name(), history::kind::kSuspended, std::string(reason)});
   outbox_.notifications.push_back(
       {job.name(), "disabled", absl::StrCat("disabled: ", reason)});
 }

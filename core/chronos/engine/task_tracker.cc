@@ -53,6 +53,32 @@ bool IsPreemptible(const Job& job, const Run& run) {
          Mutated(NamedBug("chronos.preempts_any_job"));
 }
 
+const char* KindOfEnd(const TaskUpdate& update) {
+  if (update.out_of_memory) return history::kind::kOutOfMemory;
+  switch (update.fate) {
+    case TaskFate::kFinished:
+      return history::kind::kFinished;
+    case TaskFate::kFailed:
+    case TaskFate::kInvalid:
+      return history::kind::kFailed;
+    case TaskFate::kKilled:
+      return history::kind::kStopped;
+    default:
+      return history::kind::kLost;
+  }
+}
+
+history::Event EndOf(const Job& job, const Run& run, const char* kind,
+                     std::string message) {
+  const Attempt& attempt = LastAttempt(run);
+  return {.subject = job.name(),
+          .kind = kind,
+          .message = std::move(message),
+          .host = attempt.hostname(),
+          .task = {
+              {attempt.task_id(), attempt.framework_id(), attempt.agent_id()}}};
+}
+
 }  // namespace
 
 void TaskTracker::Recover() {
@@ -129,6 +155,10 @@ void TaskTracker::OnUpdate(const TaskUpdate& update, Millis now) {
     run.set_wake_ms(now + ToMillis(policy_.unreachable_timeout));
   } else if (!IsAlive(update.fate)) {
     attempt.set_ended_ms(now);
+    outbox_.events.push_back(EndOf(
+        job, run, KindOfEnd(update),
+        absl::StrCat(run.giving_way() ? "preempted for a service: " : "",
+                     update.message.empty() ? update.state : update.message)));
     tasks_.erase(tracked);
     OnAttemptEnded(job, run, update.fate, was_delivered, now);
   } else if (update.fate == TaskFate::kRunning && attempt.started_ms() == 0) {
@@ -206,6 +236,9 @@ void TaskTracker::OnTime(Job& job, Millis now) {
       ledger_.Close(job, run, Run::MISSED,
                     "it could not be launched within its epsilon", now);
     } else {
+      outbox_.events.push_back(
+          EndOf(job, run, history::kind::kLost,
+                "given up while its host was unreachable"));
       Orphan(run);
       ledger_.Close(job, run, Run::LOST,
                     "its agent stayed unreachable; the task is killed if the "
@@ -264,7 +297,10 @@ std::vector<const Run*> TaskTracker::Preemptible() const {
 
 void TaskTracker::Abandon(Job& job) {
   for (const auto& [number, run] : job.open_runs) {
-    if (run.state() == Run::RUNNING) Orphan(run);
+    if (run.state() != Run::RUNNING) continue;
+    outbox_.events.push_back(
+        EndOf(job, run, history::kind::kStopped, "its job was deleted"));
+    Orphan(run);
   }
 }
 

@@ -41,6 +41,7 @@ struct TaskUpdate {
   TaskFate fate = TaskFate::kUnknown;
   std::string state;  // "TASK_RUNNING"
   std::string message;
+  bool out_of_memory = false;
 };
 
 struct Placement {

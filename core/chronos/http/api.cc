@@ -61,6 +61,12 @@ struct Call {
                                defaults.user);
   }
 
+  void Record(const std::string& name, const char* kind,
+              std::string message) const {
+    engine.Record(
+        {name, kind, std::move(message), request.principal.value_or("")});
+  }
+
   std::string Query(const std::string& key) const {
     const auto found = request.query.find(key);
     return found == request.query.end() ? "" : found->second;
@@ -126,8 +132,17 @@ Result PutJob(const Call& call, bool dependent) {
     warnings.push_back(
         absl::StrCat("its counters start at 0: ", counters.status().message()));
   }
+  const Job* existing = call.engine.table().Find(name);
+  const std::string before =
+      existing ? existing->definition.SerializeAsString() : "";
   RETURN_IF_ERROR(call.engine.editor().Put(
       *std::move(job), call.now, counters.value_or(PostedCounters())));
+  const JobDefinition& stored = call.engine.table().Find(name)->definition;
+  if (stored.SerializeAsString() != before) {
+    call.Record(
+        name, existing ? history::kind::kChanged : history::kind::kCreated,
+        stored.disabled() ? "new definition, disabled" : "new definition");
+  }
   LOG_IF(INFO, LogsInfo()) << "stored job " << name;
   return StoredWithWarnings(name, std::move(warnings));
 }
@@ -199,6 +214,7 @@ Result RunNow(const Call& call) {
     RETURN_IF_ERROR(call.Authorize(call.job->definition));
   }
   RETURN_IF_ERROR(CheckRunShare(call.caller, call.engine.table(), *call.job));
+  call.Record(call.segment, history::kind::kRequested, "run now");
   call.engine.ledger().OpenManualRun(*call.job, call.Query("arguments"),
                                      call.now);
   return NoContent();
@@ -220,18 +236,22 @@ Result DeleteJob(const Call& call) {
         "; change or delete those jobs first, or pass force=true (--force)"));
   }
   call.affected.insert(children.begin(), children.end());
+  call.Record(call.segment, history::kind::kDeleted,
+              "the definition is removed");
   call.engine.editor().Delete(*call.job, call.now);
   LOG_IF(INFO, LogsInfo()) << "deleted job " << call.segment;
   return NoContent();
 }
 
 Result MarkSucceeded(const Call& call) {
+  call.Record(call.segment, history::kind::kRequested, "mark as successful");
   call.engine.ledger().MarkSucceeded(*call.job, call.now);
   return http::Response::Ok(
       absl::StrCat("marked job ", call.segment, " as successful: true"), kText);
 }
 
 Result KillTasks(const Call& call) {
+  call.Record(call.segment, history::kind::kRequested, "kill its runs");
   call.engine.tasks().KillRuns(*call.job, call.now);
   return NoContent();
 }

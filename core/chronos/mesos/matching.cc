@@ -125,7 +125,9 @@ TaskUpdate ToTaskUpdate(const TaskStatus& status) {
   return {.task = {status.task_id().value(), status.agent_id().value()},
           .fate = FateOf(status),
           .state = mesos::v1::TaskState_Name(status.state()),
-          .message = MessageOf(status)};
+          .message = MessageOf(status),
+          .out_of_memory = status.reason() ==
+                           TaskStatus::REASON_CONTAINER_LIMITATION_MEMORY};
 }
 
 }  // namespace quorate::chronos
