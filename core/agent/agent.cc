@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/app_files/download_step.h"
 #include "core/agent/auth/agent_gate.h"
 #include "core/agent/auth/ticket_guard.h"
 #include "core/agent/checkpoint/store.h"
@@ -46,6 +47,7 @@
 #include "core/resources/attributes.h"
 #include "core/resources/domain/domain.h"
 #include "core/v0/agent_id.h"
+#include "core/volume_protocol/files/file_options.h"
 #include "core/wire/port.h"
 
 namespace quorate::agent {
@@ -78,16 +80,42 @@ std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
   return steps;
 }
 
-// Sets `member` when the step that has one is created.
-std::vector<LaunchStepFactory> FindingOverlay(
-    std::vector<LaunchStepFactory> steps, OverlayMember*& member) {
+// The parts of the launch steps that get messages. The containerizer owns them.
+struct StepReceivers {
+  OverlayMember* overlay = nullptr;
+  LaunchStep* images = nullptr;
+  FileDownloadStep* files = nullptr;
+};
+
+// Adds the step for uploaded files, and fills in `receivers` when the steps are
+// created.
+std::vector<LaunchStepFactory> WithReceivers(
+    std::vector<LaunchStepFactory> steps, Registration& registration,
+    StepReceivers& receivers) {
   for (LaunchStepFactory& factory : steps) {
-    factory = [factory, &member](io::Environment& environment) {
+    factory = [factory, &receivers](io::Environment& environment) {
       auto step = factory(environment);
-      if (member == nullptr) member = step->overlay_member();
+      if (receivers.overlay == nullptr)
+        receivers.overlay = step->overlay_member();
+      if (step->features().contains(Feature::kImage))
+        receivers.images = step.get();
       return step;
     };
   }
+  const auto send = [&registration](const std::string& framework_id,
+                                    const std::string& data) {
+    wire::AgentMessage envelope;
+    wire::FrameworkMessage& out = *envelope.mutable_executor_message();
+    out.mutable_framework_id()->set_value(framework_id);
+    out.mutable_executor_id()->set_value(volumes::kFilesChannel);
+    out.set_data(data);
+    registration.Send(envelope);
+  };
+  steps.emplace_back([send, &receivers](io::Environment& environment) {
+    auto step = std::make_unique<FileDownloadStep>(environment.clock(), send);
+    receivers.files = step.get();
+    return step;
+  });
   return steps;
 }
 
@@ -181,7 +209,7 @@ class Agent::Core final : private Registration::Listener,
   Registration registration_;
   Sandboxes sandboxes_;
   Consoles consoles_;
-  OverlayMember* overlay_ = nullptr;  // A launch step owns it.
+  StepReceivers steps_;
   VolumeService volumes_;
   Containerizer containerizer_;
   Executors executors_;
@@ -189,7 +217,8 @@ class Agent::Core final : private Registration::Listener,
   Operations operations_;
   Inquiries inquiries_{{environment_, executors_.workload(), operations_,
                         containerizer_, consoles_, options_.work_dir,
-                        std::bind_front(&Registration::Send, &registration_)}};
+                        std::bind_front(&Registration::Send, &registration_),
+                        steps_.images}};
   Drain drain_;
   Commands commands_;
   Recovery recovery_;
@@ -227,9 +256,9 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                 .send = std::bind_front(&Registration::Send, &registration_)}),
       containerizer_(
           environment, options_.isolation, store_.paths().Meta() + "/nested",
-          FindingOverlay(LaunchSteps(options_, consoles_, volumes_.table(),
-                                     SecretsContext()),
-                         overlay_),
+          WithReceivers(LaunchSteps(options_, consoles_, volumes_.table(),
+                                    SecretsContext()),
+                        registration_, steps_),
           options_.work_dir),
       executors_(ExecutorsContext()),
       disk_({.environment = environment,
@@ -540,8 +569,8 @@ void Agent::Core::OnRegistered(const std::string& agent_id) {
   if (disk_.full()) registration_.SendPong();
   executors_.OnMasterUp();
   operations_.OnMasterUp(agent_id);
-  if (overlay_ != nullptr) {
-    overlay_->OnRegistered([this](const std::string& report) {
+  if (steps_.overlay != nullptr) {
+    steps_.overlay->OnRegistered([this](const std::string& report) {
       wire::AgentMessage message;
       message.set_network_report(report);
       registration_.Send(message);
@@ -565,13 +594,17 @@ void Agent::Core::OnDisconnected() {
 
 void Agent::Core::OnMessage(wire::AgentMessage message) {
   if (message.has_network_update()) {
-    if (overlay_ != nullptr)
-      overlay_->OnUpdate(message.network_update().update());
+    if (steps_.overlay != nullptr)
+      steps_.overlay->OnUpdate(message.network_update().update());
     return;
   }
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
   if (volumes_.OnMessage(message.framework_message())) return;
   if (inquiries_.OnMessage(message.framework_message())) return;
+  if (const wire::FrameworkMessage& sent = message.framework_message();
+      sent.executor_id().value() == volumes::kFilesChannel) {
+    return steps_.files->OnMessage(sent.framework_id().value(), sent.data());
+  }
   // The registration reconciles the messages that are dropped.
   if (!commands_.Add(std::move(message))) registration_.Reconnect();
 }

@@ -1,9 +1,11 @@
 #include "core/executor/task_checks.h"
 
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/api/task_validation.h"
+#include "core/launch_spec/image_health.h"
 
 namespace quorate::executor {
 namespace {
@@ -13,6 +15,8 @@ using mesos::v1::CheckStatusInfo;
 using mesos::v1::HealthCheck;
 using mesos::v1::NetworkInfo;
 using mesos::v1::TaskStatus;
+
+constexpr io::Duration kIntervalAtStart = std::chrono::seconds(1);
 
 // For a task that has run for `age`.
 template <typename Check>
@@ -182,6 +186,8 @@ void TaskChecks::OnHealthResult(const ProbeResult& result) {
   const std::string failure = Failure(task_.health_check(), result);
   const Health::Action action =
       health_->OnResult(clock_.Now(), failure.empty());
+  if (!health_->healthy().has_value() && container_.ProbesOftenAtStart())
+    health_loop_->Hasten(kIntervalAtStart);
   if (action == Health::Action::kNone) return;
   listener_->OnCheckChanged(TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED,
                             failure);

@@ -9,9 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/command_tasks/check_probe.h"
+#include "core/agent/command_tasks/image_check.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/api/task_validation.h"
 #include "core/base/mutation.h"
+#include "core/launch_spec/image_health.h"
 
 namespace quorate::agent {
 namespace {
@@ -118,6 +120,7 @@ void CommandTask::Restore(const TaskRecord& saved, bool exited) {
 
 void CommandTask::Resume() {
   if (exited_ || runner().ended() || !std::exchange(restored_, false)) return;
+  UseImageHealth();
   runner().Resume();
   if (!record().abandoned()) runner().CatchUp(LastStatus());
   OnStarted();
@@ -127,9 +130,21 @@ void CommandTask::Resume() {
 void CommandTask::OnStarted() {
   if (runner().ended()) return;
   restored_ = false;
+  UseImageHealth();
   PrepareStandIn();
   listener()->OnStarted();
   if (!std::exchange(needs_stand_in_, true)) context_.stand_in.AddTask();
+}
+
+void CommandTask::UseImageHealth() {
+  const auto* launch = context_.containerizer.Find(container_id());
+  if (launch == nullptr || launch->image_health == nullptr) return;
+  *record().mutable_task()->mutable_health_check() =
+      CombineChecks(*launch->image_health, task().info.health_check());
+}
+
+bool CommandTask::ProbesOftenAtStart() const {
+  return launch_spec::UsesImageHealth(task().info);
 }
 
 void CommandTask::PrepareStandIn() {
@@ -212,6 +227,8 @@ void CommandTask::Release() {
 
 std::unique_ptr<Probe> CommandTask::RunCommand(const CommandInfo& command,
                                                Probe::Done done) {
+  if (!command.has_value() && launch_spec::UsesImageHealth(task().info))
+    return NewPassingProbe(context_.environment.clock(), std::move(done));
   return RunInside(command, /*network_only=*/false, std::move(done));
 }
 

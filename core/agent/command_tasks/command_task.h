@@ -71,6 +71,7 @@ class CommandTask final : public executor::RecordedTask {
   // TaskContainer
   void Destroy() override;
   bool HasExited() const override;
+  bool ProbesOftenAtStart() const override;
   std::unique_ptr<executor::Probe> RunCommand(
       const mesos::v1::CommandInfo& command,
       executor::Probe::Done done) override;
@@ -88,6 +89,7 @@ class CommandTask final : public executor::RecordedTask {
   Task& task() const { return owner_.tasks.begin()->second; }
   mesos::v1::TaskStatus LastStatus() const;
   void Retry(mesos::v1::TaskStatus status);
+  void UseImageHealth();
   // Lets the stand-in continue the running task.
   void PrepareStandIn();
   std::unique_ptr<executor::Probe> RunInside(mesos::v1::CommandInfo command,

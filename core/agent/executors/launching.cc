@@ -11,6 +11,7 @@
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
 #include "core/flags/values.h"
+#include "core/launch_spec/image_health.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/upid.h"
 
@@ -152,6 +153,7 @@ ContainerConfig ConfigOf(const TaskInfo& task, const ExecutorInfo& executor) {
 // Makes the container of a command executor run the task in its place.
 void RunTaskDirectly(const TaskInfo& task, ContainerConfig* config) {
   config->kind = ContainerConfig::Kind::kTask;
+  config->uses_image_health = launch_spec::UsesImageHealth(task);
   config->command = task.command();
   config->container = task.container();
   config->volumes.clear();

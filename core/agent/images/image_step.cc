@@ -1,5 +1,8 @@
 #include "core/agent/images/image_step.h"
 
+#include <glog/logging.h>
+
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -24,6 +27,30 @@ constexpr size_t kMaxDockerConfigBytes = 1 << 20;
 // Each report becomes a status update, which is checkpointed.
 constexpr io::Duration kFirstProgressDelay = std::chrono::seconds(3);
 constexpr io::Duration kProgressInterval = std::chrono::seconds(5);
+constexpr size_t kMaxEarlyPulls = 1024;
+constexpr io::Duration kEarlyPullAbandonedAfter = std::chrono::minutes(1);
+
+// The defaults are Docker's.
+std::shared_ptr<const mesos::v1::HealthCheck> HealthCheckOf(
+    const StoredImage& image) {
+  const StoredImage::Health& health = image.health();
+  const auto seconds = [](int64_t nanoseconds, double otherwise) {
+    return nanoseconds > 0 ? static_cast<double>(nanoseconds) / 1e9 : otherwise;
+  };
+  auto check = std::make_shared<mesos::v1::HealthCheck>();
+  check->set_interval_seconds(seconds(health.interval_ns(), 30));
+  check->set_timeout_seconds(seconds(health.timeout_ns(), 30));
+  check->set_grace_period_seconds(seconds(health.start_period_ns(), 0));
+  check->set_consecutive_failures(
+      health.retries() > 0 ? std::min<int64_t>(health.retries(), INT32_MAX)
+                           : 3);
+  if (health.arguments().empty()) return check;
+  mesos::v1::CommandInfo& command = *check->mutable_command();
+  command.set_shell(false);
+  command.set_value(health.arguments(0));
+  *command.mutable_arguments() = health.arguments();
+  return check;
+}
 
 absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
                                               const ImageOptions& options) {
@@ -139,11 +166,11 @@ void ImageStep::Prepare(Launch& launch, Done done) {
   const std::string& id = launch.config.id;
   acquiring_[id] = {.launch = &launch, .done = std::move(done)};
   ReportProgressAfter(id, kFirstProgressDelay);
-  if (store_.is_open()) return ReadCredentials(launch);
+  if (store_.is_open()) return AcquireAndMount(launch);
   Open([this, id, &launch](const absl::Status& opened) {
     if (!acquiring_.contains(id)) return;
     if (!opened.ok()) return Finish(id, opened);
-    ReadCredentials(launch);
+    AcquireAndMount(launch);
   });
 }
 
@@ -189,30 +216,82 @@ void ImageStep::FindRootChanges(std::vector<Launch*> launches,
       });
 }
 
-void ImageStep::ReadCredentials(const Launch& launch) {
+void ImageStep::AcquireAndMount(const Launch& launch) {
   const std::string& id = launch.config.id;
-  const auto request = RequestOf(launch.config.container, options_.images);
-  if (!request.ok()) return Finish(id, request.status());
+  Acquire(id, launch, [this, id](const absl::StatusOr<StoredImage>& image) {
+    image.ok() ? Mount(id, *image) : Finish(id, image.status());
+  });
+}
+
+void ImageStep::Acquire(const std::string& id, const Launch& launch,
+                        const ImageStore::OnImage& done) {
+  auto request = RequestOf(launch.config.container, options_.images);
+  if (!request.ok()) return done(request.status());
+  request->with_health = launch.config.uses_image_health;
+  const auto is_wanted = [this, id] {
+    return acquiring_.contains(id) || early_pulls_.contains(id);
+  };
   queue_.Run(
       [container = launch.config.container, sandbox = SandboxOf(launch),
        request = *request](io::Disk& disk) {
         return CredentialsOf(disk, container, sandbox, request);
       },
-      [this, id, request = *request](absl::StatusOr<std::string> credentials) {
-        if (!acquiring_.contains(id)) return;
+      [this, id, done, is_wanted,
+       request = *request](absl::StatusOr<std::string> credentials) {
+        if (!is_wanted()) return;
         if (!credentials.ok()) {
-          return Finish(id, Annotate("Cannot use the registry credentials",
-                                     credentials.status()));
+          return done(Annotate("Cannot use the registry credentials",
+                               credentials.status()));
         }
+        ImageStore::Request complete = request;
+        complete.credentials = *std::move(credentials);
         store_.Acquire(
-            id,
-            {request.reference, *std::move(credentials), request.force_pull},
-            [this, id](const absl::StatusOr<StoredImage>& image) {
-              if (!acquiring_.contains(id)) return;
-              if (!image.ok()) return Finish(id, image.status());
-              Mount(id, *image);
+            id, std::move(complete),
+            [done, is_wanted](const absl::StatusOr<StoredImage>& image) {
+              if (is_wanted()) done(image);
             });
       });
+}
+
+absl::StatusOr<std::string> ImageStep::PullAhead(const std::string& id,
+                                                 const Launch& future) {
+  if (!early_pulls_.contains(id)) {
+    if (!store_.is_open())
+      return "";  // A launch opens it, or says why it cannot.
+    if (early_pulls_.size() >= kMaxEarlyPulls) return "Waiting for other pulls";
+    early_pulls_.try_emplace(id);
+    Acquire(id, future, [this, id](const absl::StatusOr<StoredImage>& image) {
+      early_pulls_.at(id).result = image.status();
+    });
+  }
+  EarlyPull& pull = early_pulls_.at(id);
+  pull.abandoned = clock_.RunAfter(kEarlyPullAbandonedAfter, [this, id] {
+    store_.Release(id);
+    early_pulls_.erase(early_pulls_.find(id));
+  });
+  if (pull.result) {
+    RETURN_IF_ERROR(*pull.result);
+    return "";
+  }
+  const std::string progress = store_.Progress(id);
+  return progress.empty() ? "Starting the pull" : progress;
+}
+
+// The rest of the recovery follows on the same queue, and so waits for this.
+void ImageStep::RecoverHealth(const std::vector<Launch*>& live) {
+  for (Launch* launch : live) {
+    if (!launch->config.uses_image_health) continue;
+    removal_queue_.Run(
+        [bundle = options_.BundleDir(launch->config.id)](io::Disk& disk) {
+          return ReadBundleImage(disk, bundle);
+        },
+        [launch](const absl::StatusOr<StoredImage>& image) {
+          LOG_IF(WARNING, !image.ok())
+              << "the health check of " << launch->config.id
+              << " will fail: " << image.status();
+          if (image.ok()) launch->image_health = HealthCheckOf(*image);
+        });
+  }
 }
 
 void ImageStep::Mount(const std::string& id, const StoredImage& image) {
@@ -222,6 +301,8 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
   }
   Launch* const launch = acquiring_.at(id).launch;
   if (image.keeps_digest()) launch->image_digest = "sha256:" + image.id();
+  if (launch->config.uses_image_health)
+    launch->image_health = HealthCheckOf(image);
   queue_.Run(
       [this, bundle = options_.BundleDir(id), layers,
        record = image.SerializeAsString()](io::Disk& disk) {
@@ -283,6 +364,7 @@ void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {
     if (HasImage(launch->config.container))
       survivors_.insert(launch->config.id);
   }
+  RecoverHealth(live);
   removal_queue_.Run(
       [this, live = IdsOf(live)](io::Disk& disk) {
         const auto ids = ListIfPresent(disk, options_.BundlesDir());

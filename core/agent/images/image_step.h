@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,12 +41,18 @@ class ImageStep final : public LaunchStep {
   void Cleanup(const Launch& launch, Done done) override;
   void Recover(const std::vector<Launch*>& live, Done done) override;
   void AddMetrics(metrics::Metrics& metrics) override;
+  absl::StatusOr<std::string> PullAhead(const std::string& id,
+                                        const Launch& future) override;
 
  private:
   struct Acquisition {
     Launch* launch = nullptr;
     Done done;
     io::Timer progress;
+  };
+  struct EarlyPull {
+    std::optional<absl::Status> result;
+    io::Timer abandoned;
   };
 
   // Loads the images of the surviving containers, then opens the store. It is
@@ -54,7 +61,11 @@ class ImageStep final : public LaunchStep {
   void ReportProgressAfter(const std::string& id, io::Duration delay);
   void FindRootChanges(std::vector<Launch*> launches,
                        std::function<void()> done);
-  void ReadCredentials(const Launch& launch);
+  void RecoverHealth(const std::vector<Launch*>& live);
+  void AcquireAndMount(const Launch& launch);
+  // Does not call back once the launch or early pull `id` has been given up.
+  void Acquire(const std::string& id, const Launch& launch,
+               const ImageStore::OnImage& done);
   void Mount(const std::string& id, const StoredImage& image);
   void Finish(const std::string& id, const absl::Status& status);
   absl::Status RemoveBundle(io::Disk& disk, const std::string& id) const;
@@ -65,6 +76,7 @@ class ImageStep final : public LaunchStep {
   std::set<std::string> survivors_;  // Of the restart, with an image.
   std::map<std::string, Acquisition>
       acquiring_;  // Launches that can be cancelled.
+  std::map<std::string, EarlyPull> early_pulls_;
   uint64_t removal_errors_ = 0;
   ImageStore store_;
   DiskQueue queue_;

@@ -82,12 +82,15 @@ void ImageStore::Acquire(const std::string& container_id, Request request,
   // of the other logins, so it must not be stored as an anonymous pull.
   const std::string own = OwnCredentials(request);
   const std::string& all = request.credentials;
-  const std::string key = KeyOf(request.reference, own.empty() ? all : own);
+  const auto key_with = [&request](const std::string& credentials) {
+    return KeyOf(request.reference,
+                 request.with_health ? "health " + credentials : credentials);
+  };
+  const std::string key = key_with(own.empty() ? all : own);
   const Entry* cached = Find(key);
   // An anonymous pull serves such a request too. Earlier versions always put
   // the credentials of all registries into the key.
-  if (cached == nullptr)
-    cached = Find(KeyOf(request.reference, own.empty() ? own : all));
+  if (cached == nullptr) cached = Find(key_with(own.empty() ? own : all));
   if (cached != nullptr && !request.force_pull) {
     return done(in_use_[container_id] = cached->image);
   }
@@ -166,7 +169,7 @@ void ImageStore::StartPulls() {
         .credentials = pull.request.credentials,
         .insecure = IsLoopbackRegistry(reference.registry) ||
                     options_.insecure_registries.contains(reference.registry),
-        .keep_digest = record.keeps_digest()};
+        .keep_digest = record.keeps_digest() || pull.request.with_health};
     has_leftovers_ = true;
     pull.running = std::make_unique<ImagePull>(
         ImagePull::Context{environment_, backend_, files_, unpacker_, queue_},
@@ -187,7 +190,8 @@ void ImageStore::OnPulled(const std::string& key,
   // A manifest of schema 1 is usable only after a conversion, which changes its
   // digest.
   if (absl::IsUnimplemented(image.status()) &&
-      std::exchange(it->request.force_pull, false)) {
+      (it->request.force_pull || it->request.with_health)) {
+    it->request.force_pull = it->request.with_health = false;
     const auto failed = std::move(it->running);
     return StartPulls();
   }

@@ -43,6 +43,8 @@ class ImageStore {
     ImageReference reference;
     std::string credentials;  // As in io::PullSpec.
     bool force_pull = false;
+    // Such an image is cached apart, because others may have lost that part.
+    bool with_health = false;
   };
   using OnImage = std::function<void(const absl::StatusOr<StoredImage>&)>;
 

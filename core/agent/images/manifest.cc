@@ -69,6 +69,26 @@ void AddStrings(const json::Value& array,
   }
 }
 
+void ReadHealth(const json::Value& config, StoredImage& image) {
+  const json::Value& check = config["Healthcheck"];
+  const json::Value::Array& test = check["Test"].items();
+  if (test.size() < 2) return;
+  const bool in_shell = test[0].AsString() == "CMD-SHELL";
+  if (!in_shell && test[0].AsString() != "CMD") return;
+  StoredImage::Health& health = *image.mutable_health();
+  if (in_shell) AddStrings(config["Shell"], health.mutable_arguments());
+  if (in_shell && health.arguments().empty()) {
+    health.add_arguments("/bin/sh");
+    health.add_arguments("-c");
+  }
+  for (size_t i = 1; i < test.size(); ++i)
+    health.add_arguments(std::string(test[i].AsString()));
+  health.set_interval_ns(check["Interval"].AsInt());
+  health.set_timeout_ns(check["Timeout"].AsInt());
+  health.set_start_period_ns(check["StartPeriod"].AsInt());
+  health.set_retries(check["Retries"].AsInt());
+}
+
 }  // namespace
 
 absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
@@ -106,6 +126,7 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   for (const auto& [path, ignored] : config["Volumes"].members()) {
     image.add_volumes(path);
   }
+  ReadHealth(config, image);
   return image;
 }
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <chrono>
 
+#include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/launch_steps/launches.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -68,6 +70,24 @@ std::string ContainerOfTask(const Workload::Place& place) {
       .value_or("");
 }
 
+// It has the sandbox and the registry credentials of `running`.
+Launch SuccessorOf(const Launch& running,
+                   const volumes::Question::Image& image) {
+  Launch next{.config = running.config, .parent = running.parent};
+  next.config.uses_image_health = image.uses_health();
+  mesos::v1::ContainerInfo& container = next.config.container;
+  if (IsDockerType(container)) {
+    container.mutable_docker()->set_image(image.name());
+    container.mutable_docker()->set_force_pull_image(image.force_pull());
+  } else {
+    mesos::v1::Image& wanted = *container.mutable_mesos()->mutable_image();
+    wanted.set_type(mesos::v1::Image::DOCKER);
+    wanted.mutable_docker()->set_name(image.name());
+    wanted.set_cached(!image.force_pull());
+  }
+  return next;
+}
+
 }  // namespace
 
 bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
@@ -88,6 +108,8 @@ bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
   };
   if (question.has_command()) {
     reply(Run(framework_id, question));
+  } else if (!question.images().empty()) {
+    reply(Pull(framework_id, question));
   } else if (question.has_task_id()) {
     ReadOutput(framework_id, question.task_id(), reply);
   } else {
@@ -152,6 +174,27 @@ Answer Inquiries::Run(const std::string& framework_id,
   command.abandoned = context_.environment.clock().RunAfter(
       kAbandonedAfter, [this, key] { commands_.erase(commands_.find(key)); });
   return command.answer;
+}
+
+Answer Inquiries::Pull(const std::string& framework_id,
+                       const volumes::Question& question) const {
+  Answer answer;
+  if (context_.images == nullptr) return answer;
+  if (context_.containerizer.recovering())
+    answer.set_output("The agent is recovering");
+  for (int i = 0; i < question.images_size() && !answer.has_output(); ++i) {
+    const volumes::Question::Image& image = question.images(i);
+    const Launch* running = context_.containerizer.Find(ContainerOfTask(
+        context_.workload.FindTask(framework_id, image.task_id())));
+    if (running == nullptr) return answer;
+    const absl::StatusOr<std::string> progress = context_.images->PullAhead(
+        absl::StrCat(framework_id, "/", question.id(), "/", i),
+        SuccessorOf(*running, image));
+    if (!progress.ok()) return ErrorAnswer(progress.status().message());
+    if (!progress->empty()) answer.set_output(*progress);
+  }
+  answer.set_pulled(!answer.has_output());
+  return answer;
 }
 
 void Inquiries::ReadOutput(const std::string& framework_id,

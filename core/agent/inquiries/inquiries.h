@@ -28,6 +28,7 @@ class Inquiries {
     Consoles& consoles;
     std::string work_dir;
     std::function<void(const wire::AgentMessage&)> send;
+    LaunchStep* images = nullptr;  // Null if the agent runs none.
   };
 
   explicit Inquiries(Context context)
@@ -48,6 +49,8 @@ class Inquiries {
   volumes::Answer Locate(const volumes::Question& question) const;
   volumes::Answer Run(const std::string& framework_id,
                       const volumes::Question& question);
+  volumes::Answer Pull(const std::string& framework_id,
+                       const volumes::Question& question) const;
   void ReadOutput(const std::string& framework_id, const std::string& task_id,
                   const Reply& reply);
 

@@ -83,6 +83,15 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
     plan->nocopy = named->nocopy;
     return absl::OkStatus();
   }
+  if (source.docker_volume().driver() == volumes::kFilesDriver) {
+    volumes::FileOptions& access = plan->access.emplace();
+    for (const auto& option :
+         source.docker_volume().driver_options().parameter())
+      RETURN_IF_ERROR(access.Set(option.key(), option.value()));
+    plan->kind = SourceKind::kFiles;
+    plan->source = source.docker_volume().name();
+    if (!source.has_secret()) return absl::OkStatus();
+  }
   if (source.has_secret()) {
     plan->kind = SourceKind::kSecret;
     plan->source =

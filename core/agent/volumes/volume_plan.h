@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/containerizer/launch_step.h"
+#include "core/volume_protocol/files/file_options.h"
 #include "io/sandbox_path.h"
 
 namespace quorate::agent {
@@ -22,6 +23,7 @@ struct VolumePlan {
     kParentSandbox,  // Likewise.
     kSecret,
     kNamed,  // The source is the id of a copy.
+    kFiles,  // The source is a key of Launch::archives.
   };
 
   Source kind = Source::kHost;
@@ -30,6 +32,8 @@ struct VolumePlan {
   bool read_only = false;
   bool initialize = false;  // These two are as in volumes::Mount.
   bool nocopy = false;
+  // Set for kFiles, and for a secret that has a mode or an owner.
+  std::optional<volumes::FileOptions> access = std::nullopt;
 };
 
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(

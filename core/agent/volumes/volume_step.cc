@@ -8,8 +8,10 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/volume_protocol/files/archive.h"
 #include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -28,6 +30,8 @@ struct Owner {
   std::string work_dir;
   std::vector<mesos::v1::Resource> resources;
   std::vector<mesos::v1::Resource> parent_resources;
+  std::string files_dir;
+  decltype(Launch::archives) archives;
 };
 
 // Blocks.
@@ -67,12 +71,50 @@ class MountMaker {
                             plan.source);
       case Source::kNamed:
         return PrepareNamed(plan);
+      case Source::kFiles:
+        return Unpack(plan);
       case Source::kSecret:
         break;
     }
     const std::string name = absl::StrCat(secrets_++);
-    return Result(volumes_.WriteSecret(owner_.secrets_dir, name, plan.source),
-                  absl::StrCat(owner_.secrets_dir, "/", name));
+    const std::string path = absl::StrCat(owner_.secrets_dir, "/", name);
+    RETURN_IF_ERROR(
+        volumes_.WriteSecret(owner_.secrets_dir, name, plan.source));
+    return Result(SetAccess(path, plan, {}), path);
+  }
+
+  absl::StatusOr<std::string> Unpack(const VolumePlan& plan) {
+    using Type = volumes::FileEntry::Type;
+    const auto text = owner_.archives.find(plan.source);
+    if (text == owner_.archives.end())
+      return absl::FailedPreconditionError("its files were not downloaded");
+    const auto archive = volumes::DecodeArchive(*text->second);
+    if (!archive.ok()) return archive.status();
+    RETURN_IF_ERROR(disk_.MakeDirectories(owner_.files_dir));
+    RETURN_IF_ERROR(volumes_.Protect(owner_.files_dir, ""));
+    const std::string root = absl::StrCat(owner_.files_dir, "/", archives_++);
+    for (const auto& [name, entry] : *archive) {
+      const std::string path =
+          name.empty() ? root : absl::StrCat(root, "/", name);
+      if (entry.type == Type::kLink) {
+        RETURN_IF_ERROR(disk_.Symlink(entry.data, path));
+        continue;
+      }
+      RETURN_IF_ERROR(entry.type == Type::kFile
+                          ? WriteFile(disk_, path, entry.data)
+                          : disk_.MakeDirectories(path));
+      RETURN_IF_ERROR(SetAccess(path, plan, entry));
+    }
+    return root;
+  }
+
+  absl::Status SetAccess(const std::string& path, const VolumePlan& plan,
+                         const volumes::FileEntry& entry) {
+    if (!plan.access) return absl::OkStatus();
+    const bool is_file = entry.type == volumes::FileEntry::Type::kFile;
+    return volumes_.SetAccess(
+        path, is_file ? plan.access->mode.value_or(entry.mode) : entry.mode,
+        plan.access->uid, plan.access->gid);
   }
 
   // The directory is not created here, which would hide that data is missing.
@@ -123,7 +165,20 @@ class MountMaker {
   io::Volumes& volumes_;
   const Owner& owner_;
   int secrets_ = 0;
+  int archives_ = 0;
 };
+
+absl::Status RemoveAllBut(const std::set<std::string>& live, io::Disk& disk,
+                          const std::string& directory) {
+  const auto ids = ListIfPresent(disk, directory);
+  if (!ids.ok()) return ids.status();
+  absl::Status status;
+  for (const std::string& id : *ids) {
+    if (!live.contains(id))
+      status.Update(disk.RemoveTree(absl::StrCat(directory, "/", id)));
+  }
+  return status;
+}
 
 }  // namespace
 
@@ -132,6 +187,8 @@ VolumeStep::VolumeStep(io::Environment& environment,
                        std::unique_ptr<io::Volumes> volumes,
                        std::string work_dir)
     : secrets_dir_(runtime_dir + "/secret-volumes"),
+      files_dir_((work_dir.empty() ? runtime_dir : work_dir) +
+                 "/provisioner/files"),
       work_dir_(std::move(work_dir)),
       volumes_(std::move(volumes)),
       queue_(environment, "volumes") {}
@@ -153,7 +210,9 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
       .has_image = HasImage(launch.config.container),
       .work_dir = work_dir_,
       .resources = launch.config.resources,
-      .parent_resources = parent.config.resources};
+      .parent_resources = parent.config.resources,
+      .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
+      .archives = std::exchange(launch.archives, {})};
   queue_.Run(
       [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);
@@ -178,26 +237,31 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
 }
 
 void VolumeStep::Cleanup(const Launch& launch, Done done) {
-  if (std::ranges::none_of(
-          launch.config.container.volumes(),
-          [](const auto& volume) { return volume.source().has_secret(); })) {
-    return done(absl::OkStatus());
+  std::set<std::string> paths;
+  for (const mesos::v1::Volume& volume : launch.config.container.volumes()) {
+    if (volume.source().has_secret()) {
+      paths.insert(absl::StrCat(secrets_dir_, "/", launch.config.id));
+    } else if (volume.source().docker_volume().driver() ==
+               volumes::kFilesDriver) {
+      paths.insert(absl::StrCat(files_dir_, "/", launch.config.id));
+    }
   }
-  queue_.Run([path = absl::StrCat(secrets_dir_, "/", launch.config.id)](
-                 io::Disk& disk) { return RemoveIfPresent(disk, path); },
-             std::move(done));
+  if (paths.empty()) return done(absl::OkStatus());
+  queue_.Run(
+      [paths](io::Disk& disk) {
+        absl::Status status;
+        for (const std::string& path : paths)
+          status.Update(RemoveIfPresent(disk, path));
+        return status;
+      },
+      std::move(done));
 }
 
 void VolumeStep::Recover(const std::vector<Launch*>& live, Done done) {
   queue_.Run(
       [this, live = IdsOf(live)](io::Disk& disk) {
-        const auto ids = ListIfPresent(disk, secrets_dir_);
-        if (!ids.ok()) return ids.status();
-        absl::Status status;
-        for (const std::string& id : *ids) {
-          if (live.contains(id)) continue;
-          status.Update(disk.RemoveTree(absl::StrCat(secrets_dir_, "/", id)));
-        }
+        absl::Status status = RemoveAllBut(live, disk, secrets_dir_);
+        status.Update(RemoveAllBut(live, disk, files_dir_));
         return status;
       },
       std::move(done));

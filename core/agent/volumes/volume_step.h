@@ -32,6 +32,8 @@ class VolumeStep final : public LaunchStep {
 
  private:
   const std::string secrets_dir_;
+  // For uploaded files. The runtime directory may not allow programs.
+  const std::string files_dir_;
   const std::string work_dir_;
   const std::unique_ptr<io::Volumes> volumes_;
   DiskQueue queue_;

@@ -47,6 +47,9 @@ class TaskContainer {
   virtual void Destroy() = 0;
   // True if the command is known to have ended, and OnExited will follow.
   virtual bool HasExited() const { return false; }
+  // True if the health check should not wait for its whole interval while the
+  // task is starting.
+  virtual bool ProbesOftenAtStart() const { return false; }
 
   // Probes must not outlive the container.
   // Runs `command` in the task's namespaces, with the task's environment.
