@@ -52,6 +52,9 @@ absl::StatusOr<PublicCertificates> WriteBundle(io::Disk& disk,
       .thumbprint = bundle->thumbprint,
       .challenged = {bundle->names.begin(), bundle->names.end()},
       .directory = directory};
+  RETURN_IF_ERROR(disk.MakeDirectories(directory));
+  RETURN_IF_ERROR(
+      disk.SyncDirectory(directory.substr(0, directory.rfind('/') + 1)));
   for (const auto& [name, pem] : bundle->certificates) {
     RETURN_IF_ERROR(
         WriteIfChanged(disk, absl::StrCat(directory, "/", name, ".pem"), pem));

@@ -149,7 +149,11 @@ void ReadListener(PortLabels& labels, Exposure& exposure) {
     if (port != 0) exposure.bind.port = static_cast<uint16_t>(port);
     return port != 0;
   };
-  labels.Checked("PORT", IfInvalid::kIgnoreLabel, is_port, "from 1 to 65535");
+  if (labels.Text("PORT") == "none") {
+    exposure.bind.port = 0;
+  } else {
+    labels.Checked("PORT", IfInvalid::kIgnoreLabel, is_port, "from 1 to 65535");
+  }
   if (labels.Text("BIND_ADDR") != "*") {
     exposure.bind.ip = labels.Checked("BIND_ADDR", IfInvalid::kRefusePort,
                                       IsAddress, "an IPv4 address");

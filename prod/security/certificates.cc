@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <openssl/bn.h>
+#include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -14,6 +15,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -259,6 +261,48 @@ absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
   return WithKey(key.get(),
                  CertifyHost({authority.certificate, authority.key}, key.get(),
                              unit, names, DaysFromNow(days)));
+}
+
+absl::StatusOr<AccountKey> MakeAccountKey() {
+  constexpr size_t kCoordinateBytes = 32;
+  const Key key(EVP_EC_gen("P-256"));
+  const Bio text(BIO_new(BIO_s_mem()));
+  std::string point(1 + 2 * kCoordinateBytes, '\0');  // A tag, x and y.
+  size_t size = 0;
+  if (!key || !text ||
+      !PEM_write_bio_PrivateKey_traditional(text.get(), key.get(), nullptr,
+                                            nullptr, 0, nullptr, nullptr) ||
+      !EVP_PKEY_get_octet_string_param(
+          key.get(), OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY,
+          reinterpret_cast<unsigned char*>(point.data()), point.size(),
+          &size) ||
+      size != point.size()) {
+    return Failure("make a key");
+  }
+  const std::string web_key = absl::StrCat(
+      R"({"crv":"P-256","kty":"EC","x":")",
+      absl::WebSafeBase64Escape(point.substr(1, kCoordinateBytes)),
+      R"(","y":")",
+      absl::WebSafeBase64Escape(point.substr(1 + kCoordinateBytes)), R"("})");
+  return AccountKey{TextOf(text.get()),
+                    absl::WebSafeBase64Escape(auth::Sha256(web_key))};
+}
+
+absl::Status CheckServerPem(const std::string& pem, const std::string& name) {
+  char password[] = "";
+  const Certificate certificate(
+      PEM_read_bio_X509(Reader(pem).get(), nullptr, nullptr, password));
+  const Key key(
+      PEM_read_bio_PrivateKey(Reader(pem).get(), nullptr, nullptr, password));
+  if (!certificate || !key ||
+      X509_check_private_key(certificate.get(), key.get()) != 1) {
+    return Failure("use the certificate and its key");
+  }
+  if (X509_check_host(certificate.get(), name.data(), name.size(), 0,
+                      nullptr) != 1) {
+    return absl::InvalidArgumentError("the certificate is not for " + name);
+  }
+  return absl::OkStatus();
 }
 
 const hosts::Pki& OpenSslPki() {

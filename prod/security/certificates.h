@@ -29,6 +29,16 @@ absl::StatusOr<Identity> MakeHostIdentity(const Identity& authority,
                                           const std::vector<std::string>& names,
                                           int days);
 
+// The key of an ACME account.
+struct AccountKey {
+  std::string pem;         // An "EC PRIVATE KEY", as lego reads it.
+  std::string thumbprint;  // RFC 7638, in base64url.
+};
+absl::StatusOr<AccountKey> MakeAccountKey();
+
+// Fails unless `pem` begins with a certificate for `name`, and has its key.
+absl::Status CheckServerPem(const std::string& pem, const std::string& name);
+
 const hosts::Pki& OpenSslPki();
 
 }  // namespace quorate::prod

@@ -113,13 +113,15 @@ std::string AclFile() {
 // The load balancer reads the tasks, but no definitions.
 std::string RightsFile() {
   return absl::StrCat("{\n  \"administer\": [\"admin\"],\n  \"monitor\": [",
-                      JsonString(kBalancer), ", ", JsonString(kScraper),
-                      "],\n  \"teams\": {}\n}\n");
+                      JsonString(kBalancer), ", \"marathon-dns\", ",
+                      JsonString(kScraper), "],\n  \"fetch_keys\": [",
+                      JsonString(kBalancer), "],\n  \"teams\": {}\n}\n");
 }
 
-std::string KeyFile() {
+std::string KeyFile(absl::string_view subject) {
   return absl::StrCat(
-      "# The keys of the stored secrets. Keep a copy apart from the backups.\n",
+      "# The keys of the stored ", subject,
+      ". Keep a copy apart from the backups.\n",
       absl::BytesToHexString(RandomBytes(auth::Cipher::kKeyBytes)), "\n");
 }
 
@@ -158,7 +160,10 @@ std::vector<std::string> OwnFlags(absl::string_view program,
       "--rights=" + own + "rights.json",
       absl::StrCat("--mesos_authentication_principal=", program),
       "--mesos_authentication_secret_file=" + own + "secret"};
-  if (program == "marathon") flags.emplace_back("--enable_features=secrets");
+  if (program == "marathon") {
+    flags.emplace_back("--enable_features=secrets");
+    flags.push_back("--certificates_key=" + own + "certificates.key");
+  }
   return flags;
 }
 
@@ -186,7 +191,8 @@ ClusterFiles MakeSharedFiles(const Identity& authority) {
                         {"admin/credential.json", ClearFile("admin", admin)},
                         {"master/acls.json", AclFile()},
                         {"master/rights.json", RightsFile()},
-                        {"master/secrets.key", KeyFile()},
+                        {"master/secrets.key", KeyFile("secrets")},
+                        {"marathon/certificates.key", KeyFile("certificates")},
                         {"master/replica_credential.json", replicas()},
                         {"agent/acls.json", AclFile()},
                         {"agent/credential.json", ClearFile("agent", agent)}};

@@ -11,6 +11,7 @@
 #include "core/json/copy.h"
 #include "prod/runtime/posix.h"
 #include "prod/security/cluster_files.h"
+#include "prod/security/secret_files.h"
 #include "prod/tls/network.h"
 
 namespace quorate::prod {
@@ -47,8 +48,11 @@ class TrustingNetwork final : public io::Network {
 };
 
 // The logins of the master and of Marathon, without the one that agents share.
-std::string AllLogins(const ClusterFiles& files) {
-  std::map<std::string, std::string> entries;
+// The name server gets its own, which cannot fetch the keys of certificates.
+std::string AllLogins(const ClusterFiles& files,
+                      const std::string& dns_secret) {
+  std::map<std::string, std::string> entries = {
+      {"marathon-dns", HashedEntry("marathon-dns", dns_secret)}};
   for (const char* path :
        {"master/credentials.json", "marathon/http_credentials.json"}) {
     const json::Value file = json::Parse(files.at(path)).value();
@@ -93,11 +97,14 @@ absl::StatusOr<hosts::Files> FoundCluster(const hosts::Identity& identity,
   const absl::StatusOr<Identity> authority = MakeAuthority(kAuthorityDays);
   if (!authority.ok()) return authority.status();
   const ClusterFiles separate = MakeSharedFiles(*authority);
-  hosts::Files files = {{kUsersFile, AllLogins(separate)},
-                        {kRightsFile, separate.at("marathon/rights.json")},
-                        {"marathon-dns/ca.pem", authority->certificate},
-                        {"marathon-dns/credential.json",
-                         separate.at("marathon-haproxy/credential.json")}};
+  const std::string dns_secret = NewSecret();
+  hosts::Files files = {
+      {kUsersFile, AllLogins(separate, dns_secret)},
+      {kRightsFile, separate.at("marathon/rights.json")},
+      {"marathon-dns/ca.pem", authority->certificate},
+      {"marathon-dns/credential.json",
+       absl::StrCat(R"({"principal": "marathon-dns", "secret": ")", dns_secret,
+                    "\"}\n")}};
   for (const auto& [path, text] : separate) {
     if (!path.starts_with("ca/") && path != "agent/credential.json" &&
         !path.ends_with("credentials.json") &&

@@ -8,10 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/haproxy/watcher.h"
+#include "sim/haproxy/https_model.h"
 
 namespace quorate::sim {
 namespace {
@@ -51,6 +53,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
  public:
   Bridge(HaproxyNode& node, io::Environment& environment)
       : node_(node),
+        environment_(environment),
         clock_(environment.clock()),
         random_(environment.random()),
         clusters_(node.saved_),
@@ -60,12 +63,19 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
                             node.authorization),
                  [this](const haproxy::Services& all) {
                    Update(ClusterUnion::kCurrent, all);
+                   if (certificates_) certificates_->Update(watcher_);
                  }),
         reporter_(clock_, watcher_, node.name()) {
     updater_.RestoreHolders(node.saved_);
     updater_.on_problems = [this](const auto&, const auto& problems) {
       reporter_.Update(watcher_.services(), problems);
     };
+    if (node.https) {
+      challenges_.emplace(environment, *node.https);
+      certificates_.emplace(
+          environment, "/certificates",
+          std::bind_front(&haproxy::Updater::SetCertificates, &updater_));
+    }
     if (node.old_marathons.empty()) return;
     updater_.comments = [this] { return clusters_.Comments(); };
     haproxy::WatcherOptions options =
@@ -96,6 +106,9 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
     Later(milliseconds(200), [=, this] {
       if (Fails()) return done(absl::InvalidArgumentError("injected"));
       if (Fails()) return done(absl::UnavailableError("injected"));
+      if (node_.https && !node_.https->Load(config, environment_.disk()).ok()) {
+        return done(absl::InvalidArgumentError("a certificate is unreadable"));
+      }
       node_.saved_ = config;
       ++node_.reloads_;
       node_.Load(config);
@@ -135,6 +148,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   bool Fails() { return random_.Fraction() < node_.failure_chance; }
 
   HaproxyNode& node_;
+  io::Environment& environment_;
   io::Clock& clock_;
   io::Random& random_;
   bool busy_ = false;
@@ -144,6 +158,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   haproxy::Watcher watcher_;
   std::optional<haproxy::Watcher> old_watcher_;
   haproxy::Reporter reporter_;
+  std::optional<ChallengePort> challenges_;
+  std::optional<haproxy::CertificateCopy> certificates_;
 };
 
 HaproxyNode::HaproxyNode(World& world, Network& network, Ensemble& ensemble,
@@ -154,7 +170,10 @@ HaproxyNode::HaproxyNode(World& world, Network& network, Ensemble& ensemble,
 
 ProgramFactory HaproxyNode::MakeFactory() {
   return [this](io::Environment& environment) {
-    if (std::exchange(boot_id_, BootId()) != BootId()) Load(saved_);
+    if (std::exchange(boot_id_, BootId()) != BootId()) {
+      Load(saved_);
+      if (https && !https->Load(saved_, environment.disk()).ok()) *https = {};
+    }
     return std::make_unique<Bridge>(*this, environment);
   };
 }

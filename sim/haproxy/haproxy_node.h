@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,6 +19,8 @@
 #include "sim/cluster/node.h"
 
 namespace quorate::sim {
+
+struct HttpsModel;
 
 class HaproxyNode final : public Node {
  public:
@@ -35,6 +38,8 @@ class HaproxyNode final : public Node {
   std::vector<io::Endpoint> old_marathons;
   // The Authorization header for Marathon, from the next start on.
   std::string authorization;
+  // If set, public certificates are fetched and served from the next start on.
+  std::shared_ptr<HttpsModel> https;
   // How likely a reload or a list of commands fails, before, while or after it
   // takes effect.
   double failure_chance = 0;

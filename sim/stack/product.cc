@@ -8,6 +8,7 @@
 #include "core/chronos/chronos.h"
 #include "core/marathon/marathon.h"
 #include "sim/auth/hash_cipher.h"
+#include "sim/haproxy/https_model.h"
 #include "sim/provisioning/steps.h"
 
 namespace quorate::sim::stack {
@@ -15,7 +16,7 @@ namespace {
 
 constexpr uint64_t kAgentDiskBytes = 32 << 20;
 constexpr char kRights[] = R"({
-  "administer": ["admin"], "monitor": ["bridge"], "teams": {
+  "administer": ["admin"], "fetch_keys": ["bridge"], "teams": {
     "shop": {"groups": ["/shop"], "jobs": ["shop-"], "administer": ["alice"],
              "users": ["shop"], "roles": ["*", "shop"], "secrets": ["shop"],
              "privileges": ["unsized_volumes"],
@@ -61,12 +62,14 @@ void ConfigureAgent(agent::AgentOptions& flags) {
   flags.disk_watch_interval = defaults.disk_watch_interval;
 }
 
-marathon::MarathonOptions MarathonOptionsOf(const Plan& plan) {
+marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
+                                            AcmeServer& acme) {
   marathon::MarathonOptions options;
   options.rules.features = {"secrets"};
   if (plan.at("greedy-team") != 0) {
     options.engine.max_definition_bytes = kSmallDefinitionBytes;
   }
+  options.new_acme_backend = std::bind_front(&AcmeServer::NewBackend, &acme);
   options.engine.principal = "Marathon";
   options.engine.replace_on_suspicion = plan.at("quick-replacement") != 0;
   return options;
@@ -93,7 +96,7 @@ Product::Product(World& world, const Plan& plan)
                       .frameworks = 0}),
       marathon(world, cluster,
                {.name = "Marathon", .configure = ConfigureFramework},
-               marathon::NewFactory(MarathonOptionsOf(plan))),
+               marathon::NewFactory(MarathonOptionsOf(plan, acme))),
       chronos(
           world, cluster,
           {.name = "Chronos", .port = 4400, .configure = ConfigureFramework},
@@ -102,6 +105,7 @@ Product::Product(World& world, const Plan& plan)
       dns(cluster.Add<DnsNode>("dns", AddressesOf(marathon))),
       nodes(cluster.added_nodes()) {
   balancer.authorization = dns.authorization = LoginOf("bridge");
+  if (plan.at("https") != 0) balancer.https = std::make_shared<HttpsModel>();
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(ConfigureMaster);
     master->ChangeFlags([&](master::MasterOptions& flags) {

@@ -16,6 +16,7 @@
 #include "sim/frameworks/framework_host_group.h"
 #include "sim/haproxy/haproxy_node.h"
 #include "sim/provisioning/remote.h"
+#include "sim/stack/acme_server.h"
 #include "sim/swarm/plan.h"
 
 namespace quorate::sim::stack {
@@ -33,6 +34,7 @@ struct Product {
   Product(World& world, const Plan& plan);
 
   Remote remote;
+  AcmeServer acme;
   Cluster cluster;
   FrameworkHostGroup marathon;
   FrameworkHostGroup chronos;

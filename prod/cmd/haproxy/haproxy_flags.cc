@@ -97,7 +97,8 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
   flags->Add(&settings_.http_port, "http_port",
              "The port of the virtual hosts. 0 turns it off.");
   flags->Add(&settings_.https_port, "https_port",
-             "Their port with TLS, if there are --ssl_certs. 0 turns it off.");
+             "Their port with TLS, if there are --ssl_certs or apps with the "
+             "label ACME. 0 turns it off.");
   flags
       ->Add(&certificates_, "ssl_certs",
             "PEM files, each with a certificate chain and its key, separated "

@@ -1,13 +1,18 @@
 // The program `marathon-haproxy`.
 
+#include <sys/stat.h>
+
+#include <cerrno>
 #include <csignal>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_join.h"
 #include "core/base/version.h"
+#include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/reporter.h"
@@ -58,6 +63,20 @@ std::string PrepareWorkDir(io::Disk& disk, const HaproxyFlags& values) {
                              "--work_dir=" + values.work_dir());
 }
 
+std::string WithoutServices(const HaproxyFlags& values,
+                            const std::string& saved) {
+  return haproxy::Render({}, values.settings()) +
+         haproxy::RenderHolders(haproxy::ParseHolders(saved));
+}
+
+std::string MakeCertificateDirectory(const HaproxyFlags& values) {
+  std::string path = values.work_dir() + "/certificates";
+  if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
+    FailUsage(kName, ErrnoStatus(errno, path).message());
+  }
+  return path;
+}
+
 void AddMetrics(const haproxy::Updater& updater,
                 const bridge::MarathonLink& old, monitoring::Exposition& out) {
   out.Add("marathon_haproxy_old_marathon_silent", "gauge",
@@ -80,15 +99,20 @@ void AddMetrics(const haproxy::Updater& updater,
 haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
                                  bridge::MarathonLink& old,
                                  haproxy::ClusterUnion& clusters,
-                                 haproxy::Updater& updater) {
+                                 haproxy::Updater& updater,
+                                 const std::function<void()>& on_change) {
   if (!old.has_marathon()) {
-    return current.Follow([&](const auto& all) { updater.Update(all); });
+    return current.Follow([&, on_change](const auto& all) {
+      updater.Update(all);
+      on_change();
+    });
   }
   updater.comments = [&] { return clusters.Comments(); };
   const auto update = [&](haproxy::ClusterUnion::Cluster cluster) {
-    return [&, cluster](const haproxy::Services& all) {
+    return [&, cluster, on_change](const haproxy::Services& all) {
       if (const auto* both = clusters.Update(cluster, all))
         updater.Update(*both);
+      on_change();
     };
   };
   old.Follow(update(haproxy::ClusterUnion::kOld));
@@ -137,14 +161,16 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   updater.on_problems = [&](const auto&, const auto& problems) {
     reporter->Update(marathon.watcher()->services(), problems);
   };
-  process->Start(haproxy::Render({}, values.settings()) +
-                     haproxy::RenderHolders(haproxy::ParseHolders(saved)),
-                 [&] {
-                   systemd->Ready();
-                   reporter.emplace(
-                       loop, FollowClusters(marathon, old, clusters, updater),
-                       values.name());
-                 });
+  haproxy::CertificateCopy certificates(
+      environment, MakeCertificateDirectory(values),
+      std::bind_front(&haproxy::Updater::SetCertificates, &updater));
+  haproxy::Watcher* watcher = nullptr;
+  process->Start(WithoutServices(values, saved), [&] {
+    systemd->Ready();
+    watcher = &FollowClusters(marathon, old, clusters, updater,
+                              [&] { certificates.Update(*watcher); });
+    reporter.emplace(loop, *watcher, values.name());
+  });
   environment.Run();
 }
 

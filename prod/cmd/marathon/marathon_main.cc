@@ -1,12 +1,15 @@
 // The program `marathon`.
 
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "core/framework_host/framework_host.h"
 #include "core/marathon/marathon.h"
 #include "core/web/site.h"
 #include "io/transport/transport.h"
+#include "prod/cmd/marathon/lego.h"
 #include "prod/cmd/marathon/marathon_flags.h"
 #include "prod/framework_host/framework_main.h"
 #include "prod/tls/network.h"
@@ -23,6 +26,14 @@ int main(int argc, char** argv) {
        .default_port = 8080});
   prod::MarathonFlags flags;
   flags.AddTo(&program.flags());
+  std::optional<std::string> certificates_key;
+  program.flags()
+      .Add(&certificates_key, "certificates_key",
+           "The keys that encrypt the certificates of `mesos https` in the "
+           "store, one on each line; the same file on all instances. The first "
+           "key encrypts and all decrypt.")
+      .FileName();
+  std::optional<prod::ToolRunner> tools;
   std::unique_ptr<io::Network> tls;
   program.Run(
       argc, argv,
@@ -41,6 +52,11 @@ int main(int argc, char** argv) {
         tls = *std::move(made);
         marathon::MarathonOptions options = flags.Options();
         options.engine.tls_network = tls.get();
+        tools.emplace(&dynamic_cast<prod::EventLoop&>(environment.clock()));
+        options.new_acme_backend = [&](io::Environment& own) {
+          return prod::NewLegoBackend(*tools, own.disk(),
+                                      certificates_key.value_or(""));
+        };
         return marathon::NewFactory(std::move(options))(environment, host);
       });
 }

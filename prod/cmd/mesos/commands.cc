@@ -21,6 +21,7 @@
 #include "prod/cmd/mesos/hosts/leave_command.h"
 #include "prod/cmd/mesos/hosts/restore_command.h"
 #include "prod/cmd/mesos/hosts_command.h"
+#include "prod/cmd/mesos/https_command.h"
 #include "prod/cmd/mesos/login_command.h"
 #include "prod/cmd/mesos/logs_command.h"
 #include "prod/cmd/mesos/migrate/export_command.h"
@@ -68,6 +69,7 @@ constexpr Command kCommands[] = {
     {"names", "the names of all apps and jobs, for completion", ListNames},
     {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommand},
     {"secret", "sets, lists and deletes the secrets of tasks", RunSecretCommand},
+    {"https", "the public certificates of apps, and their source", RunHttpsCommand},
 
     {"the cluster"},
     {"init", "founds a secured cluster on this host", InitCluster},

@@ -22,7 +22,7 @@ EMBEDS = "?" + "&".join("embed=" + name for name in (
 # What the load balancer's login may use.
 MONITORED = {"GET /v2/quorate/services", "GET /v2/info", "GET /v2/leader",
              "GET /v2/plugins", "PUT /v2/quorate/balancers/{name}",
-             "GET /v2/quorate/balancers"}
+             "GET /v2/quorate/balancers", "GET /v2/quorate/certificates"}
 STREAMS = {"/ui/events", "/token-hashes", "SUBSCRIBE"}
 
 
@@ -120,7 +120,7 @@ class TeamsTest(SharedClusterTest):
         for name, request in self.requests(SHOP):
             with self.subTest(route=name):
                 self.assertEqual(self.ask("eve", *request).status, 403)
-                of_cluster = re.search("/drains|/balancers", name)
+                of_cluster = re.search("/bundle|/drains|/balancers", name)
                 reads = name.startswith("GET") and not of_cluster
                 self.assertEqual(self.ask("rita", *request).status,
                                  200 if reads else 403)

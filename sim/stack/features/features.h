@@ -17,6 +17,7 @@ std::unique_ptr<Feature> NewDeployments(Stack& stack);
 std::unique_ptr<Feature> NewDiskHog(Stack& stack);
 std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
 std::unique_ptr<Feature> NewHosts(Stack& stack);
+std::unique_ptr<Feature> NewHttps(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
 std::unique_ptr<Feature> NewMoves(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);

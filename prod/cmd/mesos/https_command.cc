@@ -1,0 +1,109 @@
+#include "prod/cmd/mesos/https_command.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/table.h"
+#include "core/client/certificates.h"
+#include "core/json/writer.h"
+#include "prod/security/secret_files.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kHttpsUsage[] = R"(usage: mesos https
+       mesos https enable --server=URL --email=ADDRESS
+       mesos https disable
+
+Lists the public certificates of the apps with the label HAPROXY_n_ACME=true.
+The exit status is 3 if one is missing or cannot be renewed.
+
+enable chooses the cluster's ACME server, and accepts its terms of service.
+Repeating it retries all failed names at once. After disable, the certificates
+are served until they expire.
+
+flags of enable
+  --server=URL          the server's directory; for Let's Encrypt,
+                        https://acme-v02.api.letsencrypt.org/directory
+  --email=ADDRESS       the contact of the cluster's account
+  --server_ca=FILE      the authority of a private server's own certificate
+  --check_address=HOST  a load balancer's host[:port], at which Marathon tests
+                        challenges if it cannot reach the public addresses
+)";
+
+struct AcmeFlags {
+  std::optional<std::string> server, email, server_ca, check_address;
+};
+
+std::string AcmeSettingsJson(Session& session, const AcmeFlags& flags) {
+  if (!flags.server || !flags.email) {
+    session.FailUsage("'https enable' needs --server and --email");
+  }
+  std::string body;
+  json::JsonWriter out(&body);
+  out.StartObject().Key("server").String(*flags.server);
+  out.Key("email").String(*flags.email);
+  if (flags.server_ca) {
+    out.Key("serverCa").String(session.Check(ReadSecretFile(*flags.server_ca)));
+  }
+  out.Key("checkAddress").String(flags.check_address.value_or("")).EndObject();
+  return body;
+}
+
+std::string AcmeServerLine(const client::CertificateList& list) {
+  return list.server.empty()
+             ? "no certificates are ordered; see 'mesos help https'"
+             : "certificates are ordered from " + cli::Printable(list.server);
+}
+
+void ListPublicCertificates(Session& session) {
+  const auto list = session.Check(session.AskMarathon<client::CertificateList>(
+      {.target = "/v2/quorate/certificates"}));
+  cli::Table table({{"NAME"}, {"VALID UNTIL"}, {"APPS"}});
+  std::vector<std::string> problems;
+  for (const client::PublicCertificate& each : list.certificates) {
+    table.Add(
+        {cli::Printable(each.name),
+         each.valid_until.empty() ? "-" : cli::Printable(each.valid_until),
+         cli::Printable(absl::StrJoin(each.apps, " "))});
+    if (each.problem.empty()) continue;
+    problems.push_back(
+        cli::Printable(absl::StrCat(each.name, ": ", each.problem)));
+  }
+  std::vector<std::string> lines = table.Lines();
+  lines.insert(lines.begin(), AcmeServerLine(list));
+  lines.insert(lines.end(), problems.begin(), problems.end());
+  session.Show(list.source, lines);
+  if (!problems.empty()) session.Exit(Session::kFailed);
+}
+
+}  // namespace
+
+void RunHttpsCommand(Session& session) {
+  AcmeFlags flags;
+  session.AddFlag(&flags.server, "server");
+  session.AddFlag(&flags.email, "email");
+  session.AddFlag(&flags.server_ca, "server_ca");
+  session.AddFlag(&flags.check_address, "check_address");
+  const std::vector<std::string> words = session.Parse({kHttpsUsage, 0, 1});
+  http::Request request{.method = "DELETE", .target = "/v2/quorate/acme"};
+  if (!words.empty() && words[0] == "enable") {
+    request.method = "PUT";
+    request.body = AcmeSettingsJson(session, flags);
+  } else if (flags.server || flags.email || flags.server_ca ||
+             flags.check_address) {
+    session.FailUsage("only 'https enable' takes these flags");
+  } else if (words.empty()) {
+    return ListPublicCertificates(session);
+  } else if (words[0] != "disable") {
+    session.FailUsage("expected enable, disable or nothing");
+  }
+  const auto list =
+      session.Check(session.AskMarathon<client::CertificateList>(request));
+  session.Show(list.source, {AcmeServerLine(list)});
+}
+
+}  // namespace quorate::prod

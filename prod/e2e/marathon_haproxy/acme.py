@@ -1,0 +1,88 @@
+"""pebble as an ACME server, with a name server of its own."""
+
+import json
+import pathlib
+import socket
+import socketserver
+import ssl
+import subprocess
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.local import http_client, processes
+
+
+class _Names(socketserver.UDPServer):
+    """Gives every name the IPv4 address `target`."""
+
+    target = HOST
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        query = request[0]
+        question = query[12:query.index(0, 12) + 5]
+        wants_ipv4 = question.endswith(b"\0\1\0\1")
+        head = query[:2] + bytes([0x85, 0x80, 0, 1, 0, wants_ipv4, 0, 0, 0, 0])
+        record = b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4" + socket.inet_aton(self.target)
+        self.socket.sendto(head + question + record * wants_ipv4,
+                           client_address)
+
+
+class Pebble:
+    """Listens on `ip`, and fetches all challenges from `balancer`."""
+
+    def __init__(self, at_exit: Callable[..., Any], folder: pathlib.Path,
+                 balancer: tuple[str, int], lifetime_seconds: int = 86400,
+                 ip: str = HOST) -> None:
+        folder.mkdir()
+        port = free_base_port(2)
+        self.url = f"https://{ip}:{port}/dir"
+        self.ca_file = folder / "server.pem"
+        key = folder / "server.key"
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+             "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=pebble",
+             "-addext", "subjectAltName=IP:" + ip, "-keyout", key,
+             "-out", self.ca_file], check=True, capture_output=True)
+        (folder / "config").write_text(json.dumps({"pebble": {
+            "listenAddress": f"{ip}:{port}", "httpPort": balancer[1],
+            "managementListenAddress": f"{ip}:{port + 1}",
+            "certificate": str(self.ca_file), "privateKey": str(key),
+            "certificateValidityPeriod": lifetime_seconds}}))
+        self.names = _Names((HOST, 0), socketserver.BaseRequestHandler)
+        self.names.target = balancer[0]
+        threading.Thread(target=self.names.serve_forever).start()
+        at_exit(self.names.server_close)
+        at_exit(self.names.shutdown)
+        self.process = processes.Process("pebble", folder)
+        at_exit(self.process.stop, 5)
+        self.process.start([
+            "env", "PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0",
+            "PEBBLE_AUTHZREUSE=0", "pebble", f"-config={folder}/config",
+            f"-dnsserver={HOST}:{self.names.server_address[1]}"])
+        tls = ssl.create_default_context(cafile=self.ca_file)
+
+        def get(number: int, path: str) -> http_client.Response:
+            return http_client.try_request((ip, number), "GET", path, tls=tls)
+
+        await_true("pebble serves", lambda: get(port, "/dir").status
+                   == get(port + 1, "/roots/0").status == 200)
+        # Trusts the certificates that pebble issues.
+        self.trust = ssl.create_default_context(
+            cadata=get(port + 1, "/roots/0").text)
+
+    def fetch(self, address: tuple[str, int], name: str,
+              path: str = "/") -> tuple[bytes, http_client.Response]:
+        """The verified certificate and the answer, or b"" and the failure."""
+        connection = http_client.connect(address, timeout=30)
+        try:
+            connection.sock = self.trust.wrap_socket(
+                socket.create_connection(address, 30), server_hostname=name)
+            certificate = connection.sock.getpeercert(binary_form=True)
+            return certificate or b"", http_client.exchange(
+                connection, "GET", path, None, {"Host": name})
+        except OSError as error:
+            return b"", http_client.failure(error)
+        finally:
+            connection.close()

@@ -1,0 +1,171 @@
+"""Certificates from pebble, through lego, on two load balancers."""
+
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
+from prod.e2e.marathon_haproxy.acme import Pebble
+from prod.e2e.marathon_haproxy.bridge import Bridge, fetch
+from prod.local import cluster as local
+
+NAME = "www.shop.test"
+CHALLENGE = "/.well-known/acme-challenge/"
+WEB = (RUNFILES / "prod/e2e/marathon_haproxy/web.py").resolve()
+NO_CHECK_TIME = 0x200000  # OpenSSL's flag that accepts expired certificates.
+
+
+class AcmeTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(
+            tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
+        self.base = free_base_port(6)
+        self.cluster = local.LocalCluster(
+            self.folder / "cluster", RUNFILES / "prod",
+            local.Layout(masters=1, agents=1, base_port=self.base,
+                         marathon_port=self.base + 5, secure=True),
+            with_frameworks=("marathon",))
+        self.addCleanup(self.cluster.down)
+        self.cluster.up()
+        self.files = self.cluster.folder / "security"
+        self.url = self.cluster.access.url(self.base + 5)
+        self.first, self.second = map(self.start_bridge, ("first", "second"))
+
+    def start_bridge(self, name):
+        bridge = Bridge(self.folder / name, free_base_port(3), "--name=" + name,
+                        "--marathon=" + self.url,
+                        *self.cluster.access.flags("marathon-haproxy"))
+        self.addCleanup(bridge.shut_down)
+        bridge.launch()
+        return bridge
+
+    def start_pebble(self, **options):
+        self.pebble = Pebble(self.addCleanup, self.folder / "pebble",
+                             (HOST, self.second.http_port), **options)
+
+    def mesos(self, *arguments, status=0, text=""):
+        done = subprocess.run(
+            ["sh", "-c", '. "$0"; exec "$@"', self.files / "admin/variables",
+             RUNFILES / "prod/mesos", *arguments, "--marathon=" + self.url,
+             f"--master={HOST}:{self.base}"], input=text, text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=90)
+        if status is not None:
+            self.assertEqual(done.returncode, status, done.stdout)
+        return " ".join(done.stdout.split())
+
+    def enable(self, status=0, **changed):
+        flags = {"server": self.pebble.url, "email": "ops@shop.test",
+                 "server_ca": self.pebble.ca_file,
+                 "check_address": f"{HOST}:{self.first.http_port}", **changed}
+        return self.mesos("https", "enable", status=status,
+                          *(f"--{key}={flags[key]}" for key in flags))
+
+    def deploy(self):
+        return self.mesos("deploy", "-", "--no-verify", text=json.dumps({
+            "id": "web", "cpus": 0.1, "mem": 64,
+            "cmd": f"exec {sys.executable} {WEB} {self.folder} 1",
+            "labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": NAME,
+                       "HAPROXY_0_PORT": "none", "HAPROXY_0_ACME": "true",
+                       "HAPROXY_0_REDIRECT_TO_HTTPS": "true"}}))
+
+    def await_why(self, text):
+        await_true("mesos why says " + text,
+                   lambda: text in self.mesos("why", "web", status=None))
+
+    def await_served(self, bridge, other_than=b""):
+        """Returns the certificate."""
+        seen = []
+
+        def served():
+            certificate, reply = self.pebble.fetch(
+                (HOST, bridge.https_port), NAME)
+            seen.append(certificate)
+            return reply.status == 200 and certificate != other_than
+
+        await_true("HTTPS is served", served)
+        return seen[-1]
+
+    def stop_marathon(self):
+        local.processes.Process(
+            "marathon", self.cluster.folder / "marathon").stop(10)
+
+    def test_one_certificate_reaches_all_balancers_and_lasts(self):
+        self.start_pebble()
+        self.assertIn("mesos https enable", self.deploy())
+        for bad, message in (({"server": ""}, "server"),
+                             ({"server": f"http://{HOST}:1/"}, "https://"),
+                             ({"email": "../a@b"}, "ops@example.com"),
+                             ({"server_ca": WEB}, "PEM"),
+                             ({"check_address": HOST + ":0"}, "HOST:PORT")):
+            self.assertIn(message, self.enable(status=None, **bad))
+        self.assertIn("no certificates are", self.mesos("https", status=3))
+        self.enable(check_address=f"{HOST}:{self.first.stats_port}")
+        self.await_why("cannot fetch the challenge")
+        self.assertNotIn("POST", self.pebble.process.log.read_text())
+
+        with socket.create_server((HOST, self.second.https_port)):
+            self.enable()
+            certificate = self.await_served(self.first)
+            self.await_why("free that port")
+        self.assertEqual(self.await_served(self.second), certificate)
+        self.assertRegex(self.mesos("https"), NAME + r" 20\S+ /web")
+        port = self.first.http_port
+        self.assertRegex(fetch(port, CHALLENGE + "a-B_1", Host=NAME).text,
+                         r"^a-B_1\.[-\w]{43}$")
+        for path in "/", CHALLENGE + "a.b", CHALLENGE + "a/b":
+            self.assertEqual(fetch(port, path, Host=NAME).status, 301)
+        self.assertEqual(fetch(port, CHALLENGE + "a", Host="b.test").status, 503)
+
+        def curl(path, *login):
+            return subprocess.check_output(
+                ["curl", "-s", "--noproxy", "*", "-K",
+                 self.files / "admin/curlrc", *login, self.url + path])
+
+        password = (self.files / "prometheus/password").read_text().strip()
+        self.assertIn(b"fetch_keys", curl("/v2/quorate/certificates/bundle",
+                                          "-u", "prometheus:" + password))
+        backup = curl("/quorate/backup")
+        self.assertIn(b"certificate:" + NAME.encode(), backup)
+        self.assertNotIn(b"PRIVATE KEY", backup)
+        self.assertEqual(
+            (self.first.work / "certificates").stat().st_mode & 0o077, 0)
+
+        self.stop_marathon()
+        self.second.shut_down()
+        self.second.launch()
+        self.assertEqual(self.await_served(self.second), certificate)
+        key = self.files / "marathon/certificates.key"
+        old_key = key.read_text()
+        key.write_text("ab" * 32 + "\n")
+        self.cluster.up()
+        self.await_why("does not decrypt")
+        self.assertEqual(self.await_served(self.second), certificate)
+        key.write_text(key.read_text() + old_key)
+        self.mesos("https", "disable")
+        self.await_why("is not renewed: the cluster has no ACME server")
+        self.assertEqual(self.await_served(self.start_bridge("third")),
+                         certificate)
+
+    def test_a_failed_renewal_keeps_the_old_certificate(self):
+        self.start_pebble(lifetime_seconds=12)
+        self.pebble.trust.verify_flags |= NO_CHECK_TIME
+        self.deploy()
+        self.enable()
+        first = self.await_served(self.first)
+        self.pebble.names.target = "127.0.0.2"  # Nothing listens there.
+        self.await_why("is not renewed")
+        print(self.mesos("why", "web", status=None))
+        self.await_served(self.first)
+        self.pebble.names.target = HOST
+        self.enable()
+        for bridge in self.first, self.second:
+            self.await_served(bridge, other_than=first)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,131 @@
+// An app asks for public certificates, which last six minutes. The ACME server
+// refuses one name always and one after the first order, and one has no
+// address.
+//
+// * No name is ordered more often than the server allows, through all
+// failovers,
+//   and the name without an address is never ordered.
+// * The load balancer never loses a certificate while it keeps its disk.
+// * In a calm cluster, a certificate is renewed before it expires.
+// * In the end it is valid, and each other name shows its cause.
+
+#include <map>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "sim/haproxy/https_model.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+constexpr io::Duration kCertificateLifetime = 6min;
+constexpr char kGoodName[] = "good.site.test";
+constexpr char kOnceName[] = "once.site.test";
+constexpr char kRefusedName[] = "refused.site.test";
+constexpr char kUnknownName[] = "unknown.site.test";
+
+class Https final : public Feature {
+ public:
+  using Feature::Feature;
+
+  void SetUp() override {
+    if (!model_) return;
+    Product& product = stack_.product;
+    product.acme.on_order = std::bind_front(&Https::OnOrder, this);
+    std::string hosts = kUnknownName;
+    for (const char* name : {kGoodName, kOnceName, kRefusedName}) {
+      product.cluster.network().SetName(name, product.balancer.ip());
+      absl::StrAppend(&hosts, ",", name);
+    }
+    AsAdmin({.method = "PUT",
+             .target = "/v2/quorate/acme",
+             .body = R"({"server":"https://acme.test","email":"a@b.test"})"});
+    AsAdmin({.method = "PUT",
+             .target = "/v2/apps/site",
+             .body = absl::StrCat(R"({"cmd":"true","instances":0,
+                 "portDefinitions":[{"port":15000}],"labels":{
+                 "HAPROXY_GROUP":"external","HAPROXY_0_ACME":"true",
+                 "HAPROXY_0_VHOST":")",
+                                  hosts, "\"}}")});
+    has_served_ = stack_.world.RunUntil([&] { return ServesBoth(); }, 1min);
+    if (!has_served_) Fail("the first certificates are not served");
+  }
+
+  void Tick() override {
+    if (!has_served_) return;
+    if (!ServesBoth()) {
+      if (stack_.plan.at("disk-death") == 0) Fail("a certificate is lost");
+    } else if (!IsValid() && stack_.outages.CalmSince(IssuedAt())) {
+      Fail("a certificate expires in a calm cluster");
+    }
+  }
+
+  void CheckEnd() override {
+    if (!model_) return;
+    if (!stack_.world.RunUntil([&] { return ServesBoth() && IsValid(); },
+                               20min)) {
+      return Fail("the certificate is not renewed after the faults");
+    }
+    const json::Value list = AsAdmin({.target = "/v2/quorate/certificates"});
+    std::map<std::string, std::string> problems;
+    for (const json::Value& each : list["certificates"].items()) {
+      problems.emplace(each["name"].AsString(), each["problem"].AsString());
+    }
+    if (!absl::StrContains(problems[kUnknownName], "DNS record") ||
+        problems[kRefusedName].empty()) {
+      Fail("a name without a certificate does not show the cause");
+    }
+  }
+
+ private:
+  json::Value AsAdmin(const http::Request& request) {
+    const std::string own = std::exchange(stack_.mesos.login, LoginOf("admin"));
+    const CommandLine::Answer answer = stack_.mesos.Marathon(request);
+    stack_.mesos.login = own;
+    if (!answer.ok()) Fail(request.target, ": ", answer.status().message());
+    return answer.value_or(json::Value());
+  }
+
+  bool ServesBoth() const {
+    return model_->certificates.contains(kGoodName) &&
+           model_->certificates.contains(kOnceName);
+  }
+  io::Instant IssuedAt() const {
+    return issued_at_.at(model_->certificates.at(kGoodName));
+  }
+  bool IsValid() const { return now() < IssuedAt() + kCertificateLifetime; }
+
+  absl::StatusOr<marathon::IssuedCertificate> OnOrder(
+      const std::string& name, const std::string& thumbprint,
+      io::WallTime time) {
+    stack_.transcript.Add("a certificate is ordered for ", name);
+    if (name == kUnknownName) Fail("a name without an address is ordered");
+    // A refused name may be ordered after 2, 6, 14, ... minutes, and any other
+    // every two.
+    const int earlier = orders_[name]++;
+    const int pauses = name == kRefusedName ? (1 << earlier) - 1 : earlier;
+    if (now() < began_ + pauses * 2min) Fail(name, " is ordered too often");
+    if (model_->ProofFor(name) != thumbprint || name == kRefusedName ||
+        (name == kOnceName && earlier > 0)) {
+      return absl::PermissionDeniedError("the order is refused");
+    }
+    const std::string pem = absl::StrCat(name, " ", earlier);
+    issued_at_[pem] = now();
+    return marathon::IssuedCertificate{pem, time, time + kCertificateLifetime};
+  }
+
+  const std::shared_ptr<HttpsModel> model_ = stack_.product.balancer.https;
+  const io::Instant began_ = now();
+  bool has_served_ = false;
+  std::map<std::string, int> orders_;             // By name.
+  std::map<std::string, io::Instant> issued_at_;  // By the certificate's text.
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewHttps(Stack& stack) {
+  return std::make_unique<Https>(stack);
+}
+
+}  // namespace quorate::sim::stack
