@@ -14,6 +14,9 @@
 namespace quorate::scenarios {
 namespace {
 
+constexpr char kSwarmExecutors[] =
+    "/work/slaves/master-S0/frameworks/framework-1/executors";
+
 sim::Plan DrawAgentPlan(uint64_t seed) {
   using Kind = sim::Plan::Kind;
   const auto random = io::SeededRandom(seed).Split("agent plan");
@@ -29,6 +32,7 @@ sim::Plan DrawAgentPlan(uint64_t seed) {
     const uint64_t percent = random->Below(50);
     plan.Add({knob, Kind::kStrength, random->Below(2) * percent, 0, 100});
   }
+  plan.Add({"collect-sandboxes", Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 
@@ -43,6 +47,8 @@ class AgentSwarm {
 
   void Run() {
     w_.options.long_journal_bytes = plan_.at("journal-kb") << 10;
+    const bool collects = plan_.at("collect-sandboxes") > 0;
+    if (collects) w_.options.gc_delay = 10min;
     w_.Begin();
     for (uint64_t i = 0; i < plan_.at("rounds") && !world_.failure(); ++i)
       RunRound();
@@ -55,10 +61,23 @@ class AgentSwarm {
     if (!world_.RunUntil(is_idle, 5min))
       world_.Fail("tasks or containers are left");
     outcomes_.Verify();
+    if (collects) AwaitCollection();
   }
 
  private:
   bool Draw(const char* knob) { return random_->Below(100) < plan_.at(knob); }
+
+  void AwaitCollection() {
+    world_.RunFor(10min);
+    const auto executors = w_.agent_host.files().Find(kSwarmExecutors, false);
+    if (!executors.ok()) return;
+    for (const auto& [name, node] : (*executors)->children) {
+      const std::string sandbox =
+          absl::StrCat(kSwarmExecutors, "/", name, "/runs/latest");
+      if (w_.agent_host.files().Find(sandbox, true).ok())
+        return world_.Fail(sandbox + " is never deleted");
+    }
+  }
 
   void RunRound() {
     w_.script.acknowledges = !Draw("unacknowledged-percent");

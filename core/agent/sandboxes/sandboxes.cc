@@ -31,6 +31,12 @@ std::string ContainerOf(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
+// 256 by default. A simulation that shrinks the journal shrinks these files
+// too.
+size_t EntriesPerFile(const AgentOptions& options) {
+  return std::max<size_t>(options.long_journal_bytes / 4096, 1);
+}
+
 // Returns 0 if the disk does not report its usage.
 double ShareUsed(io::Disk& disk, const std::string& path) {
   return DiskSpace::Of(disk, path).value_or(DiskSpace()).ShareUsed();
@@ -106,9 +112,11 @@ Sandboxes::Sandboxes(io::Environment& environment, const AgentOptions& options,
       succeeded_(metrics.AddCounter("gc/path_removals_succeeded")),
       failed_(metrics.AddCounter("gc/path_removals_failed")),
       walk_(environment.disk(), options.work_dir),
+      queue_(environment.disk(), store.paths().Meta() + "/gc",
+             EntriesPerFile(options)),
       work_queue_(environment.NewWorkQueue("sandboxes")) {
   metrics.AddGauge("gc/path_removals_pending",
-                   [this] { return static_cast<double>(kept_.size()); });
+                   [this] { return static_cast<double>(kept()); });
   metrics.AddGauge("slave/executor_directory_max_allowed_age_secs", [this] {
     return std::chrono::duration<double>(KeepFor(used_)).count();
   });
@@ -119,10 +127,13 @@ void Sandboxes::Start(Known known) {
   Survey();
 }
 
-void Sandboxes::Add(const std::string& sandbox) { Keep(clock_.Now(), sandbox); }
+void Sandboxes::Add(const std::string& sandbox) {
+  Keep(clock_.Now(), sandbox);
+  if (added_.size() >= kMaxLooks) CollectNow();
+}
 
 void Sandboxes::Keep(io::Instant since, const std::string& sandbox) {
-  kept_.emplace(since, sandbox);
+  added_.emplace(since, sandbox);
   ++frameworks_[FrameworkOf(sandbox)];
 }
 
@@ -132,7 +143,7 @@ void Sandboxes::Survey() {
     double used = 0;
   };
   auto result = std::make_shared<Result>();
-  const bool has_room = kept_.size() < kMaxKept;
+  const bool has_room = kept() < kMaxKept;
   work_queue_->Run(
       [this, result, has_room] {
         if (has_room && !walk_.over()) result->found = walk_.Next();
@@ -163,28 +174,35 @@ io::Duration Sandboxes::KeepFor(double used) const {
 }
 
 void Sandboxes::DeleteSome(io::Duration keep_for) {
-  const io::Instant since = clock_.Now() - keep_for;
-  std::vector<std::string> due;
-  while (!kept_.empty() && due.size() < kMaxDeletions &&
-         (kept_.begin()->first <= since || kept_.size() >= kMaxKept)) {
-    due.push_back(std::move(kept_.begin()->second));
-    kept_.erase(kept_.begin());
-  }
-  if (due.empty()) return walk_.over() ? Rest() : Survey();
-  auto outcomes = std::make_shared<std::vector<absl::Status>>();
+  struct Batch {
+    SandboxQueue::Entries added;
+    std::vector<std::string> due;
+    std::vector<absl::Status> outcomes;
+  };
+  if (kept() == 0) return walk_.over() ? Rest() : Survey();
+  const auto batch = std::make_shared<Batch>();
+  queued_ = kept();
+  batch->added.swap(added_);
   work_queue_->Run(
-      [this, due, outcomes] {
-        for (const std::string& path : due) {
-          outcomes->push_back(environment_.disk().RemoveTree(path));
+      [this, batch, since = clock_.Now() - keep_for] {
+        queue_.Add(std::move(batch->added));
+        while (batch->due.size() < kMaxDeletions) {
+          auto path = queue_.TakeOldest(
+              queue_.size() >= kMaxKept ? io::Instant::max() : since);
+          if (!path.has_value()) break;
+          batch->outcomes.push_back(environment_.disk().RemoveTree(*path));
+          batch->due.push_back(*std::move(path));
         }
       },
-      [this, due, outcomes] {
-        for (const absl::Status& outcome : *outcomes) {
+      [this, batch] {
+        queued_ = queue_.size();
+        for (const absl::Status& outcome : batch->outcomes) {
           const bool gone = outcome.ok() || absl::IsNotFound(outcome);
           ++(gone ? succeeded_ : failed_);
           LOG_IF(WARNING, !gone) << "cannot delete a sandbox: " << outcome;
         }
-        TidyUp(due);
+        if (!batch->due.empty()) return TidyUp(batch->due);
+        walk_.over() && added_.empty() ? Rest() : Survey();
       });
 }
 
@@ -216,11 +234,11 @@ void Sandboxes::TidyUp(const std::vector<std::string>& deleted) {
 void Sandboxes::Rest() {
   is_resting_ = true;
   timer_ = clock_.RunAfter(options_.disk_watch_interval,
-                           [this] { kept_.empty() ? Rest() : CollectNow(); });
+                           [this] { kept() == 0 ? Rest() : CollectNow(); });
 }
 
 void Sandboxes::CollectNow() {
-  if (kept_.empty() || !std::exchange(is_resting_, false)) return;
+  if (kept() == 0 || !std::exchange(is_resting_, false)) return;
   timer_.Cancel();
   Survey();
 }

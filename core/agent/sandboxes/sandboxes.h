@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/options.h"
+#include "core/agent/sandboxes/sandbox_queue.h"
 #include "core/metrics/metrics.h"
 #include "io/environment.h"
 
@@ -56,7 +57,7 @@ class SandboxWalk {
 
 class Sandboxes {
  public:
-  // At most this many sandboxes are kept, which bounds the memory for them.
+  // At most this many sandboxes are kept.
   static constexpr size_t kMaxKept = 100000;
 
   // Returns the container ids of all runs that have not been passed to Add. The
@@ -81,6 +82,7 @@ class Sandboxes {
   void TidyUp(const std::vector<std::string>& deleted);
   void Rest();
 
+  size_t kept() const { return added_.size() + queued_; }
   void Keep(io::Instant since, const std::string& sandbox);
   void AddFound(const std::vector<SandboxWalk::Entry>& found);
   io::Duration KeepFor(double used) const;
@@ -93,15 +95,16 @@ class Sandboxes {
   metrics::Counter& failed_;
   Known known_;
   double used_ = 0;  // The used share of the disk at the latest survey.
-  // The kept sandboxes, by the time at which their run ended.
-  std::multimap<io::Instant, std::string> kept_;
+  SandboxQueue::Entries added_;  // These have yet to enter `queue_`.
+  size_t queued_ = 0;            // The size of `queue_`.
   // The number of kept sandboxes of each framework.
   std::map<std::string, size_t> frameworks_;
   bool is_resting_ = false;
   io::Timer timer_;
   SandboxWalk walk_;
+  SandboxQueue queue_;
   // Large trees are slow to delete, so they do not use the Store's queue. The
-  // work uses `walk_`, which must be destroyed later.
+  // work uses `walk_` and `queue_`, which must be destroyed later.
   std::unique_ptr<io::WorkQueue> work_queue_;
 };
 

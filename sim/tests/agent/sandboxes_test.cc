@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/sandboxes/sandbox_queue.h"
 #include "core/auth/config.h"
 #include "sim/tests/agent/agent_world.h"
 
@@ -60,6 +61,37 @@ TEST_F(SandboxesTest, AreDeletedSomeTimeAfterTheRun) {
   EXPECT_TRUE(Exists(ExecutorOf("t")));
   w.world.RunFor(minutes(4));
   EXPECT_FALSE(Exists(absl::StrCat(kFrameworks, "/framework-1")));
+}
+
+TEST_F(SandboxesTest, TheQueueKeepsItsOrderInFiles) {
+  Do([this](io::Disk& disk) {
+    agent::SandboxQueue queue(disk, "/gc", /*entries_per_file=*/4);
+    const auto at = [](int second) { return io::Instant(seconds(second)); };
+    for (int i = 0; i < 100; ++i) {
+      w.agent_host.files().SetFull(i / 10 == 5);
+      const int second = i * 37 % 100;
+      queue.Add({{at(second), absl::StrCat("/a b\n", second)}});
+    }
+    EXPECT_EQ(queue.size(), 100u);
+    EXPECT_EQ(disk.List("/gc")->size(), 23u);
+    for (int i = 0; i < 100; ++i) {
+      EXPECT_EQ(queue.TakeOldest(at(i)), absl::StrCat("/a b\n", i));
+      EXPECT_EQ(queue.TakeOldest(at(i)), std::nullopt);
+    }
+    EXPECT_TRUE(disk.List("/gc")->empty());
+  });
+}
+
+TEST_F(SandboxesTest, TheQueueReturnsNoPathOfADamagedFile) {
+  Do([](io::Disk& disk) {
+    agent::SandboxQueue queue(disk, "/gc", /*entries_per_file=*/1);
+    const io::Instant time;
+    queue.Add({{time, "/a"}, {time, "/b"}, {time, "/c"}});
+    ASSERT_TRUE(disk.WriteFileDurably("/gc/0", "0 /").ok());
+    EXPECT_EQ(queue.TakeOldest(time), "/a");
+    EXPECT_EQ(queue.TakeOldest(time), "/b");
+    EXPECT_EQ(queue.TakeOldest(time), std::nullopt);
+  });
 }
 
 // It does not matter which agent process created the sandboxes.
