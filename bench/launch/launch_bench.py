@@ -19,12 +19,8 @@ import tempfile
 import time
 from typing import Any
 
-from prod.e2e.harness.framework import get_json
-from prod.e2e.harness.harness import await_true
+from bench.launch.rate_bench import agent_cpu_seconds
 from prod.e2e.images import registry, single_agent
-
-# utime, stime, cutime and cstime, after the name in /proc/PID/stat.
-CPU_FIELDS = slice(11, 15)
 
 
 class Subject:
@@ -39,7 +35,7 @@ class Subject:
         self.latencies: list[float] = []
         self.launch()  # Pulls the image and warms the caches.
         self.latencies.clear()
-        self._cpu_before = self._cpu_seconds()
+        self._cpu_before = agent_cpu_seconds(self._cluster)
 
     def launch(self) -> None:
         cluster = self._cluster
@@ -58,17 +54,9 @@ class Subject:
         if result.state != "TASK_FINISHED":
             sys.exit("a task failed: " + result.message)
 
-    def _cpu_seconds(self) -> float:
-        """Of the agent and all its descendants, once those have ended."""
-        cluster = self._cluster
-        await_true("the executors end", lambda: not get_json(
-            cluster.address, "/metrics/snapshot")["slave/frameworks_active"])
-        stat = pathlib.Path("/proc/%d/stat" % cluster.agent.pid()).read_text()
-        ticks = stat.rpartition(")")[2].split()[CPU_FIELDS]
-        return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
-
     def cpu_per_launch(self) -> float:
-        return (self._cpu_seconds() - self._cpu_before) / len(self.latencies)
+        cpu = agent_cpu_seconds(self._cluster) - self._cpu_before
+        return cpu / len(self.latencies)
 
 
 def make_bundle(bundle: pathlib.Path, layer: bytes) -> None:
@@ -127,6 +115,7 @@ def main() -> None:
             "no cgroups": Subject(stack, "--launcher=posix"),
             "cgroups": Subject(stack, "--isolation=cgroups/all"),
             "cached image": Subject(stack, "--isolation=cgroups/all",
+                                    "--oci_runtime=runc",
                                     "--docker_registry=http://"
                                     + server.address,
                                     container=single_agent.mesos(image)),

@@ -22,6 +22,7 @@ from prod.e2e.images.single_agent import ENDED, SingleAgent
 
 # utime, stime, cutime and cstime, after the name in /proc/PID/stat.
 CPU_FIELDS = slice(11, 15)
+PARENT_FIELD = 1
 MAX_TASKS = 600  # The agent's resources hold no more.
 SPAWNS = 2000
 
@@ -30,15 +31,20 @@ def agent_cpu_seconds(cluster: SingleAgent) -> float:
     """Of the agent and all its descendants, once those have ended."""
     await_true("the executors end", lambda: not get_json(
         cluster.address, "/metrics/snapshot")["slave/frameworks_active"])
-    stat = pathlib.Path("/proc/%d/stat" % cluster.agent.pid()).read_text()
-    ticks = stat.rpartition(")")[2].split()[CPU_FIELDS]
-    return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+    agent = cluster.agent.pid()
+    ticks = 0
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            fields = path.read_text().rpartition(")")[2].split()
+            # The fork server is a child that stays.
+            if agent in (int(path.parent.name), int(fields[PARENT_FIELD])):
+                ticks += sum(map(int, fields[CPU_FIELDS]))
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def run_tasks(cluster: SingleAgent, count: int) -> tuple[float, float]:
-    """Returns tasks per second, and CPU milliseconds for each."""
+def run_batch(cluster: SingleAgent, count: int) -> float:
+    """Returns the seconds from the ACCEPT until all tasks have finished."""
     tasks = [cluster.task("true") for _ in range(count)]
-    cpu = agent_cpu_seconds(cluster)
     start = cluster.accept(
         {"type": "LAUNCH", "launch": {"task_infos": tasks}}, tasks)
     pending = {task["name"] for task in tasks}
@@ -49,7 +55,13 @@ def run_tasks(cluster: SingleAgent, count: int) -> tuple[float, float]:
             pending.discard(status["task_id"]["value"])
         elif status["state"] in ENDED:
             sys.exit("a task failed: %s" % status)
-    rate = count / (time.monotonic() - start)
+    return time.monotonic() - start
+
+
+def run_tasks(cluster: SingleAgent, count: int) -> tuple[float, float]:
+    """Returns tasks per second, and CPU milliseconds for each."""
+    cpu = agent_cpu_seconds(cluster)
+    rate = count / run_batch(cluster, count)
     return rate, 1000 * (agent_cpu_seconds(cluster) - cpu) / count
 
 
