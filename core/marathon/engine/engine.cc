@@ -13,8 +13,10 @@
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployer.h"
+#include "core/marathon/engine/early_pulls.h"
 #include "core/marathon/engine/early_stops.h"
 #include "core/marathon/engine/failures.h"
+#include "core/marathon/engine/file_sender.h"
 #include "core/marathon/engine/killer.h"
 #include "core/marathon/engine/launcher.h"
 #include "core/marathon/engine/maintenance.h"
@@ -70,6 +72,7 @@ class Engine::Core final : public scheduler::Scheduler {
         state(std::move(loaded)),
         journal(environment.clock(), store, [this] { OnEndOfTurn(); }),
         context{environment.clock(), random_, options, *state, journal},
+        files(context, store),
         driver(environment,
                {.master = location,
                 .framework = InfoToSubscribeWith(options, *state),
@@ -91,6 +94,7 @@ class Engine::Core final : public scheduler::Scheduler {
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
+    supervisor.set_early_pulls(&early_pulls);
     supervisor.set_coverage(&coverage);
     tracker.Recover();
     reservations.Recover();
@@ -138,6 +142,7 @@ class Engine::Core final : public scheduler::Scheduler {
   int64_t refused_calls = 0;
   Journal journal;
   Context context;
+  FileStore files;
   Recorder recorder{context};
   scheduler::Driver driver;
   CallQueue calls;
@@ -158,6 +163,8 @@ class Engine::Core final : public scheduler::Scheduler {
   AgentCoverage coverage{context, calls, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
+  EarlyPulls early_pulls{context, calls};
+  FileSender file_sender{environment_.clock(), calls, files};
   RoomRequests room{context, calls, launcher};
 };
 
@@ -187,6 +194,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
+  if (early_pulls.OnEvent(event) || file_sender.OnEvent(event)) return;
   if (transfers.OnEvent(event) || volume_survey.OnEvent(event)) return;
   if (coverage.OnEvent(event)) return;
   if (event.has_offers()) {
@@ -424,6 +432,8 @@ std::string Engine::WaitReason(const Workload& workload) const {
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
 
 Recorder& Engine::recorder() { return core_->recorder; }
+
+FileStore& Engine::files() { return core_->files; }
 
 Transfers& Engine::transfers() { return core_->transfers; }
 

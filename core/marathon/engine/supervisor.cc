@@ -6,6 +6,7 @@
 
 #include "core/marathon/engine/agent_coverage.h"
 #include "core/marathon/engine/definitions.h"
+#include "core/marathon/engine/early_pulls.h"
 #include "core/marathon/engine/one_shots.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/spec/modes.h"
@@ -79,7 +80,9 @@ void Supervisor::Evaluate(Workload& workload) {
   for (Instance* replaced : ChooseExpired(workload.instances, wanted)) {
     tracker_.Decommission(*replaced);
   }
-  for (Instance* victim : VictimsOf(workload)) tracker_.Decommission(*victim);
+  std::vector<Instance*> victims = VictimsOf(workload);
+  if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
+  for (Instance* victim : victims) tracker_.Decommission(*victim);
   if (coverage_ != nullptr) coverage_->FindVacancies(workload);
   reservations_.Evaluate(workload);
   UpdateQueue(workload);
@@ -118,6 +121,7 @@ void Supervisor::UpdateQueue(Workload& workload) {
 
 void Supervisor::ForgetUnusedDestinations(Workload& workload) {
   if (workload.destinations.empty() || workload.queue ||
+      (pulls_ != nullptr && pulls_->Serves(workload)) ||
       std::ranges::any_of(workload.instances.all(), [](const auto& entry) {
         return entry.second.move_requested;
       })) {

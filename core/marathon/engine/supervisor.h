@@ -21,6 +21,8 @@ namespace quorate::marathon {
 
 class AgentCoverage;
 
+class EarlyPulls;
+
 class Supervisor {
  public:
   Supervisor(Context& context, Tracker& tracker, Reservations& reservations,
@@ -35,6 +37,8 @@ class Supervisor {
   void Settle();
   // Settle then keeps `network` up to date, which outlives the supervisor.
   void PublishTo(NetworkPublisher& network) { network_ = &network; }
+  // `pulls` outlives the supervisor.
+  void set_early_pulls(EarlyPulls* pulls) { pulls_ = pulls; }
   // Required for apps that run on every agent. It outlives the supervisor.
   void set_coverage(AgentCoverage* coverage) { coverage_ = coverage; }
 
@@ -49,6 +53,7 @@ class Supervisor {
   Launcher& launcher_;
   Deployer& deployer_;
   NetworkPublisher* network_ = nullptr;
+  EarlyPulls* pulls_ = nullptr;
   AgentCoverage* coverage_ = nullptr;
   std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.
 };

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
@@ -24,7 +25,7 @@ bool IsReplacedWhenUnreachable(const RunSpec& spec) {
 
 // A directory of the host may be on a shared file system.
 bool MayHoldData(const VolumeSpec& volume) {
-  return volume.kind == VolumeSpec::Kind::kExternal ||
+  return (volume.kind == VolumeSpec::Kind::kExternal && !IsFiles(volume)) ||
          (volume.kind == VolumeSpec::Kind::kHost && !volume.read_only &&
           volume.host_path.starts_with('/'));
 }

@@ -192,6 +192,7 @@ std::string WaitReason(const State& state, const Workload& workload,
   std::vector<std::string> parts = {OneShotReason(workload),
                                     CoverageReason(workload)};
   std::erase(parts, "");
+  if (!workload.image_wait.empty()) parts.push_back(workload.image_wait);
   if (workload.queue && workload.active) {
     parts.push_back(QueueReason(state, workload, now));
     std::string volumes = VolumeReason(state, workload, now);

@@ -9,6 +9,7 @@
 #include "core/marathon/engine/takeover.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
+#include "core/marathon/http/files.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/shares.h"
 #include "core/marathon/requests/authorization.h"
@@ -153,6 +154,7 @@ absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
     }
   }
   RETURN_IF_ERROR(CheckShares(call, *change, force));
+  RETURN_IF_ERROR(CheckFilesAreUploaded(call, *change));
   return change;
 }
 
@@ -241,6 +243,7 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
   }
   http::Response response = ObjectResponse([&](ObjectWriter& out) {
     WriteDryRun(state, *change, warnings, out);
+    WriteMissingFiles(call, *change, out);
     out.Put("volumeRetentionSeconds",
             call.engine.options().volume_retention / std::chrono::seconds(1));
   });

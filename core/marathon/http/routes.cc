@@ -4,6 +4,7 @@
 #include "absl/strings/strip.h"
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/http/certificates.h"
+#include "core/marathon/http/files.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/spec/id.h"
 
@@ -99,6 +100,8 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v2/quorate/drains/{name}", h::PutDrain, kAdministerAll},
     {"DELETE", "/v2/quorate/drains/{name}", h::DeleteDrain, kAdministerAll},
     {"GET", "/v2/quorate/facts", h::GetFacts, kReadSome},
+    {"POST", "/v2/quorate/files{id}", h::PostFiles, kDeployId},
+    {"GET", "/v2/quorate/files{id}/{name}", h::GetFiles, kReadId},
     {"GET", "/v2/quorate/services", h::ListServices, kMonitorSome},
     {"GET", "/v2/quorate/volumes", h::ListVolumes, kReadBelow},
     {"POST", "/v2/quorate/volumes{id}::restore", h::RestoreVolumes, kDeployId,

@@ -146,9 +146,16 @@ HealthCheckSpec ReadHealthCheck(const Field& field) {
   field["port"].Read(check.port);
   field["portIndex"].Read(check.port_index);
   if (const Field command = field["command"]; command.IsObject()) {
-    command["value"].Required().Read(check.command);
+    if (command["value"].present() || !command["argv"].Read(check.argv))
+      command["value"].Required().Read(check.command);
   }
   field["ignoreHttp1xx"].Read(check.ignore_http_1xx);
+  if (check.protocol == Protocol::kImage) {
+    check.grace_period_seconds = check.interval_seconds =
+        check.timeout_seconds = check.max_consecutive_failures =
+            HealthCheckSpec::kAsInImage;
+    check.delay_seconds = 0;
+  }
   ReadCheckTiming(field, check);
   // Old releases wrote these two into every check that they exported.
   if (check.protocol != Protocol::kHttp && check.protocol != Protocol::kHttps) {
@@ -176,7 +183,8 @@ void SetDefaultPortIndexes(const Field& field, App& app) {
       app.container && !app.container->port_mappings.empty();
   if (!has_mappings && field["portDefinitions"].Items().empty()) return;
   for (HealthCheckSpec& check : app.health_checks) {
-    if (check.protocol != Protocol::kCommand && !check.port &&
+    if (check.protocol != Protocol::kCommand &&
+        check.protocol != Protocol::kImage && !check.port &&
         !check.port_index) {
       check.port_index = 0;
     }
@@ -193,6 +201,8 @@ App ReadAppBody(const Field& field) {
   app.resources = ReadResources(field, ResourceSpec());
   app.limits = ReadLimits(field["resourceLimits"]);
   app.fetch = ReadFetch(field);
+  if (!field.value()["files"][size_t{0}]["containerPath"].is_null())
+    field["files"].Fail("must be uploaded; deploy the app with 'mesos deploy'");
   app.container = ReadAppContainer(field["container"]);
   app.health_checks = field["healthChecks"].ReadEach(ReadHealthCheck);
   app.check = ReadExecutorCheck(field["check"], CheckKind::kAppCheck);

@@ -354,11 +354,15 @@ void WriteAppHealthCheck(const HealthCheckSpec& check, ObjectWriter& out) {
   out.PutIfSet("path", check.path).PutIfSet("port", check.port);
   out.PutIfSet("portIndex", check.port_index);
   if (!check.command.empty()) out.Object("command").Put("value", check.command);
-  out.Put("gracePeriodSeconds", check.grace_period_seconds);
-  out.Put("intervalSeconds", check.interval_seconds);
-  out.Put("timeoutSeconds", check.timeout_seconds);
+  if (!check.argv.empty()) out.Object("command").Put("argv", check.argv);
+  const auto put = [&out](absl::string_view key, int value) {
+    if (value != HealthCheckSpec::kAsInImage) out.Put(key, value);
+  };
+  put("gracePeriodSeconds", check.grace_period_seconds);
+  put("intervalSeconds", check.interval_seconds);
+  put("timeoutSeconds", check.timeout_seconds);
   out.Put("delaySeconds", check.delay_seconds);
-  out.Put("maxConsecutiveFailures", check.max_consecutive_failures);
+  put("maxConsecutiveFailures", check.max_consecutive_failures);
   out.Put("ipProtocol", NameOf(check.ipv6, kIpProtocolNames));
   if (check.protocol == Protocol::kHttp || check.protocol == Protocol::kHttps) {
     out.Put("ignoreHttp1xx", check.ignore_http_1xx);

@@ -12,6 +12,7 @@
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/overlay/names.h"
@@ -112,7 +113,11 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
   }
   for (const VolumeSpec& volume : VolumesOf(spec)) {
     demands.AddHostPath(volume.host_path);
-    if (volume.external)
+    // No disk quota covers them, nor the root file system of type DOCKER.
+    if (IsFiles(volume) && !volume.read_only &&
+        spec.app()->container->type != AppContainer::Type::kDocker)
+      demands.Add(Privilege::kUnsizedVolumes);
+    if (volume.external && !IsFiles(volume))
       demands.Add(IsNamed(volume) ? Privilege::kUnsizedVolumes
                                   : Privilege::kExternalVolumes);
   }

@@ -17,8 +17,8 @@ inline constexpr absl::string_view kConstraintOpNames[] = {
 inline constexpr absl::string_view kNetworkModeNames[] = {"host", "container",
                                                           "container/bridge"};
 inline constexpr absl::string_view kHealthProtocolNames[] = {
-    "HTTP",       "HTTPS",       "TCP",      "COMMAND",
-    "MESOS_HTTP", "MESOS_HTTPS", "MESOS_TCP"};
+    "HTTP",       "HTTPS",       "TCP",       "COMMAND",
+    "MESOS_HTTP", "MESOS_HTTPS", "MESOS_TCP", "IMAGE"};
 inline constexpr absl::string_view kContainerTypeNames[] = {"DOCKER", "MESOS"};
 inline constexpr absl::string_view kKillSelectionNames[] = {"YOUNGEST_FIRST",
                                                             "OLDEST_FIRST"};

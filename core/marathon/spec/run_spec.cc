@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
@@ -92,7 +93,7 @@ std::vector<std::string> PortNames(const RunSpec& spec) {
 
 std::string LaunchObstacle(const RunSpec& spec) {
   if (std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
-        return volume.external && !IsNamed(volume);
+        return volume.external && !IsNamed(volume) && !IsFiles(volume);
       })) {
     return "external volumes need a volume driver, which the agents do not "
            "support; mount the storage on the agents and use a host volume "

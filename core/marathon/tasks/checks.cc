@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/launch_spec/image_health.h"
 
 namespace quorate::marathon {
 namespace {
@@ -33,6 +34,11 @@ void SetCommand(const HealthCheckSpec& check, mesos::v1::CommandInfo* command) {
 
 void SetProbe(const HealthCheckSpec& check, const std::vector<BoundPort>& ports,
               HealthCheck* health) {
+  if (check.protocol == Protocol::kImage) {
+    health->set_type(HealthCheck::COMMAND);
+    return health->mutable_command()->set_value(
+        launch_spec::kImageHealthCommand);
+  }
   if (check.protocol == Protocol::kCommand) {
     health->set_type(HealthCheck::COMMAND);
     return SetCommand(check, health->mutable_command());
@@ -79,9 +85,13 @@ void SetHealthCheck(const std::vector<HealthCheckSpec>& checks,
   HealthCheck& health = *task->mutable_health_check();
   SetProbe(check, ports, &health);
   health.set_delay_seconds(check.delay_seconds);
-  health.set_interval_seconds(check.interval_seconds);
-  health.set_timeout_seconds(check.timeout_seconds);
-  health.set_grace_period_seconds(check.grace_period_seconds);
+  if (check.interval_seconds != HealthCheckSpec::kAsInImage)
+    health.set_interval_seconds(check.interval_seconds);
+  if (check.timeout_seconds != HealthCheckSpec::kAsInImage)
+    health.set_timeout_seconds(check.timeout_seconds);
+  if (check.grace_period_seconds != HealthCheckSpec::kAsInImage)
+    health.set_grace_period_seconds(check.grace_period_seconds);
+  if (check.max_consecutive_failures == HealthCheckSpec::kAsInImage) return;
   // Marathon reads 0 as "never kill". A large number says that to any executor.
   health.set_consecutive_failures(check.max_consecutive_failures == 0
                                       ? std::numeric_limits<int32_t>::max()

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
+#include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/mount.h"
 
 namespace quorate::marathon {
@@ -113,6 +115,17 @@ void SetExternalSource(const ExternalVolume& external, Volume::Source* source) {
   if (external.size) add_option("size", std::to_string(*external.size));
 }
 
+void SetFilesSource(const RunSpec& spec, const ExternalVolume& files,
+                    Volume::Source* source) {
+  SetExternalSource(files, source);
+  source->mutable_docker_volume()->set_driver(volumes::kFilesDriver);
+  source->mutable_docker_volume()->set_name(UploadName(spec.id, files.name));
+  if (const auto secret = SecretOf(files)) {
+    source->set_type(Volume::Source::SECRET);
+    SetSecret(spec, *secret, source->mutable_secret());
+  }
+}
+
 // The directory in the executor's sandbox that a pod's containers mount.
 std::string SharedPathOf(const VolumeSpec& volume,
                          const ResourceList& volumes) {
@@ -141,6 +154,8 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
     out.set_mode(Volume::RO);
     out.mutable_source()->set_type(Volume::Source::SECRET);
     SetSecret(spec, volume.secret, out.mutable_source()->mutable_secret());
+  } else if (IsFiles(volume)) {
+    SetFilesSource(spec, *volume.external, out.mutable_source());
   } else if (IsNamed(volume)) {
     const Labels& options = volume.external->options;
     volumes::SetSource({.name = FullName(spec, *volume.external),

@@ -7,8 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/validation/parts.h"
+#include "core/volume_protocol/files/archive.h"
+#include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/name.h"
 
 namespace quorate::marathon {
@@ -96,6 +99,27 @@ void ValidateNamedVolume(const ExternalVolume& volume, const Scope& scope) {
       "cannot be combined with a persistent volume; use one kind in an app");
 }
 
+void ValidateFiles(const VolumeSpec& volume, const Scope& scope) {
+  const ExternalVolume& files = *volume.external;
+  const Scope external = scope["external"];
+  if (const auto secret = SecretOf(files)) {
+    ValidateSecretName(*secret, external["name"]);
+    scope["mode"].Check(volume.read_only, "must be RO for a secret");
+  } else {
+    external["name"].Check(volumes::IsArchiveDigest(files.name),
+                           "must be the digest of an upload, or 'secret:KEY'");
+  }
+  for (const auto& [key, value] : files.options) {
+    const absl::Status option = volumes::FileOptions().Set(key, value);
+    external["options"].Check(option.ok(), option.message());
+  }
+  external["size"].Check(!files.size, "must be left out for files");
+  scope["containerPath"].Check(
+      std::ranges::count(VolumesOf(scope.spec()), volume.container_path,
+                         &VolumeSpec::container_path) == 1,
+      "is used twice; each volume and file needs its own path");
+}
+
 void ValidateAppVolume(const VolumeSpec& volume, const Scope& scope) {
   scope["containerPath"].NotEmpty(volume.container_path);
   if (volume.kind == VolumeSpec::Kind::kHost) {
@@ -106,6 +130,8 @@ void ValidateAppVolume(const VolumeSpec& volume, const Scope& scope) {
     ValidateVolumeName(volume.container_path, scope["containerPath"]);
     scope["mode"].Check(!volume.read_only, "must be RW in a persistent volume");
     ValidatePersistentVolume(*volume.persistent, scope["persistent"]);
+  } else if (IsFiles(volume)) {
+    ValidateFiles(volume, scope);
   } else if (IsNamed(volume)) {
     ValidateNamedVolume(*volume.external, scope["external"]);
   } else if (volume.external) {
@@ -149,7 +175,12 @@ void ValidateAppContainer(const AppContainer& container, const Scope& scope) {
                               item["key"].NotEmpty(parameter.first);
                             });
   ValidatePortMappings(container, scope["portMappings"]);
-  scope["volumes"].Each(container.volumes, ValidateAppVolume);
+  const size_t files = std::ranges::count_if(container.volumes, IsFiles);
+  if (scope["volumes"].Check(
+          files <= volumes::kMaxFileMounts,
+          "may have at most 64 files; upload a directory instead")) {
+    scope["volumes"].Each(container.volumes, ValidateAppVolume);
+  }
   if (container.linux_info) {
     ValidateLinuxInfo(*container.linux_info, scope["linuxInfo"]);
   }
@@ -163,7 +194,8 @@ void ValidateCheckTarget(const HealthCheckSpec& check, const Scope& scope) {
                 "must not have a 'path' or 'port' with the protocol COMMAND");
     return;
   }
-  scope["command"].Check(check.command.empty(), "needs the protocol COMMAND");
+  scope["command"].Check(check.command.empty() && check.argv.empty(),
+                         "needs the protocol COMMAND");
   ValidateHttpPath(check.path, scope["path"]);
   if (check.port) {
     scope["port"].InRange(*check.port, 1, kMaxPort);
@@ -179,7 +211,30 @@ void ValidateCheckTarget(const HealthCheckSpec& check, const Scope& scope) {
               "array or container port mappings.");
 }
 
+void ValidateImageCheck(HealthCheckSpec check, const Scope& scope) {
+  const App& app = *scope.spec().app();
+  scope.Check(
+      app.container && app.container->image &&
+          (app.executor.empty() || app.executor == "//cmd"),
+      "needs an image and the default executor with the protocol IMAGE");
+  scope.Check(check.command.empty() && check.argv.empty() &&
+                  check.path.empty() && !check.port && !check.port_index,
+              "must not have a command, path or port with the protocol IMAGE");
+  scope.Check(
+      std::ranges::count_if(app.health_checks,
+                            &HealthCheckSpec::RunsOnExecutor) == 1,
+      "has the protocol IMAGE, which combines only with HTTP, HTTPS and TCP");
+  for (int* number :
+       {&check.grace_period_seconds, &check.interval_seconds,
+        &check.timeout_seconds, &check.max_consecutive_failures}) {
+    if (*number == HealthCheckSpec::kAsInImage) *number = 1;
+  }
+  ValidateCheckTiming(check, scope);
+}
+
 void ValidateAppCheck(const HealthCheckSpec& check, const Scope& scope) {
+  if (check.protocol == Protocol::kImage)
+    return ValidateImageCheck(check, scope);
   ValidateCheckTarget(check, scope);
   ValidateCheckTiming(check, scope);
 }
@@ -217,6 +272,11 @@ void ValidateHealthChecks(const App& app, const Scope& scope) {
   scope.Check(on_executor <= 1 || on_executor == commands,
               "may hold either one MESOS_HTTP, MESOS_HTTPS or MESOS_TCP check, "
               "or COMMAND checks");
+  scope.Check(commands <= 1 || std::ranges::all_of(app.health_checks,
+                                                   [](const auto& check) {
+                                                     return check.argv.empty();
+                                                   }),
+              "may hold a command with 'argv' only as its one COMMAND check");
 }
 
 void ValidateReadinessCheck(const ReadinessCheckSpec& check,

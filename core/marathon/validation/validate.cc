@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -76,7 +77,8 @@ void ValidateNetworks(const Scope& scope) {
 
 bool HasUnsharedExternalVolume(const RunSpec& spec) {
   return std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
-    return volume.external && !volume.external->shared && !IsNamed(volume);
+    return volume.external && !volume.external->shared && !IsNamed(volume) &&
+           !IsFiles(volume);
   });
 }
 

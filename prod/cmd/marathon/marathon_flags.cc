@@ -236,6 +236,11 @@ void MarathonFlags::AddLimitFlags(flags::FlagSet* flags) {
             "counts about 3,000 bytes.")
       .Check(Between(1 << 20, 2'000'000'000));
   flags
+      ->Add(&options_.engine.max_file_bytes, "max_file_bytes",
+            "How large the uploaded files of all apps may be together, with "
+            "their earlier versions. A file counts a third more than its size.")
+      .Check(Between(1 << 20, 1'000'000'000));
+  flags
       ->Add(&options_.engine.max_versions, "zk_max_versions",
             "How many versions of each app, pod and group are kept, in either "
             "store.")

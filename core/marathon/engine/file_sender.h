@@ -1,0 +1,32 @@
+// Answers the agents' requests for uploaded files.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_FILE_SENDER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_FILE_SENDER_H_
+
+#include <cstddef>
+
+#include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/file_store.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class FileSender {
+ public:
+  FileSender(io::Clock& clock, CallQueue& calls, const FileStore& files)
+      : clock_(clock), calls_(calls), files_(files) {}
+
+  // False if `event` is no such request.
+  bool OnEvent(const mesos::v1::scheduler::Event& event);
+
+ private:
+  io::Clock& clock_;
+  CallQueue& calls_;
+  const FileStore& files_;
+  io::Instant second_ends_;
+  size_t sent_bytes_ = 0;  // In that second.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_FILE_SENDER_H_

@@ -1,0 +1,27 @@
+// The uploaded files in a definition: external volumes of the provider "files".
+
+#ifndef QUORATE_CORE_MARATHON_SPEC_FILE_MOUNTS_H_
+#define QUORATE_CORE_MARATHON_SPEC_FILE_MOUNTS_H_
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+bool IsFiles(const VolumeSpec& volume);
+
+// The key in RunSpec::secrets, if `files` holds a secret instead of an upload.
+std::optional<std::string> SecretOf(const ExternalVolume& files);
+
+// The digests of the uploads, each with the first path at which it is mounted.
+std::map<std::string, std::string> UploadsOf(const RunSpec& spec);
+
+// An upload belongs to one app, and is stored and requested under this name.
+std::string UploadName(const std::string& app_id, const std::string& digest);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_SPEC_FILE_MOUNTS_H_
