@@ -118,14 +118,15 @@ def _write_layout(
 class Registry:
     """A registry over plain HTTP. A private one needs USER and PASSWORD."""
 
-    def __init__(self, folder: pathlib.Path, private: bool = False) -> None:
+    def __init__(self, folder: pathlib.Path, private: bool = False,
+                 bind: str = HOST) -> None:
         folder.mkdir()
         port = free_base_port(1)
         self.address = "%s:%d" % (HOST, port)
         self._folder = folder
         config: dict[str, Any] = {
             "version": "0.1",
-            "http": {"addr": self.address},
+            "http": {"addr": "%s:%d" % (bind, port)},
             "log": {"level": "error"},
             "compatibility": {"schema1": {"enabled": True}},
             "storage": {"filesystem": {"rootdirectory": str(folder / "data")}},

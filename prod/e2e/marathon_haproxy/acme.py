@@ -68,12 +68,13 @@ class Pebble:
 
         await_true("pebble serves", lambda: get(port, "/dir").status
                    == get(port + 1, "/roots/0").status == 200)
-        # Trusts the certificates that pebble issues.
-        self.trust = ssl.create_default_context(
-            cadata=get(port + 1, "/roots/0").text)
+        # The authority of the certificates that pebble issues.
+        self.root_file = folder / "root.pem"
+        self.root_file.write_text(get(port + 1, "/roots/0").text)
+        self.trust = ssl.create_default_context(cafile=self.root_file)
 
     def fetch(self, address: tuple[str, int], name: str,
-              path: str = "/") -> tuple[bytes, http_client.Response]:
+              method: str = "GET") -> tuple[bytes, http_client.Response]:
         """The verified certificate and the answer, or b"" and the failure."""
         connection = http_client.connect(address, timeout=30)
         try:
@@ -81,7 +82,7 @@ class Pebble:
                 socket.create_connection(address, 30), server_hostname=name)
             certificate = connection.sock.getpeercert(binary_form=True)
             return certificate or b"", http_client.exchange(
-                connection, "GET", path, None, {"Host": name})
+                connection, method, "/", None, {"Host": name})
         except OSError as error:
             return b"", http_client.failure(error)
         finally:

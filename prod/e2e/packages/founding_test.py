@@ -170,7 +170,7 @@ class FoundingTest(unittest.TestCase):
 
     def follow_the_tutorial(self, first, *others):
         (install, init, deploy, fetch, job, runs, join, spread, upgrade,
-         survive) = (block.script for block in tutorial.blocks())
+         survive, *_) = (block.script for block in tutorial.blocks())
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.run(install), (first, *others)))
         founded = self.timed(first, init)
