@@ -98,6 +98,8 @@ void DeploymentProgress::Read(const Field& in) {
   in.RequiredIf(is_running(), "actions", actions);
   in.Optional("reason", reason);
   in.Optional("rollbackId", rollback_id);
+  in.Optional("taskId", task_id);
+  in.Optional("agentId", agent_id);
   in.Optional("rollbackOf", rollback_of);
 }
 

@@ -55,6 +55,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"network", Kind::kWork, 30, 30},
     {"large-task", Kind::kWork, 15, 10},
     {"preempt", Kind::kWork, 20, 20},
+    {"app-modes", Kind::kWork, 0, 40},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
     {"cut-marathon-master", Kind::kFault, 15, 12},

@@ -296,6 +296,8 @@ void Deployer::OnOutcome(const client::DeploymentProgress& outcome) {
     success_ = std::move(message);
     return Inspect();
   }
+  result_.task_id = outcome.task_id;
+  result_.agent_id = outcome.agent_id;
   if (outcome.rollback_id.empty()) {
     return Finish(Kind::kFailed, std::move(message));
   }

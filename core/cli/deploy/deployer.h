@@ -51,6 +51,9 @@ struct DeployResult {
   std::string deployment_id;          // Empty if there was none.
   json::Value dry_run;                // Null if the definition was rejected.
   std::vector<std::string> warnings;  // The lines that were printed for them.
+  // The unsuccessful run of a one-shot app, or empty.
+  std::string task_id = {};
+  std::string agent_id = {};
 };
 
 class Deployer {

@@ -464,7 +464,7 @@ void Deployer::OnEvaluated(Workload& workload) {
     // A user who sets just QUORATE_MAX_FAILURES expects to find the app
     // suspended, and not rolled back.
     const RunSpec& spec = *workload.active;
-    const bool asked = is_one_shot || workload.verifying ||
+    const bool asked = workload.verifying ||
                        spec.labels.contains(kDeployOnFailureLabel) ||
                        spec.labels.contains(kDeployDeadlineLabel);
     return Fail(plan->id,
@@ -499,7 +499,9 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
 void Deployer::Fail(const std::string& id, const std::string& reason,
                     bool roll_back) {
   ++counters_.failed;
-  if (!roll_back) return Abandon(id, Result::kFailed, reason);
+  if (!roll_back && !HasUnfinishedStep(context_.state,
+                                       *context_.state.deployments.at(id).plan))
+    return Abandon(id, Result::kFailed, reason);
   const ChangePtr change = context_.state.deployments.at(id).plan->change;
   const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
   std::string text = reason;

@@ -1,5 +1,6 @@
 #include "core/marathon/engine/one_shots.h"
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -30,6 +31,11 @@ std::vector<std::string> PrerequisitesOf(const Catalog& catalog,
   return ids;
 }
 
+bool IsDueToRun(const Workload& workload, const RunSpecPtr& spec) {
+  return spec && RunsOnce(*spec) && spec->instances > 0 &&
+         spec->last_config_change_at > workload.completed_config;
+}
+
 // A one-shot app within `id` that has not completed, and that `change` neither
 // runs nor removes. Null if there is none.
 const Workload* FindUnfinishedStep(const State& state, const Change& change,
@@ -37,9 +43,7 @@ const Workload* FindUnfinishedStep(const State& state, const Change& change,
   for (auto it = state.workloads.lower_bound(id);
        it != state.workloads.end() && it->first.starts_with(id); ++it) {
     const RunSpecPtr spec = state.catalog.FindSpec(it->first);
-    if (spec && RunsOnce(*spec) && spec->instances > 0 &&
-        IsWithin(spec->id, id) &&
-        spec->last_config_change_at > it->second.completed_config &&
+    if (IsDueToRun(it->second, spec) && IsWithin(spec->id, id) &&
         !change.specs.contains(spec->id))
       return &it->second;
   }
@@ -83,6 +87,14 @@ std::string OneShotReason(const Workload& workload) {
                           " to end");
   }
   return "";
+}
+
+bool HasUnfinishedStep(const State& state, const DeploymentPlan& plan) {
+  return plan.rollback_of.empty() &&
+         std::ranges::any_of(plan.change->specs, [&](const auto& entry) {
+           return IsDueToRun(*state.FindWorkload(entry.first),
+                             entry.second.after);
+         });
 }
 
 TaskFailure UnsuccessfulRunOf(const State& state, const DeploymentPlan& plan) {

@@ -24,6 +24,10 @@ std::vector<Instance*> ChooseUnwantedRuns(const Workload& workload);
 // What an unfinished one-shot app waits for, other than a launch. May be empty.
 std::string OneShotReason(const Workload& workload);
 
+// True if `plan` has yet to complete a one-shot app. Its definitions must then
+// not take effect by its failure, or by a rollback to them.
+bool HasUnfinishedStep(const State& state, const DeploymentPlan& plan);
+
 // The run that has failed a deployment, or else one that it still awaits. The
 // ids are empty if there is none.
 TaskFailure UnsuccessfulRunOf(const State& state, const DeploymentPlan& plan);

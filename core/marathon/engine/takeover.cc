@@ -1,6 +1,7 @@
 #include "core/marathon/engine/takeover.h"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/base/mutation.h"
@@ -30,8 +31,7 @@ RunSpecPtr StillServing(const State& state, const Workload& workload) {
   // Nothing may return to the definition that a rollback removes.
   if (!plan.rollback_of.empty() && !IsVerified(state, workload)) return nullptr;
   const bool is_due = SpecChange{workload.active, upgrade.after}.Restarts();
-  return is_due || IsUnfinishedOneShot(workload) ||
-                 workload.instances.Live(Config::kOutdated) > 0
+  return is_due || workload.instances.Live(Config::kOutdated) > 0
              ? upgrade.before
              : nullptr;
 }
@@ -68,12 +68,24 @@ void TakeOverByScaling(const State& state, const Workload& workload,
 Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
   Takeover takeover{.change = FromStableDefinitions(state, forced),
                     .verify = verify};
+  std::set<std::string> before_step;  // Deployment ids.
+  for (const auto& [id, running] : state.deployments) {
+    if (HasUnfinishedStep(state, *running.plan)) before_step.insert(id);
+  }
   for (const auto& [id, entry] : forced.specs) {
     if (!entry.before || !entry.after) continue;
     const Workload& workload = *state.FindWorkload(id);
     if (workload.deployment_id.empty()) continue;
     if (!entry.Restarts()) {
       if (!TakesOverAll()) TakeOverByScaling(state, workload, takeover);
+      continue;
+    }
+    // A rollback runs no one-shot app, so it must skip what waits for one.
+    if (before_step.contains(workload.deployment_id) &&
+        (!workload.active || IsUnfinishedOneShot(workload) ||
+         SpecChange{workload.active, entry.before}.Restarts())) {
+      takeover.change.specs.at(id).before =
+          PlanOf(state, workload).change->specs.at(id).before;
       continue;
     }
     // A rollback is not verified, so one to the superseded definition could

@@ -57,6 +57,12 @@ std::set<std::string> VacantAgents(const Workload& workload) {
     vacant.insert(vacant.end(), id);
   for (const auto& [id, instance] : workload.instances.all())
     vacant.erase(instance.agent->id);
+  // Under a quota, another agent must not get what an upgrade has just freed.
+  const auto is_other = [&](const std::string& id) {
+    return !workload.vacated.contains(id);
+  };
+  if (workload.replacing && !std::ranges::all_of(vacant, is_other))
+    std::erase_if(vacant, is_other);
   return vacant;
 }
 

@@ -3,6 +3,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/cli/tasks/log_reader.h"
+#include "core/cli/workloads/line_splitter.h"
 #include "core/marathon/json/object.h"
 #include "core/marathon/json/text.h"
 
@@ -10,6 +13,41 @@ namespace quorate::prod {
 
 using cli::DeployOptions;
 using cli::DeployResult;
+
+namespace {
+
+// The output is read with the user's own rights. The deployment's outcome,
+// which more users may see, only names the task.
+void ShowFailedRun(Session& session, const DeployResult& result) {
+  constexpr uint64_t kLines = 40;
+  session.Progress(absl::StrCat("the last output of task ",
+                                cli::Printable(result.task_id), ":"));
+  const auto print = [&](const std::vector<std::string>& lines) {
+    for (const std::string& line : lines)
+      session.Progress("  " + cli::Printable(line));
+  };
+  Session::Client& relay = session.marathon();
+  cli::LineSplitter lines[2];  // Of stdout and stderr.
+  std::optional<cli::LogReader> reader;
+  const absl::Status read = session.Await<absl::Status>([&](auto done) {
+    reader.emplace(
+        session.EnvironmentOf(relay),
+        cli::LogReader::Relay{relay.server(), result.task_id, result.agent_id},
+        cli::LogReader::Options{.tail = kLines,
+                                .timeout = session.timeout(),
+                                .authorization = session.authorization()},
+        cli::LogReader::Callbacks{
+            [&](io::Stdio::Stream stream, absl::string_view bytes) {
+              print(lines[stream == io::Stdio::Stream::kErr].Feed(bytes));
+            },
+            done});
+  });
+  for (cli::LineSplitter& rest : lines) print(rest.Flush());
+  if (!read.ok())
+    print({absl::StrCat("(it cannot be read: ", read.message(), ")")});
+}
+
+}  // namespace
 
 ChangeFlags::ChangeFlags(Session& session) : session_(session) {
   session.AddFlag(&options_.dry_run, "dry_run");
@@ -48,6 +86,7 @@ DeployResult RunDeployment(Session& session, const cli::DefinitionFile& change,
         [&](const std::string& line) { session.Progress(line); }, done);
   });
   if (result.kind == DeployResult::Kind::kError) session.Fail(result.message);
+  if (!result.task_id.empty()) ShowFailedRun(session, result);
   return result;
 }
 

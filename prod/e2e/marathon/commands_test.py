@@ -70,6 +70,38 @@ class CommandsTest(MarathonTest):
         self.assertIn("the rollback succeeded", output)
         self.assertEqual(self.task_ids("a"), tasks)
 
+    def test_a_one_shot_app_prepares_a_volume_or_fails_with_its_output(self):
+        def shop(migration):
+            mount = {
+                "containerPath": "data",
+                "mode": "RW",
+                "external": {"name": "schema"},
+            }
+            common = {
+                "container": {"type": "MESOS", "volumes": [mount]},
+                "env": {"RELEASE": migration},
+            }
+            once = {"QUORATE_MODE": "once"}
+            return [
+                sleeper("migrate", cmd=migration, labels=once, **common),
+                sleeper(
+                    "web",
+                    cmd="test -e data/table && sleep 1000",
+                    dependencies=["/migrate"],
+                    **common,
+                ),
+            ]
+
+        broken = shop("echo step $((1 + 1)); echo row $((3 + 4)) >&2; exit 7")
+        printed = r"(?s)\n  step 2\n.*  row 7\n"
+        self.assertRegex(self.deploy_file(broken, status=FAILED), printed)
+        self.deploy_file(shop("touch data/table; echo created"))
+        self.assertRegex(self.mesos("apps"), r"/migrate +app +Completed +0/0")
+        self.assertIn("Completed", self.mesos("why", "/migrate"))
+        tasks = self.task_ids("web")
+        self.assertRegex(self.deploy_file(broken, status=FAILED), printed)
+        self.assertEqual(self.task_ids("web"), tasks)
+
     def test_a_crash_loop_fails_with_the_last_failure(self):
         app = sleeper(
             "a",

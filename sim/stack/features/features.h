@@ -10,6 +10,7 @@
 namespace quorate::sim::stack {
 
 std::unique_ptr<Feature> NewAccess(Stack& stack);
+std::unique_ptr<Feature> NewAppModes(Stack& stack);
 std::unique_ptr<Feature> NewBatchWork(Stack& stack);
 std::unique_ptr<Feature> NewCapacity(Stack& stack);
 std::unique_ptr<Feature> NewData(Stack& stack);
