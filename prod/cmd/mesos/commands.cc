@@ -15,6 +15,7 @@
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/deploy_command.h"
 #include "prod/cmd/mesos/drain_command.h"
+#include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
@@ -56,6 +57,7 @@ constexpr Command kCommands[] = {
     {"jobs", "lists the jobs, or the runs of one", ShowJobs},
     {"show", "the state, definition and tasks of one app or job", ShowWorkload},
     {"why", "why an app, a job, a task or a framework is waiting", Why},
+    {"events", "what has happened to apps, jobs and hosts", ShowEvents},
     {"logs", "the output of an app, a job or a task", ShowLogs},
     {"exec", "runs a command inside a task", Exec},
     {"scale", "sets the number of instances", Scale},

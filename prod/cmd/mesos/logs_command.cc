@@ -16,18 +16,21 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/cli/tasks/log_reader.h"
+#include "core/cli/workloads/event_views.h"
 #include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/client/refusal.h"
 #include "core/marathon/json/object.h"
 #include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
+#include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/names.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] NAME
+       mesos logs [flags] --previous NAME [TASK]
 
 Copies the stdout and stderr of an app, a pod, a job or a task to standard
 output and standard error. That is the output of each instance and of a recent
@@ -36,6 +39,7 @@ there may be several. With --json, each line is an object.
 
   -f, --follow      goes on, also with instances that start later; for a task,
                     until it has ended
+  --previous        the task that has ended last, or the TASK of 'mesos events'
   --tail=LINES      begins with the last LINES lines of each file
   --container=NAME  only this container of a pod
   --framework=ID    the framework of the tasks, by id or name
@@ -55,11 +59,26 @@ class LogsCommand {
     session.AddFlag(&tail_, "tail");
     session.AddFlag(&container_, "container");
     session.AddFlag(&query_.framework, "framework");
-    query_.task = session.Parse({kLogsUsage, 1, 1})[0];
+    session.AddFlag(&previous_, "previous");
+    const std::vector<std::string> words = session.Parse({kLogsUsage, 1, 2});
+    query_.task = words[0];
+    if (words.size() > 1) ended_task_ = words[1];
+    if (words.size() > 1 && !previous_)
+      session.FailUsage("too many arguments; only --previous takes a TASK");
+    if (previous_ && (follow_ || !query_.framework.empty()))
+      session.FailUsage("--previous takes neither --follow nor --framework");
   }
 
   void Run() {
-    const cli::Selection selection = session_.Check(Select());
+    if (previous_) return CopyEnded(session_.Check(SelectEnded()));
+    absl::StatusOr<cli::Selection> current = Select();
+    // Only the history has a task that the masters have forgotten.
+    if (absl::IsNotFound(current.status()) && query_.framework.empty() &&
+        !cli::OriginOf(query_.task).owner.empty()) {
+      if (const auto ended = SelectEnded(); ended.ok())
+        return CopyEnded(*ended);
+    }
+    const cli::Selection selection = session_.Check(std::move(current));
     const std::vector<cli::TaskSummary> tasks =
         cli::TasksToLog(selection, session_.loop().WallNow());
     owner_ = selection.owner;
@@ -132,6 +151,42 @@ class LogsCommand {
       });
     }
     return selection;
+  }
+
+  absl::StatusOr<std::vector<client::PastEvent>> SelectEnded() {
+    const std::string owner = cli::OriginOf(query_.task).owner;
+    const std::string& name = owner.empty() ? query_.task : owner;
+    auto ended = FetchEndedTasks(session_, name);
+    if (!ended.ok()) return ended;
+    std::erase_if(*ended, [this](const client::PastEvent& each) {
+      return !container_.empty() &&
+             cli::OriginOf(each.task_id).container != container_;
+    });
+    std::vector<client::PastEvent> chosen = cli::PreviousTasks(
+        *std::move(ended),
+        owner.empty() || !ended_task_.empty() ? ended_task_ : query_.task);
+    if (!chosen.empty()) return chosen;
+    return absl::NotFoundError(cli::Printable(
+        absl::StrCat("the history has no such task; 'mesos events --tasks ",
+                     name, "' lists those that have ended")));
+  }
+
+  void CopyEnded(const std::vector<client::PastEvent>& ended) {
+    uses_frameworks_ = true;
+    prefixes_ = ended.size() > 1;
+    for (const client::PastEvent& end : ended) {
+      Copy& copy = copies_.emplace_back();
+      copy.task = {.id = end.task_id,
+                   .host = end.hosts.empty() ? "" : end.hosts.back(),
+                   .state = mesos::v1::TASK_GONE};
+      copy.tail = tail_;
+      session_.Note(cli::Printable(absl::StrCat(
+          "task ", end.task_id, " on ", copy.task.host, " ended at ", end.last,
+          " (", end.kind, "): ", end.message)));
+      Read(copy);
+      while (Reap()) session_.loop().RunOnce();
+    }
+    if (failures_ > 0) session_.Exit(Session::kError);
   }
 
   // Keeps the tickets of the readers current. While the masters give none, the
@@ -296,6 +351,8 @@ class LogsCommand {
   Session& session_;
   cli::TaskQuery query_;
   bool follow_ = false;
+  bool previous_ = false;
+  std::string ended_task_;  // The word after the name, if any.
   std::optional<uint64_t> tail_;
   std::string container_;
 

@@ -1,0 +1,165 @@
+#include "prod/cmd/mesos/events_command.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/cli/workloads/event_views.h"
+#include "core/client/refusal.h"
+#include "core/history/event.h"
+#include "core/marathon/spec/id.h"
+#include "prod/cmd/mesos/names.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kEventsUsage[] = R"(usage: mesos events [flags] [NAME]
+
+Shows what has happened, oldest first and in local time: deployments, exits,
+memory kills, failed checks, lost hosts and moves. Repeats share one line. NAME
+is an app, a pod, a group, a job or host:HOST. 'mesos logs --previous NAME TASK'
+shows the output of a task in the list.
+
+  --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
+  --limit=LINES     shows the latest LINES lines (200; at most 10000)
+  --tasks           lists each task that has ended, and nothing else
+)";
+
+constexpr uint64_t kMaxEventLines = 10000;
+
+// The answers of Marathon and Chronos as one list.
+struct MergedHistory : client::PastEventList {
+  bool answered = false;
+  absl::Status denial;
+  absl::Status error;  // The list may lack events.
+};
+
+void AskForHistory(Session& session, Session::Client* framework,
+                   const std::string& name, const std::string& parameters,
+                   MergedHistory& all) {
+  if (framework == nullptr) return all.error.Update(session.search_error());
+  auto list = client::Decode<client::PastEventList>(session.Send(
+      *framework,
+      {.target = absl::StrCat(
+           "/quorate/history?name=", http::PercentEncode(name), parameters)}));
+  if (client::NobodyListens(list.status()) && session.guesses()) return;
+  // A framework that refuses the user has nothing that the user may see.
+  if (client::IsDenied(list.status())) return all.denial.Update(list.status());
+  if (client::HttpStatusOf(list.status()) == 404) {
+    return all.error.Update(absl::UnimplementedError(absl::StrCat(
+        "the leader of the framework at ", framework->server().ToString(),
+        " keeps no history; upgrade it")));
+  }
+  if (!list.ok()) return all.error.Update(list.status());
+  all.answered = true;
+  all.omitted += list->omitted;
+  for (auto& event : list->events) all.events.push_back(std::move(event));
+}
+
+MergedHistory FetchHistory(Session& session, const std::string& word,
+                           const std::string& parameters) {
+  const bool is_general =
+      word.empty() || word.starts_with(history::kHostPrefix);
+  MergedHistory all;
+  if (cli::MayBeApp(word)) {
+    AskForHistory(session, session.FindMarathon(),
+                  is_general ? word : marathon::ResolveId(word), parameters,
+                  all);
+  }
+  if (cli::MayBeJob(word)) {
+    AskForHistory(
+        session, session.FindChronos(),
+        is_general || !cli::MayBeApp(word) ? word : cli::kJobPrefix + word,
+        parameters, all);
+  }
+  if (!all.answered) {
+    all.error.Update(all.denial);
+    all.error.Update(absl::UnavailableError(
+        "no Marathon or Chronos was found to ask; name them with --marathon "
+        "and --chronos, or the masters with --master"));
+  }
+  std::ranges::stable_sort(all.events, {}, &client::PastEvent::last);
+  return all;
+}
+
+// A misspelt name must not look like a quiet night.
+void FailIfUnknown(Session& session, const std::string& name) {
+  if (name.empty() || name == "/" || name.starts_with(history::kHostPrefix) ||
+      FetchHistory(session, name, "&limit=0").omitted > 0) {
+    return;
+  }
+  const absl::Status found = FindWorkload(session, name).status();
+  if (found.ok()) return;
+  session.Fail(absl::StrCat("no event has this name, and ", found.message(),
+                            "\nFor a host, write host:NAME."));
+}
+
+}  // namespace
+
+void ShowEvents(Session& session) {
+  std::optional<std::string> since;
+  uint64_t limit = 200;
+  bool tasks = false;
+  session.AddFlag(&since, "since");
+  session.AddFlag(&limit, "limit");
+  session.AddFlag(&tasks, "tasks");
+  const std::vector<std::string> words = session.Parse({kEventsUsage, 0, 1});
+  const std::string name = words.empty() ? "" : words.front();
+  if (limit == 0 || limit > kMaxEventLines)
+    session.FailUsage(absl::StrCat("--limit is from 1 to ", kMaxEventLines));
+  std::string parameters =
+      absl::StrCat("&limit=", limit, tasks ? "&tasks=true" : "");
+  if (since) {
+    const auto time =
+        cli::ParseSince(*since, absl::Now(), absl::LocalTimeZone());
+    if (!time.ok()) session.FailUsage(time.status().message());
+    parameters += "&since=" + http::PercentEncode(absl::FormatTime(*time));
+  }
+  MergedHistory all = FetchHistory(session, name, parameters);
+  if (!all.error.ok() && (all.events.empty() || session.json()))
+    session.Fail(all.error.message());
+  if (all.events.empty()) FailIfUnknown(session, name);
+  const int64_t excess = std::max<int64_t>(
+      0, std::ssize(all.events) - static_cast<int64_t>(limit));
+  all.events.erase(all.events.begin(), all.events.begin() + excess);
+  all.omitted += excess;
+  json::Value::Array items;
+  for (auto& event : all.events) items.push_back(std::move(event.source));
+  session.Show(
+      json::Value(json::Value::Object{{"omitted", json::Value(all.omitted)},
+                                      {"events", json::Value(items)}}),
+      all.events.empty() ? std::vector<std::string>{"no events"}
+                         : cli::EventLines(all.events, absl::LocalTimeZone()));
+  if (all.omitted > 0) {
+    session.Note(absl::StrCat("earlier lines are left out (", all.omitted,
+                              "); give a name, or raise --limit"));
+  }
+  if (!all.error.ok())
+    session.Fail(absl::StrCat("the list is incomplete: ", all.error.message()));
+}
+
+absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
+    Session& session, const std::string& name) {
+  MergedHistory all = FetchHistory(session, name, "&tasks=true");
+  if (!all.error.ok()) return all.error;
+  if (all.events.empty()) {
+    return absl::NotFoundError(cli::Printable(absl::StrCat(
+        "the history has no ended task of '", name,
+        "'; 'mesos events --tasks' lists those of all apps and jobs")));
+  }
+  std::vector<std::string> owners;
+  for (const client::PastEvent& event : all.events) {
+    if (std::ranges::count(owners, event.name) == 0)
+      owners.push_back(event.name);
+  }
+  const absl::StatusOr<std::string> owner = cli::ResolveName(name, owners);
+  if (!owner.ok()) return owner.status();
+  std::erase_if(all.events,
+                [&](const auto& each) { return each.name != *owner; });
+  return std::move(all.events);
+}
+
+}  // namespace quorate::prod
