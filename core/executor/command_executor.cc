@@ -12,6 +12,7 @@
 #include "core/base/logging.h"
 #include "core/executor/agent_client.h"
 #include "core/executor/task_runner.h"
+#include "core/launch_spec/image_health.h"
 
 namespace quorate::executor {
 namespace {
@@ -163,7 +164,13 @@ void CommandExecutor::Core::StartTask(TaskInfo task, bool nested) {
                                               std::move(options));
   if (runs_groups_) LinkSandbox(*added.runner);
   client_.AddTask(added.info);
-  added.runner->Start(TaskRunner::Validate(added.info));
+  added.runner->Start(
+      launch_spec::UsesImageHealth(added.info)
+          ? absl::UnimplementedError(
+                "An executor process cannot run the image's HEALTHCHECK; give "
+                "the task a COMMAND check, or start the agent without "
+                "--command_executor=process")
+          : TaskRunner::Validate(added.info));
 }
 
 // Tools find the sandbox of a pod's task at tasks/<task id>.

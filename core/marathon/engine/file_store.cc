@@ -18,7 +18,8 @@ constexpr Version kInUse = Version::max();
 // `last_config_change_at`, so versions that were rolled back do not count.
 RunSpecPtr RollbackTargetOf(const Workload& workload, const RunSpec& current) {
   for (const auto& [version, spec] : std::views::reverse(workload.versions)) {
-    if (spec->last_config_change_at < current.last_config_change_at)
+    if (spec->last_config_change_at < current.last_config_change_at &&
+        ConfigDiffers(*spec, current))
       return spec;
   }
   return nullptr;

@@ -56,6 +56,7 @@ constexpr Kind kKinds[] = {
     {"chronos", &Export::chronos},
     {"job", nullptr, &Export::jobs, "name", true},
     {"omission", nullptr, &Export::omissions, "object"},
+    {"upload", nullptr, &Export::uploads, "appId"},
 };
 
 std::string Excerpt(absl::string_view text) {
@@ -171,12 +172,12 @@ absl::Status ReadHeader(absl::string_view line, Export& cluster) {
             : "its first line is " + Excerpt(line.substr(0, 60))));
   }
   const int64_t version = header["version"].AsInt();
-  if (version > kExportVersion) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the export has version ", version,
-                     ", and this program reads only up "
-                     "to ",
-                     kExportVersion, "; use the release that wrote it"));
+  if (version > kExportVersionWithUploads) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the export has version ", version,
+        ", and this program reads only up "
+        "to ",
+        kExportVersionWithUploads, "; use the release that wrote it"));
   }
   if (version < 1 || !header["time"].is_number()) {
     return absl::DataLossError(
@@ -223,7 +224,9 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster) {
   std::string bytes;
   json::JsonWriter header(&bytes);
   header.StartObject().Key("format").String(kFormat);
-  header.Key("version").Int(kExportVersion).Key("time").Double(cluster.time);
+  header.Key("version").Int(
+      cluster.uploads.empty() ? kExportVersion : kExportVersionWithUploads);
+  header.Key("time").Double(cluster.time);
   header.EndObject();
   uint32_t crc = Crc32c(bytes);
   RecordMemory memory(SIZE_MAX);

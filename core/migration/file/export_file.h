@@ -26,6 +26,9 @@ namespace quorate::migration {
 
 // A new kind of record needs a new version; a new member of a record does not.
 inline constexpr int kExportVersion = 1;
+// Only an export with uploads has this version, so earlier releases read the
+// rest.
+inline constexpr int kExportVersionWithUploads = 2;
 inline constexpr size_t kMaxExportBytes = size_t{1} << 30;
 inline constexpr size_t kMaxRecordBytes = size_t{16} << 20;
 
@@ -66,6 +69,9 @@ struct Export {
 
   // [object] A part of the cluster that could not be read, and the `error`.
   Records omissions;
+
+  // [appId] The files of an app: a `containerPath`, and the `archive` as text.
+  Records uploads;
 };
 
 // Fails if ParseExport would refuse the result.

@@ -117,7 +117,7 @@ TEST(ExportFileTest, AcceptsWindowsLineEndsAndDeclaredEdits) {
 }
 
 TEST(ExportFileTest, NamesTheCause) {
-  ExpectRefused(absl::StrReplaceAll(Small(), {{":1,", ":2,"}}), "version 2");
+  ExpectRefused(absl::StrReplaceAll(Small(), {{":1,", ":3,"}}), "version 3");
   ExpectRefused(Small() + Small(), "line 4 follows its end");
   ExpectRefused("{\n  \"format\": 1\n}", "jq -c");
   ExpectRefused("\x1f\x8b", "gunzip");

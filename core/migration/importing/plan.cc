@@ -171,6 +171,14 @@ void Planner::Specs(bool pods) {
     if (const auto it = present.find(id); it != present.end()) {
       Keep(kind, id, SameSpec(body, to_post(cluster_, *it->second), pods));
     } else {
+      for (const Value& upload : file_.uploads) {
+        if (upload["appId"].AsString() != id) continue;
+        Add("file", absl::StrCat(id, ":", upload["containerPath"].AsString()),
+            Server::kMarathon,
+            {.method = "POST",
+             .target = "/v2/quorate/files" + client::IdPath(id),
+             .body = std::string(upload["archive"].AsString())});
+      }
       Add(kind, id, Server::kMarathon,
           RequestWith("POST", pods ? "/v2/pods" : "/v2/apps", body), expected);
     }

@@ -12,6 +12,8 @@
 #include "core/client/apps.h"
 #include "core/client/cluster.h"
 #include "core/client/framework_client.h"
+#include "core/marathon/json/read.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/file/facts.h"
 #include "core/migration/file/records.h"
@@ -264,12 +266,30 @@ void Exporter::ReadMarathon() {
   Push(queue, {"Marathon", "/v2/info", on_info});
 }
 
+void Exporter::ReadUploads(Queue& queue, const Value& app) {
+  marathon::Problems reported_by_import;
+  const marathon::RunSpec spec = marathon::ReadApp({app, reported_by_import});
+  for (const auto& [digest, path] : marathon::UploadsOf(spec)) {
+    const Value record =
+        With(With({}, "appId", Text(spec.id)), "containerPath", Text(path));
+    Push(queue,
+         {absl::StrCat("the files of ", spec.id),
+          absl::StrCat("/v2/quorate/files", client::IdPath(spec.id), "/",
+                       http::PercentEncode(digest)),
+          [this, record](absl::string_view body) {
+            export_.uploads.push_back(With(record, "archive", Text(body)));
+            return absl::OkStatus();
+          }});
+  }
+}
+
 void Exporter::ReadInstances(Queue& queue) {
   for (const Value& app : export_.apps) {
     const absl::string_view id = IdOf(app);
     Push(queue, {absl::StrCat("the tasks of ", id),
                  absl::StrCat("/v2/apps", client::IdPath(id), "/tasks"),
                  Adding(answers::AddInstances)});
+    ReadUploads(queue, app);
   }
   if (!export_.pods.empty()) {
     Push(queue, {"the instances of pods", "/v2/pods/::status",

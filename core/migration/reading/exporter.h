@@ -72,6 +72,7 @@ class Exporter {
       const char* key, const std::function<void()>& then = [] {});
   void ReadMarathon();
   void ReadInstances(Queue& queue);
+  void ReadUploads(Queue& queue, const json::Value& app);
   void ReadChronos();
   void ReadAgentFlags();
   void ReadServer(const Origin& origin, json::Value record,
