@@ -12,7 +12,11 @@ std::string ObstacleToOpening(const Config& config, Haproxy& haproxy,
                               const Settings& settings) {
   if (settings.https_port == 0) return "it runs without --https_port";
   for (const auto& [name, proxy] : config) {
-    if (proxy.exposure.bind.port != settings.https_port) continue;
+    // An app with host names is still reached by them.
+    if (proxy.exposure.bind.port != settings.https_port ||
+        !proxy.exposure.hosts.empty()) {
+      continue;
+    }
     return absl::StrCat("port ", settings.https_port, " belongs to ",
                         DescribePort(*proxy.apps.begin(), proxy.port_index),
                         "; give that another port");

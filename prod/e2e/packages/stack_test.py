@@ -113,10 +113,15 @@ class StackTest(unittest.TestCase):
 
     def tasks(self, *services):
         """The addresses of the running tasks' hosts, by task id."""
-        return {task["id"]: task["host"] for name in services
-                for task in json.loads(self.operator.run(
-                    f"mesos show shop/{name} --json"))["tasks"]
-                if task["state"] == "TASK_RUNNING"}
+        keys = self.operator.root / "etc/mesos-security"
+        login = json.loads((keys / "admin/credential.json").read_text())
+        answer = self.operator.run(
+            "curl -fsS --cacert /etc/mesos-security/ca.pem "
+            f"-u admin:{login['secret']} "
+            "https://$(cat /etc/marathon/conf/hostname):8080/v2/tasks")
+        return {task["id"]: task["host"] for task in json.loads(answer)["tasks"]
+                if task["appId"].removeprefix("/shop/") in services
+                and task["state"] == "TASK_RUNNING"}
 
     def ask(self, ip, method="GET"):
         reply = self.pebble.fetch((ip, 443), SITE, method)[1]
