@@ -14,7 +14,7 @@ constexpr io::Duration kTickInterval = 250ms;
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
     NewAccess,  NewHosts,    NewDiskHog,  NewData,       NewDeployments,
     NewJobs,    NewCapacity, NewRequests, NewGreedyTeam, NewBatchWork,
-    NewNetwork, NewMoves,    NewHttps,    NewAppModes};
+    NewNetwork, NewMoves,    NewEvents,   NewHttps,      NewAppModes};
 
 class StackSwarm {
  public:

@@ -16,6 +16,7 @@ std::unique_ptr<Feature> NewCapacity(Stack& stack);
 std::unique_ptr<Feature> NewData(Stack& stack);
 std::unique_ptr<Feature> NewDeployments(Stack& stack);
 std::unique_ptr<Feature> NewDiskHog(Stack& stack);
+std::unique_ptr<Feature> NewEvents(Stack& stack);
 std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
 std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewHttps(Stack& stack);
