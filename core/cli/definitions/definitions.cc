@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/cli/definitions/app_files.h"
 #include "core/cli/definitions/ignored_keys.h"
 #include "core/cli/definitions/yaml_reader.h"
 #include "core/cli/setup/encoding.h"
@@ -24,13 +25,18 @@ namespace {
 using json::Value;
 using Kind = Definition::Kind;
 
+void TraceApp(const marathon::Field& app) {
+  marathon::ReadApp(app);
+  TraceFiles(app);
+}
+
 void TraceGroupField(const marathon::Field& group) {
   std::string id;
   std::vector<std::string> dependencies;
   for (const char* key : marathon::kGroupKeys) group[key];
   group["id"].Read(id);
   group["dependencies"].Read(dependencies);
-  for (const auto& app : group["apps"].Items()) marathon::ReadApp(app);
+  for (const auto& app : group["apps"].Items()) TraceApp(app);
   for (const auto& pod : group["pods"].Items()) marathon::ReadPod(pod);
   for (const auto& inner : group["groups"].Items()) TraceGroupField(inner);
 }
@@ -41,7 +47,7 @@ void TraceAs(const Value& value, json::ReadTrace& trace) {
   marathon::Problems problems;
   marathon::Field field(value, problems);
   field.TraceInto(&trace);
-  if (Of == Kind::kApp) marathon::ReadApp(field);
+  if (Of == Kind::kApp) TraceApp(field);
   if (Of == Kind::kPod) marathon::ReadPod(field);
   if (Of == Kind::kGroup) TraceGroupField(field);
   if (Of == Kind::kJob) chronos::TraceJob(value, trace).IgnoreError();

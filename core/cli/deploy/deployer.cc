@@ -99,6 +99,14 @@ bool ChangesInstances(const client::Change& change) {
 
 }  // namespace
 
+struct Deployer::Uploaded {
+  static constexpr char kSubject[] = "Marathon's answer to the upload";
+
+  std::string digest;
+
+  void Read(const client::Field& in) { in.Required("digest", digest); }
+};
+
 Deployer::Deployer(io::Clock& clock, client::FrameworkClient& client,
                    DefinitionFile file, DeployOptions options, Print print,
                    Done done)
@@ -175,12 +183,37 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
                   "this Marathon does not support --keep-instances; upgrade "
                   "it, or put the numbers into the file");
   }
+  to_upload_.clear();
+  for (const client::MissingFiles& files : dry_run.missing_files) {
+    if (!options_.uploads || !options_.uploads->contains(files.digest))
+      continue;
+    to_upload_.push_back(files);
+    const std::string line = Printable(
+        absl::StrCat("upload ", files.container_path, " of ", files.app_id));
+    Report(line, "", line);
+  }
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);
     return Conclude(changes.empty() ? "nothing to change"
                                     : "dry run: nothing was changed");
   }
-  if (changes.empty()) return Inspect();
+  changes.empty() ? Inspect() : Submit();
+}
+
+void Deployer::OnUploaded(const client::Answer<Uploaded>& /*answer*/) {
+  to_upload_.pop_back();
+  Submit();
+}
+
+void Deployer::Submit() {
+  if (!to_upload_.empty()) {
+    const client::MissingFiles& files = to_upload_.back();
+    return client_.Write(
+        {.method = "POST",
+         .target = "/v2/quorate/files" + client::IdPath(files.app_id),
+         .body = options_.uploads->at(files.digest)},
+        Then(&Deployer::OnUploaded, &Deployer::Preview));
+  }
   submitted_ = true;
   client_.Write(Put(file_, options_,
                     absl::StrCat(options_.force ? "force=true" : "force=false",

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -38,6 +39,9 @@ struct DeployOptions {
   bool replace_root = false;
   // Existing apps and pods keep their numbers of instances.
   bool keep_instances = false;
+  // The archives of the apps' files, by digest. Those that Marathon lacks are
+  // sent first. May be null.
+  std::shared_ptr<const std::map<std::string, std::string>> uploads = nullptr;
 };
 
 struct DeployResult {
@@ -71,12 +75,16 @@ class Deployer {
            DefinitionFile file, DeployOptions options, Print print, Done done);
 
  private:
+  struct Uploaded;
   using Step = void (Deployer::*)();
   template <typename T>
   using OnAnswer = void (Deployer::*)(const client::Answer<T>&);
 
   void Preview();
   void OnPreview(const client::Answer<client::DryRun>& dry_run);
+  // Uploads the missing files one by one, and then sends the definitions.
+  void Submit();
+  void OnUploaded(const client::Answer<Uploaded>& answer);
   void OnSubmitted(const client::Answer<client::AcceptedChange>& answer);
   void Inspect();
   void OnInspected(const client::Answer<client::AppList>& answer);
@@ -111,6 +119,7 @@ class Deployer {
 
   DeployResult result_;
   client::DryRun preview_;
+  std::vector<client::MissingFiles> to_upload_;
   bool submitted_ = false;  // A request that changes something was sent.
   bool finished_ = false;
   std::string following_;  // The deployment, or its rollback.

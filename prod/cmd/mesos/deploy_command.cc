@@ -22,6 +22,7 @@
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "prod/cmd/mesos/deployments.h"
+#include "prod/cmd/mesos/local_files.h"
 
 namespace quorate::prod {
 namespace {
@@ -34,7 +35,8 @@ constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] FILE...
 Creates or replaces the apps, pods, groups and Chronos jobs in each FILE, which
 holds JSON or YAML. A directory stands for the .json, .yaml and .yml files below
 it, and '-' for standard input. Fields that a definition leaves out return to
-their defaults, and a group loses the apps that it does not list.
+their defaults, and a group loses the apps that it does not list. The `files` of
+an app are uploaded if they have changed.
 
 The command succeeds once the new instances have stayed up. If one fails, the
 old ones are kept, and it exits with 3.
@@ -86,6 +88,23 @@ std::vector<std::string> FilesAt(Session& session, const std::string& path) {
   return files;
 }
 
+// A directory may also hold the JSON and YAML files that its apps upload. Other
+// files that cannot be read stay in the list, and are reported later.
+std::vector<std::string> DefinitionFilesAt(Session& session,
+                                           const std::string& path,
+                                           cli::TemplateVariables variables) {
+  const std::vector<std::string> all = FilesAt(session, path);
+  std::vector<std::string> files = all;
+  if (all.size() == 1) return files;
+  for (const std::string& file : all) {
+    const std::string bytes = ReadDefinitionBytes(file).value_or("");
+    if (!absl::StrContains(bytes, "source")) continue;
+    auto definitions = cli::ReadDefinitions(file, bytes, variables);
+    if (definitions.ok()) RemoveUploadedPaths(*std::move(definitions), files);
+  }
+  return files;
+}
+
 cli::TemplateVariables ParseVariables(Session& session,
                                       const std::vector<std::string>& flags) {
   cli::TemplateVariables variables;
@@ -106,7 +125,8 @@ std::vector<cli::Definition> LoadDefinitions(
     cli::TemplateVariables variables) {
   std::vector<cli::Definition> all;
   for (const std::string& path : paths) {
-    for (const std::string& file : FilesAt(session, path)) {
+    for (const std::string& file :
+         DefinitionFilesAt(session, path, variables)) {
       const absl::StatusOr<std::string> bytes = ReadDefinitionBytes(file);
       const auto definitions =
           bytes.ok() ? cli::ReadDefinitions(file, *bytes, variables)
@@ -263,6 +283,7 @@ void Deploy(Session& session) {
   if (strict && !warnings.empty()) {
     session.Fail("--strict refuses keys that are ignored; nothing was changed");
   }
+  options.uploads = PackLocalFiles(session, definitions);
   DeployAll(session, session.Check(cli::PlanDeploy(std::move(definitions))),
             options, warnings);
 }
