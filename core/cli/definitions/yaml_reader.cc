@@ -23,23 +23,42 @@ std::string YamlText(const yaml_char_t* text) {
   return text == nullptr ? "" : reinterpret_cast<const char*>(text);
 }
 
-// Whether `tag` is the one that YAML's core schema has for `value`.
-bool IsTagOf(absl::string_view tag, const Value& value) {
+Value YamlValue(const YamlNode& node, bool typed) {
+  if (node.kind == YamlNode::Kind::kScalar) {
+    if (!typed || !node.is_open) return Value(node.text);
+    return node.is_null() ? Value() : InferType(node.text);
+  }
+  if (node.kind == YamlNode::Kind::kSequence) {
+    Value::Array items;
+    for (const YamlNode& item : node.items)
+      items.push_back(YamlValue(item, typed));
+    return Value(std::move(items));
+  }
+  Value::Object members;
+  for (const auto& [key, member] : node.members)
+    members[key] = YamlValue(member, typed);
+  return Value(std::move(members));
+}
+
+// Whether `tag` is the one that YAML's core schema has for `node`.
+bool IsTagOf(absl::string_view tag, const YamlNode& node) {
+  if (node.kind == YamlNode::Kind::kSequence) return tag == YAML_SEQ_TAG;
+  if (node.kind == YamlNode::Kind::kMapping) return tag == YAML_MAP_TAG;
+  const Value value = YamlValue(node, /*typed=*/true);
   if (value.is_number()) {
     return tag == YAML_FLOAT_TAG ||
            (tag == YAML_INT_TAG &&
             std::trunc(value.AsDouble()) == value.AsDouble());
   }
   if (value.is_null()) return tag == YAML_NULL_TAG;
-  if (value.is_array()) return tag == YAML_SEQ_TAG;
-  if (value.is_object()) return tag == YAML_MAP_TAG;
   return tag == (value.is_string() ? YAML_STR_TAG : YAML_BOOL_TAG);
 }
 
 class YamlReader {
  public:
   // `text` outlives the reader.
-  explicit YamlReader(absl::string_view text) : unread_(text) {
+  YamlReader(absl::string_view text, std::vector<std::string> own_tags)
+      : unread_(text), own_tags_(std::move(own_tags)) {
     yaml_parser_initialize(&parser_);
     yaml_parser_set_input(&parser_, &Feed, this);
   }
@@ -50,15 +69,15 @@ class YamlReader {
   YamlReader(const YamlReader&) = delete;
   YamlReader& operator=(const YamlReader&) = delete;
 
-  absl::StatusOr<std::vector<Document>> ReadAll() {
-    std::vector<Document> documents;
+  absl::StatusOr<std::vector<YamlNode>> ReadAll() {
+    std::vector<YamlNode> documents;
     while (event_.type != YAML_STREAM_END_EVENT) {
       RETURN_IF_ERROR(Next());
       if (event_.type != YAML_DOCUMENT_START_EVENT) continue;
       RETURN_IF_ERROR(Next());
-      Document document;
+      YamlNode document;
       RETURN_IF_ERROR(ReadNode(/*depth=*/0, document));
-      if (!document.typed.is_null()) documents.push_back(std::move(document));
+      if (!document.is_null()) documents.push_back(std::move(document));
     }
     return documents;
   }
@@ -119,18 +138,18 @@ class YamlReader {
   }
 
   // Counts a copy of `value`, so that aliases cannot multiply without bound.
-  absl::Status Charge(const Value& value, size_t depth, Size& size) {
-    size.bytes += value.AsString().size();
+  absl::Status Charge(const YamlNode& value, size_t depth, Size& size) {
+    size.bytes += value.text.size();
     if (++size.values > kMaxValues || size.bytes > kMaxBytes ||
         depth > kMaxDepth) {
       return Error(
           "the file exceeds 64 levels, 1,000,000 values or 64 MiB, counting "
           "what its anchors, aliases and merge keys stand for");
     }
-    for (const Value& item : value.items()) {
+    for (const YamlNode& item : value.items) {
       RETURN_IF_ERROR(Charge(item, depth + 1, size));
     }
-    for (const auto& [key, member] : value.members()) {
+    for (const auto& [key, member] : value.members) {
       size.bytes += key.size();
       RETURN_IF_ERROR(Charge(member, depth + 1, size));
     }
@@ -138,121 +157,127 @@ class YamlReader {
   }
 
   // Reads the node that begins with the current event, up to its last event.
-  absl::Status ReadNode(size_t depth, Document& out) {
+  // `out` is empty.
+  absl::Status ReadNode(size_t depth, YamlNode& out) {
     if (event_.type == YAML_ALIAS_EVENT) {
       const std::string name = YamlText(event_.data.alias.anchor);
       if (!anchors_.contains(name)) {
         return Error(absl::StrCat("no anchor &", name, " precedes *", name));
       }
-      RETURN_IF_ERROR(Charge(anchors_.at(name).literal, depth, read_));
+      RETURN_IF_ERROR(Charge(anchors_.at(name), depth, read_));
       out = anchors_.at(name);
       return absl::OkStatus();
     }
-    RETURN_IF_ERROR(Charge(Value(), depth, read_));
+    RETURN_IF_ERROR(Charge(out, depth, read_));
+    out.line = event_.start_mark.line + 1;
     // Scalars, sequences and mappings all begin with these two members.
     const std::string anchor = YamlText(event_.data.scalar.anchor);
-    const std::string tag = YamlText(event_.data.scalar.tag);
+    const std::string& tag = out.tag = YamlText(event_.data.scalar.tag);
     if (event_.type == YAML_SEQUENCE_START_EVENT) {
       RETURN_IF_ERROR(ReadSequence(depth, out));
     } else if (event_.type == YAML_MAPPING_START_EVENT) {
       RETURN_IF_ERROR(ReadMapping(depth, out));
     } else {
-      out = Scalar(tag);
+      ReadScalar(out);
     }
-    if (!tag.empty() && !IsTagOf(tag, out.typed)) {
+    if (!tag.empty() && !IsOwn(tag) && !IsTagOf(tag, out)) {
       return Error(absl::StrCat("the tag ", tag.substr(0, 100),
                                 " is not supported for this value; put quotes "
                                 "around text that begins with '!'"));
     }
     if (anchor.empty()) return absl::OkStatus();
     anchors_[anchor] = out;
-    return Charge(out.literal, depth, read_);
+    return Charge(out, depth, read_);
   }
 
-  Document Scalar(const std::string& tag) const {
+  bool IsOwn(const std::string& tag) const {
+    return std::ranges::count(own_tags_, tag) > 0;
+  }
+
+  void ReadScalar(YamlNode& out) const {
     const auto& scalar = event_.data.scalar;
-    const std::string text(reinterpret_cast<const char*>(scalar.value),
-                           scalar.length);
-    if (tag.empty() ? scalar.style != YAML_PLAIN_SCALAR_STYLE
-                    : tag == YAML_STR_TAG) {
-      return {Value(text), Value(text)};
-    }
-    const bool is_null = text.empty() || text == "~" || text == "null" ||
-                         text == "Null" || text == "NULL";
-    return {is_null ? Value() : InferType(text), Value(text)};
+    out.text.assign(reinterpret_cast<const char*>(scalar.value), scalar.length);
+    out.is_open = out.tag.empty() || IsOwn(out.tag)
+                      ? scalar.style == YAML_PLAIN_SCALAR_STYLE
+                      : out.tag != YAML_STR_TAG;
   }
 
-  absl::Status ReadSequence(size_t depth, Document& out) {
-    Value::Array typed;
-    Value::Array literal;
+  absl::Status ReadSequence(size_t depth, YamlNode& out) {
+    out.kind = YamlNode::Kind::kSequence;
     while (true) {
       RETURN_IF_ERROR(Next());
-      if (event_.type == YAML_SEQUENCE_END_EVENT) break;
-      RETURN_IF_ERROR(ReadNode(depth + 1, out));
-      typed.push_back(std::move(out.typed));
-      literal.push_back(std::move(out.literal));
+      if (event_.type == YAML_SEQUENCE_END_EVENT) return absl::OkStatus();
+      RETURN_IF_ERROR(ReadNode(depth + 1, out.items.emplace_back()));
     }
-    out = {Value(std::move(typed)), Value(std::move(literal))};
-    return absl::OkStatus();
   }
 
-  absl::Status ReadMapping(size_t depth, Document& out) {
-    Value::Object typed;
-    Value::Object literal;
-    std::optional<Document> merged;
+  absl::Status ReadMapping(size_t depth, YamlNode& out) {
+    out.kind = YamlNode::Kind::kMapping;
+    std::optional<YamlNode> merged;
     while (true) {
       RETURN_IF_ERROR(Next());
       if (event_.type == YAML_MAPPING_END_EVENT) break;
-      RETURN_IF_ERROR(ReadNode(depth + 1, out));
-      if (!out.literal.is_string()) {
+      YamlNode name;
+      RETURN_IF_ERROR(ReadNode(depth + 1, name));
+      if (name.kind != YamlNode::Kind::kScalar) {
         return Error("a key must be text; put quotes around text in braces");
       }
-      const std::string key(out.literal.AsString());
+      const std::string& key = name.text;
       const bool merges = key == "<<" && event_.type == YAML_SCALAR_EVENT &&
                           event_.data.scalar.plain_implicit != 0;
-      if (merges ? merged.has_value() : typed.contains(key)) {
+      if (merges ? merged.has_value() : out.members.contains(key)) {
         return Error(absl::StrCat("the key '", key.substr(0, 100),
                                   "' occurs twice; remove one"));
       }
       RETURN_IF_ERROR(Next());
-      RETURN_IF_ERROR(ReadNode(depth + 1, merges ? merged.emplace() : out));
-      if (merges) continue;
-      typed[key] = std::move(out.typed);
-      literal[key] = std::move(out.literal);
+      YamlNode& value = merges ? merged.emplace() : out.members[key];
+      RETURN_IF_ERROR(ReadNode(depth + 1, value));
+      value.line = name.line;
     }
-    if (merged) {
-      // Each level of nested merges copies the members again.
-      RETURN_IF_ERROR(Charge(merged->literal, depth, merged_));
-      if (!Merge(merged->typed, typed) || !Merge(merged->literal, literal)) {
+    if (!merged) return absl::OkStatus();
+    // Each level of nested merges moves the members again.
+    RETURN_IF_ERROR(Charge(*merged, depth, merged_));
+    const bool is_list = merged->kind == YamlNode::Kind::kSequence;
+    for (YamlNode& each :
+         is_list ? std::span(merged->items) : std::span(&*merged, 1)) {
+      if (each.kind != YamlNode::Kind::kMapping) {
         return Error("'<<' takes a mapping or a list of mappings");
       }
+      out.members.merge(each.members);
     }
-    out = {Value(std::move(typed)), Value(std::move(literal))};
     return absl::OkStatus();
   }
 
-  // Adds the members of the mappings in `value` that `members` lacks.
-  static bool Merge(const Value& value, Value::Object& members) {
-    return std::ranges::all_of(
-        value.is_array() ? std::span(value.items()) : std::span(&value, 1),
-        [&](const Value& each) {
-          members.insert(each.members().begin(), each.members().end());
-          return each.is_object();
-        });
-  }
-
   absl::string_view unread_;
+  const std::vector<std::string> own_tags_;
   yaml_parser_t parser_;
   yaml_event_t event_ = {};
-  std::map<std::string, Document> anchors_;
+  std::map<std::string, YamlNode> anchors_;
   Size read_;
   Size merged_;
 };
 
 }  // namespace
 
+bool YamlNode::is_null() const {
+  return is_open && (text.empty() || text == "~" || text == "null" ||
+                     text == "Null" || text == "NULL");
+}
+
+absl::StatusOr<std::vector<YamlNode>> ReadYamlNodes(
+    absl::string_view text, std::vector<std::string> own_tags) {
+  return YamlReader(text, std::move(own_tags)).ReadAll();
+}
+
 absl::StatusOr<std::vector<Document>> ReadYaml(absl::string_view text) {
-  return YamlReader(text).ReadAll();
+  const auto nodes = ReadYamlNodes(text, {});
+  RETURN_IF_ERROR(nodes.status());
+  std::vector<Document> documents;
+  for (const YamlNode& node : *nodes) {
+    documents.push_back(
+        {YamlValue(node, /*typed=*/true), YamlValue(node, /*typed=*/false)});
+  }
+  return documents;
 }
 
 }  // namespace quorate::cli
