@@ -17,6 +17,7 @@
 #include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/json/copy.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/version.h"
 #include "prod/cmd/mesos/deployments.h"
 #include "prod/cmd/mesos/names.h"
@@ -55,6 +56,7 @@ Deletes an app, a pod or a job, and ends its tasks. Persistent volumes are kept
 for a time; see 'mesos volume'. A job that is the parent of others needs
 --force.
 
+  --group           NAME is a group or a Compose project; deletes all its apps
 )";
 
 constexpr char kRollbackUsage[] = R"(usage: mesos rollback [flags] APP [VERSION]
@@ -241,8 +243,20 @@ void Stop(Session& session) {
 
 void Delete(Session& session) {
   ChangeFlags flags(session);
+  bool is_group = false;
+  session.AddFlag(&is_group, "group");
   const auto words =
       session.Parse({ChangeFlags::Usage(kDeleteUsage).c_str(), 1, 1});
+  if (is_group) {
+    const std::string id = marathon::ResolveId(words[0]);
+    if (id == marathon::kRootId)
+      session.FailUsage("--group does not delete the root group");
+    ExitWith(session,
+             RunDeployment(
+                 session,
+                 {"/v2/groups" + client::IdPath(id) + "?", "", {id}, "DELETE"},
+                 flags.options()));
+  }
   const cli::Workload workload = session.Check(FindWorkload(session, words[0]));
   if (!workload.is_job()) {
     SubmitChange(session, workload, "DELETE", "?", "", flags.options());

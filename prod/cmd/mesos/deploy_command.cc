@@ -21,6 +21,7 @@
 #include "core/client/jobs.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
+#include "prod/cmd/mesos/compose/compose_deploy.h"
 #include "prod/cmd/mesos/deployments.h"
 #include "prod/cmd/mesos/local_files.h"
 
@@ -258,6 +259,7 @@ void CheckAllParts(Session& session, const cli::DeployPlan& plan,
 
 void Deploy(Session& session) {
   ChangeFlags flags(session);
+  ComposeDeploy compose(session);
   std::vector<std::string> variables;
   bool strict = false;
   bool keep_instances = false;
@@ -266,13 +268,21 @@ void Deploy(Session& session) {
   session.AddFlag(&strict, "strict");
   session.AddFlag(&keep_instances, "keep_instances");
   session.AddFlag(&replace_root, "replace_root");
-  const std::vector<std::string> paths =
-      session.Parse({ChangeFlags::Usage(kDeployUsage).c_str(), 1, SIZE_MAX});
+  const std::vector<std::string> paths = session.Parse(
+      {(ChangeFlags::Usage(kDeployUsage) + ComposeDeploy::kUsage).c_str(), 1,
+       SIZE_MAX});
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
   options.keep_instances = keep_instances;
+  const bool is_compose = compose.Takes(paths);
+  if (is_compose && !variables.empty())
+    session.FailUsage(
+        "Compose files take their variables from the shell and .env, and not "
+        "from --var");
   std::vector<cli::Definition> definitions =
-      LoadDefinitions(session, paths, ParseVariables(session, variables));
+      is_compose
+          ? compose.Translate(strict)
+          : LoadDefinitions(session, paths, ParseVariables(session, variables));
   std::vector<std::string> warnings;
   for (const cli::Definition& definition : definitions) {
     for (const std::string& sentence : definition.ignored) {
@@ -283,7 +293,9 @@ void Deploy(Session& session) {
   if (strict && !warnings.empty()) {
     session.Fail("--strict refuses keys that are ignored; nothing was changed");
   }
+  if (is_compose) definitions = compose.Build(options.dry_run);
   options.uploads = PackLocalFiles(session, definitions);
+  if (is_compose && !options.dry_run) compose.StoreSecrets();
   DeployAll(session, session.Check(cli::PlanDeploy(std::move(definitions))),
             options, warnings);
 }

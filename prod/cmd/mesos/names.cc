@@ -6,6 +6,7 @@
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
+#include "prod/cmd/mesos/compose/local_project.h"
 
 namespace quorate::prod {
 namespace {
@@ -48,6 +49,21 @@ bool HidesNames(const absl::Status& error) {
          client::HttpStatusOf(error) >= 500;
 }
 
+// Like cli::FindWorkload, and also knows the names of Compose services.
+absl::StatusOr<cli::Workload> FindAmong(const std::string& word,
+                                        const std::vector<cli::Workload>& all) {
+  absl::StatusOr<cli::Workload> found = cli::FindWorkload(word, all);
+  const std::string id = IdOfService(word);
+  if (id.empty() || (found.ok() && !cli::MayBeJob(word))) return found;
+  absl::StatusOr<cli::Workload> service = cli::FindWorkload(id, all);
+  if (!service.ok()) return found;
+  if (absl::IsNotFound(found.status())) return service;
+  if (!found.ok()) return found;
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", word, "' is also a service of this directory; write ",
+                   id, " or ", found->FullName()));
+}
+
 }  // namespace
 
 absl::StatusOr<cli::Workload> FindWorkload(Session& session,
@@ -71,8 +87,8 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
         " for an app or job:", word, " for a job."));
   }
   absl::StatusOr<cli::Workload> found =
-      cli::FindWorkload(word, cli::ListWorkloads(apps.value_or(json::Value()),
-                                                 jobs.value_or(json::Value())));
+      FindAmong(word, cli::ListWorkloads(apps.value_or(json::Value()),
+                                         jobs.value_or(json::Value())));
   for (const auto* list : {&apps, &jobs}) {
     // The framework that the user has named stays usable without the masters.
     if (found.ok() && absl::IsFailedPrecondition(list->status())) {
@@ -102,7 +118,7 @@ cli::Workload FindApp(Session& session, const std::string& word) {
       session
           .Check(session.AskMarathon<client::AppList>({.target = kAppsTarget}))
           .source;
-  return session.Check(cli::FindWorkload(word, cli::ListWorkloads(apps, {})));
+  return session.Check(FindAmong(word, cli::ListWorkloads(apps, {})));
 }
 
 cli::Workload FindJob(Session& session, const std::string& word) {
@@ -133,6 +149,14 @@ absl::StatusOr<json::Value> FetchTasks(Session& session,
 absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
                                                const cli::State& state,
                                                const cli::TaskQuery& query) {
+  if (const std::string id = IdOfService(query.task); !id.empty()) {
+    const auto service = FindWorkload(session, query.task);
+    if (absl::IsInvalidArgument(service.status())) return service.status();
+    cli::TaskQuery named = query;
+    named.task = id;
+    if (service.ok() && service->id == id)
+      return cli::SelectTasks(state, named);
+  }
   absl::StatusOr<cli::Selection> selection = cli::SelectTasks(state, query);
   if (!selection.ok() || !selection->owner.empty() ||
       selection->tasks.front().id == query.task || !query.framework.empty()) {

@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/base/version.h"
 #include "core/cli/setup/arguments.h"
@@ -74,6 +75,7 @@ Session::Session(std::string command, std::vector<std::string> arguments)
 void Session::AddListFlag(std::vector<std::string>* values,
                           const std::string& name) {
   lists_["--" + name] = values;
+  lists_["--" + absl::StrReplaceAll(name, {{"_", "-"}})] = values;
   with_value_.insert(name);
 }
 
@@ -108,7 +110,8 @@ void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
     // An unset variable in a script must not select another cluster.
     if (parts.second.empty() &&
         (parts.first == "--master" || parts.first == "--marathon" ||
-         parts.first == "--chronos" || parts.first == "--profile")) {
+         parts.first == "--chronos" || parts.first == "--profile" ||
+         parts.first == "--project")) {
       FailUsage(absl::StrCat(parts.first, " needs a value"));
     }
     const auto list = lists_.find(parts.first);

@@ -1,0 +1,462 @@
+#include "core/cli/compose/mounts.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/cli/compose/long_syntax.h"
+#include "core/cli/compose/names.h"
+#include "core/crypto/secret.h"
+#include "core/marathon/spec/id.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+using marathon::IsWithin;
+
+constexpr char kAnchorTarget[] = "/.quorate-anchor";
+constexpr size_t kMaxMounts = 100;
+
+class MountTranslator {
+ public:
+  MountTranslator(const Context& context, const Field& service, App& app)
+      : context_(context), service_(service), app_(app) {}
+
+  void Run() {
+    const std::vector<Field> mounts = service_["volumes"].Items();
+    if (mounts.size() > kMaxMounts)
+      return service_["volumes"].Refuse(
+          "may have 100 items; mount whole directories");
+    // A parent precedes its children.
+    for (const Field& mount : mounts)
+      by_target_.insert_or_assign(mount["target"].Text(), mount);
+    for (const Field& mount : mounts) {
+      if (&by_target_.at(mount["target"].Text()).node() != &mount.node())
+        mount.Refuse("another mount has the same target; remove one");
+    }
+    for (const auto& [target, mount] : by_target_) Add(mount);
+    if (needs_anchor_) AddAnchor();
+    if (!context_.options.replace_volumes) CompareWithDeployed();
+    const std::string program =
+        Cut(BaseName(service_["image"].Text()), ":").first;
+    if (!writes_ && app_.mode != App::Mode::kOnce &&
+        IsOneOf(program, {"postgres", "postgis", "mysql", "mariadb", "mongo",
+                          "influxdb"})) {
+      service_["image"].Warn(
+          "the data in the image's VOLUME ends with each instance; mount a "
+          "named volume there");
+    }
+  }
+
+ private:
+  void Add(const Field& mount) {
+    const std::string type = mount["type"].Choice({"volume", "bind", "tmpfs"});
+    const Field source = mount["source"];
+    if (mount["target"].Text().empty()) mount.Refuse("needs a target");
+    if (!source.node().unset.empty())
+      mount.Refuse("would mount another place, because " + source.node().unset +
+                   " is not set; set that variable");
+    // These need no action on an agent.
+    mount["consistency"].Text();
+    mount["bind"]["selinux"].Text();
+    mount["bind"]["propagation"].Choice(
+        {"rprivate", "private", "rslave", "slave"});
+    mount["bind"]["create_host_path"].Bool();
+    mount["volume"]["nocopy"].Bool();
+    read_only_ = mount["read_only"].Bool();
+    if (type == "tmpfs") return AddTmpfs(mount, "");
+    if (type == "volume")
+      return source.Text().empty() ? AddAnonymous(mount) : AddDeclared(mount);
+    IsLocal(mount.node()) ? AddLocal(mount, source.Text())
+                          : AddHostPath(mount, source.Text());
+  }
+
+  void AddTmpfs(const Field& mount, std::string options) {
+    if (const double size = mount["tmpfs"]["size"].Mebibytes(); size > 0)
+      absl::StrAppend(&options, ",size=", static_cast<int64_t>(size), "m");
+    if (const Field mode = mount["tmpfs"]["mode"]; mode.present())
+      absl::StrAppend(&options, ",mode=", mode.OctalMode());
+    app_.AddParameter(mount, "tmpfs",
+                      absl::StrCat(mount["target"].Text(),
+                                   read_only_ ? ":ro" : ":rw", options));
+  }
+
+  void AddAnonymous(const Field& mount) {
+    if (app_.instances > 1 || app_.mode == App::Mode::kEveryAgent) {
+      return mount.Warn(
+          "its files end with each instance, because there are several; give "
+          "the volume a name");
+    }
+    AddNamed(mount,
+             absl::StrCat(app_.id, "/", UniqueSegment(mount["target"].Text())));
+  }
+
+  void AddDeclared(const Field& mount) {
+    const Field entry =
+        FindEntry(context_, "volumes", mount["source"].Text(), mount);
+    const Field options = entry["driver_opts"];
+    const std::string name = PathOfEntry(context_, entry);
+    if (entry["driver"].Text("local") != "local") {
+      return entry["driver"].Refuse(
+          "volume drivers are not supported; remove it to keep the data on one "
+          "agent, or mount the storage on the agents and use its path");
+    }
+    if (absl::StrContains(GivenName(entry), "{{"))
+      return entry["name"].Refuse(
+          "placeholders are not supported here; write a service and a volume "
+          "for each instance");
+    if (!options.Members().empty()) {
+      if (absl::StrContains(options["o"].Text(), "bind")) {
+        read_only_ |=
+            absl::StrContains("," + options["o"].Text() + ",", ",ro,");
+        return AddHostPath(mount, options["device"].Text());
+      }
+      if (options["type"].Text() != "tmpfs")
+        return options.Refuse(
+            "only bind and tmpfs are supported; mount the storage on the "
+            "agents, and use its path");
+      options.Warn(
+          "each instance gets a tmpfs of its own; remove driver_opts to share "
+          "the files");
+      return AddTmpfs(mount, ",exec," + options["o"].Text());
+    }
+    if (IsExternal(entry) && context_.options.cluster.volumes &&
+        !Exists(name)) {
+      entry.Refuse(absl::StrCat(
+          "the external volume does not exist; run 'mesos volume create ", name,
+          " --host=HOST'"));
+    }
+    AddNamed(mount, name);
+  }
+
+  bool Exists(const std::string& volume) const {
+    const auto& volumes = context_.options.cluster.volumes;
+    return volumes && volumes->contains(volume);
+  }
+
+  bool NeedsSeveralAgents() const {
+    return app_.mode == App::Mode::kEveryAgent ||
+           app_.instances >
+               service_["deploy"]["placement"]["max_replicas_per_node"].Count(
+                   app_.instances) ||
+           (app_.instances > 1 && app_.has_host_port);
+  }
+
+  void AddNamed(const Field& mount, const std::string& name) {
+    const bool is_shared = app_.instances > 1;
+    if (NeedsSeveralAgents()) {
+      mount.Refuse(
+          "a volume is on one agent, and this service needs several; mount an "
+          "absolute path of the agents instead");
+    } else if (is_shared && !read_only_) {
+      mount.Warn(
+          "all replicas run on one agent and share these files; for separate "
+          "data, write a service for each");
+    }
+    writes_ |= !read_only_;
+    app_.has_exclusive_volume |= !is_shared && !read_only_;
+    // A bind mount hides the image's files.
+    const bool copies =
+        !mount["volume"]["nocopy"].Bool() && mount["type"].Text() != "bind";
+    sources_[mount["target"].Text()] = name;
+    app_.volumes.push_back(
+        Object({{"containerPath", mount["target"].Text()},
+                {"mode", read_only_ ? "RO" : "RW"},
+                {"external",
+                 Object({{"name", name},
+                         {"shared", is_shared},
+                         {"options",
+                          copies ? Json() : Object({{"nocopy", "true"}})}})}}));
+  }
+
+  // Whether a bind mount means the user's files, and not the agent's.
+  bool IsLocal(const Node& mount) const {
+    const std::string& path = mount["source"].text;
+    const std::string& directory = context_.project.directory;
+    return mount["type"].text == "bind" && path.starts_with('/') &&
+           (mount[kRelativeMark].is_text() ||
+            (directory != "/" && IsWithin(path, directory)));
+  }
+
+  // The name is the same wherever the project's directory is.
+  std::string VolumeFor(const Node& mount) const {
+    const bool is_in_home = mount[kRelativeMark].text == "~";
+    const Project& project = context_.project;
+    return absl::StrCat(context_.group(), is_in_home ? "/home.d/" : "/local.d/",
+                        UniqueSegment(RelativePath(
+                            is_in_home ? project.home : project.directory,
+                            mount["source"].text)));
+  }
+
+  // A directory stays a volume when files appear in it on the user's machine.
+  bool BecomesVolume(const Node& mount) const {
+    const Files::Kind kind = context_.files.KindOf(mount["source"].text);
+    if (kind != Files::Kind::kDirectory) return kind != Files::Kind::kFile;
+    return Exists(VolumeFor(mount)) && !context_.options.replace_volumes;
+  }
+
+  void AddLocal(const Field& mount, const std::string& path) {
+    const std::string shown = RelativePath(context_.project.directory, path);
+    if (!BecomesVolume(mount.node())) return AddUpload(mount, shown);
+    const std::string name = VolumeFor(mount.node());
+    const Files::Kind kind = context_.files.KindOf(path);
+    if (kind == Files::Kind::kDirectory) {
+      mount.Warn(absl::StrCat(
+          "the files in ", shown, " are not uploaded, because the volume ",
+          name, " stands for it; --replace-volumes uploads them instead"));
+    } else if (kind == Files::Kind::kMissing &&
+               mount["bind"]["create_host_path"].Text() == "false") {
+      mount.Refuse(shown + " does not exist; create it");
+    } else if (!Exists(name)) {
+      mount.Warn(
+          absl::StrCat(shown, " is missing or empty, and becomes the volume ",
+                       name, "; if it should have files, create them first"));
+    }
+    for (const std::string& other : context_.project.selected) {
+      for (const Node& outer :
+           context_.project.root["services"][other]["volumes"].items) {
+        const std::string& parent = outer["source"].text;
+        if (parent == path || !IsWithin(path, parent) || !IsLocal(outer) ||
+            !BecomesVolume(outer))
+          continue;
+        return mount.Refuse(
+            absl::StrCat(shown, " lies in a directory that ", other,
+                         " mounts, and two volumes cannot share files; use "
+                         "absolute paths of an agent for both"));
+      }
+    }
+    missing_.insert(mount["target"].Text());
+    AddNamed(mount, name);
+  }
+
+  // Writing fails, rather than succeed and be lost. The exception is a
+  // directory in which mount points must be made.
+  void AddUpload(const Field& mount, const std::string& shown) {
+    const std::string target = mount["target"].Text();
+    const auto next = by_target_.lower_bound(target + "/");
+    const bool is_copy = !read_only_ && next != by_target_.end() &&
+                         IsWithin(next->first, target);
+    if (!read_only_) {
+      mount.Warn(absl::StrCat(
+          shown,
+          is_copy ? " is uploaded, and changes to it end with each instance; "
+                  : " is uploaded and read-only; add ':ro', or ",
+          "use a named volume for data"));
+    }
+    app_.files.push_back(Object({{"containerPath", target},
+                                 {"source", mount["source"].Text()},
+                                 {"writable", is_copy ? Json(true) : Json()}}));
+  }
+
+  void AddHostPath(const Field& mount, const std::string& path) {
+    if (IsDockersPath(path))
+      return mount.Refuse(path +
+                          " belongs to a Docker daemon, which agents do not "
+                          "have; remove the service, or give it a profile");
+    if (!path.starts_with('/'))
+      return mount.Refuse("needs an absolute path as its source");
+    if (!IsSystemPath(path)) {
+      needs_anchor_ = !NeedsSeveralAgents();
+      writes_ |= !read_only_;
+      mount.Warn(absl::StrCat(
+          path,
+          needs_anchor_
+              ? " is a path of the agent, on which the service then stays"
+              : " is a path of each agent",
+          "; use a relative path to upload files, or a named volume for data"));
+    }
+    sources_[mount["target"].Text()] = path;
+    app_.volumes.push_back(Object({{"containerPath", mount["target"].Text()},
+                                   {"hostPath", path},
+                                   {"mode", read_only_ ? "RO" : "RW"}}));
+  }
+
+  // An empty volume keeps the services with host paths together on one agent.
+  // Those with constraints may need different agents.
+  void AddAnchor() {
+    const std::string own = app_.id + "/host.anchor";
+    std::string name = Exists(own) || !app_.constraints.empty()
+                           ? own
+                           : context_.group() + "/host.anchor";
+    for (const DeployedMount& mount : Deployed()) {
+      if (mount.target == kAnchorTarget && !context_.options.replace_volumes)
+        name = mount.source;
+    }
+    app_.volumes.push_back(Object({{"containerPath", kAnchorTarget},
+                                   {"mode", "RO"},
+                                   {"external", Object({{"name", name}})}}));
+  }
+
+  std::vector<DeployedMount> Deployed() const {
+    const DeployedApp* deployed =
+        context_.options.cluster.project.Find(app_.id);
+    return deployed == nullptr ? std::vector<DeployedMount>()
+                               : deployed->mounts;
+  }
+
+  void CompareWithDeployed() const {
+    for (const DeployedMount& mount : Deployed()) {
+      const Field field = by_target_.contains(mount.target)
+                              ? by_target_.at(mount.target)
+                              : service_["volumes"];
+      const bool has_data =
+          mount.mode == "RW" &&
+          (mount.provider == "local" ||
+           (mount.provider.empty() && !IsSystemPath(mount.source)));
+      if (has_data && std::ranges::none_of(sources_, [&](const auto& each) {
+            return each.second == mount.source;
+          })) {
+        field.Refuse(absl::StrCat(
+            "the deployed service keeps ", mount.target, " in ", mount.source,
+            ", and would start without that data; restore the mount, or add "
+            "--replace-volumes"));
+      } else if (mount.provider == "files" && missing_.contains(mount.target)) {
+        field.Refuse(
+            "was uploaded before, and is now missing or empty; restore the "
+            "files, or add --replace-volumes");
+      }
+    }
+  }
+
+  const Context& context_;
+  const Field& service_;
+  App& app_;
+  std::map<std::string, Field> by_target_;
+  std::map<std::string, std::string>
+      sources_;                    // Volumes and host paths, by target.
+  std::set<std::string> missing_;  // The targets of local paths without files.
+  bool read_only_ = false;         // Applies to the mount that is being added.
+  bool writes_ = false;
+  bool needs_anchor_ = false;
+};
+
+std::string ContentOf(const Context& context, const Field& entry) {
+  if (const Field file = entry["file"]; file.present()) {
+    const auto content = context.files.Read(AbsolutePath("/", file.Text()));
+    if (!content.ok())
+      file.Refuse(absl::StrCat("cannot be read: ", content.status().message()));
+    return content.value_or("");
+  }
+  if (const Field name = entry["environment"]; name.present()) {
+    const std::string* value = LookupIn(context.project.variables)(name.Text());
+    if (value == nullptr)
+      name.Refuse(name.Text() + " is not set; set it in the shell or in .env");
+    return value == nullptr ? "" : *value;
+  }
+  return entry["content"].Text();
+}
+
+// The name changes with the value, so that a new value is an upgrade and a
+// rollback finds the old one. The hash is slow, because others can see the
+// name.
+std::string StoreSecret(const Context& context, const Field& entry) {
+  const std::string stem = absl::StrCat(context.group().substr(1), "/",
+                                        UniqueSegment(entry.key()), ".");
+  auto& secrets = context.result.secrets;
+  const auto known = secrets.lower_bound(stem);
+  if (known != secrets.end() && known->first.starts_with(stem))
+    return known->first;
+  const std::string value = ContentOf(context, entry);
+  if (value.empty() || value.size() > 512 << 10 ||
+      secrets.size() >= kMaxMounts) {
+    entry.Refuse("a project may have 100 secrets, each of 1 byte to 512 KiB");
+    return stem;
+  }
+  const std::string hash =
+      auth::DeriveKeys(value, stem, /*iterations=*/65536).stored_key;
+  return secrets
+      .emplace(stem + absl::BytesToHexString(hash.substr(0, 4)), value)
+      .first->first;
+}
+
+void AddConfigOrSecret(const Context& context, const std::string& section,
+                       const Field& use, App& app) {
+  const bool is_secret = section == "secrets";
+  const Field entry = FindEntry(context, section, use["source"].Text(), use);
+  const std::string name = GivenName(entry);
+  const Field path = entry["file"];
+  JsonMembers file = {
+      {"containerPath", AbsolutePath(is_secret ? "/run/secrets" : "/",
+                                     use["target"].Text(entry.key()))},
+      {"mode", use["mode"].present() ? use["mode"].OctalMode() : "0444"},
+      {"uid", use["uid"].Count(0, INT32_MAX)},
+      {"gid", use["gid"].Count(0, INT32_MAX)}};
+  if (IsExternal(entry) + path.present() + entry["environment"].present() +
+          entry["content"].present() !=
+      1) {
+    if (context.root[section].node().members.contains(entry.key()))
+      entry.Refuse("needs one of file, environment, content and external");
+    return;
+  }
+  const Files::Kind kind =
+      path.present() ? context.files.KindOf(AbsolutePath("/", path.Text()))
+                     : Files::Kind::kFile;
+  if (kind != Files::Kind::kFile)
+    return path.Refuse(path.Text() +
+                       " is not a file; create it, or correct the path");
+  std::string stored;
+  if (IsExternal(entry)) {
+    stored = absl::StrCat(context.group().substr(1), "/", name);
+    const auto& known = context.options.cluster.secrets;
+    if (!known || !known->contains(stored))
+      entry.Warn("needs a stored secret; run 'mesos secret set " + stored +
+                 "'");
+  } else if (is_secret && context.options.cluster.stores_secrets) {
+    stored = StoreSecret(context, entry);
+  } else {
+    if (is_secret)
+      entry.Warn(
+          "is stored unencrypted, because Marathon runs without "
+          "--enable_features=secrets; secure the cluster");
+    file[path.present() ? "source" : "content"] =
+        path.present() ? path.Text() : ContentOf(context, entry);
+  }
+  if (!stored.empty()) {
+    const std::string key = absl::StrCat("secret", app.secrets.size());
+    app.secrets[key] = Object({{"source", stored}});
+    file["secret"] = key;
+  }
+  app.files.push_back(Object(file));
+}
+
+}  // namespace
+
+bool IsSystemPath(const std::string& path) {
+  constexpr const char* kSystem[] = {
+      "/dev",           "/proc",         "/sys",          "/run",
+      "/var/run",       "/lib",          "/usr/src",      "/usr/share/zoneinfo",
+      "/etc/localtime", "/etc/timezone", "/etc/hostname", "/etc/machine-id",
+      "/etc/ssl/certs"};
+  return path == "/" || std::ranges::any_of(kSystem, [&](const char* root) {
+           return IsWithin(path, root);
+         });
+}
+
+bool IsDockersPath(const std::string& path) {
+  return IsOneOf(BaseName(path),
+                 {"docker.sock", "podman.sock", "containerd.sock"}) ||
+         IsWithin(path, "/var/lib/docker");
+}
+
+void TranslateMounts(const Context& context, const Field& service, App& app) {
+  MountTranslator(context, service, app).Run();
+}
+
+void TranslateConfigsAndSecrets(const Context& context, const Field& service,
+                                App& app) {
+  for (const char* section : {"configs", "secrets"}) {
+    const std::vector<Field> uses = service[section].Items();
+    if (uses.size() > kMaxMounts)
+      return service[section].Refuse(
+          "has more than 100 items; mount a directory");
+    for (const Field& use : uses) AddConfigOrSecret(context, section, use, app);
+  }
+}
+
+}  // namespace quorate::cli::compose

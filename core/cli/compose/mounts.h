@@ -1,0 +1,25 @@
+// A service's `volumes`, `configs` and `secrets`. An instance may start on any
+// agent, so what it writes is in a named volume, or a named volume ties it to
+// the agent that has the files.
+
+#ifndef QUORATE_CORE_CLI_COMPOSE_MOUNTS_H_
+#define QUORATE_CORE_CLI_COMPOSE_MOUNTS_H_
+
+#include <string>
+
+#include "core/cli/compose/app.h"
+
+namespace quorate::cli::compose {
+
+// Follows TranslateScheduling.
+void TranslateMounts(const Context& context, const Field& service, App& app);
+void TranslateConfigsAndSecrets(const Context& context, const Field& service,
+                                App& app);
+
+// Whether every host has its own version of `path`, which holds no data.
+bool IsSystemPath(const std::string& path);
+bool IsDockersPath(const std::string& path);
+
+}  // namespace quorate::cli::compose
+
+#endif  // QUORATE_CORE_CLI_COMPOSE_MOUNTS_H_

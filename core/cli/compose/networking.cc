@@ -1,0 +1,261 @@
+#include "core/cli/compose/networking.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/cli/compose/long_syntax.h"
+#include "core/cli/compose/names.h"
+#include "core/launch_spec/values.h"
+#include "core/overlay/names.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+// The names that the service has on all its networks.
+std::set<std::string> CommonAliases(const Context& context,
+                                    const Field& service) {
+  std::set<std::string> names = {service.key(),
+                                 service["container_name"].Text(service.key())};
+  const std::string host = service["hostname"].Text();
+  if (overlay::IsServiceName(absl::AsciiStrToLower(host))) names.insert(host);
+  if (absl::StrContains(host, "{{"))
+    service["hostname"].Warn(
+        "is not a name in the network, because it has a placeholder; tasks." +
+        service.key() + " lists the instances");
+  // Swarm's name.
+  if (service["deploy"].present())
+    names.insert(absl::StrCat(context.project.name, "_", service.key()));
+  for (const auto& [name, other] : context.project.root["services"].members) {
+    for (const Node& link : other["links"].items) {
+      const auto [target, alias] = Cut(link.text, ":");
+      if (target == service.key() && !alias.empty()) names.insert(alias);
+    }
+  }
+  if (names.erase("tasks") > 0)
+    service.Warn(
+        "the name 'tasks' is reserved in the network; give the service an "
+        "alias");
+  return names;
+}
+
+// Returns whether the network is internal.
+bool ReadNetworkEntry(const Field& entry) {
+  entry["driver"].Choice({"bridge", "overlay"});
+  entry["attachable"].Bool();  // Every network is.
+  for (const Field& option : entry["driver_opts"].Members()) {
+    if (option.key().ends_with(".mtu") ||
+        option.key().ends_with(".bridge.name")) {
+      option.Warn("has no effect; the masters' flags configure the network");
+    } else {
+      option.Refuse(
+          "is not supported, and may restrict access; remove it, and use the "
+          "masters' flags, such as --cluster_network_encryption");
+    }
+  }
+  return entry["internal"].Bool();
+}
+
+void AddPortLabels(const std::map<std::string, std::string>& labels, App& app) {
+  for (const auto& [key, value] : labels)
+    app.labels.emplace(absl::StrCat("HAPROXY_", app.ports.size(), "_", key),
+                       value);
+}
+
+bool HasPortLabels(const App& app) {
+  const std::string prefix = absl::StrCat("HAPROXY_", app.ports.size(), "_");
+  const auto label = app.labels.lower_bound(prefix);
+  return label != app.labels.end() && label->first.starts_with(prefix);
+}
+
+struct PublishedPort {
+  std::string address;  // Empty for all.
+  int64_t number = 0;   // 0 for any.
+  int64_t target = 0;
+  std::string protocol;
+  bool on_agent = false;
+};
+
+PublishedPort ReadPublishedPort(const Field& field) {
+  PublishedPort port = {.address = field["host_ip"].Text(),
+                        .target = field["target"].Count(0, 65535),
+                        .protocol = field["protocol"].Choice({"tcp", "udp"})};
+  port.on_agent = field["mode"].Choice({"ingress", "host"}) == "host" ||
+                  port.protocol == "udp";
+  for (const char* comment : {"name", "app_protocol"}) field[comment].Text();
+  const std::string first = Cut(field["published"].Text("0"), "-").first;
+  if (!absl::SimpleAtoi(first, &port.number) || port.number > 65535 ||
+      port.target == 0)
+    field.Refuse("needs ports from 1 to 65535");
+  if (!port.address.empty() && !launch_spec::IsIpAddress(port.address))
+    field.Refuse("'" + port.address +
+                 "' is not an IP address; write one such as 127.0.0.1");
+  const std::string& unset = field["host_ip"].node().unset;
+  if (port.address.empty() && !unset.empty())
+    field.Refuse("would be open on all addresses, while " + unset +
+                 " is not set; set that variable");
+  if (port.address == "0.0.0.0") port.address.clear();
+  return port;
+}
+
+void CheckHostPort(const Context& context, const Field& field, int64_t number) {
+  const auto& ranges = context.options.cluster.host_ports;
+  const std::string remedy =
+      absl::StrCat("add ", number, " to the ports in the agents' --resources");
+  if (number != 0 && ranges &&
+      std::ranges::none_of(*ranges, [&](const auto& range) {
+        return range.first <= number && number <= range.second;
+      })) {
+    field.Refuse(
+        "UDP and 'mode: host' use a port of the service's agent, and no agent "
+        "offers this one; " +
+        remedy);
+  } else if (number != 0 && !ranges) {
+    field.Warn(
+        "is published only on the service's agent, which must offer it; " +
+        remedy);
+  }
+}
+
+void PublishAtBalancers(const Field& field, const PublishedPort& port,
+                        App& app) {
+  app.labels.emplace("HAPROXY_GROUP", "external");
+  if (!port.address.empty()) AddPortLabels({{"BIND_ADDR", port.address}}, app);
+  if (port.number == 443) {
+    AddPortLabels({{"MODE", "tcp"}}, app);
+    field.Warn(
+        "443 is served only by load balancers that serve no HTTPS themselves; "
+        "otherwise give the service a virtual host");
+  }
+  if (port.number == 80 && !port.address.empty())
+    field.Warn(
+        "80 on one address is served only by load balancers with another "
+        "--http_port; publish another port");
+}
+
+void AddPublishedPort(const Context& context, const Field& field,
+                      const PublishedPort& port, const std::string& name,
+                      App& app) {
+  JsonMembers mapping = {{"name", name},
+                         {"containerPort", port.target},
+                         {"protocol", port.protocol}};
+  if (absl::StrContains(port.address, ':') ||
+      (port.on_agent && !port.address.empty())) {
+    field.Warn(
+        "is not published, because only a balanced TCP port can be bound to "
+        "one address, which must be IPv4; remove the address to publish it on "
+        "all");
+  } else if (port.on_agent) {
+    CheckHostPort(context, field, port.number);
+    app.has_host_port |= port.number != 0;
+    mapping["hostPort"] = port.number;
+    mapping["networkNames"] = Array({app.networks.front().first});
+  } else {
+    PublishAtBalancers(field, port, app);
+    mapping["servicePort"] = port.number;
+  }
+  if (!mapping.contains("servicePort") && port.protocol == "tcp")
+    AddPortLabels({{"ENABLED", "false"}}, app);
+  app.ports.push_back(Object(mapping));
+}
+
+}  // namespace
+
+void TranslateNetworks(const Context& context, const Field& service, App& app) {
+  const std::set<std::string> common = CommonAliases(context, service);
+  const std::string mode =
+      service["network_mode"].Text().empty()
+          ? ""
+          : service["network_mode"].Choice({"bridge", "host", "none"});
+  if (const Field field = service["deploy"]["endpoint_mode"];
+      field.Choice({"vip", "dnsrr"}) == "dnsrr") {
+    field.Warn("has no effect; tasks." + service.key() +
+               " lists the instances");
+  }
+  std::vector<Field> joined = service["networks"].Members();
+  if (!mode.empty() && !joined.empty())
+    service["networks"].Refuse(
+        "cannot be combined with network_mode; remove one");
+  if (mode == "none") app.parameters.emplace("network", "none");
+  if (mode == "bridge")
+    app.networks.emplace_back(context.group() + "/default/bridge", common);
+  app.has_host_port = mode == "host";
+  if (!mode.empty()) return;
+  if (joined.empty()) joined = {service["networks"]["default"]};
+  const auto is_own = [&](const auto& network) {
+    return network.first.starts_with(context.group() + "/");
+  };
+  bool is_isolated = true;
+  for (const Field& use : joined) {
+    const Field entry = FindEntry(context, "networks", use.key(), use);
+    is_isolated &= ReadNetworkEntry(entry);
+    auto& network =
+        app.networks.emplace_back(PathOfEntry(context, entry), common);
+    if (IsExternal(entry) && network.first == "/host")
+      use.Refuse("is the host's network; write network_mode: host");
+    for (const Field& alias : use["aliases"].Items())
+      network.second.insert(alias.Text());
+    if (is_own(network)) network.second.erase(BaseName(app.id));
+  }
+  std::ranges::stable_partition(app.networks, is_own);
+  if (is_isolated)
+    service["networks"].Refuse(
+        "has only internal networks, but the service could reach the outside; "
+        "remove 'internal', which leaves the network closed to callers");
+}
+
+void TranslatePorts(const Context& context, const Field& service, App& app) {
+  const std::vector<Field> exposed = service["expose"].Items();
+  const std::vector<Field> ports = service["ports"].Items();
+  if (ports.size() > kMaxPorts)
+    return service["ports"].Refuse(
+        "may have 256 items; use network_mode: host for more");
+  if (app.networks.empty() || app.mode == App::Mode::kOnce) {
+    if (!ports.empty())
+      service["ports"].Warn(
+          "has no effect with this network_mode, or on a service that runs "
+          "once; remove it");
+    return;
+  }
+  std::set<std::string> names;
+  for (const Field& field : ports) {
+    const PublishedPort port = ReadPublishedPort(field);
+    const std::string name = IdSegment(
+        absl::StrCat(port.protocol, "-", port.number, "-", port.target, "-",
+                     port.address, port.address == "::" ? "v6" : ""));
+    if (names.insert(name).second)
+      AddPublishedPort(context, field, port, name, app);
+  }
+  // Other services reach every port, so these matter only to HAPROXY_n_ labels.
+  const auto has_labels = [](const auto& label) {
+    return label.first.starts_with("HAPROXY_");
+  };
+  if (std::ranges::none_of(service["labels"].node().members, has_labels) &&
+      std::ranges::none_of(service["deploy"]["labels"].node().members,
+                           has_labels))
+    return;
+  for (const Field& field : exposed) {
+    const int64_t target = field.Count(0, 65535);
+    if (!HasPortLabels(app)) AddPortLabels({{"ENABLED", "false"}}, app);
+    AddRoutedPort(absl::StrCat("exposed-", target), target, {}, app);
+  }
+}
+
+void AddRoutedPort(const std::string& name, int64_t target,
+                   std::map<std::string, std::string> labels, App& app) {
+  app.labels.emplace("HAPROXY_GROUP", "external");
+  labels["PORT"] = "none";
+  AddPortLabels(labels, app);
+  // With 80, a load balancer that does not know "none" opens no further port.
+  app.ports.push_back(
+      Object({{"name", name}, {"containerPort", target}, {"servicePort", 80}}));
+}
+
+}  // namespace quorate::cli::compose

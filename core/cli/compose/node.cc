@@ -1,0 +1,63 @@
+#include "core/cli/compose/node.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/table.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+void AddMessage(const Node& at, absl::string_view message,
+                std::vector<std::string>& messages) {
+  constexpr size_t kMaxMessageBytes = 1000;
+  if (messages.size() == Report::kMaxMessages)
+    messages.emplace_back("further messages are left out");
+  if (messages.size() > Report::kMaxMessages) return;
+  std::string line = Printable(absl::StrCat(
+      at.file ? *at.file : "", at.line == 0 ? "" : absl::StrCat(":", at.line),
+      at.file ? ": " : "", message.substr(0, kMaxMessageBytes)));
+  if (std::ranges::count(messages, line) == 0)
+    messages.push_back(std::move(line));
+}
+
+}  // namespace
+
+const Node& Node::operator[](const std::string& key) const {
+  static const Node* const kAbsent = new Node;
+  const auto it = members.find(key);
+  return it == members.end() ? *kAbsent : it->second;
+}
+
+Node* Node::Find(const std::string& key) {
+  const auto it = members.find(key);
+  return it == members.end() ? nullptr : &it->second;
+}
+
+Node Node::Derive(Kind of) const {
+  return {.kind = of,
+          .merging = merging,
+          .file = file,
+          .line = line,
+          .unset = unset};
+}
+
+Node Node::WithText(absl::string_view value) const {
+  Node node = Derive(Kind::kText);
+  node.text = std::string(value);
+  return node;
+}
+
+void Report::Refuse(const Node& at, absl::string_view message) {
+  AddMessage(at, message, errors_);
+}
+
+void Report::Warn(const Node& at, absl::string_view message) {
+  AddMessage(at, message, warnings_);
+}
+
+}  // namespace quorate::cli::compose

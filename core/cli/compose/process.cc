@@ -1,0 +1,253 @@
+#include "core/cli/compose/process.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/compose/names.h"
+#include "core/launch_spec/docker_parameters.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+using KeyAndParameter = std::pair<const char*, const char*>;
+
+constexpr KeyAndParameter kScalarParameters[] = {
+    {"ipc", "ipc"},
+    {"memswap_limit", "memory-swap"},
+    {"pid", "pid"},
+    {"shm_size", "shm-size"},
+    {"stop_signal", "stop-signal"}};
+
+constexpr KeyAndParameter kListParameters[] = {{"cap_add", "cap-add"},
+                                               {"cap_drop", "cap-drop"},
+                                               {"dns", "dns"},
+                                               {"dns_opt", "dns-option"},
+                                               {"dns_search", "dns-search"},
+                                               {"group_add", "group-add"},
+                                               {"security_opt", "security-opt"},
+                                               {"tmpfs", "tmpfs"}};
+
+// Fills in Swarm's placeholders for the service, and has Marathon fill in those
+// for the instance. Other text in braces is the program's own.
+std::string WithPlaceholders(const Context& context, const Field& field,
+                             App& app) {
+  const std::string written = field.Text();
+  absl::string_view rest = written;
+  std::string text;
+  for (size_t end = rest.find("}}"); end != rest.npos; end = rest.find("}}")) {
+    const absl::string_view piece = rest.substr(0, end + 2);
+    rest.remove_prefix(piece.size());
+    const size_t open = std::min(piece.rfind("{{"), end);
+    std::string value(piece.substr(open));
+    const std::string name = absl::StrReplaceAll(value, {{" ", ""}});
+    if (name == "{{.Service.Name}}") {
+      value =
+          absl::StrCat(context.project.name, "_", app.labels[kServiceLabel]);
+    } else if (name ==
+               R"({{index.Service.Labels"com.docker.stack.namespace"}})") {
+      value = context.project.name;
+    } else if (IsOneOf(name, {"{{.Task.Slot}}", "{{.Task.ID}}", "{{.Node.ID}}",
+                              "{{.Node.Hostname}}"})) {
+      value = name;
+      app.labels["QUORATE_TEMPLATES"] = "true";
+      if (name == "{{.Task.Slot}}" && app.mode != App::Mode::kEveryAgent)
+        app.labels["QUORATE_INDEXED"] = "true";
+    } else if (name.starts_with("{{.Task.") || name.starts_with("{{.Node.") ||
+               absl::StrContains(name, ".Service.")) {
+      field.Warn(value +
+                 " stays as written; use .Service.Name, .Task.Slot, .Task.ID, "
+                 ".Node.ID or .Node.Hostname");
+    }
+    absl::StrAppend(&text, piece.substr(0, open), value);
+  }
+  return absl::StrCat(text, rest);
+}
+
+void TranslateLogging(const Field& logging, App& app) {
+  const Field options = logging["options"];
+  const std::string driver = logging["driver"].Text("json-file");
+  launch_spec::DockerParameters parsed;
+  if (!launch_spec::AddDockerParameter("log-driver", driver, &parsed).ok()) {
+    return logging["driver"].Warn(
+        "has no effect, and 'mesos logs' has the output; use syslog or "
+        "journald to send it elsewhere");
+  }
+  if (logging.present()) app.AddParameter(logging, "log-driver", driver);
+  for (const Field& option : options.Members()) {
+    const std::string value = absl::StrCat(option.key(), "=", option.Text());
+    launch_spec::DockerParameters with = parsed;
+    absl::Status valid =
+        launch_spec::AddDockerParameter("log-opt", value, &with);
+    valid.Update(launch_spec::CheckLogOptions(with.log));
+    if (valid.ok()) {
+      app.AddParameter(option, "log-opt", value);
+    } else {
+      option.Warn(absl::StrCat("has no effect; ", valid.message()));
+    }
+  }
+}
+
+void TranslateHostSettings(const Field& service, App& app) {
+  for (const Field& setting : service["sysctls"].Members()) {
+    app.AddParameter(setting, "sysctl",
+                     absl::StrCat(setting.key(), "=", setting.Text()));
+  }
+  for (const Field& limit : service["ulimits"].Members()) {
+    app.AddParameter(limit, "ulimit",
+                     absl::StrCat(limit.key(), "=",
+                                  limit.node().is_map()
+                                      ? absl::StrCat(limit["soft"].Text(), ":",
+                                                     limit["hard"].Text())
+                                      : limit.Text()));
+  }
+  for (const Field& device : service["devices"].Items()) {
+    app.AddParameter(
+        device, "device",
+        device.node().is_map()
+            ? absl::StrCat(device["source"].Text(), ":",
+                           device["target"].Or(device["source"]).Text(), ":",
+                           device["permissions"].Text("rwm"))
+            : device.Text());
+  }
+  for (const Field& host : service["extra_hosts"].Items()) {
+    if (host.Text().ends_with("host-gateway")) {
+      host.Warn(
+          "host-gateway has no effect, because the service may run on any "
+          "host; write an address");
+    } else {
+      app.AddParameter(
+          host, "add-host",
+          absl::StrReplaceAll(host.Text(), {{"[", ""}, {"]", ""}}));
+    }
+  }
+}
+
+// Empty for the image's own check.
+JsonMembers HealthCommand(const Field& test) {
+  if (test.node().is_text()) return {{"value", test.Text()}};
+  const std::vector<std::string> words = test.Words();
+  if (words.empty()) return {};
+  if (words.size() < 2 || !IsOneOf(words[0], {"CMD", "CMD-SHELL"})) {
+    test.Refuse("must be [CMD, PROGRAM, ...], [CMD-SHELL, TEXT] or [NONE]");
+    return {};
+  }
+  if (words[0] == "CMD-SHELL") return {{"value", words[1]}};
+  return {{"argv", Array({words.begin() + 1, words.end()})}};
+}
+
+void TranslateHealthCheck(const Field& field, App& app) {
+  const Field test = field["test"];
+  const int64_t interval = field["interval"].Seconds(0);
+  const int64_t timeout = field["timeout"].Seconds(0);
+  const int64_t retries = field["retries"].Count(0);
+  const int64_t start_period = field["start_period"].Seconds(0);
+  const int64_t start_interval = field["start_interval"].Seconds(5);
+  const std::vector<Node>& words = test.node().items;
+  if (field["disable"].Bool() || (!words.empty() && words[0].text == "NONE"))
+    return;
+  if (app.mode == App::Mode::kOnce) {
+    if (field.present())
+      field.Warn("has no effect on a service that runs once; remove it");
+    return;
+  }
+  JsonMembers check = {{"protocol", "IMAGE"}};
+  if (interval > 0) check["intervalSeconds"] = interval;
+  if (timeout > 0) check["timeoutSeconds"] = timeout;
+  if (retries > 0) check["maxConsecutiveFailures"] = retries;
+  if (start_period > 0) check["gracePeriodSeconds"] = start_period;
+  if (const JsonMembers command = HealthCommand(test); !command.empty()) {
+    const int64_t period = interval > 0 ? interval : 30;
+    check["protocol"] = "COMMAND";
+    // Docker's first probe is after one interval, so an earlier one must not
+    // count.
+    check["gracePeriodSeconds"] = start_period + period;
+    check.insert({{"command", Object(command)},
+                  {"delaySeconds", std::min(period, start_interval)},
+                  {"intervalSeconds", period},
+                  {"timeoutSeconds", 30},
+                  {"maxConsecutiveFailures", 3}});
+  }
+  app.others["healthChecks"] = Array({Object(check)});
+}
+
+}  // namespace
+
+void TranslateCommand(const Field& service, const Field& step, App& app) {
+  const auto replace = [&](const Field& field, const std::string& key,
+                           const std::string& value) {
+    app.parameters.erase(key);
+    app.AddParameter(field, key, value);
+  };
+  const Field entrypoint = step["entrypoint"].Or(service["entrypoint"]);
+  std::vector<std::string> words = entrypoint.Words();
+  if (entrypoint.present())
+    replace(entrypoint, "entrypoint", words.empty() ? "" : words[0]);
+  if (!words.empty()) words.erase(words.begin());
+  for (std::string& word : step["command"].Words())
+    words.push_back(std::move(word));
+  app.others["args"] =
+      words.empty() ? Json() : Array({words.begin(), words.end()});
+  for (const auto& [key, parameter] :
+       {KeyAndParameter{"user", "user"},
+        KeyAndParameter{"working_dir", "workdir"}}) {
+    if (!step[key].Text().empty())
+      replace(step[key], parameter, step[key].Text());
+  }
+  if (step["privileged"].present())
+    app.docker["privileged"] = step["privileged"].Bool();
+}
+
+void TranslateEnvironment(const Context& context, const Field& environment,
+                          App& app) {
+  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  for (const Field& variable : environment.Members()) {
+    const std::string& name = variable.key();
+    const std::string value = WithPlaceholders(context, variable, app);
+    if (variable.present()) app.env[name] = value;
+    const std::string& unset =
+        variable.present() ? variable.node().unset : name;
+    if (!unset.empty() && deployed != nullptr && deployed->env.contains(name) &&
+        deployed->env.at(name).AsString() != value) {
+      variable.Refuse(absl::StrCat("would lose its deployed value, because ",
+                                   unset, " is not set; restore .env, or set ",
+                                   unset, "= to make it empty"));
+    }
+  }
+}
+
+void TranslateProcess(const Context& context, const Field& service, App& app) {
+  TranslateCommand(service, service, app);
+  TranslateEnvironment(context, service["environment"], app);
+  for (const auto& [key, parameter] : kScalarParameters) {
+    if (!service[key].Text().empty())
+      app.AddParameter(service[key], parameter, service[key].Text());
+  }
+  for (const auto& [key, parameter] : kListParameters) {
+    for (const Field& item : service[key].Items())
+      app.AddParameter(item, parameter, item.Text());
+  }
+  if (!service["dns"].Items().empty())
+    service["dns"].Warn(
+        "replaces the server that knows the other services' names; remove it "
+        "if this service calls them");
+  if (const Field name = service["hostname"]; !name.Text().empty())
+    app.AddParameter(name, "hostname", WithPlaceholders(context, name, app));
+  if (service["init"].Bool()) app.parameters.emplace("init", "true");
+  if (service["read_only"].Bool()) app.parameters.emplace("read-only", "true");
+  if (service["tty"].Bool()) app.others["tty"] = true;
+  app.others["taskKillGracePeriodSeconds"] =
+      service["stop_grace_period"].Seconds(10);
+  TranslateHostSettings(service, app);
+  TranslateLogging(service["logging"], app);
+  TranslateHealthCheck(service["healthcheck"], app);
+}
+
+}  // namespace quorate::cli::compose

@@ -1,0 +1,74 @@
+// Reads Compose files into one tree, as `docker compose config` does.
+//
+//   Report report;
+//   const Project project = LoadProject({.files = {"/shop/compose.yaml"}},
+//   files, report);
+
+#ifndef QUORATE_CORE_CLI_COMPOSE_PROJECT_H_
+#define QUORATE_CORE_CLI_COMPOSE_PROJECT_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/compose/node.h"
+#include "core/cli/compose/variables.h"
+
+namespace quorate::cli::compose {
+
+inline constexpr size_t kMaxComposeFileBytes = 1 << 20;
+
+// The user's files. All paths are absolute.
+class Files {
+ public:
+  // A directory with only placeholders such as .gitkeep counts as empty.
+  enum class Kind { kMissing, kFile, kEmptyDirectory, kDirectory };
+
+  virtual ~Files() = default;
+  virtual Kind KindOf(const std::string& path) const = 0;
+  // May stop after more than kMaxComposeFileBytes.
+  virtual absl::StatusOr<std::string> Read(const std::string& path) const = 0;
+};
+
+struct LoadOptions {
+  std::vector<std::string> files;  // At least one. Later ones take precedence.
+  std::vector<std::string> env_files;  // They replace .env.
+  Variables environment;
+  std::string name;
+  std::vector<std::string> profiles;
+  // If not empty, only these services and their dependencies are selected.
+  std::vector<std::string> services;
+  bool with_dependencies = true;
+  std::string working_directory = "/";  // Messages name files relative to it.
+};
+
+struct Project {
+  std::string name;
+  bool is_named_after_directory = false;
+  std::string directory;
+  std::string home;
+  // It has the long syntax, and no `extends` or `include`. The `env_file` of a
+  // selected service is a part of its `environment`.
+  Node root;
+  std::set<std::string> selected;
+  Variables variables;
+};
+
+// The result is incomplete unless `report` is ok.
+Project LoadProject(const LoadOptions& options, const Files& files,
+                    Report& report);
+
+// Whether `bytes` are a Compose file, and not the definition of an app or a
+// job.
+bool IsComposeFile(const std::string& path, absl::string_view bytes);
+
+// What Compose reads in `directory`: compose.yaml or one of its other names,
+// and the override file. Empty if there is none.
+std::vector<std::string> DefaultFiles(const std::string& directory,
+                                      const Files& files);
+
+}  // namespace quorate::cli::compose
+
+#endif  // QUORATE_CORE_CLI_COMPOSE_PROJECT_H_

@@ -1,0 +1,227 @@
+#include "core/cli/compose/scheduling.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/compose/names.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+// Most services state no resources. They request little, and have no limit.
+constexpr double kDefaultCpus = 0.05;
+constexpr double kDefaultMem = 64;
+
+// Services that are not selected count too, so that a selection changes no app.
+bool IsAwaitedToComplete(const Project& project, const std::string& name) {
+  return std::ranges::any_of(
+      project.root["services"].members, [&](const auto& other) {
+        return other.second["depends_on"][name]["condition"].text ==
+               "service_completed_successfully";
+      });
+}
+
+int64_t CountGpus(const Field& request) {
+  const Field count = request.node().is_text() ? request : request["count"];
+  if (request.node().is_map()) {
+    request["driver"].Text();  // An agent's CDI files decide on the vendor.
+    for (const Field& each : request["capabilities"].Items())
+      each.Choice({"gpu", "compute", "utility", "video", "graphics"});
+  }
+  if (count.Text("all") != "all") return count.Count(1);
+  count.Warn("gets one GPU instead of all; write a count");
+  return 1;
+}
+
+void TranslateResources(const Field& service, App& app) {
+  const Field limits = service["deploy"]["resources"]["limits"];
+  const Field requests = service["deploy"]["resources"]["reservations"];
+  JsonMembers limited;
+  const auto set = [&](const char* key, double request, double limit,
+                       double usual) {
+    app.others[key] = request > 0 ? request
+                      : limit > 0 ? std::min(limit, usual)
+                                  : usual;
+    limited[key] = limit > 0 ? Json(limit) : Json("unlimited");
+  };
+  const double period = service["cpu_period"].Number();
+  const double quota =
+      service["cpu_quota"].Number() / (period > 0 ? period : 100'000);
+  const double cpus = limits["cpus"].Or(service["cpus"]).Number();
+  set("cpus", requests["cpus"].Number(), cpus > 0 ? cpus : quota, kDefaultCpus);
+  set("mem", requests["memory"].Or(service["mem_reservation"]).Mebibytes(),
+      limits["memory"].Or(service["mem_limit"]).Mebibytes(), kDefaultMem);
+  app.others["resourceLimits"] = Object(limited);
+  if (const Field pids = limits["pids"].Or(service["pids_limit"]);
+      pids.present())
+    app.AddParameter(pids, "pids-limit", pids.Text());
+  const Field devices = requests["devices"].Or(service["gpus"]);
+  int64_t gpus = 0;
+  for (const Field& each :
+       devices.node().is_text() ? std::vector{devices} : devices.Items())
+    gpus += CountGpus(each);
+  if (gpus > 0) app.others["gpus"] = gpus;
+}
+
+// The field of a Marathon constraint, or "".
+std::string AgentField(const std::string& name) {
+  constexpr absl::string_view kLabels = "node.labels.";
+  if (absl::StartsWithIgnoreCase(name, kLabels))
+    return name.substr(kLabels.size());
+  return name == "node.hostname" ? "hostname" : "";
+}
+
+void TranslateConstraint(const Field& field, App& app) {
+  const bool equals = !absl::StrContains(field.Text(), "!=");
+  auto [name, value] = Cut(field.Text(), equals ? "==" : "!=");
+  absl::StripAsciiWhitespace(&name);
+  absl::StripAsciiWhitespace(&value);
+  if (name == "node.platform.os" && equals == (value == "linux")) return;
+  if (name == "node.role") {
+    return field.Warn(
+        "node.role has no effect, because agents have no such role; use "
+        "node.labels.NAME with an attribute of the agents");
+  }
+  if (AgentField(name).empty() || value.empty())
+    return field.Refuse(
+        "must compare node.hostname or node.labels.NAME with == or !=");
+  app.constraints.push_back(Array({AgentField(name), equals ? "IS" : "UNLIKE",
+                                   equals ? value : "\\Q" + value + "\\E"}));
+}
+
+void TranslatePlacement(const Field& placement, App& app) {
+  for (const Field& each : placement["constraints"].Items())
+    TranslateConstraint(each, app);
+  const int64_t most = placement["max_replicas_per_node"].Count(0);
+  if (most > 0 && app.mode != App::Mode::kEveryAgent)
+    app.constraints.push_back(
+        Array({"hostname", "MAX_PER", absl::StrCat(most)}));
+  for (const Field& each : placement["preferences"].Items()) {
+    if (IsOneOf(each["spread"].Text(),
+                {"node.id", "node.hostname", "node.labels.rack"}))
+      continue;
+    each.Warn(
+        "has no effect; instances are spread over hosts, zones and the "
+        "attribute 'rack'");
+  }
+}
+
+void TranslateRestarts(const Field& service, App& app) {
+  const Field policy = service["deploy"]["restart_policy"];
+  const Field restart = policy["condition"].Or(service["restart"]);
+  const auto [condition, count] = Cut(restart.Text(), ":");
+  int retries = static_cast<int>(policy["max_attempts"].Count(0));
+  const bool may_end =
+      IsOneOf(condition, {"no", "false", "none", "on-failure"});
+  if ((!may_end &&
+       !IsOneOf(condition, {"", "always", "unless-stopped", "any"})) ||
+      (!count.empty() && !absl::SimpleAtoi(count, &retries))) {
+    restart.Refuse("must be no, always, unless-stopped or on-failure[:COUNT]");
+  }
+  if (policy["delay"].present())
+    app.others["backoffSeconds"] = policy["delay"].Seconds(1);
+  if (app.mode == App::Mode::kOnce && condition == "on-failure" && retries == 0)
+    retries = 9;
+  if (retries > 0)
+    app.labels.emplace("QUORATE_MAX_FAILURES",
+                       absl::StrCat(int64_t{retries} + 1));
+  const bool is_server = !app.ports.empty() ||
+                         service["healthcheck"].present() ||
+                         service["deploy"].present();
+  if (app.mode == App::Mode::kOnce ||
+      (condition.empty() ? is_server : !may_end))
+    return;
+  if (app.mode == App::Mode::kService &&
+      !app.labels.contains("QUORATE_INDEXED") &&
+      !app.labels.contains("QUORATE_CANARY_INSTANCES")) {
+    app.labels.emplace("QUORATE_RESTART", "on-failure");
+  } else if (may_end) {
+    restart.Warn(
+        "has no effect on a service that is global or has slots or canaries, "
+        "which always restarts; remove it");
+  }
+}
+
+void TranslateUpdates(const Field& update, App& app) {
+  bool starts_first =
+      update["order"].Choice({"stop-first", "start-first"}) == "start-first";
+  const int64_t parallelism = update["parallelism"].Count(1);
+  const int64_t uptime =
+      std::max(update["monitor"].Seconds(0), update["delay"].Seconds(0));
+  const std::string action =
+      update["failure_action"].Choice({"rollback", "pause", "continue"});
+  if (action == "continue")
+    update["failure_action"].Warn(
+        "has no effect, and a failure rolls back; deploy with --no-verify "
+        "instead");
+  if (app.mode == App::Mode::kOnce) return;
+  if (action == "pause")
+    app.labels.emplace("QUORATE_DEPLOY_ON_FAILURE", "stop");
+  if (uptime > 0)
+    app.labels.emplace("QUORATE_DEPLOY_MIN_UPTIME_SECONDS",
+                       absl::StrCat(uptime));
+  if (starts_first && (app.has_exclusive_volume || app.has_host_port ||
+                       app.mode == App::Mode::kEveryAgent)) {
+    update["order"].Warn(
+        "has no effect on a service that is global, has a host port or writes "
+        "to a volume, which stops first; remove it");
+    starts_first = false;
+  }
+  if (app.mode == App::Mode::kEveryAgent) {
+    if (parallelism != 1)
+      update["parallelism"].Warn(
+          "has no effect on a global service, which changes on one agent at a "
+          "time; remove it");
+    return;
+  }
+  // Rounding the share up keeps Marathon's own rounding from losing an
+  // instance.
+  const double ratio = static_cast<double>(parallelism) /
+                       static_cast<double>(std::max<int64_t>(app.instances, 1));
+  const double thousandths =
+      parallelism == 0 ? 1000 : std::min(std::floor(ratio * 1000) + 1, 1000.0);
+  app.others["upgradeStrategy"] =
+      Object({{"minimumHealthCapacity",
+               starts_first ? 1 : (1000 - thousandths) / 1000},
+              {"maximumOverCapacity",
+               starts_first && parallelism != 1 ? thousandths / 1000 : 0}});
+}
+
+}  // namespace
+
+void TranslateScheduling(const Context& context, const Field& service,
+                         App& app) {
+  const Field deploy = service["deploy"];
+  const std::string mode =
+      deploy["mode"].Choice({"replicated", "global", "replicated-job"});
+  app.instances = deploy["replicas"].Or(service["scale"]).Count(1);
+  if (mode == "replicated-job" ||
+      IsAwaitedToComplete(context.project, service.key())) {
+    if (mode == "global")
+      deploy["mode"].Refuse(
+          "a global service never completes; depend on its start or its "
+          "health");
+    app.mode = App::Mode::kOnce;
+    app.labels["QUORATE_MODE"] = "once";
+  } else if (mode == "global") {
+    app.mode = App::Mode::kEveryAgent;
+    app.labels["QUORATE_MODE"] = "every-agent";
+  }
+  TranslateResources(service, app);
+  TranslatePlacement(deploy["placement"], app);
+}
+
+void TranslatePolicies(const Field& service, App& app) {
+  TranslateRestarts(service, app);
+  TranslateUpdates(service["deploy"]["update_config"], app);
+}
+
+}  // namespace quorate::cli::compose

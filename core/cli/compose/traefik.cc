@@ -1,0 +1,368 @@
+#include "core/cli/compose/traefik.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/cli/compose/mounts.h"
+#include "core/cli/compose/names.h"
+#include "core/cli/compose/networking.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+using TraefikLabels = std::map<std::string, Field>;
+
+TraefikLabels LabelsBelow(const TraefikLabels& labels,
+                          const std::string& prefix) {
+  TraefikLabels below;
+  for (auto it = labels.lower_bound(prefix);
+       it != labels.end() && it->first.starts_with(prefix); ++it) {
+    below.emplace(it->first.substr(prefix.size()), it->second);
+  }
+  return below;
+}
+
+TraefikLabels TraefikLabelsOf(const Field& service) {
+  TraefikLabels all;
+  for (const Field& labels : {service["labels"], service["deploy"]["labels"]}) {
+    for (const Field& label : labels.Members()) {
+      std::string key = absl::AsciiStrToLower(label.key());
+      // Version 1 has one router and one service.
+      if (key == "traefik.port")
+        key = "traefik.http.services.v1.loadbalancer.server.port";
+      all.emplace(absl::StrReplaceAll(
+                      key, {{"traefik.frontend.", "traefik.http.routers.v1."}}),
+                  label);
+    }
+  }
+  return LabelsBelow(all, "traefik.");
+}
+
+std::set<std::string> FirstParts(const TraefikLabels& labels) {
+  std::set<std::string> names;
+  for (const auto& [key, label] : labels) names.insert(Cut(key, ".").first);
+  return names;
+}
+
+std::string LabelText(const TraefikLabels& labels, const std::string& key) {
+  return labels.contains(key) ? labels.at(key).Text() : "";
+}
+
+std::vector<std::string> NamesIn(const std::string& list) {
+  return absl::StrSplit(absl::StrReplaceAll(absl::AsciiStrToLower(list),
+                                            {{"@docker", ""}, {"@swarm", ""}}),
+                        absl::ByAnyChar(", "), absl::SkipEmpty());
+}
+
+void RefuseLabel(const Field& label) {
+  label.Refuse(
+      "the load balancers cannot do this, and the route may be too open "
+      "without it; remove the label, or put a proxy service of your own in "
+      "front");
+}
+
+void AddMiddlewareOption(const std::string& key, const Field& option,
+                         std::map<std::string, std::string>& labels) {
+  const std::string value = option.Text();
+  const auto set_once = [&](const char* label) {
+    if (labels.emplace(label, value).first->second != value)
+      RefuseLabel(option);
+  };
+  if ((key == "redirectscheme.scheme" && value == "https") ||
+      (key == "headers.sslredirect" && option.Bool())) {
+    labels["REDIRECT_TO_HTTPS"] = "true";
+  } else if (key == "stripprefix.prefixes" && !absl::StrContains(value, ',')) {
+    set_once("HTTP_BACKEND_PROXYPASS_PATH");
+  } else if (IsOneOf(key,
+                     {"ipallowlist.sourcerange", "ipwhitelist.sourcerange"})) {
+    set_once("BACKEND_NETWORK_ALLOWED_ACL");
+  } else if (key == "headers.stsseconds" && value != "0") {
+    labels["USE_HSTS"] = "true";
+  } else if (IsOneOf(Cut(key, ".").first, {"compress", "retry", "headers"}) &&
+             !key.starts_with("headers.customrequest") &&
+             key != "headers.allowedhosts") {
+    option.Warn("has no effect; let the service do this itself");
+  } else if (key != "redirectscheme.permanent") {
+    RefuseLabel(option);
+  }
+}
+
+// Returns the port of the Traefik service to which `router` leads.
+int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
+                    const TraefikLabels& router,
+                    std::map<std::string, std::string>& labels) {
+  const std::set<std::string> names = FirstParts(backends);
+  std::vector<std::string> chosen = NamesIn(LabelText(router, "service"));
+  if (chosen.empty()) chosen.assign(names.begin(), names.end());
+  if (chosen.size() > 1 || (!chosen.empty() && !names.contains(chosen[0]))) {
+    router.at("rule").Refuse(
+        "the router needs a 'service' that the labels of this service define");
+  }
+  int64_t port = 0;
+  for (const auto& [key, label] :
+       LabelsBelow(backends, chosen.empty() ? "" : chosen[0] + ".")) {
+    if (key == "loadbalancer.server.port") {
+      port = label.Count(0, 65535);
+    } else if (key.starts_with("loadbalancer.sticky")) {
+      if (label.Text() != "false") labels["STICKY"] = "true";
+    } else if (key == "loadbalancer.server.scheme") {
+      label.Choice({"http"});
+    } else if (key.starts_with("loadbalancer.healthcheck")) {
+      label.Warn("has no effect; give the service a healthcheck");
+    } else if (key != "loadbalancer.passhostheader" || !label.Bool()) {
+      RefuseLabel(label);
+    }
+  }
+  std::set<std::string> declared;
+  for (const Node& each : service.node()["expose"].items)
+    declared.insert(Cut(each.text, "/").first);
+  for (const Node& each : service.node()["ports"].items)
+    declared.insert(each["target"].text);
+  if (port == 0 &&
+      (declared.size() != 1 || !absl::SimpleAtoi(*declared.begin(), &port))) {
+    router.at("rule").Refuse(
+        "the port is not known; add the label "
+        "traefik.http.services.NAME.loadbalancer.server.port");
+  }
+  return port;
+}
+
+}  // namespace
+
+Traefik::Traefik(const Context& context) {
+  for (const Field& service : context.root["services"].Members()) {
+    middlewares_.merge(
+        LabelsBelow(TraefikLabelsOf(service), "http.middlewares."));
+    const std::string image =
+        Cut(BaseName(Cut(service["image"].Text(), "@").first), ":").first;
+    if (image == "traefik" &&
+        std::ranges::any_of(service.node()["volumes"].items,
+                            [](const Node& mount) {
+                              return IsDockersPath(mount["source"].text);
+                            })) {
+      ReadProxy(service);
+    }
+  }
+  if (!proxies_.empty()) return;
+  entry_points_ = {{"http", false},      {"web", false},
+                   {"https", true},      {"websecure", true},
+                   {"web-secure", true}, {"web-secured", true}};
+}
+
+void Traefik::ReadProxy(const Field& service) {
+  if (!proxies_.empty())
+    service.Refuse(
+        "is a second Traefik, whose routes cannot be kept apart; remove one, "
+        "and use the label HAPROXY_GROUP");
+  proxies_.insert(service.key());
+  std::string last;
+  for (const std::string& word : service["command"].Words()) {
+    const auto [name, value] = Cut(absl::AsciiStrToLower(word), "=");
+    const bool is_flag = name.starts_with("--");
+    if (is_flag) last = name.substr(2);
+    flags_[last] = !is_flag ? name : value.empty() ? "true" : value;
+  }
+  for (const Field& variable : service["environment"].Members()) {
+    flags_.emplace(absl::StrReplaceAll(absl::AsciiStrToLower(variable.key()),
+                                       {{"traefik_", ""}, {"_", "."}}),
+                   absl::AsciiStrToLower(variable.Text()));
+  }
+  for (const auto& [flag, value] : flags_) {
+    if (flag == "configfile" || flag.starts_with("providers.file"))
+      unread_file_ = service["command"];
+    if (!flag.starts_with("entrypoints.") || !flag.ends_with(".address"))
+      continue;
+    for (const Node& port : service.node()["ports"].items) {
+      if (absl::StripPrefix(value, "0.0.0.0") != ":" + port["target"].text)
+        continue;
+      const bool is_public =
+          port["host_ip"].text == "0.0.0.0" ||
+          (port["host_ip"].text.empty() && port["host_ip"].unset.empty());
+      if (is_public && IsOneOf(port["published"].text, {"80", "443"}))
+        entry_points_[Cut(Cut(flag, ".").second, ".").first] =
+            port["published"].text == "443";
+    }
+  }
+  for (const char* key : {"volumes", "configs"}) {
+    for (const Field& mount : service[key].Items()) {
+      const std::string& target = mount.node()["target"].text;
+      if (target == "/etc/traefik" ||
+          IsOneOf(BaseName(target),
+                  {"traefik.yml", "traefik.yaml", "traefik.toml"}))
+        unread_file_ = mount;
+    }
+  }
+}
+
+std::string Traefik::Flag(const std::string& name) const {
+  return flags_.contains(name) ? flags_.at(name) : "";
+}
+
+void Traefik::AddMiddlewares(const Field& at, const std::string& list,
+                             Route& route) const {
+  if (!at.node().unset.empty())
+    at.Refuse("the route may be too open while " + at.node().unset +
+              " is not set; set that variable");
+  for (const std::string& name : NamesIn(list)) {
+    const Labels options = LabelsBelow(middlewares_, name + ".");
+    if (options.empty()) route.undefined.push_back(name);
+    for (const auto& [key, option] : options)
+      AddMiddlewareOption(key, option, route.labels);
+  }
+}
+
+void Traefik::AddEntryPoint(const Field& at, const std::string& name, bool tls,
+                            Route& route) const {
+  const std::string prefix = absl::StrCat("entrypoints.", name, ".http.");
+  if (!entry_points_.contains(name) || !Flag(prefix + "tls.options").empty()) {
+    return at.Refuse(absl::StrCat(
+        "the entry point '", name,
+        "' is not known to be open to all on port 80 or 443, as the load "
+        "balancers are; use one that is, or publish a port of this service"));
+  }
+  route.http |= !tls && !entry_points_.at(name);
+  route.redirected |= !Flag(prefix + "redirections.entrypoint.to").empty();
+  if (!Flag(prefix + "tls.certresolver").empty()) route.labels["ACME"] = "true";
+  AddMiddlewares(at, Flag(prefix + "middlewares"), route);
+}
+
+Traefik::Route Traefik::ReadRouter(const Labels& router) const {
+  Route route;
+  bool tls = false;
+  for (const auto& [key, label] : router) {
+    if (key == "tls.certresolver" && !label.Text().empty())
+      route.labels["ACME"] = "true";
+    if (key.starts_with("tls.domains"))
+      label.Warn(
+          "has no effect; each host of the rule gets a certificate of its own");
+    if (IsOneOf(key, {"tls", "tls.certresolver", "redirect.entrypoint"}) ||
+        key.starts_with("tls.domains")) {
+      tls |= label.Text() != "false";
+    } else if (key == "middlewares") {
+      AddMiddlewares(label, label.Text(), route);
+    } else if (!IsOneOf(key, {"rule", "service", "entrypoints"})) {
+      RefuseLabel(label);
+    }
+  }
+  std::vector<std::string> names = NamesIn(LabelText(router, "entrypoints"));
+  const Field& at = router.at(names.empty() ? "rule" : "entrypoints");
+  if (names.empty()) {
+    for (const auto& [flag, value] : flags_) {
+      if (flag.ends_with(".asdefault") && value == "true")
+        names.push_back(Cut(Cut(flag, ".").second, ".").first);
+    }
+  }
+  if (names.empty()) {
+    for (const auto& [name, is_https] : entry_points_) names.push_back(name);
+  }
+  if (names.empty()) names = {"http"};
+  for (const std::string& name : names) AddEntryPoint(at, name, tls, route);
+  return route;
+}
+
+// One router, or one for HTTPS and one for HTTP. The latter becomes a redirect
+// unless it does the same as the former.
+void Traefik::AddRoute(const Field& rule, const HostAndPath& place,
+                       std::vector<Route> routers, App& app) {
+  std::ranges::stable_sort(routers, {}, &Route::http);
+  Route& route = routers.front();
+  if (routers.size() > 2 ||
+      (routers.size() == 2 && (route.http || !routers[1].http))) {
+    return rule.Refuse(absl::StrCat("several routers lead to ", place.host,
+                                    place.path,
+                                    "; keep one for HTTP and one for HTTPS"));
+  }
+  if (routers.size() == 2) {
+    Route& plain = routers[1];
+    if (route.labels.contains("ACME")) plain.labels["ACME"] = "true";
+    route.http = !plain.redirected && plain.undefined.empty() &&
+                 plain.labels == route.labels && plain.port == route.port;
+  }
+  if (!route.undefined.empty()) {
+    rule.Refuse(absl::StrCat("the middleware '", route.undefined[0],
+                             "' is not in these files, and may restrict "
+                             "access; define it in a label, or remove it"));
+  }
+  if (!route.http || route.redirected)
+    route.labels["REDIRECT_TO_HTTPS"] = "true";
+  route.labels["VHOST"] = place.host;
+  if (!place.path.empty()) route.labels["PATH"] = place.path;
+  AddRoutedPort(IdSegment(UniqueSegment("route " + place.host + place.path)),
+                route.port, route.labels, app);
+}
+
+void Traefik::AddRoutes(const Field& service, App& app) const {
+  const Labels labels = TraefikLabelsOf(service);
+  const bool by_default =
+      Flag("providers.docker.exposedbydefault") != "false" &&
+      Flag("providers.swarm.exposedbydefault") != "false";
+  if (labels.contains("enable") ? !labels.at("enable").Bool() : !by_default)
+    return;
+  if (labels.size() > 200)
+    return service.Refuse("may have 200 labels for Traefik; remove some");
+  for (const auto& [key, label] : labels) {
+    if (!key.starts_with("http.routers.") &&
+        !key.starts_with("http.services.") &&
+        !key.starts_with("http.middlewares.") &&
+        !IsOneOf(Cut(key, ".").first,
+                 {"enable", "docker", "swarm", "constraint-label", "tags"}) &&
+        key != "backend") {
+      RefuseLabel(label);
+    }
+  }
+  const Labels routers = LabelsBelow(labels, "http.routers.");
+  if (routers.empty()) {
+    if (labels.contains("enable"))
+      labels.at("enable").Warn(
+          "has no effect without a router; add one with a Host rule");
+    return;
+  }
+  if (unread_file_)
+    return unread_file_->Refuse(
+        "Traefik's own files are not read, and may restrict access; use flags "
+        "and labels instead");
+  if (app.networks.empty())
+    return service["network_mode"].Refuse(
+        "cannot be combined with routes; remove it");
+  std::map<HostAndPath, std::vector<Route>> routes;
+  std::map<HostAndPath, Field> rules;
+  for (const std::string& name : FirstParts(routers)) {
+    const Labels router = LabelsBelow(routers, name + ".");
+    const std::vector<HostAndPath> places =
+        ParseTraefikRule(LabelText(router, "rule"));
+    const Field& rule = router.contains("rule")
+                            ? router.at("rule")
+                            : routers.lower_bound(name)->second;
+    if (places.empty()) {
+      rule.Refuse(
+          "the router needs a rule of Host(`NAME`), with PathPrefix, && and "
+          "||; check its variables, or rewrite it");
+      continue;
+    }
+    if (!rule.node().unset.empty())
+      rule.Refuse("the route may be too open while " + rule.node().unset +
+                  " is not set; set that variable");
+    Route route = ReadRouter(router);
+    route.port = ReadBackend(service, LabelsBelow(labels, "http.services."),
+                             router, route.labels);
+    for (const HostAndPath& place : std::set(places.begin(), places.end())) {
+      routes[place].push_back(route);
+      rules.emplace(place, rule);
+    }
+  }
+  for (const auto& [place, list] : routes)
+    AddRoute(rules.at(place), place, list, app);
+}
+
+}  // namespace quorate::cli::compose

@@ -1,0 +1,295 @@
+#include "core/cli/compose/translate.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/compose/app.h"
+#include "core/cli/compose/images.h"
+#include "core/cli/compose/mounts.h"
+#include "core/cli/compose/names.h"
+#include "core/cli/compose/networking.h"
+#include "core/cli/compose/process.h"
+#include "core/cli/compose/scheduling.h"
+#include "core/cli/compose/selection.h"
+#include "core/cli/compose/traefik.h"
+#include "core/haproxy/claims.h"
+#include "core/haproxy/port_request.h"
+#include "core/json/copy.h"
+#include "core/marathon/catalog/claims.h"
+#include "core/marathon/json/read.h"
+#include "core/marathon/validation/validate.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+constexpr size_t kMaxSteps = 16;
+constexpr size_t kMaxDefinitionBytes = 32 << 20;
+
+class Translator {
+ public:
+  Translator(const Context& context, Report& report)
+      : context_(context), report_(report), traefik_(context) {}
+
+  void Run() {
+    const Field& root = context_.root;
+    for (const char* key : {"version", "name"}) root[key].Text();
+    for (const Field& service : root["services"].Members())
+      ClaimId(service, IdOf(service.key()));
+    ChooseOrigin();
+    for (const std::string& name : context_.project.selected) {
+      const Field service = context_.service(name);
+      if (bytes_ > kMaxDefinitionBytes)
+        return service.Refuse("the project's apps exceed 32 MiB; split it");
+      if (traefik_.Replaces(name)) {
+        service.Warn(
+            "is not deployed, nor is its dashboard; the cluster's load "
+            "balancers serve the routes of the other services");
+      } else {
+        AddService(service);
+        service.ReportUnreadKeys();
+      }
+    }
+    for (const char* section : {"volumes", "networks", "configs", "secrets"}) {
+      for (const Field& entry : root[section].Members())
+        entry.ReportUnreadKeys();
+    }
+    root.ReportUnreadKeys(/*descend=*/false);
+    if (context_.result.apps.empty() && report_.ok())
+      root["services"].Refuse(
+          "no service is left to deploy; add one, or name a --compose-profile");
+    PlanDeletions();
+  }
+
+ private:
+  std::string IdOf(const std::string& service) const {
+    return AppId(context_.project.name, service);
+  }
+
+  void ClaimId(const Field& field, const std::string& id) {
+    if (id.ends_with('/') || !ids_.insert(id).second)
+      field.Refuse("would be the app " + id +
+                   ", which is taken or not valid; rename the service");
+  }
+
+  // The label keeps its first value, so that another checkout restarts nothing.
+  void ChooseOrigin() {
+    origin_ = context_.options.origin;
+    for (const DeployedApp& app : context_.options.cluster.project.apps) {
+      if (!app.origin.empty()) origin_ = app.origin;
+      if (app.origin == context_.options.origin ||
+          !context_.project.is_named_after_directory)
+        continue;
+      if (app.origin.empty() && !ids_.contains(app.id)) continue;
+      return report_.Refuse(
+          context_.project.root,
+          absl::StrCat(app.id, " was deployed from ",
+                       app.origin.empty() ? "another kind of file" : app.origin,
+                       "; if this is the same project, add --project=",
+                       context_.project.name,
+                       " or 'name: ", context_.project.name,
+                       "', and otherwise choose another name"));
+    }
+  }
+
+  void AddDependencies(const Field& service, App& app) const {
+    for (const char* key : {"profiles", "links"}) service[key].Items();
+    for (const Field& entry : service["depends_on"].Members()) {
+      entry["condition"].Choice({"service_started", "service_healthy",
+                                 "service_completed_successfully"});
+      entry["required"].Bool();
+      if (entry["restart"].Bool())
+        entry["restart"].Warn(
+            "has no effect; a service keeps its address, so let this one "
+            "connect again");
+    }
+    for (const auto& [name, entry] : DependenciesOf(service.node())) {
+      if (!traefik_.Replaces(name)) app.dependencies.insert(IdOf(name));
+    }
+  }
+
+  void AddService(const Field& service) {
+    App app = {.id = IdOf(service.key())};
+    for (const Field& labels : {service["annotations"], service["labels"],
+                                service["deploy"]["labels"]}) {
+      for (const Field& label : labels.Members())
+        app.labels[label.key()] = label.Text();
+    }
+    app.labels[kServiceLabel] = service.key();
+    app.labels[kOriginLabel] = origin_;
+    AddDependencies(service, app);
+    TranslateScheduling(context_, service, app);
+    TranslateImage(context_, service, app);
+    TranslateProcess(context_, service, app);
+    TranslateNetworks(context_, service, app);
+    TranslatePorts(context_, service, app);
+    traefik_.AddRoutes(service, app);
+    TranslateMounts(context_, service, app);
+    TranslateConfigsAndSecrets(context_, service, app);
+    const std::vector<Field> steps = service["pre_start"].Items();
+    if (steps.size() > kMaxSteps)
+      service["pre_start"].Refuse("may have 16 steps; join some");
+    for (size_t i = 0; i < std::min(steps.size(), kMaxSteps); ++i) {
+      const std::string id = absl::StrCat(app.id, "-pre-start-", i + 1);
+      AddStep(service, steps[i], id, app);
+      app.dependencies = {id};
+    }
+    TranslatePolicies(service, app);
+    Add(service, app);
+  }
+
+  // A step is a copy of its service that runs once, and that nobody can call.
+  void AddStep(const Field& service, const Field& step, const std::string& id,
+               App app) {
+    ClaimId(step, app.id = id);
+    if (!step["per_replica"].Bool())
+      app.instances = std::min<int64_t>(app.instances, 1);
+    app.ports.clear();
+    app.others.erase("healthChecks");
+    for (auto& [name, aliases] : app.networks) aliases.clear();
+    std::erase_if(app.labels, [](const auto& label) {
+      return !IsOneOf(label.first, {kServiceLabel, kOriginLabel,
+                                    "QUORATE_TEMPLATES", "QUORATE_INDEXED"});
+    });
+    app.labels["QUORATE_MODE"] = "once";
+    const bool has_image = step["image"].present();
+    if (has_image) {
+      app.docker["image"] = step["image"].Text();
+      app.parameters.erase("entrypoint");
+    }
+    TranslateCommand(has_image ? step : service, step, app);
+    TranslateEnvironment(context_, step["environment"], app);
+    Add(step, app);
+  }
+
+  // Applies the rules of Marathon and the load balancers here, where the line
+  // is known.
+  void Add(const Field& field, const App& app) {
+    const json::Value& value = context_.result.apps.emplace_back(app.ToJson());
+    bytes_ += json::ToText(value).size();
+    if (!report_.ok()) return;
+    json::Value::Object without_files = value.members();
+    without_files.erase("files");
+    const json::Value plain(std::move(without_files));
+    marathon::Problems problems;
+    const marathon::RunSpec spec =
+        marathon::ReadApp(marathon::Field(plain, problems));
+    if (problems.empty())
+      marathon::Validate(spec, {.features = {"secrets", "gpu_resources"}}, "",
+                         problems);
+    for (const marathon::Problem& problem :
+         marathon::ProblemsOf(problems.ToStatus())) {
+      field.Refuse(
+          absl::StrCat("in its app, ", problem.path, " ", problem.error));
+    }
+    if (problems.empty() && app.labels.contains("HAPROXY_GROUP"))
+      CheckRoutes(field, spec);
+  }
+
+  void CheckRoutes(const Field& field, const marathon::RunSpec& spec) {
+    const haproxy::Service service = marathon::ServiceOf(spec);
+    for (const haproxy::PortRequest& port :
+         haproxy::ReadLabels(spec.id, service).ports) {
+      for (const std::string& problem : port.problems) field.Refuse(problem);
+      if (!port.deployment.group.empty()) continue;
+      for (const std::string& claim : haproxy::ClaimsOf(port.exposure)) {
+        const auto [owner, is_new] = claims_.emplace(claim, field.key());
+        if (!is_new)
+          field.Refuse(absl::StrCat(claim, " is also published by ",
+                                    owner->second, "; change one of them"));
+      }
+    }
+  }
+
+  // A step that its service no longer has is always deleted.
+  bool Keeps(const DeployedApp& app) const {
+    if (app.service.empty() ||
+        (ids_.contains(app.id) && !traefik_.Replaces(app.service)))
+      return true;
+    const Field services = context_.root["services"];
+    if (services.node().members.contains(app.service) &&
+        !traefik_.Replaces(app.service))
+      return !context_.project.selected.contains(app.service);
+    CheckRename(app);
+    if (context_.options.remove_orphans) return false;
+    services.Warn(app.id +
+                  " is not among them, and keeps running; --remove-orphans "
+                  "deletes it, and keeps its volumes");
+    return true;
+  }
+
+  void PlanDeletions() {
+    json::Value::Array apps = context_.result.apps;
+    bool deletes = false;
+    for (const DeployedApp& app : context_.options.cluster.project.apps) {
+      if (std::ranges::any_of(apps, [&](const json::Value& each) {
+            return each["id"].AsString() == app.id;
+          }))
+        continue;
+      if (!Keeps(app)) {
+        deletes = true;
+        continue;
+      }
+      json::Value::Object stored = app.source.members();
+      stored.erase("version");
+      apps.emplace_back(std::move(stored));
+    }
+    if (deletes)
+      context_.result.group =
+          Object({{"id", context_.group()}, {"apps", apps}}).value;
+  }
+
+  // A renamed database must not start beside its former self. Marathon stops
+  // the writer of a named volume first, if it is deleted in the same
+  // deployment.
+  void CheckRename(const DeployedApp& orphan) const {
+    for (const json::Value& value : context_.result.apps) {
+      const auto app = client::As<DeployedApp>(value);
+      if (context_.options.cluster.project.Find(app.id) != nullptr) continue;
+      for (const DeployedMount& mount : orphan.mounts) {
+        if (mount.mode != "RW" ||
+            std::ranges::count(app.mounts, mount.source,
+                               &DeployedMount::source) == 0)
+          continue;
+        const bool is_named = mount.provider == "local";
+        if (is_named ? context_.options.remove_orphans
+                     : IsSystemPath(mount.source))
+          continue;
+        context_.service(app.service)
+            .Refuse(absl::StrCat(
+                "would use ", mount.source, " beside ", orphan.id,
+                ", which is no longer in the files; ",
+                is_named ? "add --remove-orphans" : "run 'mesos delete'",
+                " to stop that first"));
+      }
+    }
+  }
+
+  const Context& context_;
+  Report& report_;
+  const Traefik traefik_;
+  std::string origin_;
+  std::set<std::string> ids_;
+  std::map<std::string, std::string>
+      claims_;  // The service of each port and route.
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+Translation Translate(const Project& project, const Files& files,
+                      const TranslateOptions& options, Report& report) {
+  Reading reading = {.report = report};
+  Translation result;
+  const Context context = {project, files, options,
+                           Field(project.root, reading), result};
+  Translator(context, report).Run();
+  return result;
+}
+
+}  // namespace quorate::cli::compose

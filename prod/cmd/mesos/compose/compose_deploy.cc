@@ -1,0 +1,215 @@
+#include "prod/cmd/mesos/compose/compose_deploy.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/compose/names.h"
+#include "core/cli/table.h"
+#include "core/client/apps.h"
+#include "core/client/credentials.h"
+#include "core/client/volumes.h"
+#include "core/json/copy.h"
+#include "prod/cmd/mesos/compose/image_builder.h"
+
+namespace quorate::prod {
+
+namespace compose = cli::compose;
+
+const char ComposeDeploy::kUsage[] = R"(
+Compose files are merged in their order. A directory with a compose.yaml stands
+for that and its compose.override.yaml. The service web of the project shop
+becomes the app /shop/web. No volume is ever deleted.
+
+  --project=NAME          by default the file's 'name', or its directory's
+  --env-file=PATH         replaces .env; may be repeated
+  --compose-profile=NAME  also deploys this profile's services; may be repeated
+  --service=NAME          deploys only this service and what it depends on; may
+                          be repeated
+  --no-deps               leaves out what --service depends on
+  --remove-orphans        deletes the services that are no longer in the files
+  --replace-volumes       lets a service leave the volume that has its data
+  --registry=HOST[/PATH]  builds images, and pushes them there
+  --builder=PROGRAM       buildah or docker; by default the first that exists
+  --print                 prints the apps as JSON, without asking the cluster
+)";
+
+ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
+  session.AddFlag(&load_.name, "project");
+  session.AddListFlag(&load_.env_files, "env_file");
+  session.AddListFlag(&load_.profiles, "compose_profile");
+  session.AddListFlag(&load_.services, "service");
+  session.AddFlag(&load_.with_dependencies, "deps");
+  session.AddFlag(&options_.remove_orphans, "remove_orphans");
+  session.AddFlag(&options_.replace_volumes, "replace_volumes");
+  session.AddFlag(&options_.registry, "registry");
+  session.AddFlag(&builder_, "builder");
+  session.AddFlag(&print_, "print");
+}
+
+bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
+  const auto process = ProcessLoadOptions();
+  const std::string directory = process.ok() ? process->working_directory : "/";
+  bool has_compose_file = false;
+  for (const std::string& word : paths) {
+    const std::string path = compose::AbsolutePath(directory, word);
+    std::vector<std::string> found = compose::DefaultFiles(path, files_);
+    if (found.empty()) found = {path};
+    // A pipe can be read only once.
+    std::error_code error;
+    has_compose_file |=
+        std::filesystem::is_regular_file(found[0], error) &&
+        compose::IsComposeFile(found[0], files_.Read(found[0]).value_or(""));
+    load_.files.insert(load_.files.end(), found.begin(), found.end());
+  }
+  const bool has_flags =
+      print_ || options_.remove_orphans || options_.replace_volumes ||
+      !load_.with_dependencies ||
+      !(load_.name + options_.registry + builder_).empty() ||
+      load_.env_files.size() + load_.profiles.size() + load_.services.size() >
+          0;
+  if (!has_compose_file && !has_flags) return false;
+  load_.environment = session_.Check(process).environment;
+  load_.working_directory = directory;
+  for (std::string& path : load_.env_files)
+    path = compose::AbsolutePath(directory, path);
+  // Without a host, the images would go to Docker Hub.
+  std::string& registry = options_.registry;
+  while (registry.ends_with('/')) registry.pop_back();
+  const std::string host = compose::Cut(registry, "/").first;
+  if (!registry.empty() && host != "localhost" &&
+      (host.find_first_of(".:") == host.npos || host.ends_with(':') ||
+       host.starts_with('-'))) {
+    session_.FailUsage(
+        "--registry takes HOST[:PORT][/PATH], such as "
+        "registry.example.com/team");
+  }
+  return true;
+}
+
+void ComposeDeploy::FailOnErrors() {
+  if (report_.ok()) return;
+  for (const std::string& line : report_.warnings())
+    session_.Note("warning: " + line);
+  session_.Fail(
+      absl::StrCat("nothing was changed, because of these problems:\n",
+                   absl::StrJoin(report_.errors(), "\n")));
+}
+
+void ComposeDeploy::InspectCluster() {
+  compose::ClusterState& cluster = options_.cluster;
+  const auto group = session_.AskMarathon<compose::DeployedProject>(
+      {.target = "/v2/groups/" + compose::IdSegment(project_.name)});
+  if (!absl::IsNotFound(group.status()))
+    cluster.project.apps = session_.Check(group).apps;
+  const auto volumes = session_.Check(session_.AskMarathon<client::VolumeList>(
+      {.target = "/v2/quorate/volumes"}));
+  cluster.volumes.emplace();
+  for (const client::VolumeRecord& volume : volumes.volumes)
+    cluster.volumes->insert(volume.name);
+  if (!project_.root["secrets"].members.empty()) {
+    const auto info = session_.Check(
+        session_.AskMarathon<client::MarathonInfo>({.target = "/v2/info"}));
+    cluster.stores_secrets =
+        std::ranges::count(info.config.features, "secrets") > 0;
+  }
+  if (session_.HasMaster()) InspectMaster();
+}
+
+// The translation warns about what the master does not tell this user.
+void ComposeDeploy::InspectMaster() {
+  compose::ClusterState& cluster = options_.cluster;
+  const auto agents =
+      session_.AskMaster<compose::AgentPorts>({.target = "/slaves"});
+  if (agents.ok() && !agents->ranges.empty())
+    cluster.host_ports = agents->ranges;
+  if (project_.root["secrets"].is_null() && project_.root["configs"].is_null())
+    return;
+  const auto list =
+      session_.AskMaster<client::SecretList>({.target = "/secrets"});
+  if (!list.ok()) return;
+  cluster.secrets.emplace();
+  for (const client::Secret& secret : list->secrets)
+    cluster.secrets->insert(secret.name);
+}
+
+std::vector<cli::Definition> ComposeDeploy::Translate(bool strict) {
+  project_ = compose::LoadProject(load_, files_, report_);
+  FailOnErrors();
+  const auto usual = compose::DefaultFiles(project_.directory, files_);
+  if (usual.size() == 2 && load_.files == std::vector{usual[0]})
+    report_.Warn(project_.root,
+                 compose::BaseName(usual[1]) +
+                     " is not read; name it too, or deploy the directory");
+  char host[256] = {};
+  gethostname(host, sizeof(host) - 1);
+  options_.origin = cli::Printable(absl::StrCat(host, ":", project_.directory));
+  if (!print_) InspectCluster();
+  std::vector<cli::Definition> definitions = Definitions();
+  definitions.front().ignored = report_.warnings();
+  if (!print_) return definitions;
+  for (const std::string& line : report_.warnings())
+    session_.Note("warning: " + line);
+  if (strict && !report_.warnings().empty())
+    session_.Fail("--strict refuses files with warnings");
+  std::vector<std::string> lines;
+  lines.reserve(definitions.size());
+  for (const cli::Definition& app : definitions)
+    lines.push_back(json::ToText(app.value));
+  session_.Print(absl::StrCat("[", absl::StrJoin(lines, ",\n "), "]"));
+  session_.Exit(Session::kOk);
+}
+
+std::vector<cli::Definition> ComposeDeploy::Definitions() {
+  translation_ = compose::Translate(project_, files_, options_, report_);
+  FailOnErrors();
+  const auto define = [&](cli::Definition::Kind kind,
+                          const json::Value& value) {
+    return cli::Definition{kind, std::string(value["id"].AsString()),
+                           load_.files.front(), value};
+  };
+  if (!translation_.group.is_null())
+    return {define(cli::Definition::Kind::kGroup, translation_.group)};
+  std::vector<cli::Definition> apps;
+  apps.reserve(translation_.apps.size());
+  for (const json::Value& app : translation_.apps)
+    apps.push_back(define(cli::Definition::Kind::kApp, app));
+  return apps;
+}
+
+std::vector<cli::Definition> ComposeDeploy::Build(bool dry_run) {
+  for (const auto& [repository, build] : translation_.builds) {
+    session_.Progress((dry_run ? "would build and push " : "build and push ") +
+                      repository);
+    for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+      if (app.image.starts_with(repository + "@"))
+        options_.built[repository] = app.image;
+    }
+    if (dry_run) continue;
+    const auto image = BuildAndPush(session_, builder_, repository, build);
+    if (!image.ok())
+      session_.Fail(absl::StrCat("cannot build ", repository, ": ",
+                                 image.status().message()));
+    options_.built[repository] = *image;
+  }
+  // A build can take long enough for others to change the project.
+  if (!options_.built.empty()) InspectCluster();
+  return Definitions();
+}
+
+void ComposeDeploy::StoreSecrets() {
+  for (const auto& [name, value] : translation_.secrets) {
+    if (options_.cluster.secrets && options_.cluster.secrets->contains(name))
+      continue;
+    session_.Progress("store secret " + name);
+    session_.Check(session_.MasterJson(
+        {.method = "PUT", .target = "/secrets/" + name, .body = value}));
+  }
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,23 @@
+// Builds and pushes an image with the user's buildah or docker.
+
+#ifndef QUORATE_PROD_CMD_MESOS_COMPOSE_IMAGE_BUILDER_H_
+#define QUORATE_PROD_CMD_MESOS_COMPOSE_IMAGE_BUILDER_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/cli/compose/translate.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+// Returns "REPOSITORY@sha256:...". `builder` is a program's name or path; if it
+// is empty, buildah is used, or else docker.
+absl::StatusOr<std::string> BuildAndPush(Session& session,
+                                         const std::string& builder,
+                                         const std::string& repository,
+                                         const cli::compose::Build& build);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_COMPOSE_IMAGE_BUILDER_H_
