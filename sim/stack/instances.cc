@@ -74,6 +74,7 @@ void Instances::Watch(Host& host) {
 }
 
 void Instances::OnCommand(Host& host, const io::ContainerSpec& spec) {
+  if (spec.id.find(".check-") != std::string::npos) return;
   Instance& instance = history_.emplace_back(
       Instance{.host = &host, .spec = spec, .started = world_.now()});
   instance.app = instance.Variable("MARATHON_APP_ID") +

@@ -70,6 +70,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
     options.engine.max_definition_bytes = kSmallDefinitionBytes;
   }
   options.new_acme_backend = std::bind_front(&AcmeServer::NewBackend, &acme);
+  options.engine.max_file_bytes = kSmallFileBytes;
   options.engine.principal = "Marathon";
   options.engine.replace_on_suspicion = plan.at("quick-replacement") != 0;
   return options;

@@ -23,6 +23,8 @@ namespace quorate::sim::stack {
 
 // Marathon's --max_definition_bytes in a run with a greedy team.
 inline constexpr size_t kSmallDefinitionBytes = 2 << 20;
+// Its --max_file_bytes.
+inline constexpr size_t kSmallFileBytes = 200 << 10;
 
 // The Authorization header with the password of `user`.
 std::string LoginOf(const std::string& user);

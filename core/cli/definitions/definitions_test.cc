@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/definitions/app_files.h"
 #include "core/json/copy.h"
 #include "gtest/gtest.h"
 
@@ -42,6 +43,52 @@ TEST(Yaml, TextStaysTextWhereTheParserWantsText) {
             R"([{"name":"V","value":"1.10"}],"name":"j"})");
   EXPECT_EQ(Sent("id: g\napps: [{id: a, env: {V: 1.10}}]"),
             R"({"apps":[{"env":{"V":"1.10"},"id":"a"}],"id":"g"})");
+}
+
+// An app with this item of `files` as it is sent, or the error.
+std::string Packed(const std::string& item) {
+  Definition group =
+      Read("id: g\napps: [{id: a, files: [" + item + "]}]").value().front();
+  std::map<std::string, std::string> uploads;
+  const absl::Status packed = PackFiles(group, nullptr, uploads);
+  return packed.ok() ? json::ToText(group.value)
+                     : std::string(packed.message());
+}
+
+TEST(AppFiles, BecomeVolumesOrAreRefusedWithTheirPlace) {
+  for (const auto& [item, part] : std::map<std::string, std::string>{
+           {"{containerPath: /a, secret: s, mode: 0440, uid: 7}",
+            R"("name":"secret:s","options":{"mode":"0440","uid":"7"})"},
+           {"{containerPath: /a, content: '', writable: true}", R"("RW")"},
+           {"{containerPath: /a}", "a: /files(0): must have exactly one"},
+           {"{content: a}", "/files(0)/containerPath"},
+           {"{containerPath: /a, content: a, mode: 4755}", "must be octal"},
+           {"{containerPath: /a, content: a, uid: -1}", "must be a number"},
+           {"{containerPath: /a, content: a, gid: www}", "must be a number"},
+           {"{containerPath: /a, secret: s, writable: true}", "be writable"}}) {
+    EXPECT_TRUE(absl::StrContains(Packed(item), part)) << Packed(item);
+  }
+  EXPECT_TRUE(absl::StrContains(Ignored("id: a\nfiles: [{writeable: true}]"),
+                                "did you mean 'writable'"));
+}
+
+TEST(AppFiles, NoEntryOfAnArchiveLiesOutsideIt) {
+  using Type = volumes::FileEntry::Type;
+  const auto with_file = [](const std::string& path) {
+    volumes::Archive archive = {
+        {"", {.type = Type::kDirectory}},
+        {"d", {.type = Type::kDirectory}},
+        {"link", {.type = Type::kLink, .data = "/etc"}}};
+    archive[path].data = std::string("\0\xff", 2);
+    return volumes::DecodeArchive(volumes::EncodeArchive(archive));
+  };
+  EXPECT_EQ(with_file("d/a").value().at("d/a").data, std::string("\0\xff", 2));
+  for (const char* path : {"..", "../a", "/a", "d/..", "d//a", "d/", "link/a"})
+    EXPECT_FALSE(with_file(path).ok()) << path;
+  for (const char* text : {"", "[]", "[1]", R"([{"path":"","link":"/etc"}])",
+                           R"([{"path":"","mode":"0644","data":"?"}])",
+                           R"([{"path":"","mode":"0644","date":""}])"})
+    EXPECT_FALSE(volumes::DecodeArchive(text).ok()) << text;
 }
 
 TEST(Yaml, JsonKeepsItsTypes) {

@@ -1,0 +1,137 @@
+// The team pay releases an app that has a configuration file and its image's
+// HEALTHCHECK, and that stops before its successor starts. Each release edits
+// the file and has a new image, whose pull is slow. The team's share holds
+// three files.
+//
+// * Every instance has the file of its own revision.
+// * A release that fails its HEALTHCHECK does not succeed.
+// * The app is not down while an image is pulled.
+// * A repeated deploy restarts nothing, and a rollback finds its file.
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/substitute.h"
+#include "core/cli/definitions/app_files.h"
+#include "core/json/copy.h"
+#include "io/isolation.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+constexpr char kProxy[] = "/pay/proxy";
+constexpr io::Duration kSlowPull = 20s;
+
+class Releases final : public Feature {
+ public:
+  using Feature::Feature;
+
+  std::vector<Operation> Operations() override {
+    return {{"release", [this](io::Random& random) {
+               const std::string own =
+                   std::exchange(stack_.mesos.login, LoginOf("bob"));
+               disturbed_ |= !ReleaseAndRollBack(random);
+               stack_.mesos.login = own;
+             }}};
+  }
+
+  void OnStarted(const Instance& instance) override {
+    if (instance.app != kProxy) return;
+    started_at_ = now();
+    for (const io::Mount& mount : instance.spec.isolation->mounts) {
+      const auto file = instance.host->files().Find(mount.source, true);
+      if (mount.target == "/proxy.conf" && file.ok() &&
+          (*file)->content == ContentOf(instance.revision))
+        return;
+    }
+    Fail(instance.ToString(), " lacks the file of its revision");
+  }
+
+  void OnEnded(const Instance& instance) override {
+    if (instance.app == kProxy) ended_at_ = now();
+  }
+
+ private:
+  static std::string ContentOf(int revision) {
+    return absl::StrCat(revision, std::string(kSmallFileBytes / 10, '#'));
+  }
+
+  // These return false if a fault has kept them from their end.
+  bool ReleaseAndRollBack(io::Random& random) {
+    began_ = now();
+    const int stable = ++revision_;
+    if (!Succeeds(Deploy(stable, "true"))) return false;
+    if (!Succeeds(Deploy(++revision_, "true"))) return false;
+    if (started_at_ - ended_at_ >= kSlowPull)
+      Fail(kProxy, " is down while its image is pulled");
+    const io::Instant started = started_at_;
+    if (!Succeeds(Deploy(revision_, "true"))) return false;
+    if (started_at_ != started) Fail("an unchanged file restarts ", kProxy);
+    for (uint64_t left = random.Below(3); left > 0; --left) {
+      const Exit exit = Deploy(++revision_, "false");
+      if (IsDisturbed(exit)) return false;
+      if (!absl::StrContains(exit.message, "health check failed"))
+        Fail("a failing HEALTHCHECK does not stop a release: ", exit.message);
+    }
+    if (!Succeeds(stack_.mesos.Rollback(kProxy, {.verify = true})))
+      return false;
+    const Instances::List running = stack_.instances.Running(kProxy);
+    if (running.size() != 1 || running.front()->revision != stable)
+      Fail("a rollback does not restore revision ", stable, " of ", kProxy);
+    return true;
+  }
+
+  bool Succeeds(const Exit& exit) {
+    if (IsDisturbed(exit)) return false;
+    ExpectSuccess(exit);
+    return exit.status.ok();
+  }
+
+  // The upload of an interrupted release holds its room for some minutes.
+  bool IsDisturbed(const Exit& exit) {
+    stack_.world.RunFor(1s);
+    return !stack_.AbleSince(began_) ||
+           (disturbed_ && absl::StrContains(exit.message, "bytes of files"));
+  }
+
+  Exit Deploy(int revision, const std::string& health_check) {
+    const std::string image = absl::StrCat("registry.test/proxy:", revision);
+    stack_.product.remote.images[image] = {.behavior = {.delay = kSlowPull},
+                                           .health_check = health_check};
+    cli::Definition app{
+        .value =
+            json::Parse(
+                absl::Substitute(
+                    R"({"id":"$0","user":"pay","cmd":"sleep 1000000","cpus":0.01,)"
+                    R"("mem":8,"env":{"REVISION":"$1"},"portDefinitions":[],)"
+                    R"("container":{"type":"MESOS","docker":{"image":"$2"}},)"
+                    R"("files":[{"containerPath":"/proxy.conf","content":"$3"}],)"
+                    R"("healthChecks":[{"protocol":"IMAGE"}],"upgradeStrategy":)"
+                    R"({"minimumHealthCapacity":0,"maximumOverCapacity":0}})",
+                    kProxy, revision, image, ContentOf(revision)))
+                .value()};
+    const auto uploads = std::make_shared<std::map<std::string, std::string>>();
+    const absl::Status packed = cli::PackFiles(app, nullptr, *uploads);
+    if (!packed.ok()) Fail(packed.message());
+    return stack_.mesos.Deploy(
+        absl::StrCat("proxy r", revision), json::ToText(app.value),
+        {.force = true, .verify = true, .uploads = uploads});
+  }
+
+  int revision_ = 0;
+  bool disturbed_ = false;
+  io::Instant began_;  // The start of the operation.
+  io::Instant started_at_;
+  io::Instant ended_at_;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewReleases(Stack& stack) {
+  return std::make_unique<Releases>(stack);
+}
+
+}  // namespace quorate::sim::stack
