@@ -25,7 +25,7 @@ namespace {
 std::optional<HealthCheck> CheckOfPort(const client::AppWithTasks& app,
                                        size_t index, uint16_t number) {
   for (const client::HealthCheck& check : app.definition.health_checks) {
-    if (check.protocol == "COMMAND") continue;
+    if (check.protocol == "COMMAND" || check.protocol == "IMAGE") continue;
     if (!check.port ? check.port_index == index
                     : PortOf(*check.port) == number) {
       return ParseHealthCheck(check);

@@ -151,6 +151,9 @@ SCENARIO(ImageHealth, RunsOnlyWhenAskedForAndSurvivesTheAgent) {
     world.RunFor(3min);
     EXPECT_NOW(instances.contains(id) && instances.at(id).healthy() == true);
   }
+  // A load balancer must not take it for a check of the app's port.
+  EXPECT_NOW(!absl::StrContains(s.c.Call("GET", "/v2/quorate/services").body,
+                                "IMAGE"));
 }
 
 SCENARIO(EarlyPulls, TheOldInstanceServesUntilTheImageIsThere) {

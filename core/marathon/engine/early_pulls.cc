@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agent_message.h"
+#include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
@@ -33,12 +34,6 @@ std::vector<const ImageSpec*> ImagesOfTasks(const RunSpec& spec) {
   for (const PodContainer& container : spec.pod()->containers)
     images.push_back(container.image ? &*container.image : nullptr);
   return images;
-}
-
-bool HasImageCheck(const RunSpec& spec) {
-  return spec.app() && std::ranges::count(spec.app()->health_checks,
-                                          HealthCheckSpec::Protocol::kImage,
-                                          &HealthCheckSpec::protocol) > 0;
 }
 
 // Names the images of `spec` that the agent of `old` may lack.

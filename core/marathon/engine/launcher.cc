@@ -14,6 +14,7 @@
 #include "core/marathon/health/monitor.h"
 #include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/suspects.h"
@@ -64,7 +65,8 @@ bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
     return true;
   return (workload.instances.Count(Availability::kLeaving) > 0 ||
           !workload.vacated.empty()) &&
-         (NeedsReadiness(spec) || !HasHealthChecks(spec));
+         (NeedsReadiness(spec) || !HasHealthChecks(spec) ||
+          HasImageCheck(spec));
 }
 
 // True if an app that runs on every agent wants no new instance on this one.

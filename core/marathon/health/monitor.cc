@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/health/host_probe.h"
+#include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 
@@ -29,7 +30,8 @@ const ReadinessCheckSpec* ReadinessCheckOf(const RunSpec& spec) {
 bool NeedsReadiness(const RunSpec& spec) {
   return ReadinessCheckOf(spec) != nullptr ||
          spec.labels.contains(kMinUptimeLabel) ||
-         (!HasHealthChecks(spec) && FailurePolicyOf(spec).deploy_deadline);
+         ((!HasHealthChecks(spec) || HasImageCheck(spec)) &&
+          FailurePolicyOf(spec).deploy_deadline);
 }
 
 // The checks of one instance. Each calls the listener last, because the

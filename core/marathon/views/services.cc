@@ -97,7 +97,9 @@ const HealthCheckSpec* HealthCheckOfPort(const RunSpec& spec,
     return check && check->endpoint == port.name ? &*check : nullptr;
   }
   for (const HealthCheckSpec& check : spec.app()->health_checks) {
-    if (check.protocol == HealthCheckSpec::Protocol::kCommand) continue;
+    if (check.protocol == HealthCheckSpec::Protocol::kCommand ||
+        check.protocol == HealthCheckSpec::Protocol::kImage)
+      continue;
     if (check.port ? *check.port == port.number
                    : std::cmp_equal(check.port_index.value_or(0), index)) {
       return &check;

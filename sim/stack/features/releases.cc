@@ -7,6 +7,7 @@
 // * A release that fails its HEALTHCHECK does not succeed.
 // * The app is not down while an image is pulled.
 // * A repeated deploy restarts nothing, and a rollback finds its file.
+// * Another team can neither read nor add its files.
 
 #include <map>
 #include <memory>
@@ -35,6 +36,7 @@ class Releases final : public Feature {
                    std::exchange(stack_.mesos.login, LoginOf("bob"));
                disturbed_ |= !ReleaseAndRollBack(random);
                stack_.mesos.login = own;
+               CheckRights();
              }}};
   }
 
@@ -57,6 +59,21 @@ class Releases final : public Feature {
  private:
   static std::string ContentOf(int revision) {
     return absl::StrCat(revision, std::string(kSmallFileBytes / 10, '#'));
+  }
+
+  void CheckRights() {
+    const std::string archive =
+        volumes::EncodeArchive({{"", {.data = ContentOf(revision_)}}});
+    const std::string path = absl::StrCat("/v2/quorate/files", kProxy);
+    if (stack_.mesos
+            .Marathon(
+                {.target = path + "/" + volumes::DigestOfArchive(archive)})
+            .ok() ||
+        stack_.mesos
+            .Marathon({.method = "POST", .target = path, .body = archive})
+            .ok()) {
+      Fail("the team shop has access to the files of ", kProxy);
+    }
   }
 
   // These return false if a fault has kept them from their end.
