@@ -46,6 +46,7 @@ struct RuntimeHost {
   std::string hostname;
   // The highest RLIMIT_NOFILE that this process can pass on; 0 if unknown.
   uint64_t max_open_files = 0;
+  bool lacks_x32 = false;  // The kernel has no system calls of the x32 ABI.
 };
 
 class ContainerRuntime {
@@ -75,6 +76,12 @@ class ContainerRuntime {
                                       Job::Done done) = 0;
 
   // The remaining calls block: run them on a WorkQueue.
+
+  // Precedes RunBundle. All later calls for `bundle` use this runtime, even if
+  // the agent has restarted with another.
+  virtual absl::Status ClaimBundle(const std::string& /*bundle*/) {
+    return absl::OkStatus();
+  }
 
   // A regular file of at most 1 MB in the bundle's root file system. Symbolic
   // links resolve within that file system. NotFound if it is missing.

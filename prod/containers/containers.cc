@@ -14,6 +14,8 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/backoff.h"
@@ -41,6 +43,7 @@ constexpr io::Duration kDrainInterval = milliseconds(100);
 // For a supervisor to end by itself, before it is killed with its cgroup.
 constexpr io::Duration kFlushTime = milliseconds(250);
 constexpr io::Duration kMaxScanAge = milliseconds(250);
+constexpr size_t kMaxRuntimeMessageBytes = 2000;
 
 absl::Status NotRunning(const std::string& id) {
   return absl::NotFoundError(absl::StrCat("container ", id, " does not run"));
@@ -59,7 +62,12 @@ absl::Status WithRuntimeMessage(const absl::Status& status,
                                 const Command& command) {
   if (command.isolation == nullptr) return status;
   const auto log = ReadSmallFile(command.isolation->runtime_log);
-  return log.ok() ? WithLoggedMessage(status, *log) : status;
+  if (!log.ok() || log->empty()) return status;
+  if (absl::StartsWith(*log, "time=")) return WithLoggedMessage(status, *log);
+  // crun writes plain lines.
+  const absl::string_view lines = absl::StripAsciiWhitespace(*log);
+  return {status.code(),
+          lines.substr(lines.rfind('\n') + 1, kMaxRuntimeMessageBytes)};
 }
 
 Command CommandOf(const io::ContainerSpec& spec) {
@@ -243,7 +251,9 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
         HasSysAdmin() ? FindMainPid(parent->record) : getpid();
   }
   const absl::Status created = CreateCgroup(spec, parent, container.get());
-  auto child = created.ok() ? Fork(command) : created;
+  auto child = !created.ok()          ? created
+               : options_.fork_server ? ForkThrough(fork_server_, command)
+                                      : Fork(command);
   command.parent = nullptr;
   if (!child.ok()) {
     RemoveCgroup(*container);
@@ -261,20 +271,21 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   return absl::OkStatus();
 }
 
+CgroupPaths ProcessContainers::CgroupFor(const io::ContainerSpec& spec) {
+  const Container* const parent = Find(spec.parent);
+  if (parent != nullptr) return Cgroup::PathsOf(parent->record.cgroup, spec.id);
+  return has_cgroups() ? Cgroup::PathsOf(root_->paths(), spec.id)
+                       : CgroupPaths();
+}
+
 // A crash before the record is written leaves a cgroup that Load removes.
 absl::Status ProcessContainers::CreateCgroup(const io::ContainerSpec& spec,
                                              const Container* parent,
                                              Container* container) {
   const io::ContainerLimits limits =
       spec.isolation ? spec.isolation->limits : io::ContainerLimits();
-  CgroupPaths above;
-  if (parent != nullptr) {
-    above = parent->record.cgroup;
-  } else if (has_cgroups()) {
-    RETURN_IF_ERROR(root_->Create());
-    above = root_->paths();
-  }
-  container->record.cgroup = Cgroup::PathsOf(above, spec.id);
+  if (parent == nullptr && has_cgroups()) RETURN_IF_ERROR(root_->Create());
+  container->record.cgroup = CgroupFor(spec);
   const Cgroup cgroup = container->cgroup();
   container->command.cgroup_files = cgroup.JoinFiles();
   const absl::Status created = cgroup.Create();
@@ -328,7 +339,7 @@ void ProcessContainers::OnStarted(Container* container) {
   ContainerRecord& record = container->record;
   record.main_pid = MainPid(container->command, container->child);
   if (record.supervised && container->step == Step::kStarted) {
-    const absl::Status written = records_.Write(container->id, record);
+    const absl::Status written = records_.AddMainPid(container->id, record);
     if (!written.ok()) return OnLaunchFailed(container, written);
   }
   container->step = Step::kRunning;

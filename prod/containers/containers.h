@@ -26,6 +26,7 @@
 #include "prod/containers/cgroups/cgroup_root.h"
 #include "prod/containers/records.h"
 #include "prod/event_loop.h"
+#include "prod/runtime/fork_server.h"
 #include "prod/runtime/process.h"
 
 namespace quorate::prod {
@@ -37,6 +38,8 @@ struct ContainerOptions {
   std::string owner;
   // If set, containers get cgroups in all hierarchies that can be written.
   std::optional<CgroupOptions> cgroups;
+  // Whether a ForkServer forks the containers instead of this process.
+  bool fork_server = false;
 };
 
 // The supervisor in `directory`, or else beside this program. Empty if there is
@@ -69,6 +72,8 @@ class ProcessContainers final : public io::Containers {
   io::StdioProvider* stdio() override { return stdio_; }
 
   bool has_cgroups() const { return root_ && !root_->paths().empty(); }
+  // The cgroup that Launch would create for `spec`.
+  CgroupPaths CgroupFor(const io::ContainerSpec& spec);
 
   // `stdio` outlives this object.
   void set_stdio(io::StdioProvider* stdio) { stdio_ = stdio; }
@@ -123,6 +128,7 @@ class ProcessContainers final : public io::Containers {
   const std::string boot_id_;
   std::unique_ptr<CgroupRoot> root_;  // Null without ContainerOptions::cgroups.
   io::StdioProvider* stdio_ = nullptr;
+  ForkServer fork_server_;
   bool loaded_ = false;
   std::map<std::string, std::unique_ptr<Container>> containers_;
   // One scan of /proc serves the usage of all containers without a cgroup.

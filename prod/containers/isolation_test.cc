@@ -5,6 +5,7 @@
 #include "io/isolation.h"
 
 #include <pwd.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -37,7 +38,7 @@ constexpr char kUse200Megabytes[] =
 // Leaves the session and loses its parent, and prints its pid.
 constexpr char kDaemon[] = "(setsid sh -c 'echo $$; exec sleep 1000' &); ";
 
-enum class Mode { kCgroups, kCgroupsV1Only, kNoCgroups };
+enum class Mode { kCgroups, kCgroupsV1Only, kNoCgroups, kNoForkServer };
 
 bool Runs(pid_t pid) {
   const auto stat = ReadProcessStat(pid);
@@ -55,6 +56,7 @@ class IsolationTest : public testing::TestWithParam<Mode> {
     options_.supervisor = FindSupervisor(PosixDisk().RealPath("prod").value());
     ASSERT_FALSE(options_.supervisor.empty());
     options_.owner = OwnerOfDirectory(directory_).value();
+    options_.fork_server = GetParam() != Mode::kNoForkServer;
     if (GetParam() != Mode::kNoCgroups) {
       options_.cgroups = {.need_limits = true,
                           .v1_only = GetParam() == Mode::kCgroupsV1Only};
@@ -186,18 +188,20 @@ class NamespacesTest : public IsolationTest {
 };
 
 std::string ModeName(const testing::TestParamInfo<Mode>& info) {
-  constexpr const char* kNames[] = {"Cgroups", "CgroupsV1Only", "NoCgroups"};
+  constexpr const char* kNames[] = {"Cgroups", "CgroupsV1Only", "NoCgroups",
+                                    "NoForkServer"};
   return kNames[static_cast<int>(info.param)];
 }
 
 INSTANTIATE_TEST_SUITE_P(, IsolationTest,
                          testing::Values(Mode::kCgroups, Mode::kCgroupsV1Only,
-                                         Mode::kNoCgroups),
+                                         Mode::kNoCgroups, Mode::kNoForkServer),
                          ModeName);
 INSTANTIATE_TEST_SUITE_P(, LimitsTest,
                          testing::Values(Mode::kCgroups, Mode::kCgroupsV1Only),
                          ModeName);
-INSTANTIATE_TEST_SUITE_P(, NamespacesTest, testing::Values(Mode::kCgroups),
+INSTANTIATE_TEST_SUITE_P(, NamespacesTest,
+                         testing::Values(Mode::kCgroups, Mode::kNoForkServer),
                          ModeName);
 
 constexpr char kAwaitGo[] = "until [ -e go ]; do sleep 0.01; done; ";
@@ -585,6 +589,74 @@ TEST_P(NamespacesTest, DirectoryBehindAUsersSymlinkIsNotGivenAway) {
   spec.user = "nobody";
   EXPECT_TRUE(absl::IsPermissionDenied(Launch(spec).status()));
   EXPECT_EQ(PosixDisk().Stat(guarded)->user, "root");
+}
+
+class ForkServerTest : public IsolationTest {
+ protected:
+  // The only child that leads no session.
+  static pid_t ServerPid() {
+    const auto all = AllProcesses();
+    for (const ProcessStat& stat : all.value()) {
+      if (stat.parent == getpid() && stat.session != stat.pid) return stat.pid;
+    }
+    return 0;
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(, ForkServerTest, testing::Values(Mode::kNoCgroups));
+
+// After a fork of this process, every page that it writes would fault.
+TEST_P(ForkServerTest, ALaunchDoesNotTouchTheCallersMemory) {
+  constexpr size_t kBytes = 64 * kMegabyte;
+  void* const memory = mmap(nullptr, kBytes, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(memory, MAP_FAILED);
+  madvise(memory, kBytes, MADV_NOHUGEPAGE);
+  const auto faults_of_writing = [memory] {
+    rusage before;
+    rusage after;
+    getrusage(RUSAGE_THREAD, &before);
+    memset(memory, 1, kBytes);
+    getrusage(RUSAGE_THREAD, &after);
+    return after.ru_minflt - before.ru_minflt;
+  };
+  const auto all = faults_of_writing();
+  EXPECT_EQ(Run(Spec("a", "echo ran")), "ran\n");
+  EXPECT_LT(faults_of_writing(), all / 2);
+  munmap(memory, kBytes);
+}
+
+TEST_P(ForkServerTest, IsReplacedIfItDiesOrStops) {
+  const pid_t task = Start("a", "sleep 1000");
+  for (const int signal : {SIGKILL, SIGSTOP}) {
+    const pid_t server = ServerPid();
+    ASSERT_GT(server, 0);
+    kill(server, signal);
+    EXPECT_EQ(Run(Spec(absl::StrCat("b", signal), "echo once")), "once\n");
+    EXPECT_FALSE(Runs(server));
+  }
+  EXPECT_TRUE(Runs(task));
+}
+
+TEST_P(ForkServerTest, ASupervisorOfAnotherReleaseStillWorks) {
+  const std::string old = directory_ + "/old";
+  const std::string script =
+      absl::StrCat("#!/bin/bash\n[[ $1 != --fork-server* ]] && exec ",
+                   options_.supervisor, " \"$@\"\n");
+  ASSERT_TRUE(PosixDisk().WriteFileDurably(old, script).ok());
+  chmod(old.c_str(), 0755);
+  options_.supervisor = old;
+  Restart();
+  EXPECT_TRUE(Runs(Start("a", "sleep 1000")));
+  EXPECT_EQ(ServerPid(), 0);
+}
+
+TEST_P(ForkServerTest, PassesLargeEnvironmentsAndNoDescriptors) {
+  io::ContainerSpec spec = Spec("a", "echo ${#V9}; ls /proc/$$/fd; true");
+  for (int i = 0; i < 10; ++i) {
+    spec.environment[absl::StrCat("V", i)] = std::string(100000, 'x');
+  }
+  EXPECT_EQ(Run(spec), "100000\n0\n1\n2\n");
 }
 
 }  // namespace

@@ -66,6 +66,21 @@ std::optional<ContainerRecord> Parse(absl::string_view text,
   return record;
 }
 
+std::string RecordText(ContainerRecord record, const std::string& owner) {
+  std::string text = absl::StrCat(
+      record.pid, " ", record.start_time, " ", record.boot_id, " ",
+      record.nested ? "nested" : "session", " ", record.autogroup, "\nowner ",
+      owner, "\nsupervised ", record.supervised, "\nruntime ", record.runtime,
+      "\nmain ", record.main_pid, "\nparent ", record.parent, "\nstop_signal ",
+      record.stop_signal, "\nkeep_exit ", record.keep_exit, "\n");
+  const auto fields = record.cgroup.Fields();
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (fields[i]->empty()) continue;
+    absl::StrAppend(&text, kCgroupKeys[i], " ", *fields[i], "\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string ContainerRecords::RecordPath(const std::string& id) const {
@@ -107,18 +122,16 @@ absl::StatusOr<std::map<std::string, ContainerRecord>> ContainerRecords::Load(
 
 absl::Status ContainerRecords::Write(const std::string& id,
                                      ContainerRecord record) const {
-  std::string text = absl::StrCat(
-      record.pid, " ", record.start_time, " ", record.boot_id, " ",
-      record.nested ? "nested" : "session", " ", record.autogroup, "\nowner ",
-      owner_, "\nsupervised ", record.supervised, "\nruntime ", record.runtime,
-      "\nmain ", record.main_pid, "\nparent ", record.parent, "\nstop_signal ",
-      record.stop_signal, "\nkeep_exit ", record.keep_exit, "\n");
-  const auto fields = record.cgroup.Fields();
-  for (size_t i = 0; i < fields.size(); ++i) {
-    if (fields[i]->empty()) continue;
-    absl::StrAppend(&text, kCgroupKeys[i], " ", *fields[i], "\n");
-  }
-  return Replace(RecordPath(id), text);
+  return Replace(RecordPath(id), RecordText(std::move(record), owner_));
+}
+
+// In place, because ext4 starts to write a file out when it replaces another.
+// The text only grows, and the part that other owners look at stays the same.
+absl::Status ContainerRecords::AddMainPid(const std::string& id,
+                                          ContainerRecord record) const {
+  const auto file = PosixDisk().Open(RecordPath(id), io::Disk::Mode::kCreate);
+  if (!file.ok()) return file.status();
+  return (*file)->WriteAt(0, RecordText(std::move(record), owner_));
 }
 
 void ContainerRecords::Remove(const std::string& id) const {

@@ -55,6 +55,8 @@ class ContainerRecords {
   absl::StatusOr<std::map<std::string, ContainerRecord>> Load(
       const std::string& boot_id) const;
   absl::Status Write(const std::string& id, ContainerRecord record) const;
+  // Like Write, for a record in which only the main pid is new.
+  absl::Status AddMainPid(const std::string& id, ContainerRecord record) const;
   // Removes the exit file too.
   void Remove(const std::string& id) const;
 

@@ -332,15 +332,16 @@ absl::Status PosixDisk::RemoveTree(const std::string& path) {
 }
 
 absl::Status PosixDisk::MakeDirectories(const std::string& path) {
-  for (size_t end = 0; end != std::string::npos;) {
-    end = path.find('/', end + 1);
-    const std::string parent = path.substr(0, end);
-    if (mkdir(parent.c_str(), 0755) == 0) continue;
-    const int error = errno == EEXIST ? ENOTDIR : errno;
-    if (IsDirectory(parent)) continue;
-    return ErrnoStatus(error, absl::StrCat("create directory ", parent));
+  int error = mkdir(path.c_str(), 0755) == 0 ? 0 : errno;
+  const size_t slash = path.rfind('/');
+  if ((error == ENOENT || error == ENOTDIR) && slash != 0 &&
+      slash != path.npos) {
+    RETURN_IF_ERROR(MakeDirectories(path.substr(0, slash)));
+    error = mkdir(path.c_str(), 0755) == 0 ? 0 : errno;
   }
-  return absl::OkStatus();
+  if (error == 0 || IsDirectory(path)) return absl::OkStatus();
+  return ErrnoStatus(error == EEXIST ? ENOTDIR : error,
+                     absl::StrCat("create directory ", path));
 }
 
 absl::Status MakeStateDirectory(const std::string& path) {

@@ -1,6 +1,7 @@
 // The parent's side of Fork (process.h).
 
 #include <fcntl.h>
+#include <glog/logging.h>
 #include <grp.h>
 #include <linux/nsfs.h>
 #include <pwd.h>
@@ -20,6 +21,7 @@
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 #include "prod/runtime/fork_plan.h"
+#include "prod/runtime/fork_server.h"
 #include "prod/runtime/process.h"
 
 namespace quorate::prod {
@@ -30,13 +32,6 @@ using Namespace = io::Isolation::Namespace;
 constexpr char kDefaultPath[] =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 constexpr size_t kUserBufferBytes = 16 << 10;
-
-std::vector<char*> Pointers(std::vector<std::string>* strings) {
-  std::vector<char*> pointers;
-  for (std::string& s : *strings) pointers.push_back(s.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 void PlanProgram(ForkPlan* plan) {
   Command& command = plan->command;
@@ -53,8 +48,8 @@ void PlanProgram(ForkPlan* plan) {
   for (const auto& [name, value] : command.environment) {
     plan->variables.push_back(absl::StrCat(name, "=", value));
   }
-  plan->argv = Pointers(&command.arguments);
-  plan->envp = Pointers(&plan->variables);
+  plan->argv = ExecPointers(command.arguments);
+  plan->envp = ExecPointers(plan->variables);
 }
 
 absl::StatusOr<Identity> LookUp(const std::string& user) {
@@ -67,10 +62,14 @@ absl::StatusOr<Identity> LookUp(const std::string& user) {
         absl::StrCat("user ", user, " does not exist on this machine"));
   }
   Identity identity{entry.pw_uid, entry.pw_gid, {}};
-  int count = 0;
-  getgrouplist(user.c_str(), entry.pw_gid, nullptr, &count);
-  identity.groups.resize(count);
-  getgrouplist(user.c_str(), entry.pw_gid, identity.groups.data(), &count);
+  // Listing groups asks every name service, and is needed only for a change of
+  // user.
+  if (identity.uid == geteuid()) return identity;
+  int count = 16;
+  do {
+    identity.groups.resize(count);
+  } while (getgrouplist(user.c_str(), entry.pw_gid, identity.groups.data(),
+                        &count) < 0);
   identity.groups.resize(count);
   return identity;
 }
@@ -291,9 +290,22 @@ absl::Status RlimitStatus(int error, const io::Rlimit& limit) {
                    limit.hard ? absl::StrCat(*limit.hard) : "unlimited"));
 }
 
-}  // namespace
+absl::StatusOr<pid_t> ForkHere(const ForkPlan& plan, const Pipe& go) {
+  // The supervisor is the init process of a private pid namespace.
+  const pid_t pid = plan.isolation.pid == Namespace::kPrivate
+                        ? RawFork(CLONE_NEWPID)
+                        : fork();
+  if (pid < 0) return ErrnoStatus(errno, "fork");
+  if (pid == 0) {
+    // Or it would not see its end when this process dies.
+    close(go.write.get());
+    RunChild(plan);
+  }
+  return pid;
+}
 
-absl::StatusOr<Child> Fork(const Command& command) {
+// `server` may be null.
+absl::StatusOr<Child> PlanAndFork(const Command& command, ForkServer* server) {
   ForkPlan plan;
   plan.command = command;
   plan.parent = getpid();
@@ -313,16 +325,10 @@ absl::StatusOr<Child> Fork(const Command& command) {
   plan.go = go.read.get();
   plan.main_pid = main_pid.write.get();
 
-  // The supervisor is the init process of a private pid namespace.
-  const pid_t pid = plan.isolation.pid == Namespace::kPrivate
-                        ? RawFork(CLONE_NEWPID)
-                        : fork();
-  if (pid < 0) return ErrnoStatus(errno, "fork");
-  if (pid == 0) {
-    // Or it would not see its end when this process dies.
-    close(go.write.get());
-    RunChild(plan);
-  }
+  const absl::StatusOr<pid_t> forked =
+      server != nullptr ? server->Fork(plan) : ForkHere(plan, go);
+  if (!forked.ok()) return forked.status();
+  const pid_t pid = *forked;
   Child child;
   child.pid = pid;
   child.process = OpenPidfd(pid);
@@ -338,6 +344,22 @@ absl::StatusOr<Child> Fork(const Command& command) {
   fcntl(child.report.get(), F_SETFL, O_NONBLOCK);
   if (child.main_pid) fcntl(child.main_pid.get(), F_SETFL, O_NONBLOCK);
   return child;
+}
+
+}  // namespace
+
+absl::StatusOr<Child> Fork(const Command& command) {
+  return PlanAndFork(command, /*server=*/nullptr);
+}
+
+absl::StatusOr<Child> ForkThrough(ForkServer& server, const Command& command) {
+  // The second attempt has a new server.
+  for (int i = 0; i < 2 && !command.supervisor.empty(); ++i) {
+    absl::StatusOr<Child> child = PlanAndFork(command, &server);
+    if (!absl::IsAborted(child.status())) return child;
+    LOG(WARNING) << child.status().message();
+  }
+  return Fork(command);
 }
 
 absl::Status ToStatus(const LaunchFailure& failure, const Command& command) {

@@ -40,25 +40,11 @@ constexpr size_t kPidTextBytes = 16;
   _exit(kFailedExit);
 }
 
-void ResetSignalHandlers() {
-  struct sigaction action = {};
-  action.sa_handler = SIG_DFL;
-  for (int signal = 1; signal < NSIG; ++signal) {
-    sigaction(signal, &action, nullptr);
-  }
-}
-
-void BlockSignals(bool all) {
-  sigset_t mask;
-  all ? sigfillset(&mask) : sigemptyset(&mask);
-  sigprocmask(SIG_SETMASK, &mask, nullptr);
-}
-
 // Here rather than in the parent, whose event loop would stall: a move between
 // cgroups can wait for an RCU grace period.
 void JoinCgroups(const ForkPlan& plan) {
   const std::vector<std::string>& files = plan.command.cgroup_files;
-  for (size_t i = 0; i < files.size(); ++i) {
+  for (size_t i = plan.in_first_cgroup ? 1 : 0; i < files.size(); ++i) {
     const int fd = open(files[i].c_str(), O_WRONLY);
     if (fd < 0 || write(fd, "0", 1) != 1) Fail(plan, LaunchFailure::kCgroup, i);
     close(fd);
@@ -289,6 +275,23 @@ void ReportMainPid(const ForkPlan& plan) {
   if (size > 0) (void)!write(plan.main_pid, text, size);
 }
 
+// Returns only after an error.
+void StartSupervisor(const ForkPlan& plan, const char* const* argv) {
+  if (plan.supervise == nullptr) {
+    char* const no_variables[] = {nullptr};
+    execve(plan.command.supervisor.c_str(), const_cast<char**>(argv),
+           no_variables);
+    return;
+  }
+  // An exec would have closed these.
+  if (!plan.owner) close(kSupervisorOwnerFd);
+  if (plan.isolation.pid_file.empty()) close(kSupervisorReportFd);
+  close_range(kSupervisorReportFd + 1, ~0u, 0);
+  int argc = 0;
+  while (argv[argc] != nullptr) ++argc;
+  _exit(plan.supervise(argc, argv));
+}
+
 [[noreturn]] void BecomeSupervisor(const ForkPlan& plan, pid_t child) {
   const std::string& pid_file = plan.isolation.pid_file;
   // ForkPlan's descriptors are all above the ones that are assigned here.
@@ -316,11 +319,7 @@ void ReportMainPid(const ForkPlan& plan) {
                         plan.command.exit_file.c_str(),
                         pid_file.empty() ? nullptr : pid_file.c_str(),
                         nullptr};
-  char* const no_variables[] = {nullptr};
-  if (ready) {
-    execve(plan.command.supervisor.c_str(),
-           const_cast<char**>(argv) + (logs ? 0 : 1), no_variables);
-  }
+  if (ready) StartSupervisor(plan, argv + (logs ? 0 : 1));
   const int error = errno;
   kill(child, SIGKILL);
   errno = error;
@@ -345,6 +344,20 @@ void ReportMainPid(const ForkPlan& plan) {
 }
 
 }  // namespace
+
+void ResetSignalHandlers() {
+  struct sigaction action = {};
+  action.sa_handler = SIG_DFL;
+  for (int signal = 1; signal < NSIG; ++signal) {
+    sigaction(signal, &action, nullptr);
+  }
+}
+
+void BlockSignals(bool all) {
+  sigset_t mask;
+  all ? sigfillset(&mask) : sigemptyset(&mask);
+  sigprocmask(SIG_SETMASK, &mask, nullptr);
+}
 
 int OpenGuarded(const char* path, int flags) {
   const mode_t mode = (flags & O_CREAT) != 0 ? 0644 : 0;
@@ -381,7 +394,7 @@ pid_t RawFork(int flags) {
 void RunChild(const ForkPlan& plan) {
   const Command& command = plan.command;
   BlockSignals(true);
-  ResetSignalHandlers();
+  if (plan.supervise == nullptr) ResetSignalHandlers();
   command.nested ? setpgid(0, 0) : setsid();
   char byte = 'r';
   if (write(plan.report, &byte, 1) != 1 || read(plan.go, &byte, 1) != 1) {

@@ -1,5 +1,4 @@
-// What Fork (process.h) hands to its child. Internal to fork.cc and
-// fork_child.cc.
+// What Fork (process.h) hands to its child.
 
 #ifndef QUORATE_PROD_RUNTIME_FORK_PLAN_H_
 #define QUORATE_PROD_RUNTIME_FORK_PLAN_H_
@@ -22,9 +21,12 @@ struct Identity {
   std::vector<gid_t> groups;
 };
 
+using SupervisorMain = int (*)(int argc, const char* const* argv);
+
 // Everything that the child needs, prepared before the fork: between fork and
 // exec the child may neither allocate nor call functions that are not
-// async-signal-safe.
+// async-signal-safe. A field that the child reads needs a place in
+// fork_request.cc.
 struct ForkPlan {
   Command command;
   io::Isolation isolation;
@@ -50,13 +52,31 @@ struct ForkPlan {
   int report = -1;
   int go = -1;
   int main_pid = -1;
+
+  // A fork server sets these. Its child calls `supervise` instead of executing
+  // the supervisor.
+  bool in_first_cgroup = false;
+  SupervisorMain supervise = nullptr;
 };
+
+// The array that execve(2) takes. It points into `strings`.
+inline std::vector<char*> ExecPointers(std::vector<std::string>& strings) {
+  std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
+  for (std::string& text : strings) pointers.push_back(text.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+// Blocks all signals, or none.
+void BlockSignals(bool all);
+void ResetSignalHandlers();
 
 // Like open(2), for a path that may be guarded (io/guarded_path.h). A new file
 // gets mode 0644. Async-signal-safe.
 int OpenGuarded(const char* path, int flags);
 
-// Like fork(2), without the C library's handlers; `flags` are CLONE_NEW*.
+// Like fork(2), without the C library's handlers; `flags` are CLONE_*.
 pid_t RawFork(int flags);
 
 [[noreturn]] void RunChild(const ForkPlan& plan);

@@ -33,8 +33,10 @@ AgentNode& ConfigureAgent(Cluster& c, double step_failure = 0) {
           std::pair(Stage::kImage, "rootfs"),
           std::pair(Stage::kNetwork, "address")}) {
       options.launch_steps.push_back(sim::HoldingStep(
-          node.containers(),
-          {.stage = stage, .resource = resource, .failure = step_failure}));
+          node.containers(), {.stage = stage,
+                              .resource = resource,
+                              .failure = step_failure,
+                              .overlaps = stage == Stage::kNetwork}));
     }
   });
   node.Restart();

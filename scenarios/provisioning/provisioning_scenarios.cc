@@ -145,6 +145,35 @@ SCENARIO(Provisioning, SlowPullsAndFetchesAreShared) {
   EXPECT_SOON(site.Idle(), 60s);
 }
 
+// A launch takes as long as the slowest of its download, its pull and its
+// network. If one fails, the task does not wait for the others.
+SCENARIO(Provisioning, IndependentStepsRunSideBySide) {
+  Site site(world);
+  const auto launch = [&](const std::string& id, const char* name) {
+    TaskInfo task =
+        WithUri(ScriptTask(id, "test -e data"), kUrl, /*cache=*/false);
+    mesos::v1::ContainerInfo& container = *task.mutable_container();
+    container.set_type(container.MESOS);
+    container.add_network_infos()->set_name("mesos-bridge");
+    mesos::v1::Image& image = *container.mutable_mesos()->mutable_image();
+    image.set_type(image.DOCKER);
+    image.mutable_docker()->set_name(name);
+    site.framework.Launch(task);
+  };
+  site.remote.images[kApp].behavior.delay = 60s;
+  site.remote.files[kUrl].behavior.delay = 60s;
+  site.remote.cni_add.delay = 20s;
+  launch("a", kApp);
+  EXPECT_SOON(site.remote.requests[kUrl] == 1, 60s);
+  EXPECT_SOON(site.Finished("a"), 75s);
+
+  site.remote.files[kUrl].behavior.delay = 24h;
+  site.remote.images[kOther].behavior.error =
+      absl::UnavailableError("injected");
+  launch("b", kOther);
+  EXPECT_SOON(site.FailedWith("b", "Failed to pull") && site.Idle(), 2min);
+}
+
 // Each failure reaches the framework with its cause, leaves nothing behind, and
 // is not remembered.
 SCENARIO(Provisioning, FailuresAreReportedAndNotCached) {

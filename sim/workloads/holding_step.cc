@@ -18,6 +18,9 @@ class Step final : public agent::LaunchStep {
       : environment_(environment), host_(host), options_(std::move(options)) {}
 
   Stage stage() const override { return options_.stage; }
+  bool MayOverlap(const agent::Launch&, Stage) const override {
+    return options_.overlaps;
+  }
 
   void Prepare(agent::Launch& launch, Done done) override {
     host_.Hold(launch.config.id, options_.resource);

@@ -18,7 +18,8 @@ struct HoldingStepOptions {
   agent::LaunchStep::Stage stage;
   std::string resource;  // For HostContainers::Hold.
   io::Duration duration = std::chrono::milliseconds(50);
-  double failure = 0;  // The chance that Prepare fails, after acquiring it.
+  double failure = 0;     // The chance that Prepare fails, after acquiring it.
+  bool overlaps = false;  // Whether it runs beside all earlier steps.
 };
 
 // `host` outlives the steps.

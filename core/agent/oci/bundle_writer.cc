@@ -261,9 +261,9 @@ absl::Status BundleWriter::AddSeccomp(const io::RuntimeHost& host,
   if (plan->seccomp_profile.empty()) return absl::OkStatus();
   absl::StatusOr<std::string> profile = disk_.ReadFile(plan->seccomp_profile);
   if (profile.ok()) {
-    profile = ConvertSeccompProfile(*profile, host.architecture,
-                                    plan->oci.capabilities.bounding,
-                                    plan->restrict_seccomp);
+    profile = ConvertSeccompProfileFor(*profile, host,
+                                       plan->oci.capabilities.bounding,
+                                       plan->restrict_seccomp);
   }
   if (!profile.ok()) {
     return Annotate(

@@ -148,8 +148,9 @@ void RuntimeStep::Run(Launch& launch, Done done) {
        secret = SecretConfigOf(options_, launch, launch)](io::Disk& disk) {
         BundleWriter writer(disk, *runtime_, bundle);
         writer.set_work_dir(options_.work_dir);
-        const absl::Status linked =
+        absl::Status linked =
             LinkSecretConfig(disk, secret, bundle + BundleWriter::kConfigFile);
+        if (linked.ok()) linked = runtime_->ClaimBundle(bundle);
         auto command = linked.ok()
                            ? writer.WriteConfig(plan, options_.runtime, host)
                            : linked;

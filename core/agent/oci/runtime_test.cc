@@ -163,6 +163,21 @@ TEST(ImageUser, ResolvesNamesAndNumbers) {
   }
 }
 
+TEST(Seccomp, TheDefaultProfileOmitsAnAbiThatTheKernelLacks) {
+  const char* profile = R"({"defaultAction": "SCMP_ACT_ERRNO", "archMap": [
+      {"architecture": "SCMP_ARCH_X86_64",
+       "subArchitectures": ["SCMP_ARCH_X86", "SCMP_ARCH_X32"]}]})";
+  const auto convert = [&](bool lacks_x32, bool is_default) {
+    return ConvertSeccompProfileFor(
+               profile, {.architecture = "amd64", .lacks_x32 = lacks_x32}, 0,
+               is_default)
+        .value();
+  };
+  EXPECT_THAT(convert(true, true), HasSubstr(R"(_X86_64","SCMP_ARCH_X86"])"));
+  EXPECT_THAT(convert(false, true), HasSubstr("X32"));
+  EXPECT_THAT(convert(true, false), HasSubstr("X32"));
+}
+
 TEST(Seccomp, KeepsTheRulesThatApply) {
   const char* profile = R"({"defaultAction": "SCMP_ACT_ERRNO", "syscalls": [
       {"name": "always", "args": [{"value": 18446744073709551615}]},

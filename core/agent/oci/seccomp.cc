@@ -20,6 +20,7 @@ namespace {
 struct Target {
   absl::string_view architecture;
   std::set<std::string> capabilities;
+  bool omits_x32 = false;
 };
 
 // The calls that Docker allows only with a capability, or never.
@@ -118,6 +119,7 @@ void WriteArchitectures(const json::Value& profile, const Target& target,
     if (entry["architecture"].AsString() != own) continue;
     writer.String(own);
     for (const json::Value& name : entry["subArchitectures"].items()) {
+      if (target.omits_x32 && name.AsString() == "SCMP_ARCH_X32") continue;
       json::CopyJson(name, writer);
     }
   }
@@ -129,6 +131,14 @@ void WriteArchitectures(const json::Value& profile, const Target& target,
 absl::StatusOr<std::string> ConvertSeccompProfile(
     absl::string_view profile, absl::string_view architecture,
     uint64_t capabilities, bool restrict_as_docker) {
+  return ConvertSeccompProfileFor(profile,
+                                  {.architecture = std::string(architecture)},
+                                  capabilities, restrict_as_docker);
+}
+
+absl::StatusOr<std::string> ConvertSeccompProfileFor(
+    absl::string_view profile, const io::RuntimeHost& host,
+    uint64_t capabilities, bool restrict_as_docker) {
   const auto parsed = json::Parse(profile);
   if (!parsed.ok()) return parsed.status();
   if ((*parsed)["defaultAction"].AsString().empty()) {
@@ -138,7 +148,8 @@ absl::StatusOr<std::string> ConvertSeccompProfile(
   if (!rules.is_array() && !rules.is_null()) {
     return absl::InvalidArgumentError("\"syscalls\" is not an array");
   }
-  Target target{.architecture = architecture};
+  Target target{.architecture = host.architecture,
+                .omits_x32 = restrict_as_docker && host.lacks_x32};
   for (int number = 0; number < 64; ++number) {
     if (capabilities >> number & 1) {
       target.capabilities.insert(CapabilityName(number));

@@ -22,6 +22,7 @@
 #include "core/agent/overlay/overlay_member.h"
 #include "core/flags/text.h"
 #include "core/json/value.h"
+#include "prod/containers/containers.h"
 #include "prod/containers/fetcher/process_fetcher.h"
 #include "prod/containers/images/skopeo_images.h"
 #include "prod/containers/networks/cni_networks.h"
@@ -250,7 +251,9 @@ void ProvisioningFlags::AddRuntimeFlags(flags::FlagSet* flags) {
   flags
       ->Add(&oci_runtime_, "oci_runtime",
             "Program that runs containers with an image. It must have runc's "
-            "command line.")
+            "command line. With auto, it is crun 1.8 or later if that is "
+            "installed and the agent uses pure cgroup v2, and otherwise runc. "
+            "A running container keeps its runtime.")
       .ValueName("PROGRAM")
       .Check([](const std::string& program) {
         return Require(!program.empty() && (program[0] == '/' ||
@@ -363,6 +366,12 @@ agent::ProvisioningOptions ProvisioningFlags::ToOptions(
 
 void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
                                  agent::AgentOptions* agent) const {
+  AddSteps(loop, /*containers=*/nullptr, agent);
+}
+
+void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
+                                 prod::ProcessContainers* containers,
+                                 agent::AgentOptions* agent) const {
   const std::string programs = agent->launcher_dir;
   agent::ProvisioningBackends backends;
   backends.fetcher = [=](auto&) {
@@ -381,11 +390,14 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
     return prod::NewLinuxHostNetwork(loop,
                                      directory + agent::kOverlayDirectory);
   };
-  backends.runtime = [loop, programs, runtime = oci_runtime_](auto&) {
-    return prod::NewRunc(loop, runtime, programs);
+  const prod::RuntimeChoice runtime = prod::ChooseRuntime(
+      oci_runtime_, containers != nullptr && containers->has_cgroups());
+  backends.runtime = [=, directory = agent->runtime_dir](auto&) {
+    return prod::NewOciRuntime(loop, runtime, programs, directory, containers);
   };
   absl::Status images = prod::NewSkopeoImages(loop, programs)->CheckAvailable();
-  images.Update(prod::NewRunc(loop, oci_runtime_, programs)->Host().status());
+  images.Update(
+      prod::NewRunc(loop, runtime.program, programs)->Host().status());
   LOG_IF(WARNING, !images.ok())
       << "this agent cannot run images: " << images.message()
       << "; it needs root, and the packages runc and skopeo";

@@ -10,6 +10,7 @@
 #include "core/agent/launch_steps/options.h"
 #include "core/agent/options.h"
 #include "core/flags/flags.h"
+#include "prod/containers/runc/runc.h"
 #include "prod/event_loop.h"
 
 namespace quorate::options {
@@ -23,6 +24,9 @@ class ProvisioningFlags {
 
   // Appends the launch steps, with their production backends.
   void AddSteps(prod::EventLoop* loop, agent::AgentOptions* agent) const;
+  // The same, with crun if that can run inside the cgroups of `containers`.
+  void AddSteps(prod::EventLoop* loop, prod::ProcessContainers* containers,
+                agent::AgentOptions* agent) const;
 
  private:
   void AddFetcherFlags(flags::FlagSet* flags);
@@ -43,7 +47,7 @@ class ProvisioningFlags {
   std::optional<std::string> docker_config_;
   std::optional<std::string> docker_store_dir_;
   std::optional<std::string> image_gc_config_;
-  std::string oci_runtime_ = "runc";
+  std::string oci_runtime_ = prod::kAutomaticRuntime;
   std::optional<std::string> cni_config_dir_;
   std::optional<std::string> default_container_dns_;
   std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin";

@@ -20,8 +20,11 @@
 #include <cstdlib>
 #include <cstring>
 #include <optional>
+#include <span>
 
 #include "prod/cmd/containerizer/log_pipes.h"
+#include "prod/cmd/containerizer/serve_forks.h"
+#include "prod/runtime/fork_request.h"
 #include "prod/runtime/helper_version.h"
 #include "prod/runtime/supervision.h"
 
@@ -189,17 +192,11 @@ int EndLike(int status) {
   sigemptyset(&fatal);
   sigaddset(&fatal, WTERMSIG(status));
   sigprocmask(SIG_UNBLOCK, &fatal, nullptr);
-  raise(WTERMSIG(status));
+  kill(getpid(), WTERMSIG(status));
   return 128 + WTERMSIG(status);  // Pid 1 cannot kill itself.
 }
 
-}  // namespace
-}  // namespace quorate::prod
-
-int main(int argc, char** argv) {
-  if (quorate::prod::PrintVersionIfAsked("mesos-containerizer", argc, argv))
-    return 0;
-  using namespace quorate::prod;
+int Supervise(int argc, const char* const* argv) {
   std::optional<LogPipes> logs = LogPipes::FromOption(argc > 1 ? argv[1] : "");
   if (logs.has_value()) {
     --argc;
@@ -223,4 +220,31 @@ int main(int argc, char** argv) {
   if (!logs.has_value()) AwaitEmptyPipe(STDOUT_FILENO);
   AwaitEmptyPipe(STDERR_FILENO);
   std::_Exit(EndLike(status));
+}
+
+// The fork server's arguments, which `ps` shows for its children too.
+std::span<char> title;
+
+int RetitleAndSupervise(int argc, const char* const* argv) {
+  std::memset(title.data(), 0, title.size());
+  size_t used = 0;
+  for (int i = 1; i < argc && used < title.size(); ++i) {
+    const size_t size = strnlen(argv[i], title.size() - used);
+    std::memcpy(&title[used], argv[i], size);
+    used += size + 1;
+  }
+  return Supervise(argc, argv);
+}
+
+}  // namespace
+}  // namespace quorate::prod
+
+int main(int argc, char** argv) {
+  using namespace quorate::prod;
+  if (PrintVersionIfAsked(kSupervisorName, argc, argv)) return 0;
+  if (argc != 3 || std::strcmp(argv[1], kForkServerOption) != 0) {
+    return Supervise(argc, argv);
+  }
+  title = {argv[1], argv[2] + std::strlen(argv[2])};
+  return ServeForks(RetitleAndSupervise);
 }

@@ -19,13 +19,18 @@
 #include <thread>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "io/guarded_path.h"
+#include "io/status_macros.h"
+#include "prod/containers/containers.h"
 #include "prod/containers/runc/access_list.h"
 #include "prod/containers/runc/fill_volume.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
+#include "prod/disk/disk.h"
 
 namespace quorate::prod {
 namespace {
@@ -33,15 +38,26 @@ namespace {
 namespace fs = std::filesystem;
 using Words = std::vector<std::string>;
 
-// Each state directory holds one container.
-constexpr char kName[] = "container";
+// If present, its target is a state directory that containers share.
+constexpr char kRootLink[] = "/runtime-root";
+// The link's target is the runtime that the bundle belongs to.
+constexpr char kProgramLink[] = "/runtime-program";
 constexpr size_t kMaxFileBytes = 1 << 20;
 // O_NONBLOCK: the file may be a FIFO.
 constexpr int kReadFlags = O_RDONLY | O_NONBLOCK | O_NOCTTY;
 constexpr uint64_t kInRoot = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS;
 constexpr char kHybridMount[] = "/sys/fs/cgroup/unified";
 
-std::string StateOf(const std::string& bundle) { return bundle + "/runtime"; }
+struct RuntimeState {
+  std::string root;
+  std::string name;  // The container's name below `root`.
+};
+
+RuntimeState StateOf(const std::string& bundle) {
+  const auto shared = PosixDisk().ReadLink(bundle + kRootLink);
+  if (!shared.ok()) return {bundle + "/runtime", "container"};
+  return {*shared, bundle.substr(bundle.rfind('/') + 1)};
+}
 
 std::string Architecture() {
   utsname system;
@@ -66,6 +82,15 @@ std::string Hostname() {
 uint64_t MaxOpenFiles() {
   rlimit limit;
   return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : 0;
+}
+
+bool LacksX32() {
+  constexpr int kX32Bit = 0x40000000;
+  // A seccomp filter of this process could answer the call by killing it.
+  return Architecture() == "amd64" &&
+         absl::StrContains(ReadSmallFile("/proc/self/status").value_or(""),
+                           "\nSeccomp:\t0") &&
+         syscall(kX32Bit | SYS_getpid) < 0 && errno == ENOSYS;
 }
 
 // On the hybrid layout, runc moves a container to the top of the unified
@@ -159,17 +184,37 @@ void AddIfDevice(const std::string& path, const struct stat& info,
 
 class Runc final : public io::ContainerRuntime {
  public:
-  Runc(EventLoop* loop, std::string program, std::string init)
+  Runc(EventLoop* loop, RuntimeChoice choice, std::string init,
+       const std::string& runtime_dir, ProcessContainers* containers)
       : tools_(loop),
-        program_(std::move(program)),
-        host_{Architecture(), BoundingSet(), std::move(init), Hostname(),
-              MaxOpenFiles()} {}
+        choice_(std::move(choice)),
+        crun_root_(absl::StrCat(runtime_dir, "/crun-", BootId())),
+        containers_(containers),
+        host_{Architecture(), BoundingSet(),  std::move(init),
+              Hostname(),     MaxOpenFiles(), LacksX32()} {}
 
   absl::StatusOr<io::RuntimeHost> Host() override {
-    absl::Status status = FindTool(program_).status();
+    absl::Status status = FindTool(choice_.program).status();
     status.Update(FindTool(host_.init_program).status());
     if (!status.ok()) return status;
     return host_;
+  }
+
+  // runc resolves a relative path beside its own cgroup, and crun at the top of
+  // the hierarchy, where the agent would neither limit nor find the container.
+  std::string CgroupPath(const io::ContainerSpec& spec,
+                         const std::string& name) override {
+    if (!choice_.is_crun) return name;
+    const std::string above = containers_->CgroupFor(spec).unified;
+    return absl::StrCat(absl::StripPrefix(above, kCgroupMount), "/", name);
+  }
+
+  absl::Status ClaimBundle(const std::string& bundle) override {
+    if (choice_.is_crun) {
+      RETURN_IF_ERROR(MakeStateDirectory(crun_root_));
+      RETURN_IF_ERROR(PosixDisk().Symlink(crun_root_, bundle + kRootLink));
+    }
+    return PosixDisk().Symlink(choice_.program, bundle + kProgramLink);
   }
 
   void RunBundle(const std::string& bundle, io::ContainerSpec* spec,
@@ -187,13 +232,14 @@ class Runc final : public io::ContainerRuntime {
 
   std::unique_ptr<io::Job> Delete(const std::string& bundle,
                                   io::Job::Done done) override {
-    if (access(absl::StrCat(StateOf(bundle), "/", kName).c_str(), F_OK) != 0) {
+    const auto [root, name] = StateOf(bundle);
+    if (access(absl::StrCat(root, "/", name).c_str(), F_OK) != 0) {
       return tools_.Report(
           errno == ENOENT ? absl::OkStatus() : ErrnoStatus(errno, bundle),
           std::move(done));
     }
     Words arguments = Command(bundle);
-    arguments.insert(arguments.end(), {"delete", "--force", kName});
+    arguments.insert(arguments.end(), {"delete", "--force", name});
     return tools_.Run({.arguments = arguments},
                       [done = std::move(done)](const ToolResult& result) {
                         done(WithLoggedMessage(result.status, result.errors));
@@ -285,7 +331,11 @@ class Runc final : public io::ContainerRuntime {
 
  private:
   Words Command(const std::string& bundle) const {
-    return {FindTool(program_).value_or(program_), "--root", StateOf(bundle)};
+    const std::string program = PosixDisk()
+                                    .ReadLink(bundle + kProgramLink)
+                                    .value_or(choice_.former_program);
+    return {FindTool(program).value_or(program), "--root",
+            StateOf(bundle).root};
   }
 
   void Rewrite(const std::string& bundle, const Words& verb,
@@ -300,7 +350,7 @@ class Runc final : public io::ContainerRuntime {
       arguments.insert(arguments.end(), {"--detach", "--pid-file", pid_file});
       isolation->pid_file = pid_file;
     }
-    arguments.push_back(kName);
+    arguments.push_back(StateOf(bundle).name);
     spec->program = arguments.front();
     spec->arguments = std::move(arguments);
     // The runtime is root and must not see the task's variables, LD_PRELOAD for
@@ -311,7 +361,11 @@ class Runc final : public io::ContainerRuntime {
   }
 
   ToolRunner tools_;
-  const std::string program_;
+  const RuntimeChoice choice_;
+  // crun copies config.json, which may hold secrets, into its state. Its
+  // containers share this directory, where it caches seccomp filters unsynced.
+  const std::string crun_root_;
+  ProcessContainers* const containers_;  // May be null, except for crun.
   const io::RuntimeHost host_;
 };
 
@@ -320,8 +374,18 @@ class Runc final : public io::ContainerRuntime {
 std::unique_ptr<io::ContainerRuntime> NewRunc(EventLoop* loop,
                                               std::string program,
                                               const std::string& launcher_dir) {
-  return std::make_unique<Runc>(loop, std::move(program),
-                                launcher_dir + "/mesos-init");
+  RuntimeChoice choice{.program = std::move(program)};
+  choice.former_program = choice.program;
+  return NewOciRuntime(loop, std::move(choice), launcher_dir,
+                       /*runtime_dir=*/"", /*containers=*/nullptr);
+}
+
+std::unique_ptr<io::ContainerRuntime> NewOciRuntime(
+    EventLoop* loop, RuntimeChoice choice, const std::string& launcher_dir,
+    const std::string& runtime_dir, ProcessContainers* containers) {
+  return std::make_unique<Runc>(loop, std::move(choice),
+                                launcher_dir + "/mesos-init", runtime_dir,
+                                containers);
 }
 
 }  // namespace quorate::prod

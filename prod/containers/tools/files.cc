@@ -20,7 +20,10 @@
 
 namespace quorate::prod {
 
-absl::StatusOr<io::UserIds> FindUser(const std::string& name) {
+namespace {
+
+// Without the groups, whose list takes much longer.
+absl::StatusOr<io::UserIds> FindAccount(const std::string& name) {
   passwd entry;
   passwd* found = nullptr;
   std::vector<char> buffer(64 << 10);
@@ -32,8 +35,11 @@ absl::StatusOr<io::UserIds> FindUser(const std::string& name) {
     return absl::NotFoundError(
         absl::StrCat("the agent has no user '", name, "'"));
   }
-  io::UserIds user{
+  return io::UserIds{
       .uid = entry.pw_uid, .gid = entry.pw_gid, .home = entry.pw_dir};
+}
+
+io::UserIds WithGroups(const std::string& name, io::UserIds user) {
   int count = 16;
   do {
     user.groups.resize(count);
@@ -43,13 +49,21 @@ absl::StatusOr<io::UserIds> FindUser(const std::string& name) {
   return user;
 }
 
+}  // namespace
+
+absl::StatusOr<io::UserIds> FindUser(const std::string& name) {
+  absl::StatusOr<io::UserIds> user = FindAccount(name);
+  if (!user.ok()) return user;
+  return WithGroups(name, *std::move(user));
+}
+
 absl::StatusOr<std::optional<io::UserIds>> FindOtherUser(
     const std::string& name) {
   if (name.empty()) return std::nullopt;
-  absl::StatusOr<io::UserIds> user = FindUser(name);
+  absl::StatusOr<io::UserIds> user = FindAccount(name);
   if (!user.ok()) return user.status();
   if (user->uid == geteuid()) return std::nullopt;
-  return *std::move(user);
+  return WithGroups(name, *std::move(user));
 }
 
 absl::StatusOr<UniqueFd> OpenResolving(int directory, const std::string& path,

@@ -23,6 +23,7 @@
 #include "absl/strings/strip.h"
 #include "io/status_macros.h"
 #include "prod/containers/tools/files.h"
+#include "prod/runtime/fork_plan.h"
 
 namespace quorate::prod {
 namespace {
@@ -56,22 +57,12 @@ std::vector<std::string> EnvironmentOf(const ToolCall& call) {
   return environment;
 }
 
-std::vector<char*> Pointers(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& text : strings) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
-// Runs after fork in a process with threads, so it makes only system calls.
+// Runs after vfork, so it makes only system calls.
 [[noreturn]] void BecomeTool(pid_t parent, const Streams& streams,
                              const char* directory, char** argv, char** envp) {
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  signal(SIGPIPE, SIG_DFL);
   setpgid(0, 0);
+  ResetSignalHandlers();
+  BlockSignals(false);
   bool ready = prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent;
   for (int fd = 0; fd < 3; ++fd)
     ready = ready && dup2(streams[fd].get(), fd) == fd;
@@ -178,15 +169,16 @@ class ToolRunner::ToolJob final : public io::Job {
     streams_ = *std::move(streams);
     std::vector<std::string> arguments = call.arguments;
     std::vector<std::string> environment = EnvironmentOf(call);
-    std::vector<char*> argv = Pointers(arguments);
-    std::vector<char*> envp = Pointers(environment);
+    std::vector<char*> argv = ExecPointers(arguments);
+    std::vector<char*> envp = ExecPointers(environment);
     const pid_t parent = getpid();
-    pid_ = fork();
-    if (pid_ < 0) return ErrnoStatus(errno, "cannot start " + program_);
-    if (pid_ == 0) {
+    const pid_t pid = vfork();
+    if (pid == 0) {
       BecomeTool(parent, streams_, call.directory.c_str(), argv.data(),
                  envp.data());
     }
+    if (pid < 0) return ErrnoStatus(errno, "cannot start " + program_);
+    pid_ = pid;
     process_.reset(syscall(SYS_pidfd_open, pid_, 0));
     if (!process_) {
       const int error = errno;

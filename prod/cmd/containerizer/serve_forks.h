@@ -1,0 +1,16 @@
+// The process of a ForkServer (prod/runtime/fork_server.h).
+
+#ifndef QUORATE_PROD_CMD_CONTAINERIZER_SERVE_FORKS_H_
+#define QUORATE_PROD_CMD_CONTAINERIZER_SERVE_FORKS_H_
+
+#include "prod/runtime/fork_plan.h"
+
+namespace quorate::prod {
+
+// Answers requests until the socket closes, and returns the exit code. Each
+// child calls `supervise` once it has started its program.
+int ServeForks(SupervisorMain supervise);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_CONTAINERIZER_SERVE_FORKS_H_
