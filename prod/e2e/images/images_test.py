@@ -326,6 +326,34 @@ class Lifecycle(unittest.TestCase):
             AGENT.output("tty", container={**mesos(BUSYBOX), "tty_info": {}}),
         )
 
+    def test_a_container_keeps_the_runtime_that_made_it(self):
+        def restart(*flags):
+            AGENT.kill_agent()
+            AGENT.start_agent(*flags)
+
+        def start():
+            task = AGENT.launch("sleep 1000", container=mesos(BUSYBOX))
+            AGENT.await_running(task)
+            return task
+
+        def calls():
+            words = (AGENT.folder / "other.log").read_text().split()
+            return [word for word in words if word in ("run", "delete")]
+
+        other = AGENT.folder / "other"
+        other.write_text('#!/bin/sh\necho "$@" >>"$0.log"\nexec runc "$@"\n')
+        other.chmod(0o755)
+        first = start()
+        restart("--oci_runtime=%s" % other)
+        AGENT.kill(first)
+        await_true("everything is released", lambda: not AGENT.leftovers())
+        second = start()
+        restart()
+        self.assertEqual(["run"], calls())
+        AGENT.kill(second)
+        await_true("everything is released", lambda: not AGENT.leftovers())
+        self.assertEqual(["run", "delete"], calls())
+
     def test_containers_survive_a_restart_and_orphans_are_removed(self):
         wait = "until [ -e go ]; do sleep 0.02; done; exit 3"
         tasks = [AGENT.launch(wait, container=mesos(BUSYBOX)) for _ in range(2)]

@@ -111,7 +111,7 @@ class SingleAgent:
         self._agent_id = get_json(self.address, "/state")["id"]
         self.framework.subscribe()
 
-    def start_agent(self) -> None:
+    def start_agent(self, *more_flags: str) -> None:
         self.agent.start(
             [
                 str(self.folder / "mesos-agent"),
@@ -127,6 +127,7 @@ class SingleAgent:
                 "--executor_reregistration_timeout=15secs",
                 "--executor_shutdown_grace_period=500ms",
                 *self._flags,
+                *more_flags,
             ]
         )
 
