@@ -1,4 +1,4 @@
-"""Logs and exec at each step of an upgrade from a release without tickets."""
+"""Upgrades a secured cluster of commit 6e3436c6, one program at a time."""
 import json
 import subprocess
 
@@ -53,3 +53,62 @@ class UpgradeTest(SecuredClusterTest):
                 "Authorization": "Bearer " + ticket}).status, status)
         self.replace(cluster.agents[0], PROGRAMS, cluster.start_agent)
         self.replace(cluster.masters[0], self.SERVERS, cluster.start_master)
+
+
+class RollingUpgradeTest(SecuredClusterTest):
+    MASTERS = 3
+    FRAMEWORKS = ("marathon", "chronos")
+    SERVERS = UpgradeTest.SERVERS
+
+    def try_mesos(self, *arguments, stdin=""):
+        return subprocess.run(
+            [self.cluster.bin / "mesos", *arguments], input=stdin, text=True,
+            capture_output=True, timeout=180,
+            env={**self.login, "MESOS_MASTER": self.layout.url})
+
+    def mesos(self, *arguments, stdin=""):
+        done = self.try_mesos(*arguments, stdin=stdin)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def await_health(self):
+        await_true("the cluster is healthy", lambda: all(
+            not self.try_mesos(command).returncode
+            for command in ("status", "apps", "jobs")))
+
+    def test_tasks_apps_jobs_volumes_tokens_and_secrets_are_kept(self):
+        self.login = self.client_environment()
+        self.await_health()
+        self.mesos("secret", "set", "db/key", stdin="hush")
+        self.mesos("deploy", "-", stdin=json.dumps([
+            {"name": "tick", "command": "true", "schedule": "R0//P1D"},
+            {"id": "/db/store", "role": "db", "cpus": 0.1,
+             "cmd": "echo $KEY >> data/starts; exec sleep 1000",
+             "secrets": {"key": {"source": "db/key"}},
+             "env": {"KEY": {"secret": "key"}},
+             "container": {"type": "MESOS", "volumes": [
+                 {"containerPath": "data", "mode": "RW",
+                  "persistent": {"size": 8}}]}}]))
+        self.mesos("run", "tick")
+        token = self.mesos("security", "token", "create").strip()
+        del self.login["MESOS_CREDENTIAL"]
+        self.login["MESOS_TOKEN"] = token
+
+        cluster = self.cluster
+        cluster.bin = PROGRAMS
+        starts = ("exec", "/db/store", "cat", "data/starts")
+        for process in (*cluster.masters, *cluster.frameworks, *cluster.agents):
+            process.stop(30)
+            # Each of these calls skips a program that runs.
+            for index in range(self.MASTERS):
+                cluster.start_master(index)
+            for framework in cluster.frameworks:
+                framework.launch(PROGRAMS, self.layout.url)
+            cluster.start_agent(0)
+            cluster.await_agents()
+            self.await_health()
+            self.assertEqual(self.mesos(*starts), "hush\n", process.name)
+        self.mesos("restart", "/db/store")
+        self.assertEqual(self.mesos(*starts), "hush\n" * 2)
+        self.mesos("run", "tick")
+        self.assertEqual(self.mesos("history", "tick").count("succeeded"), 2)
