@@ -19,6 +19,7 @@ void DeployedMount::Read(const client::Field& in) {
 
 void DeployedApp::Read(const client::Field& in) {
   in.Required("id", id);
+  in.Required("instances", instances);
   in.Optional("container.docker.image", image);
   in.Optional(absl::StrCat("labels.", kServiceLabel), service);
   in.Optional(absl::StrCat("labels.", kOriginLabel), origin);

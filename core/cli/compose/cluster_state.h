@@ -31,6 +31,7 @@ struct DeployedMount {
 struct DeployedApp {
   std::string id;
   std::string image;
+  int64_t instances = 0;
   std::string service;  // Empty unless it comes from a Compose file.
   std::string origin;
   std::map<std::string, json::Value> env;

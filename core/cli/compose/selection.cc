@@ -49,6 +49,20 @@ std::set<std::string> ActiveProfiles(const Project& project,
   return active;
 }
 
+// `finished` is false for the services on the way to `name`.
+void CheckForCycle(const Node& services, const std::string& name,
+                   std::map<std::string, bool>& finished, Report& report) {
+  if (!finished.emplace(name, false).second) {
+    if (!finished[name])
+      report.Refuse(services[name], "the dependencies of " + name +
+                                        " form a cycle; remove one");
+    return;
+  }
+  for (const auto& [other, entry] : DependenciesOf(services[name]))
+    CheckForCycle(services, other, finished, report);
+  finished[name] = true;
+}
+
 }  // namespace
 
 std::map<std::string, const Node*> DependenciesOf(const Node& service) {
@@ -94,6 +108,9 @@ std::set<std::string> SelectServices(const Project& project,
       }
     }
   }
+  std::map<std::string, bool> finished;
+  for (const std::string& name : selected)
+    CheckForCycle(services, name, finished, report);
   return selected;
 }
 

@@ -65,6 +65,25 @@ std::vector<std::string> NamesIn(const std::string& list) {
                         absl::ByAnyChar(", "), absl::SkipEmpty());
 }
 
+bool IsTraefik(const Node& service) {
+  return Cut(BaseName(Cut(service["image"].text, "@").first), ":").first ==
+         "traefik";
+}
+
+bool ReadsDockersLabels(const Node& service) {
+  const auto has_flag = [](const Node& word) {
+    const std::string text = absl::AsciiStrToLower(word.text);
+    return absl::StrContains(text, "--providers.docker") ||
+           absl::StrContains(text, "--providers.swarm");
+  };
+  return has_flag(service["command"]) ||
+         std::ranges::any_of(service["command"].items, has_flag) ||
+         (IsTraefik(service) &&
+          std::ranges::any_of(service["volumes"].items, [](const Node& mount) {
+            return IsDockersPath(mount["source"].text);
+          }));
+}
+
 void RefuseLabel(const Field& label) {
   label.Refuse(
       "the load balancers cannot do this, and the route may be too open "
@@ -144,15 +163,9 @@ Traefik::Traefik(const Context& context) {
   for (const Field& service : context.root["services"].Members()) {
     middlewares_.merge(
         LabelsBelow(TraefikLabelsOf(service), "http.middlewares."));
-    const std::string image =
-        Cut(BaseName(Cut(service["image"].Text(), "@").first), ":").first;
-    if (image == "traefik" &&
-        std::ranges::any_of(service.node()["volumes"].items,
-                            [](const Node& mount) {
-                              return IsDockersPath(mount["source"].text);
-                            })) {
-      ReadProxy(service);
-    }
+    if (ReadsDockersLabels(service.node())) ReadProxy(service);
+    if (IsTraefik(service.node()) && !Replaces(service.key()))
+      unread_file_ = service;
   }
   if (!proxies_.empty()) return;
   entry_points_ = {{"http", false},      {"web", false},
@@ -209,11 +222,7 @@ std::string Traefik::Flag(const std::string& name) const {
   return flags_.contains(name) ? flags_.at(name) : "";
 }
 
-void Traefik::AddMiddlewares(const Field& at, const std::string& list,
-                             Route& route) const {
-  if (!at.node().unset.empty())
-    at.Refuse("the route may be too open while " + at.node().unset +
-              " is not set; set that variable");
+void Traefik::AddMiddlewares(const std::string& list, Route& route) const {
   for (const std::string& name : NamesIn(list)) {
     const Labels options = LabelsBelow(middlewares_, name + ".");
     if (options.empty()) route.undefined.push_back(name);
@@ -234,13 +243,16 @@ void Traefik::AddEntryPoint(const Field& at, const std::string& name, bool tls,
   route.http |= !tls && !entry_points_.at(name);
   route.redirected |= !Flag(prefix + "redirections.entrypoint.to").empty();
   if (!Flag(prefix + "tls.certresolver").empty()) route.labels["ACME"] = "true";
-  AddMiddlewares(at, Flag(prefix + "middlewares"), route);
+  AddMiddlewares(Flag(prefix + "middlewares"), route);
 }
 
 Traefik::Route Traefik::ReadRouter(const Labels& router) const {
   Route route;
   bool tls = false;
   for (const auto& [key, label] : router) {
+    if (!label.node().unset.empty())
+      label.Refuse("the route may be too open while " + label.node().unset +
+                   " is not set; set that variable");
     if (key == "tls.certresolver" && !label.Text().empty())
       route.labels["ACME"] = "true";
     if (key.starts_with("tls.domains"))
@@ -250,7 +262,7 @@ Traefik::Route Traefik::ReadRouter(const Labels& router) const {
         key.starts_with("tls.domains")) {
       tls |= label.Text() != "false";
     } else if (key == "middlewares") {
-      AddMiddlewares(label, label.Text(), route);
+      AddMiddlewares(label.Text(), route);
     } else if (!IsOneOf(key, {"rule", "service", "entrypoints"})) {
       RefuseLabel(label);
     }
@@ -350,9 +362,7 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
           "||; check its variables, or rewrite it");
       continue;
     }
-    if (!rule.node().unset.empty())
-      rule.Refuse("the route may be too open while " + rule.node().unset +
-                  " is not set; set that variable");
+
     Route route = ReadRouter(router);
     route.port = ReadBackend(service, LabelsBelow(labels, "http.services."),
                              router, route.labels);

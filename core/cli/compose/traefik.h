@@ -46,8 +46,7 @@ class Traefik {
   Route ReadRouter(const Labels& router) const;
   void AddEntryPoint(const Field& at, const std::string& name, bool tls,
                      Route& route) const;
-  void AddMiddlewares(const Field& at, const std::string& list,
-                      Route& route) const;
+  void AddMiddlewares(const std::string& list, Route& route) const;
   static void AddRoute(const Field& rule, const HostAndPath& place,
                        std::vector<Route> routers, App& app);
 

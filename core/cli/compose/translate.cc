@@ -14,6 +14,7 @@
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/networking.h"
+#include "core/cli/compose/orphans.h"
 #include "core/cli/compose/process.h"
 #include "core/cli/compose/scheduling.h"
 #include "core/cli/compose/selection.h"
@@ -63,7 +64,7 @@ class Translator {
     if (context_.result.apps.empty() && report_.ok())
       root["services"].Refuse(
           "no service is left to deploy; add one, or name a --compose-profile");
-    PlanDeletions();
+    PlanDeletions(context_, traefik_);
   }
 
  private:
@@ -202,70 +203,6 @@ class Translator {
         if (!is_new)
           field.Refuse(absl::StrCat(claim, " is also published by ",
                                     owner->second, "; change one of them"));
-      }
-    }
-  }
-
-  // A step that its service no longer has is always deleted.
-  bool Keeps(const DeployedApp& app) const {
-    if (app.service.empty() ||
-        (ids_.contains(app.id) && !traefik_.Replaces(app.service)))
-      return true;
-    const Field services = context_.root["services"];
-    if (services.node().members.contains(app.service) &&
-        !traefik_.Replaces(app.service))
-      return !context_.project.selected.contains(app.service);
-    CheckRename(app);
-    if (context_.options.remove_orphans) return false;
-    services.Warn(app.id +
-                  " is not among them, and keeps running; --remove-orphans "
-                  "deletes it, and keeps its volumes");
-    return true;
-  }
-
-  void PlanDeletions() {
-    json::Value::Array apps = context_.result.apps;
-    bool deletes = false;
-    for (const DeployedApp& app : context_.options.cluster.project.apps) {
-      if (std::ranges::any_of(apps, [&](const json::Value& each) {
-            return each["id"].AsString() == app.id;
-          }))
-        continue;
-      if (!Keeps(app)) {
-        deletes = true;
-        continue;
-      }
-      json::Value::Object stored = app.source.members();
-      stored.erase("version");
-      apps.emplace_back(std::move(stored));
-    }
-    if (deletes)
-      context_.result.group =
-          Object({{"id", context_.group()}, {"apps", apps}}).value;
-  }
-
-  // A renamed database must not start beside its former self. Marathon stops
-  // the writer of a named volume first, if it is deleted in the same
-  // deployment.
-  void CheckRename(const DeployedApp& orphan) const {
-    for (const json::Value& value : context_.result.apps) {
-      const auto app = client::As<DeployedApp>(value);
-      if (context_.options.cluster.project.Find(app.id) != nullptr) continue;
-      for (const DeployedMount& mount : orphan.mounts) {
-        if (mount.mode != "RW" ||
-            std::ranges::count(app.mounts, mount.source,
-                               &DeployedMount::source) == 0)
-          continue;
-        const bool is_named = mount.provider == "local";
-        if (is_named ? context_.options.remove_orphans
-                     : IsSystemPath(mount.source))
-          continue;
-        context_.service(app.service)
-            .Refuse(absl::StrCat(
-                "would use ", mount.source, " beside ", orphan.id,
-                ", which is no longer in the files; ",
-                is_named ? "add --remove-orphans" : "run 'mesos delete'",
-                " to stop that first"));
       }
     }
   }

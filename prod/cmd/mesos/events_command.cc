@@ -107,7 +107,8 @@ void ShowEvents(Session& session) {
   session.AddFlag(&limit, "limit");
   session.AddFlag(&tasks, "tasks");
   const std::vector<std::string> words = session.Parse({kEventsUsage, 0, 1});
-  const std::string name = words.empty() ? "" : words.front();
+  const std::string name =
+      words.empty() ? "" : ExpandServiceName(session, words.front());
   if (limit == 0 || limit > kMaxEventLines)
     session.FailUsage(absl::StrCat("--limit is from 1 to ", kMaxEventLines));
   std::string parameters =
@@ -143,7 +144,8 @@ void ShowEvents(Session& session) {
 
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
     Session& session, const std::string& name) {
-  MergedHistory all = FetchHistory(session, name, "&tasks=true");
+  MergedHistory all =
+      FetchHistory(session, ExpandServiceName(session, name), "&tasks=true");
   if (!all.error.ok()) return all.error;
   if (all.events.empty()) {
     return absl::NotFoundError(cli::Printable(absl::StrCat(

@@ -108,6 +108,15 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
   return found;
 }
 
+std::string ExpandServiceName(Session& session, const std::string& word) {
+  const std::string id = IdOfService(word);
+  if (id.empty()) return word;
+  const auto found = FindWorkload(session, word);
+  if (absl::IsInvalidArgument(found.status()))
+    session.Fail(found.status().message());
+  return found.ok() && found->id == id ? id : word;
+}
+
 cli::Workload FindApp(Session& session, const std::string& word) {
   if (!cli::MayBeApp(word)) {
     session.Fail(
@@ -149,15 +158,9 @@ absl::StatusOr<json::Value> FetchTasks(Session& session,
 absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
                                                const cli::State& state,
                                                const cli::TaskQuery& query) {
-  if (const std::string id = IdOfService(query.task); !id.empty()) {
-    const auto service = FindWorkload(session, query.task);
-    if (absl::IsInvalidArgument(service.status())) return service.status();
-    cli::TaskQuery named = query;
-    named.task = id;
-    if (service.ok() && service->id == id)
-      return cli::SelectTasks(state, named);
-  }
-  absl::StatusOr<cli::Selection> selection = cli::SelectTasks(state, query);
+  cli::TaskQuery named = query;
+  named.task = ExpandServiceName(session, query.task);
+  absl::StatusOr<cli::Selection> selection = cli::SelectTasks(state, named);
   if (!selection.ok() || !selection->owner.empty() ||
       selection->tasks.front().id == query.task || !query.framework.empty()) {
     return selection;

@@ -20,6 +20,10 @@ namespace quorate::prod {
 absl::StatusOr<cli::Workload> FindWorkload(Session& session,
                                            const std::string& word);
 
+// The id of the Compose service that `word` names, or else `word`. Fails if it
+// also names another app or a job.
+std::string ExpandServiceName(Session& session, const std::string& word);
+
 // These fail unless there is such an app or pod, or such a job.
 cli::Workload FindApp(Session& session, const std::string& word);
 cli::Workload FindJob(Session& session, const std::string& word);

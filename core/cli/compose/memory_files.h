@@ -1,0 +1,38 @@
+// Files in memory, for tests.
+
+#ifndef QUORATE_CORE_CLI_COMPOSE_MEMORY_FILES_H_
+#define QUORATE_CORE_CLI_COMPOSE_MEMORY_FILES_H_
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/cli/compose/project.h"
+
+namespace quorate::cli::compose {
+
+class MemoryFiles : public Files {
+ public:
+  std::string& operator[](const std::string& path) { return contents_[path]; }
+  void Remove(const std::string& path) { contents_.erase(path); }
+
+  Kind KindOf(const std::string& path) const override {
+    if (contents_.contains(path)) return Kind::kFile;
+    const auto next = contents_.lower_bound(path + "/");
+    const bool has_files =
+        next != contents_.end() && next->first.starts_with(path + "/");
+    return has_files ? Kind::kDirectory : Kind::kMissing;
+  }
+
+  absl::StatusOr<std::string> Read(const std::string& path) const override {
+    if (!contents_.contains(path)) return absl::NotFoundError("no such file");
+    return contents_.at(path);
+  }
+
+ private:
+  std::map<std::string, std::string> contents_;
+};
+
+}  // namespace quorate::cli::compose
+
+#endif  // QUORATE_CORE_CLI_COMPOSE_MEMORY_FILES_H_

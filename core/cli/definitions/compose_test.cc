@@ -1,0 +1,374 @@
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/cli/compose/memory_files.h"
+#include "core/cli/compose/translate.h"
+#include "core/json/copy.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+class ComposeTest : public testing::Test {
+ protected:
+  // Returns the errors.
+  std::string Read(const std::string& yaml) {
+    files_["/shop/compose.yaml"] = yaml;
+    Report report;
+    const Project project = LoadProject(load_, files_, report);
+    result_ = report.ok() ? Translate(project, files_, options_, report)
+                          : Translation();
+    warnings_ = absl::StrJoin(report.warnings(), "\n");
+    return absl::StrJoin(report.errors(), "\n");
+  }
+
+  // The service web, with further keys in YAML's flow style.
+  std::string Web(const std::string& keys, const std::string& rest = "") {
+    return Read(
+        absl::StrCat("services:\n  web: {image: i, ", keys, "}\n", rest));
+  }
+
+  std::string Routed(const std::string& labels, const std::string& rest = "") {
+    return Web(absl::StrReplaceAll("expose: [80], labels: {" + labels + "}",
+                                   {{"R.", "traefik.http.routers."},
+                                    {"M.", "traefik.http.middlewares."}}),
+               rest);
+  }
+
+  // The JSON at a path such as "web.container.volumes.0", without its quotes.
+  std::string At(const std::string& path) const {
+    const std::vector<std::string> keys = absl::StrSplit(path, '.');
+    for (const json::Value& app : result_.apps) {
+      if (app["id"].AsString() != "/shop/" + keys[0]) continue;
+      const json::Value* value = &app;
+      for (size_t i = 1; i < keys.size(); ++i)
+        value = value->is_array() ? &(*value)[std::stoul(keys[i])]
+                                  : &(*value)[keys[i]];
+      if (value->is_string()) return std::string(value->AsString());
+      return absl::StrReplaceAll(json::ToText(*value), {{"\"", ""}});
+    }
+    return "no app";
+  }
+
+  // Makes the last result the state of the cluster.
+  void Deploy() {
+    options_.cluster.project.apps.clear();
+    options_.cluster.volumes.emplace();
+    for (const json::Value& value : result_.apps) {
+      auto app = client::As<DeployedApp>(value);
+      for (DeployedMount& mount : app.mounts) {
+        if (mount.source.starts_with("/shop/")) mount.provider = "local";
+        options_.cluster.volumes->insert(mount.source);
+      }
+      for (const json::Value& file : value["files"].items())
+        app.mounts.push_back(
+            {.target = std::string(file["containerPath"].AsString()),
+             .provider = "files"});
+      options_.cluster.project.apps.push_back(app);
+    }
+  }
+
+  MemoryFiles files_;
+  LoadOptions load_ = {.files = {"/shop/compose.yaml"},
+                       .working_directory = "/shop"};
+  TranslateOptions options_ = {.origin = "desk:/shop"};
+  Translation result_;
+  std::string warnings_;
+};
+
+#define EXPECT_HAS(text, part) \
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, part, text)
+
+TEST_F(ComposeTest, ReplacesVariables) {
+  load_.environment = {{"A", "shell"}, {"E", ""}};
+  files_["/shop/.env"] =
+      "\xEF\xBB\xBF"
+      "A=file\r\nexport B = $A x # note\nC='$A\n'\nD=\"\\$A\\n\" # note\n";
+  ASSERT_EQ(
+      Web(R"(command: [$B, $C, $D, $$A, "${E:-${A}}", "${E-x}", "${E+y}${E:+z}", $U, $1])"),
+      "");
+  EXPECT_EQ(At("web.args"), R"([shell x,$A\n,$A\n,$A,shell,,y,,$1])");
+  EXPECT_HAS(warnings_, "compose.yaml:2: the variable U is not set");
+  EXPECT_HAS(Web("user: '${E:?who}'"),
+             "compose.yaml:2: the variable E is required (who)");
+  EXPECT_HAS(Web("user: '${A'"), "is not closed");
+  files_["/shop/.env"] = "A='1\n'\nB=\"2\n";
+  EXPECT_HAS(Web(""), ".env:3: the quote is not closed");
+}
+
+TEST_F(ComposeTest, EnvironmentOverridesEnvFile) {
+  load_.environment = {{"C", "3"}};
+  files_["/shop/e"] = "A=0\nB=2";
+  ASSERT_EQ(Web("environment: [A=1, C, D], env_file: [e, {path: x, required: "
+                "false}]"),
+            "");
+  EXPECT_EQ(At("web.env"), "{A:1,B:2,C:3}");
+  EXPECT_HAS(Web("env_file: x"), "compose.yaml:2: cannot read x");
+}
+
+TEST_F(ComposeTest, MergesExtendsAndIncludes) {
+  files_["/shop/lib/base.yaml"] =
+      "services: {base: {volumes: ['./c:/c:ro'], environment: [A=1, B=1]}}";
+  files_["/shop/lib/c"] = "";
+  files_["/shop/db/.env"] = "TAG=16";
+  files_["/shop/db/db.yaml"] = "services: {db: {image: db:$TAG}}";
+  files_["/shop/prod.yaml"] =
+      "services: {web: {command: [b], ports: !override ['81:80'], user: !reset "
+      "null, environment: {B: 2}}}";
+  load_.files.emplace_back("/shop/prod.yaml");
+  ASSERT_EQ(Web("extends: {file: lib/base.yaml, service: base}, command: [a], "
+                "user: u, ports: ['80:80']",
+                "include: [db/db.yaml]"),
+            "");
+  EXPECT_EQ(At("web.env") + At("web.args") + At("web.container.docker"),
+            "{A:1,B:2}[b]{image:i}");
+  EXPECT_EQ(At("web.container.portMappings.0.servicePort"), "81");
+  EXPECT_EQ(At("web.files.0.source"), "/shop/lib/c");
+  EXPECT_EQ(At("db.container.docker.image"), "db:16");
+}
+
+TEST_F(ComposeTest, HasLimits) {
+  EXPECT_HAS(Web("extends: web"), "cycle");
+  EXPECT_HAS(Web("", "include: [compose.yaml, compose.yaml]"), "cycle");
+  EXPECT_HAS(Web("", std::string(1 << 20, '#')), "1 MiB");
+  EXPECT_HAS(Web("ports: [1-300]"), "256 ports");
+  for (int i = 0; i < 40; ++i) files_["/shop/.env"] += "A=x$A$A\n";
+  EXPECT_HAS(Web(""), "16 MiB");
+}
+
+TEST_F(ComposeTest, ReportsEachKeyThatItDoesNotHonour) {
+  EXPECT_EQ(Web("x-note: 1,\n    enviroment: {}"),
+            "compose.yaml:3: services.web.enviroment: is unknown; did you mean "
+            "'environment'?");
+  EXPECT_HAS(Web("ports: [{target: 1, hostip: 127.0.0.1}]"),
+             "did you mean 'host_ip'");
+  EXPECT_HAS(Web("", "volume: {}"), "did you mean 'volumes'");
+  EXPECT_HAS(Web("", "networks: {default: {interal: true}}"),
+             "did you mean 'internal'");
+  EXPECT_HAS(Web("volumes_from: [a]"), "mount the same named volume");
+  EXPECT_HAS(Web("volumes: ['/var/run/docker.sock:/s']"), "Docker daemon");
+  EXPECT_HAS(Web("cap_add: [FLY]"), "services.web.cap_add: ");
+  EXPECT_HAS(Web("depends_on: [db]", "  db: {image: i, depends_on: [web]}"),
+             "cycle");
+  EXPECT_EQ(Web("cpuset: 1"), "");
+  EXPECT_HAS(warnings_,
+             "compose.yaml:2: services.web.cpuset: has no effect; set");
+}
+
+TEST_F(ComposeTest, TranslatesTheProcess) {
+  ASSERT_EQ(
+      Web(R"(entrypoint: sh -c, command: "'a b' c\\ d", mem_limit: 1g, hostname: "w{{ .Task.Slot }}",
+    healthcheck: {test: [CMD, ok], interval: 1m30s}, deploy: {replicas: 3})"),
+      "");
+  EXPECT_EQ(At("web.args"), "[-c,a b,c d]");
+  EXPECT_EQ(At("web.container.docker.parameters"),
+            "[{key:entrypoint,value:sh},{key:hostname,value:w{{.Task.Slot}}}]");
+  EXPECT_EQ(At("web.labels.QUORATE_INDEXED"), "true");
+  EXPECT_EQ(At("web.resourceLimits"), "{cpus:unlimited,mem:1024}");
+  EXPECT_EQ(At("web.healthChecks.0.command") +
+                At("web.healthChecks.0.intervalSeconds"),
+            "{argv:[ok]}90");
+  EXPECT_EQ(At("web.upgradeStrategy"),
+            "{maximumOverCapacity:0,minimumHealthCapacity:0.666}");
+}
+
+TEST_F(ComposeTest, StepsPrecedeTheirService) {
+  ASSERT_EQ(Web("ports: [80], pre_start: [{command: warm}], depends_on: "
+                "{Set_up: {condition: service_completed_successfully}}",
+                "  Set_up: {image: i}"),
+            "");
+  EXPECT_EQ(At("set-up.labels.QUORATE_MODE"), "once");
+  EXPECT_EQ(At("set-up.networks.0.labels.aliases"), "Set_up");
+  EXPECT_EQ(At("web-pre-start-1.dependencies") +
+                At("web-pre-start-1.container.portMappings"),
+            "[/shop/set-up][]");
+  EXPECT_EQ(At("web.dependencies"), "[/shop/web-pre-start-1]");
+  Deploy();
+  ASSERT_EQ(Web("", "  Set_up: {image: i}"), "");
+  EXPECT_EQ(result_.group["apps"].items().size(), 2);
+}
+
+TEST_F(ComposeTest, OpensNoPortWiderThanTheFileSays) {
+  ASSERT_EQ(Web("expose: [9], ports: ['127.0.0.1:81:80', "
+                "'127.0.0.1:53:53/udp', '[::1]:82:80']"),
+            "");
+  EXPECT_EQ(At("web.labels.HAPROXY_0_BIND_ADDR"), "127.0.0.1");
+  EXPECT_EQ(At("web.container.portMappings.1.hostPort"), "null");
+  EXPECT_EQ(At("web.labels.HAPROXY_2_ENABLED"), "false");
+  EXPECT_EQ(At("web.container.portMappings.3"), "null");
+  EXPECT_HAS(Web("ports: ['$IP:81:80']"), "open on all addresses");
+  EXPECT_HAS(Web("", "networks: {default: {internal: true}}"),
+             "could reach the outside");
+  EXPECT_HAS(Web("ports: ['81:80']", "  db: {image: i, ports: ['81:81']}"),
+             "also published by db");
+  options_.cluster.host_ports.emplace().emplace(31000, 32000);
+  EXPECT_HAS(Web("ports: ['53:53/udp']"), "no agent offers");
+}
+
+TEST_F(ComposeTest, TranslatesTraefiksRoutes) {
+  ASSERT_EQ(Routed("R.a.rule: '(Host(`a.test`) || Host(`b.test`)) && "
+                   "PathPrefix(`/v1`)', R.a.tls.certresolver: le, "
+                   "R.a.middlewares: lan@docker, "
+                   "M.lan.ipAllowList.sourceRange: 10.0.0.0/8"),
+            "");
+  EXPECT_HAS(At("web.labels"),
+             "HAPROXY_1_ACME:true,HAPROXY_1_BACKEND_NETWORK_ALLOWED_ACL:10.0.0."
+             "0/8,HAPROXY_1_PATH:/v1,"
+             "HAPROXY_1_PORT:none,HAPROXY_1_REDIRECT_TO_HTTPS:true,HAPROXY_1_"
+             "VHOST:b.test");
+  ASSERT_EQ(Routed("traefik.enable: false, R.a.rule: Host(`a.test`)"), "");
+  EXPECT_EQ(At("web.labels.HAPROXY_GROUP"), "null");
+}
+
+TEST_F(ComposeTest, OpensNoRouteWiderThanTraefik) {
+  const std::string rule = "R.a.rule: Host(`a.test`)";
+  for (const char* more :
+       {" && Method(`GET`)", " && !PathPrefix(`/admin`)",
+        " && PathPrefix(`/$P`)", " || PathPrefix(`/a`)",
+        ", R.a.middlewares: sso@file", ", R.a.middlewares: $M",
+        ", R.a.entrypoints: vpn", ", R.a.entrypoints: $E",
+        ", R.a.tls.options: mtls",
+        ", R.a.middlewares: m, M.m.basicauth.users: u",
+        ", R.a.middlewares: m, M.m.ipallowlist.sourcerange: ''",
+        ", traefik.tcp.routers.a.rule: x"}) {
+    EXPECT_HAS(Routed(rule + more), "compose.yaml:2: services.web") << more;
+  }
+  const std::string proxy =
+      "  proxy: {image: 'traefik:3', volumes: ['/run/docker.sock:/s'], "
+      "command: ['--entrypoints.web.address=:80'";
+  EXPECT_EQ(Routed(rule, proxy + "], ports: ['80:80']}"), "");
+  EXPECT_EQ(At("proxy") + At("web.labels.HAPROXY_0_VHOST"), "no appa.test");
+  EXPECT_HAS(Routed(rule, proxy + "], ports: ['127.0.0.1:80:80']}"),
+             "entry point");
+  EXPECT_HAS(
+      Routed(
+          rule,
+          proxy +
+              ", --entrypoints.web.http.middlewares=sso], ports: ['80:80']}"),
+      "'sso'");
+  EXPECT_HAS(Routed(rule,
+                    "  proxy: {image: traefik, ports: ['127.0.0.1:81:80'], "
+                    "command: '--providers.docker.endpoint=tcp://s:1'}"),
+             "entry point");
+  EXPECT_HAS(
+      Routed(rule,
+             "  proxy: {build: ., image: mine, command: --providers.docker}"),
+      "entry point");
+}
+
+// Data is stored under these names.
+TEST_F(ComposeTest, VolumesKeepTheirNames) {
+  ASSERT_EQ(Web("volumes: ['pg_data:/a', 'old:/b', './data:/c', /d, '~/x:/e', "
+                "'/srv/x:/f']",
+                "volumes: {pg_data: , old: {name: blog_db}}"),
+            "");
+  std::vector<std::string> names;
+  for (const DeployedMount& mount :
+       client::As<DeployedApp>(result_.apps[0]).mounts)
+    names.push_back(mount.source);
+  EXPECT_EQ(absl::StrJoin(names, " "),
+            "/shop/pg_data /blog/db /shop/local.d/data /shop/web/d-4823e769 "
+            "/shop/home.d/x /srv/x /shop/host.anchor");
+}
+
+TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
+  files_["/shop/conf/a"] = "";
+  const std::string mounts = "volumes: ['./data:/data', './conf:/conf']";
+  ASSERT_EQ(Web(mounts), "");
+  EXPECT_EQ(At("web.files"), "[{containerPath:/conf,source:/shop/conf}]");
+  const std::string first = At("web");
+  Deploy();
+  files_["/shop/data/from-a-local-run"] = "";
+  ASSERT_EQ(Web(mounts), "");
+  EXPECT_EQ(At("web"), first);
+  files_.Remove("/shop/conf/a");
+  EXPECT_HAS(Web(mounts), "was uploaded before");
+}
+
+TEST_F(ComposeTest, AMissingEnvFileChangesNothing) {
+  files_["/shop/.env"] = "DIR=./pg\nPASSWORD=p";
+  const std::string keys =
+      "volumes: ['${DIR:-./data}:/data'], environment: [P=$PASSWORD]";
+  ASSERT_EQ(Web(keys), "");
+  Deploy();
+  files_.Remove("/shop/.env");
+  EXPECT_HAS(Web(keys), "keeps /data in /shop/local.d/pg");
+  EXPECT_HAS(Web(keys), "would lose its deployed value");
+  EXPECT_HAS(Web("volumes: ['$DIR/db:/data']"), "DIR is not set");
+  options_.replace_volumes = true;
+  load_.environment["PASSWORD"] = "";
+  EXPECT_EQ(Web(keys), "");
+}
+
+TEST_F(ComposeTest, ASelectionDeletesNothing) {
+  const std::string others =
+      "  db: {image: i}\n  tool: {image: i, profiles: [debug]}\n";
+  load_.profiles = {"debug"};
+  ASSERT_EQ(Web("depends_on: [db]", others + "  old: {image: i}"), "");
+  const std::string first = At("web");
+  Deploy();
+  load_.profiles = {};
+  load_.services = {"web"};
+  load_.with_dependencies = false;
+  ASSERT_EQ(Web("depends_on: [db]", others), "");
+  EXPECT_EQ(At("web") + At("db"), first + "no app");
+  EXPECT_TRUE(result_.group.is_null());
+  EXPECT_HAS(warnings_, "/shop/old is not among them");
+  options_.remove_orphans = true;
+  ASSERT_EQ(Web("depends_on: [db]", others), "");
+  EXPECT_EQ(result_.group["apps"].items().size(), 3);
+  EXPECT_FALSE(absl::StrContains(json::ToText(result_.group), "/shop/old"));
+}
+
+TEST_F(ComposeTest, ARenamedServiceDoesNotWriteBesideItself) {
+  ASSERT_EQ(Read("services: {db: {image: i, volumes: ['./d:/d']}}"), "");
+  Deploy();
+  EXPECT_HAS(Web("volumes: ['./d:/d']"), "add --remove-orphans");
+  const std::string inactive =
+      "  db: {image: i, profiles: [cpu], volumes: ['./d:/d']}";
+  EXPECT_HAS(Web("profiles: [gpu], volumes: ['./d:/d']", inactive),
+             "no service is left");
+  load_.profiles = {"gpu"};
+  EXPECT_HAS(Web("profiles: [gpu], volumes: ['./d:/d']", inactive),
+             "mesos stop /shop/db");
+  options_.remove_orphans = true;
+  EXPECT_EQ(Web("volumes: ['./d:/d']"), "");
+}
+
+TEST_F(ComposeTest, AnotherDirectoryMustNameTheProject) {
+  ASSERT_EQ(Web(""), "");
+  const std::string first = At("web");
+  Deploy();
+  options_.origin = "desk:/other/shop";
+  EXPECT_HAS(Web(""), "was deployed from desk:/shop");
+  EXPECT_EQ(Web("", "name: shop"), "");
+  EXPECT_EQ(At("web"), first);
+}
+
+TEST_F(ComposeTest, ASecretIsStoredUnderANameForItsValue) {
+  std::set<std::string> names;
+  for (const char* value : {"sesame", "sesame", "other"}) {
+    files_["/shop/key"] = value;
+    ASSERT_EQ(Web("secrets: [{source: key, mode: 0440, uid: 7}]",
+                  "secrets: {key: {file: key}}"),
+              "");
+    names.insert(At("web.secrets.secret0.source"));
+    EXPECT_EQ(result_.secrets[At("web.secrets.secret0.source")], value);
+    EXPECT_FALSE(absl::StrContains(At("web"), value));
+  }
+  EXPECT_EQ(names.size(), 2);
+  EXPECT_EQ(At("web.files"),
+            "[{containerPath:/run/secrets/"
+            "key,gid:0,mode:0440,secret:secret0,uid:7}]");
+}
+
+}  // namespace
+
+}  // namespace quorate::cli::compose

@@ -1,0 +1,158 @@
+"""Compose files, with real containers, HAProxy, buildah and a registry."""
+
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+from prod.e2e.cluster_network.fixture import NetworkCluster
+from prod.e2e.cluster_network import network_test
+from prod.e2e.harness.harness import await_true
+from prod.e2e.images.registry import Registry, busybox_layer
+from prod.local import http_client
+
+setUpModule = network_test.setUpModule
+
+# The registry is on the loopback interface of one agent.
+COMMON = """x-common: &common
+  image: $IMAGE
+  stop_grace_period: 1s
+  init: true
+  deploy:
+    placement: {constraints: [node.hostname == $AGENT]}
+    labels: {QUORATE_DEPLOY_MIN_UPTIME_SECONDS: 1, QUORATE_DRAIN_SECONDS: 0}
+services:
+"""
+DB = """  %s:
+    <<: *common
+    command: sh -c 'echo $$WORD | tee -a /data/log; exec httpd -f -h /data'
+    environment: [WORD=$WORD]
+    volumes: ["./data:/data"]
+    healthcheck: {test: [CMD, wget, -qO-, 127.0.0.1/log], interval: 1s,
+                  start_period: 1m}
+"""
+WEB = """  web:
+    <<: *common
+    command: httpd -f -h /www
+    pre_start: [{command: wget -qO- my_db/log}]
+    depends_on: {my_db: {condition: service_healthy}}
+    volumes: ["./www:/www", /www/cache, "$SHARED:/host"]
+    secrets: [key]
+    ports: ["8081:80", "127.0.0.1:8082:80"]
+    labels:
+      traefik.http.routers.a.rule: Host(`shop.test`) && PathPrefix(`/page`)
+secrets: {key: {environment: WORD}}
+"""
+TOOL = """  tool:
+    <<: *common
+    command: sleep 600
+    tty: true
+    network_mode: none
+    profiles: [debug]
+"""
+
+
+class ComposeTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        os.environ["MESOS_CONTAINERIZERS"] = "mesos,docker"
+        cls.net = net = NetworkCluster(cls.addClassCleanup)
+        with network_test.inside(net.agents[0].host):
+            cls.registry = Registry(net.folder / "registry")
+            cls.addClassCleanup(cls.registry.stop)
+            image = cls.registry.push("busybox", [busybox_layer()])
+        net.start("marathon-haproxy", f"--marathon={net.ip}:8080")
+        storage = net.folder / "storage.conf"
+        storage.write_text(
+            f'[storage]\ndriver="vfs"\ngraphroot="{net.folder}/graph"\n'
+            f'runroot="{net.folder}/runroot"\n')
+        cls.environment = {
+            **os.environ, "IMAGE": image, "AGENT": net.ip,
+            "SHARED": str(net.folder / "shared"),
+            "CONTAINERS_STORAGE_CONF": str(storage)}
+
+    def enter(self, name, services):
+        self.folder = self.net.folder / name
+        self.write(".env", "WORD=one")
+        self.write("compose.yaml", COMMON + services)
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def mesos(self, line, status=0):
+        verb, *words = line.split()
+        result = subprocess.run(
+            self.net.agents[0].host.argv(self.net.mesos(verb) + words),
+            cwd=self.folder, env=self.environment, text=True, timeout=120,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT)
+        self.assertEqual(result.returncode, status, result.stdout)
+        return result.stdout
+
+    def get(self, port, path="/page", ip=None):
+        return http_client.try_request(
+            (ip or self.net.ip, port), "GET", path,
+            headers={"Host": "shop.test"})
+
+    def test_a_stack_serves_what_its_file_says(self):
+        self.enter("shop", DB % "my_db" + WEB)
+        self.write("www/page", "hello")
+        self.write("www/private", "no")
+        self.mesos("deploy compose.yaml")
+        for port in (80, 8081):
+            await_true("it is served", lambda: self.get(port).body == b"hello")
+        self.assertNotEqual(self.get(80, "/private").status, 200)
+        with network_test.inside(self.net.agents[0].host):
+            await_true("loopback is served",
+                       lambda: self.get(8082, ip="127.0.0.1").status == 200)
+        self.assertFalse(self.get(8082).status)
+        self.assertIn("one", self.mesos("exec web cat /run/secrets/key"))
+        await_true("it has logged", lambda: "one" in self.mesos("logs my_db"))
+        for verb in ("show", "why", "events"):
+            self.assertIn("/shop/my-db", self.mesos(verb + " my_db"))
+        again = json.loads(self.mesos("deploy --json .").splitlines()[-1])
+        self.assertEqual(again["message"], "nothing to change")
+
+    def test_everyday_habits_keep_the_data(self):
+        self.enter("blog", DB % "db" + TOOL)
+        self.mesos("deploy --compose-profile debug .")
+        tool = self.net.tasks("/blog/tool")[0]["id"]
+        self.assertIn("nothing to change",
+                      self.mesos("deploy --service=db --remove-orphans ."))
+        (self.folder / ".env").unlink()
+        self.assertIn("restore .env", self.mesos("deploy .", 1))
+        self.enter("other/blog", DB % "sql" + TOOL)
+        self.assertIn("--project=blog", self.mesos("deploy .", 1))
+        self.assertIn("beside /blog/db",
+                      self.mesos("deploy --project=blog .", 1))
+        self.write(".env", "WORD=two")
+        self.mesos("deploy --project=blog --remove-orphans .")
+        self.assertEqual(self.net.tasks("/blog/tool")[0]["id"], tool)
+        self.mesos("delete --group blog")
+        self.write("data/local", "from a run on this machine")
+        self.mesos("deploy .")
+        self.assertIn("one\ntwo\ntwo\n", self.mesos("exec sql cat /data/log"))
+
+    def test_an_image_is_built_pushed_and_deployed_by_its_digest(self):
+        self.enter("made", "  app: {<<: *common, build: {args: [WORD]}}\n")
+        shutil.copy("/bin/busybox", self.folder)
+        self.write("Dockerfile", "FROM scratch\nCOPY busybox /\nARG WORD\n"
+                   'ENV BUILT=$WORD\nCMD ["/busybox", "sleep", "600"]\n')
+        deploy = f"deploy . --registry={self.registry.address} --builder="
+        self.mesos(deploy + "buildah")
+        self.assertIn("BUILT=one", self.mesos("exec app /busybox env"))
+        app = self.net.call("GET", "/v2/apps/made/app")["app"]
+        digest = app["container"]["docker"]["image"].split("@")[1]
+        self.assertIn("nothing to change", self.mesos(deploy + "buildah"))
+        # A stand-in that prints the last line of `docker push`.
+        self.write("docker", f"#!/bin/sh\necho latest: digest: {digest} size: 1")
+        (self.folder / "docker").chmod(0o755)
+        self.assertIn("nothing to change", self.mesos(deploy + "./docker"))
+        self.write("Dockerfile", "FROM scratch\nCOPY absent /\n")
+        self.assertIn("absent", self.mesos(deploy + "buildah", 1))
+
+
+if __name__ == "__main__":
+    unittest.main()
