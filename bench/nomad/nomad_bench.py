@@ -29,17 +29,18 @@ from prod.local import processes
 
 PATIENCE_SECONDS = 180
 SAMPLES = 5  # Of each latency, in each round.
-# Before each sample. Marathon asks for offers at most every 250 ms, so a
-# shorter pause would measure the rest of that interval.
-PAUSE_SECONDS = 0.5
+PAUSE_SECONDS = 0.5  # Before each sample that is not back to back.
+BACK_TO_BACK_SAMPLES = 20
 MAX_INSTANCES = 1000
 RATE_TASKS = 200
 
 # The label, the unit, and the units in a measured value of 1.
 ROWS = {
     "post": ("post an app, until its process runs", "ms", 1e3),
+    "post-again": ("post apps back to back, each", "ms", 1e3),
     "scale": ("scale from 0 to {instances}", "s", 1),
     "replace": ("replace a killed task", "ms", 1e3),
+    "replace-again": ("replace killed tasks back to back, each", "ms", 1e3),
     "task-memory": ("memory beside each idle task", "MiB", 2**-20),
     "idle-memory": ("memory of the idle daemons", "MiB", 2**-20),
     "start": ("start of the daemons, until the first task runs", "s", 1),
@@ -55,6 +56,7 @@ class Round:
                  programs: pathlib.Path) -> None:
         folder = pathlib.Path(
             stack.enter_context(tempfile.TemporaryDirectory()))
+        stack.callback(sandbox.unmount_below, folder)
         stack.callback(sandbox.end_processes)
         self._system = kind(programs, folder)
         path = folder / "started"
@@ -105,6 +107,10 @@ class Round:
                 time.sleep(0.005)
 
         seconds, [pid] = self._time(start_and_post)
+        cgroups = {pathlib.Path(f"/proc/{each}/cgroup").read_text()
+                   for each in (pid, "self")}
+        if os.getuid() == 0 and len(cgroups) == 1:
+            sys.exit(f"{self._system.name} has given its task no cgroup")
         self._delete("first", pid)
         return seconds
 
@@ -117,14 +123,22 @@ class Round:
             self._delete(f"app{number}", pid)
         return statistics.median(samples)
 
-    def replace(self) -> float:
-        _, [pid] = self._post("killed")
+    def post_again(self) -> float:
+        apps = [f"again{number}" for number in range(BACK_TO_BACK_SAMPLES)]
+        results = [self._post(app) for app in apps]
+        for app, (_, [pid]) in zip(apps, results):
+            self._delete(app, pid)
+        return statistics.median(seconds for seconds, _ in results)
+
+    def replace(self, app: str = "killed", count: int = SAMPLES,
+                pause: float = PAUSE_SECONDS) -> float:
+        _, [pid] = self._post(app)
         samples = []
-        for _ in range(SAMPLES):
-            time.sleep(PAUSE_SECONDS)
+        for _ in range(count):
+            time.sleep(pause)
             seconds, [pid] = self._time(lambda: os.kill(pid, signal.SIGKILL))
             samples.append(seconds)
-        self._delete("killed", pid)
+        self._delete(app, pid)
         return statistics.median(samples)
 
     def scale(self, instances: int) -> Figures:
@@ -150,6 +164,11 @@ def measure(kind: type[System], programs: pathlib.Path, rows: Collection[str],
             figures["post"] = turn.post()
         if "replace" in rows:
             figures["replace"] = turn.replace()
+        if "post-again" in rows:
+            figures["post-again"] = turn.post_again()
+        if "replace-again" in rows:
+            figures["replace-again"] = turn.replace(
+                "killed-again", BACK_TO_BACK_SAMPLES, pause=0)
         if "scale" in rows or "task-memory" in rows:
             figures.update(turn.scale(instances))
     if "rate" in rows and kind is Quorate:
@@ -191,6 +210,8 @@ def parse_flags() -> argparse.Namespace:
     parser.add_argument("--row", choices=ROWS, action="append",
                         help="measure only this row; may be repeated")
     parser.add_argument("--only-quorate", action="store_true")
+    parser.add_argument("--cgroups", action="store_true",
+                        help="run both systems as root, with cgroups")
     flags = parser.parse_args()
     if not 1 <= flags.instances <= MAX_INSTANCES or flags.rounds < 1:
         parser.error(f"--instances must be 1 to {MAX_INSTANCES}, and --rounds "
@@ -210,8 +231,10 @@ def main() -> None:
                      "  micromamba create -p ~/nomad -c conda-forge nomad\n"
                      "  PATH=$PATH:~/nomad/bin ./dev bench nomad")
         systems[Nomad] = pathlib.Path(nomad).absolute().parent
-    sandbox.enter()
-    rows = flags.row or ROWS
+    sandbox.enter(flags.cgroups)
+    rows = set(flags.row or ROWS)
+    if flags.cgroups:
+        rows.discard("rate")  # Its agent never has cgroups.
     rounds: dict[str, list[Figures]] = {kind.name: [] for kind in systems}
     for number in range(1, flags.rounds + 1):
         for kind, programs in systems.items():
@@ -224,6 +247,7 @@ def main() -> None:
         version = subprocess.check_output([systems[Nomad] / "nomad", "version"],
                                           text=True)
         print(version.splitlines()[0], end="; ")
+    print("with cgroups" if flags.cgroups else "without cgroups", end="; ")
     print(f"{len(os.sched_getaffinity(0))} cores; "
           f"load average {os.getloadavg()[0]:.1f}")
 

@@ -48,11 +48,11 @@ class NomadBenchTest(unittest.TestCase):
 
     def test_measures_quorate(self):
         result = run("--only-quorate", "--rounds=1", "--row=start",
-                     "--row=post", "--row=replace")
+                     "--row=post", "--row=replace", "--row=replace-again")
         if "cannot create the benchmark's namespaces" in result.stderr:
             self.skipTest(result.stderr)
         self.assertEqual(result.returncode, 0, result.stderr)
-        for row in "process runs", "killed task", "first task runs":
+        for row in "process runs", "killed task", "first task runs", "each":
             self.assertRegex(result.stdout, row + r" \|  \| [\d.]+ m?s \|")
 
 

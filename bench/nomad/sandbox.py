@@ -2,7 +2,8 @@
 
 The network has only loopback. /proc shows only the benchmark's processes, and
 all of them end with it. The user is unprivileged and the machine's cgroups are
-hidden, so neither system creates cgroups or mounts.
+hidden, so neither system creates cgroups or mounts. With cgroups, the user is
+root instead, and sees only cgroups that were made for the benchmark.
 """
 
 import os
@@ -14,6 +15,7 @@ import tempfile
 import time
 from collections.abc import Collection
 
+from bench.nomad import own_cgroups
 from prod.local import processes
 
 _MARK = "QUORATE_BENCH_IS_CONFINED"
@@ -22,22 +24,31 @@ _QUIET_SECONDS = 3
 # The shell stays as process 1, where it reaps orphans.
 _SETUP = ("ip link set lo up && mount -n -t tmpfs -o ro none /sys/fs/cgroup && "
           'unshare --map-user=nobody --map-group=nogroup "$@"; exit')
-_UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid",
-            "--mount-proc", "--kill-child", "sh", "-c", _SETUP, "sh"]
+_NAMESPACES = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
+_UNSHARE = ["unshare", "--map-root-user", *_NAMESPACES,
+            "sh", "-c", _SETUP, "sh"]
+_UNSHARE_AS_ROOT = ["unshare", *_NAMESPACES, "sh", "-c",
+                    'ip link set lo up && mount -n -t tmpfs none /run && "$@"; '
+                    "exit", "sh"]
 
 
-def enter() -> None:
+def enter(cgroups: bool = False) -> None:
     """Restarts this program in the namespaces, or exits with the reason."""
     if _MARK not in os.environ:
-        trial = subprocess.run(_UNSHARE + ["true"], stderr=subprocess.PIPE,
+        unshare = _UNSHARE_AS_ROOT if cgroups else _UNSHARE
+        trial = subprocess.run(unshare + ["true"], stderr=subprocess.PIPE,
                                text=True)
         if trial.returncode:
-            sys.exit("cannot create the benchmark's namespaces; allow user "
-                     "namespaces on this machine: " + trial.stderr.strip())
+            remedy = ("--cgroups needs root" if cgroups
+                      else "allow user namespaces on this machine")
+            sys.exit(f"cannot create the benchmark's namespaces; {remedy}: "
+                     + trial.stderr.strip())
         # No proxy, address or token of the user's reaches either system.
         environment = {_MARK: "1", "PATH": os.environ["PATH"],
                        "TMPDIR": tempfile.gettempdir()}
-        os.execvpe("unshare", _UNSHARE + sys.orig_argv, environment)
+        if cgroups:
+            sys.exit(own_cgroups.run(unshare + sys.orig_argv, environment))
+        os.execvpe("unshare", unshare + sys.orig_argv, environment)
     links = subprocess.check_output(["ip", "-brief", "link", "show", "up"])
     if len(links.splitlines()) != 1 or os.getppid() != 1 or pids():
         sys.exit(f"the benchmark is not in its own namespaces; unset {_MARK}")
@@ -82,3 +93,12 @@ def end_processes() -> None:
             except ProcessLookupError:
                 pass  # It has ended with its parent.
         time.sleep(0.05)
+
+
+def unmount_below(folder: pathlib.Path) -> None:
+    """As root, Nomad mounts file systems for each task."""
+    lines = pathlib.Path("/proc/self/mounts").read_text().splitlines()
+    points = [line.split()[1] for line in reversed(lines)
+              if line.split()[1].startswith(f"{folder.resolve()}/")]
+    if points:
+        subprocess.run(["umount", "-n", "-l", *points], check=True)
