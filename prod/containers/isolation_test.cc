@@ -640,9 +640,10 @@ TEST_P(ForkServerTest, IsReplacedIfItDiesOrStops) {
 
 TEST_P(ForkServerTest, ASupervisorOfAnotherReleaseStillWorks) {
   const std::string old = directory_ + "/old";
-  const std::string script =
-      absl::StrCat("#!/bin/bash\n[[ $1 != --fork-server* ]] && exec ",
-                   options_.supervisor, " \"$@\"\n");
+  const std::string script = absl::StrCat(
+      "#!/bin/bash\n[[ $1 != --fork-server* ]] && "
+      "exec /usr/bin/env --block-signal ",
+      options_.supervisor, " \"$@\"\n");
   ASSERT_TRUE(PosixDisk().WriteFileDurably(old, script).ok());
   chmod(old.c_str(), 0755);
   options_.supervisor = old;

@@ -131,6 +131,7 @@ int main(int argc, char** argv) {
        "offers " + options.resources},
       tls.WithExpiryWarning(warnings));
   auto containers = ValueOrFail(isolation_flags.ToContainerOptions(options));
+  containers.fork_server = true;
   options.log_file = prod::InitLogging("mesos-agent", values.logging);
   for (const std::string& warning : warnings) LOG(WARNING) << warning;
 
