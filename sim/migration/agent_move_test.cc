@@ -384,6 +384,27 @@ TEST_F(AgentMoveTest, AReturnNeverHandsDataToAClusterThatWouldDestroyIt) {
   };
   EXPECT_TRUE(Move(false).ok());
   EXPECT_TRUE(absl::StrContains(report_.back(), "has not been told: down"));
+  EXPECT_TRUE(
+      files_->Find(Work("/volumes/roles/db/" + VolumeIdOf(0)), true).ok());
+}
+
+TEST_F(AgentMoveTest, APrecheckFindsRefusalsWhileTheAgentRuns) {
+  Write("/proc/7/comm", "mesos-slave\n");
+  Write("/proc/7/cmdline", "mesos-slave");
+  adopt_.dry_run = adopt_.precheck = true;
+  EXPECT_TRUE(Move(true).ok());
+  Write(Work("/slaves.mesos/stale"));
+  ExpectRefusal(true, "left from an earlier move");
+  Remove(Work("/slaves.mesos"));
+  Remove("/proc/7");
+  adopt_.dry_run = adopt_.precheck = false;
+  ASSERT_TRUE(Move(true).ok());
+  RunQuorate();
+  const auto lock = sim::CommandDisk(*files_).Lock(Work("/meta/lock"));
+  return_.dry_run = return_.precheck = true;
+  EXPECT_TRUE(Move(false).ok());
+  known_.pop_back();
+  ExpectRefusal(false, "would destroy them");
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "core/migration/agent/agent_move.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -241,7 +243,7 @@ absl::Status CheckChanges(const Volumes& before, const Volumes& now,
     report.push_back(
         absl::StrCat("volume ", id,
                      " was destroyed under Quorate; the old cluster "
-                     "will find no data in ",
+                     "will start with an empty ",
                      directory));
   }
   if (accepted || report.size() == lines) return absl::OkStatus();
@@ -265,12 +267,14 @@ std::vector<Resident> ResidentsWithData(const WorkDir& work_dir,
 
 // The new Marathon's failure may be the reason for the return. A second
 // adoption detaches again.
-absl::Status DetachAll(const Ask& marathon, const Resources& reserved,
-                       bool dry_run, Report& report) {
+absl::Status DetachAll(const ReturnAgentOptions& options,
+                       const Resources& reserved, Report& report) {
   for (const Resident& resident : ResidentsOf(reserved)) {
     const absl::Status status =
-        marathon(DetachRequest(resident, dry_run)).status();
+        options.marathon(DetachRequest(resident, options.dry_run)).status();
     if (status.ok()) continue;
+    // The instance still runs.
+    if (options.precheck && client::HttpStatusOf(status) == 409) continue;
     if (!absl::IsUnavailable(status)) return status;
     report.push_back(absl::StrCat(
         "warning: Quorate's Marathon has not been told: ", status.message()));
@@ -279,10 +283,41 @@ absl::Status DetachAll(const Ask& marathon, const Resources& reserved,
   return absl::OkStatus();
 }
 
+// Mesos fails each launch on a volume without a directory.
+absl::Status RecreateVolume(io::Disk& disk, std::string directory) {
+  RETURN_IF_ERROR(disk.MakeDirectories(directory));
+  for (size_t slash; (slash = directory.rfind('/')) > 0;) {
+    directory.resize(slash);
+    RETURN_IF_ERROR(disk.SyncDirectory(directory));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+std::string HostnameOfOldAgent(io::Disk& disk, const std::string& work_dir) {
+  constexpr size_t kLengthBytes = 4;
+  const absl::StatusOr<Layout> layout = ReadLayout(disk, work_dir);
+  if (!layout.ok()) return "";
+  const std::string agents = layout->old_meta + "/slaves";
+  std::set<std::string> names;
+  for (const std::string& id :
+       disk.List(agents).value_or(std::vector<std::string>())) {
+    const std::string record =
+        disk.ReadFile(absl::StrCat(agents, "/", id, "/slave.info"))
+            .value_or("");
+    mesos::v1::AgentInfo info;
+    if (record.size() > kLengthBytes &&
+        info.ParsePartialFromString(record.substr(kLengthBytes))) {
+      names.insert(info.hostname());
+    }
+  }
+  return names.size() == 1 ? *names.begin() : "";
+}
 
 absl::Status AdoptAgent(io::Disk& disk, const AdoptAgentOptions& options,
                         Report& report) {
+  CHECK(options.dry_run || !options.precheck);
   WorkDir work_dir(disk);
   RETURN_IF_ERROR(work_dir.Open(options.work_dir, options.dry_run));
   const Layout& layout = work_dir.layout();
@@ -291,12 +326,13 @@ absl::Status AdoptAgent(io::Disk& disk, const AdoptAgentOptions& options,
                                   layout.old_meta, " is the way back"));
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(work_dir.LockOutAgent());
+  if (!options.precheck) RETURN_IF_ERROR(work_dir.LockOutAgent());
   const auto stored = ReadReservations(disk, layout.old_meta);
   if (!stored.ok()) return stored.status();
   const Resources reserved = stored->value_or(Resources());
   const Volumes volumes = work_dir.VolumesOf(reserved);
-  RETURN_IF_ERROR(work_dir.CheckIdle(volumes));
+  if (!options.precheck) RETURN_IF_ERROR(work_dir.CheckIdle(volumes));
+  RETURN_IF_ERROR(CheckNoEarlierMove(disk, work_dir.path(), layout));
   RETURN_IF_ERROR(CheckVolumes(disk, volumes, report));
   RETURN_IF_ERROR(CheckCovered(options.resources, reserved));
   const absl::StatusOr<Resources> relabeled =
@@ -308,6 +344,7 @@ absl::Status AdoptAgent(io::Disk& disk, const AdoptAgentOptions& options,
 
 absl::Status ReturnAgent(io::Disk& disk, const ReturnAgentOptions& options,
                          Report& report) {
+  CHECK(options.dry_run || !options.precheck);
   WorkDir work_dir(disk);
   RETURN_IF_ERROR(work_dir.Open(options.work_dir, options.dry_run));
   const Layout& layout = work_dir.layout();
@@ -318,9 +355,12 @@ absl::Status ReturnAgent(io::Disk& disk, const ReturnAgentOptions& options,
   }
   if (layout.phase == Phase::kOld) {
     report.push_back(work_dir.path() + " is already returned");
-    return absl::OkStatus();
+    const auto is_mesos = agent::IsMesosMeta(disk, layout.old_meta);
+    if (!is_mesos.value_or(false) || options.dry_run) return is_mesos.status();
+    // An earlier release did not do this.
+    return options.restore_host({});
   }
-  RETURN_IF_ERROR(work_dir.LockOutAgent());
+  if (!options.precheck) RETURN_IF_ERROR(work_dir.LockOutAgent());
   auto stored = ReadReservations(disk, layout.old_meta);
   if (!stored.ok()) return stored.status();
   const Resources before = stored->value_or(Resources());
@@ -332,14 +372,21 @@ absl::Status ReturnAgent(io::Disk& disk, const ReturnAgentOptions& options,
   for (const auto& [directory, id] : work_dir.VolumesOf(before)) {
     if (HoldsData(disk, directory)) volumes.try_emplace(directory, id);
   }
-  RETURN_IF_ERROR(work_dir.CheckIdle(volumes));
+  if (!options.precheck) RETURN_IF_ERROR(work_dir.CheckIdle(volumes));
   RETURN_IF_ERROR(CheckChanges(work_dir.VolumesOf(before), volumes,
                                options.accept_changes, report));
   RETURN_IF_ERROR(CheckKnown(options.old_marathon,
                              ResidentsWithData(work_dir, before, volumes)));
-  RETURN_IF_ERROR(DetachAll(options.marathon, now, options.dry_run, report));
-  return options.dry_run ? absl::OkStatus()
-                         : SwitchBack(disk, work_dir.path(), layout);
+  RETURN_IF_ERROR(DetachAll(options, now, report));
+  if (options.dry_run) return absl::OkStatus();
+  std::vector<std::string> directories;
+  for (const auto& [directory, id] : work_dir.VolumesOf(before)) {
+    if (!volumes.contains(directory))
+      RETURN_IF_ERROR(RecreateVolume(disk, directory));
+    directories.push_back(directory);
+  }
+  RETURN_IF_ERROR(options.restore_host(directories));
+  return SwitchBack(disk, work_dir.path(), layout);
 }
 
 }  // namespace quorate::migration

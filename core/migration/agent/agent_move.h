@@ -8,7 +8,9 @@
 #ifndef QUORATE_CORE_MIGRATION_AGENT_AGENT_MOVE_H_
 #define QUORATE_CORE_MIGRATION_AGENT_AGENT_MOVE_H_
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/migration/residents/marathons.h"
@@ -27,12 +29,18 @@ struct AdoptAgentOptions {
   // Also adopts instances whose app is missing or does not fit.
   bool allow_unused_volumes = false;
   bool dry_run = false;
+  // Requires `dry_run`. The agent and its tasks may still run.
+  bool precheck = false;
 };
 
 // Announces the resident instances to Marathon, sets the old agent's
 // directories aside, and writes Quorate's checkpoint of its reservations.
 absl::Status AdoptAgent(io::Disk& disk, const AdoptAgentOptions& options,
                         Report& report);
+
+// The host name in the checkpoints of the Mesos agent. Empty if they have none,
+// or several.
+std::string HostnameOfOldAgent(io::Disk& disk, const std::string& work_dir);
 
 struct ReturnAgentOptions {
   std::string work_dir;
@@ -41,6 +49,12 @@ struct ReturnAgentOptions {
   // Returns the agent although volumes were created or destroyed under Quorate.
   bool accept_changes = false;
   bool dry_run = false;
+  bool precheck = false;  // As for the adoption.
+  // Undoes what Quorate's agent has changed outside its own directories. It
+  // gets the directories of the old volumes, runs while no agent of Quorate
+  // does, and may be repeated.
+  std::function<absl::Status(const std::vector<std::string>& volumes)>
+      restore_host = [](const auto&) { return absl::OkStatus(); };
 };
 
 // The reverse. It always refuses if the old cluster would destroy data.

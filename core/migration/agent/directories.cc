@@ -114,10 +114,9 @@ absl::StatusOr<Layout> ReadLayout(io::Disk& disk, const std::string& work_dir) {
   return layout;
 }
 
-absl::Status SwitchToQuorate(io::Disk& disk, const std::string& work_dir,
-                             const Layout& layout,
-                             absl::string_view reservations) {
-  absl::StatusOr<Entries> entries = Entries::Read(disk, work_dir);
+absl::Status CheckNoEarlierMove(io::Disk& disk, const std::string& work_dir,
+                                const Layout& layout) {
+  const absl::StatusOr<Entries> entries = Entries::Read(disk, work_dir);
   if (!entries.ok()) return entries.status();
   for (const std::string name : kAgentDirectories) {
     if (layout.phase != Layout::Phase::kOld || !entries->Has(name + kOldSuffix))
@@ -126,6 +125,15 @@ absl::Status SwitchToQuorate(io::Disk& disk, const std::string& work_dir,
         absl::StrCat(work_dir, name, kOldSuffix,
                      " is left from an earlier move; rename it"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status SwitchToQuorate(io::Disk& disk, const std::string& work_dir,
+                             const Layout& layout,
+                             absl::string_view reservations) {
+  RETURN_IF_ERROR(CheckNoEarlierMove(disk, work_dir, layout));
+  absl::StatusOr<Entries> entries = Entries::Read(disk, work_dir);
+  if (!entries.ok()) return entries.status();
   const std::string incoming = work_dir + kIncomingMeta;
   RETURN_IF_ERROR(entries->Make(kIncomingMeta));
   RETURN_IF_ERROR(disk.MakeDirectories(incoming + "/resources"));

@@ -37,6 +37,10 @@ struct Layout {
 // NotFound if no agent has used `work_dir`.
 absl::StatusOr<Layout> ReadLayout(io::Disk& disk, const std::string& work_dir);
 
+// FailedPrecondition if a directory of an earlier move is in the way.
+absl::Status CheckNoEarlierMove(io::Disk& disk, const std::string& work_dir,
+                                const Layout& layout);
+
 // `reservations` becomes Quorate's checkpoint. The phase is not kAdopted.
 absl::Status SwitchToQuorate(io::Disk& disk, const std::string& work_dir,
                              const Layout& layout,

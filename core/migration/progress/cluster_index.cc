@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "core/client/apps.h"
@@ -106,6 +107,13 @@ bool ClusterIndex::Serves(const std::string& host) const {
   if (!agents.contains(host)) return false;
   const client::Agent agent = AgentOn(host);
   return agent.is_active() || agent.deactivated;
+}
+
+bool ClusterIndex::IsMachineOf(const client::Machine& machine,
+                               const std::string& host) const {
+  if (!machine.hostname.empty())
+    return absl::EqualsIgnoreCase(machine.hostname, host);
+  return agents.contains(host) && AgentOn(host).Ip() == machine.ip;
 }
 
 std::vector<std::string> ClusterIndex::TasksOn(const std::string& host) const {

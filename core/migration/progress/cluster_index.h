@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/client/cluster.h"
+#include "core/client/maintenance.h"
 #include "core/json/value.h"
 #include "core/migration/file/export_file.h"
 
@@ -50,6 +51,9 @@ struct ClusterIndex {
   client::Agent AgentOn(const std::string& host) const;
   // False if the host has no agent, or one that has lost its connection.
   bool Serves(const std::string& host) const;
+  // A machine without a host name matches by the address of the host's agent.
+  bool IsMachineOf(const client::Machine& machine,
+                   const std::string& host) const;
   // The ids of the tasks of all frameworks on the host's agent.
   std::vector<std::string> TasksOn(const std::string& host) const;
   // The persistence ids on the host's agent.

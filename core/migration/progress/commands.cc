@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -77,6 +78,28 @@ std::string MarathonFlag(const char* flag, const ClusterIndex& index) {
   const std::string address =
       client::As<Source>(index.cluster.marathon).address;
   return address.empty() ? "" : " " + ShellWord(absl::StrCat(flag, address));
+}
+
+std::vector<client::Window> WindowsWithout(const ClusterIndex& cluster,
+                                           const std::string& host) {
+  auto windows = client::AllAs<client::Window>(cluster.cluster.windows);
+  for (client::Window& window : windows) {
+    std::erase_if(window.machines, [&](const client::Machine& machine) {
+      return cluster.IsMachineOf(machine, host);
+    });
+  }
+  return windows;
+}
+
+std::string PostSchedule(const ClusterIndex& cluster,
+                         const std::vector<client::Window>& windows) {
+  Value::Array list;
+  for (const client::Window& window : windows) {
+    if (!window.machines.empty()) list.push_back(window.For(window.machines));
+  }
+  return SendJson("POST",
+                  UrlOf(cluster.cluster.cluster, "/maintenance/schedule"),
+                  ObjectOf("windows", std::move(list)));
 }
 
 }  // namespace
@@ -169,25 +192,35 @@ Value Commands::MachineOf(const std::string& host) const {
 }
 
 std::string Commands::Schedule(const std::string& host, bool from_now) const {
-  Value::Array windows;
-  for (const auto& window :
-       client::AllAs<client::Window>(migration_.old.cluster.windows)) {
-    std::vector<client::Machine> machines = window.machines;
-    std::erase_if(machines, [&](const client::Machine& machine) {
-      return absl::EqualsIgnoreCase(machine.hostname, host);
-    });
-    if (machines.empty()) continue;
-    windows.push_back(window.For(machines));
-  }
+  std::vector<client::Window> windows = WindowsWithout(migration_.old, host);
   if (from_now) {
     const int64_t start =
         static_cast<int64_t>(migration_.old.cluster.time) * 1'000'000'000;
-    windows.push_back(With(
+    windows.push_back(client::As<client::Window>(With(
         ObjectOf("machine_ids", Value::Array{MachineOf(host)}),
-        "unavailability", With({}, "start", ObjectOf("nanoseconds", start))));
+        "unavailability", With({}, "start", ObjectOf("nanoseconds", start)))));
   }
-  return PostToOldMaster("/maintenance/schedule",
-                         ObjectOf("windows", std::move(windows)));
+  return PostSchedule(migration_.old, windows);
+}
+
+std::string Commands::RestoreWindow(const std::string& host,
+                                    const client::Window& exported) const {
+  std::vector<client::Window> windows = WindowsWithout(migration_.old, host);
+  const auto same = std::ranges::find_if(windows, [&](const auto& window) {
+    return window.start_ns == exported.start_ns &&
+           window.duration_ns == exported.duration_ns;
+  });
+  if (same == windows.end()) {
+    windows.push_back(exported);
+  } else {
+    std::ranges::copy(exported.machines, std::back_inserter(same->machines));
+  }
+  return PostSchedule(migration_.old, windows);
+}
+
+std::string Commands::Unschedule(const std::string& host) const {
+  return PostSchedule(migration_.current,
+                      WindowsWithout(migration_.current, host));
 }
 
 std::string Commands::MachineDown(const std::string& host) const {
@@ -212,21 +245,68 @@ std::string Commands::WorkDirFlag(const std::string& host) const {
              : ShellWord(absl::StrCat("--work_dir=", path));
 }
 
+std::string Commands::RepeatFlag(const std::string& host,
+                                 const char* name) const {
+  // Mesos shows the text of a file:// value, with its line breaks.
+  std::string value(absl::StripAsciiWhitespace(AgentFlag(host, name)));
+  if (value.empty()) return "";
+  if (const auto list = json::Parse(value); list.ok() && list->is_array())
+    value = json::ToText(*list);
+  return " " + ShellWord(absl::StrCat("--", name, "=", value));
+}
+
+std::string Commands::AdoptCommand(const std::string& host) const {
+  return absl::StrCat("mesos migrate adopt-agent ", WorkDirFlag(host),
+                      RepeatFlag(host, "resources"),
+                      RepeatFlag(host, "default_role"), " ",
+                      ShellWord("--hostname=" + host),
+                      MarathonFlag("--marathon=", migration_.current));
+}
+
+std::string Commands::ReturnCommand(const std::string& host) const {
+  // The operator's file is on another machine.
+  const bool has_login = std::ranges::any_of(
+      line_.old_flags,
+      [](const auto& flag) { return absl::StrContains(flag, "credential="); });
+  const char* login =
+      has_login ? R"( --from_credential="${FROM_CREDENTIAL:?set it to a file}")"
+                : "";
+  return absl::StrCat("mesos migrate return-agent ", WorkDirFlag(host),
+                      RepeatFlag(host, "runtime_dir"),
+                      MarathonFlag("--from_marathon=", migration_.old), login,
+                      MarathonFlag("--marathon=", migration_.current));
+}
+
+// The package is only unpacked, because it replaces the programs of Mesos.
+std::vector<std::string> Commands::CheckAdoption(
+    const std::string& host) const {
+  constexpr char kPrograms[] = R"("$PWD"/quorate.check/usr/libexec/quorate/)";
+  return {
+      "apt-get install --download-only ./quorate_*.deb",
+      "dpkg-deb -x ./quorate_*.deb quorate.check",
+      // With the settings of mesos-agent.service, but for its default work
+      // directory, in which the agent would not find the volumes.
+      absl::StrCat(
+          "systemd-run --pipe --wait -E MESOS_CONTAINERIZERS=docker,mesos "
+          "--property=EnvironmentFile=-/etc/default/mesos{,-slave,-agent} ",
+          kPrograms, "mesos-agent --check_config ",
+          "--config_dir=-/etc/mesos/zk:-/etc/mesos-slave:-/etc/mesos-agent ",
+          ShellWord("--master=" + MastersOf(migration_.current.cluster))),
+      absl::StrCat(kPrograms, AdoptCommand(host), " --precheck")};
+}
+
+std::vector<std::string> Commands::CheckReturn(const std::string& host) const {
+  return {"apt-get install --download-only --reinstall mesos",
+          ReturnCommand(host) + " --precheck"};
+}
+
 std::vector<std::string> Commands::AdoptAgent(const std::string& host) const {
-  std::string adopt = "mesos migrate adopt-agent " + WorkDirFlag(host);
-  for (const char* flag : {"resources", "default_role"}) {
-    const std::string value = AgentFlag(host, flag);
-    if (value.empty()) continue;
-    absl::StrAppend(&adopt, " ",
-                    ShellWord(absl::StrCat("--", flag, "=", value)));
-  }
   // Mesos does not read /etc/mesos-agent, so its settings stay as they are.
   return {
       "systemctl disable --now mesos-slave", "apt-get install ./quorate_*.deb",
       absl::StrCat("echo ", ShellWord(MastersOf(migration_.current.cluster)),
                    " | install -D -m 644 /dev/stdin /etc/mesos-agent/master"),
-      adopt + MarathonFlag("--marathon=", migration_.current),
-      "systemctl enable --now mesos-agent"};
+      AdoptCommand(host), "systemctl enable --now mesos-agent"};
 }
 
 std::vector<std::string> Commands::ReturnAgent(const std::string& host) const {
@@ -236,19 +316,9 @@ std::vector<std::string> Commands::ReturnAgent(const std::string& host) const {
     commands = {"systemctl kill --kill-whom=main --signal=USR1 mesos-agent",
                 "sleep 0.5"};
   }
-  // The operator's file is on another machine.
-  const bool has_login = std::ranges::any_of(
-      line_.old_flags,
-      [](const auto& flag) { return absl::StrContains(flag, "credential="); });
-  const char* login =
-      has_login ? R"( --from_credential="${FROM_CREDENTIAL:?set it to a file}")"
-                : "";
   commands.insert(
       commands.end(),
-      {"systemctl disable --now mesos-agent",
-       absl::StrCat("mesos migrate return-agent ", WorkDirFlag(host),
-                    MarathonFlag("--from_marathon=", migration_.old), login,
-                    MarathonFlag("--marathon=", migration_.current)),
+      {"systemctl disable --now mesos-agent", ReturnCommand(host),
        "apt-get remove quorate", "apt-get install --reinstall mesos"});
   const auto& down = migration_.old.down_machines;
   if (const auto machine = down.find(host); machine != down.end()) {

@@ -38,6 +38,8 @@ class Commands {
   std::string Scale(const std::string& app, int64_t count) const;
   std::string AdoptInstances(const std::string& host) const;
   std::string Drain(const std::string& host) const;
+  // Takes the host out of its window, which would refuse the drain.
+  std::string Unschedule(const std::string& host) const;
 
   // For either cluster.
   std::string SwitchJobs(bool back) const;
@@ -50,11 +52,17 @@ class Commands {
   std::string SetActive(const std::string& host, bool active) const;
   // Takes the host out of its window, and with `from_now` gives it a new one.
   std::string Schedule(const std::string& host, bool from_now) const;
+  // Gives the host the window that WindowOf has found in the export.
+  std::string RestoreWindow(const std::string& host,
+                            const client::Window& exported) const;
   std::string MachineDown(const std::string& host) const;
 
   // To be run on the host, as root.
   std::vector<std::string> AdoptAgent(const std::string& host) const;
   std::vector<std::string> ReturnAgent(const std::string& host) const;
+  // These find what would refuse the former two, while the agent still runs.
+  std::vector<std::string> CheckAdoption(const std::string& host) const;
+  std::vector<std::string> CheckReturn(const std::string& host) const;
 
  private:
   std::string Mesos(std::vector<std::string> words) const;
@@ -63,6 +71,10 @@ class Commands {
   // Empty if the export does not have it.
   std::string AgentFlag(const std::string& host, const char* name) const;
   std::string WorkDirFlag(const std::string& host) const;
+  // " --NAME=VALUE", or nothing if the export does not have it.
+  std::string RepeatFlag(const std::string& host, const char* name) const;
+  std::string AdoptCommand(const std::string& host) const;
+  std::string ReturnCommand(const std::string& host) const;
 
   const Migration& migration_;
   const CommandLine line_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/client/maintenance.h"
@@ -30,21 +29,27 @@ bool HasJobsToSwitch(const ClusterIndex& from, const ClusterIndex& to) {
           std::ranges::any_of(to.cluster.jobs, IsMarked));
 }
 
+std::optional<client::Window> WindowOf(const ClusterIndex& cluster,
+                                       const std::string& host) {
+  for (auto& window : client::AllAs<client::Window>(cluster.cluster.windows)) {
+    std::erase_if(window.machines, [&](const client::Machine& machine) {
+      return !cluster.IsMachineOf(machine, host);
+    });
+    if (!window.machines.empty()) return window;
+  }
+  return std::nullopt;
+}
+
+bool IsInProgress(const client::Window& window, double time) {
+  const double age = time * 1e9 - static_cast<double>(window.start_ns);
+  // The master keeps a window that is over.
+  return age >= 0 && (!window.duration_ns ||
+                      age < static_cast<double>(*window.duration_ns));
+}
+
 bool IsInMaintenance(const ClusterIndex& cluster, const std::string& host) {
-  const auto is_host = [&](const client::Machine& machine) {
-    return absl::EqualsIgnoreCase(machine.hostname, host);
-  };
-  return std::ranges::any_of(
-      client::AllAs<client::Window>(cluster.cluster.windows),
-      [&](const auto& window) {
-        const double age =
-            cluster.cluster.time * 1e9 - static_cast<double>(window.start_ns);
-        // The master keeps a window that is over.
-        return age >= 0 &&
-               (!window.duration_ns ||
-                age < static_cast<double>(*window.duration_ns)) &&
-               std::ranges::any_of(window.machines, is_host);
-      });
+  const std::optional<client::Window> window = WindowOf(cluster, host);
+  return window && IsInProgress(*window, cluster.cluster.time);
 }
 
 bool IsBetweenClusters(const Migration& migration, const std::string& host) {

@@ -24,6 +24,10 @@ struct NextStep {
   std::vector<std::string> commands = {};
   std::string host = {};  // Where they run. Empty for the operator's machine.
   bool done = false;
+  // These come first, and change neither cluster. They fail if a later step
+  // would be refused on `check_host`, where they run.
+  std::vector<std::string> checks = {};
+  std::string check_host = {};
 };
 
 struct StepOptions {
@@ -45,6 +49,11 @@ std::vector<std::string> MovingApps(const Migration& migration,
                                     const StepOptions& options);
 // True if `from` has an enabled job, or either side an unfinished switch.
 bool HasJobsToSwitch(const ClusterIndex& from, const ClusterIndex& to);
+// The host's maintenance window, with only its machine.
+std::optional<client::Window> WindowOf(const ClusterIndex& cluster,
+                                       const std::string& host);
+// `time` is in seconds since 1970.
+bool IsInProgress(const client::Window& window, double time);
 // True if a window of the maintenance schedule has begun for the host.
 bool IsInMaintenance(const ClusterIndex& cluster, const std::string& host);
 // True if the move has taken the host out of the old cluster, and the new one

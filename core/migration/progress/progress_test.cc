@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
@@ -218,6 +219,48 @@ TEST_F(ProgressTest, TheReplicasOfAResidentAppGoBackOneAtATime) {
   EXPECT_HAS(Next(/*back=*/true), "that have returned are healthy");
   old_.instances = {file_.instances[0]};
   EXPECT_HAS(Next(/*back=*/true), R"({"ids":["db.1"]})");
+}
+
+TEST_F(ProgressTest, TheHostIsCheckedBeforeItsOutage) {
+  file_.servers = {Json(R"({'type':'agent','id':'S2','address':'b','flags':
+      {'resources':'[\n  {\'name\': \'cpus\'}\n]\n'}})")};
+  EXPECT_EQ(Report()["next"]["check_host"].AsString(), "a");
+  old_.agents = {file_.agents[1]};
+  old_.apps = {file_.apps[1]};
+  Deactivate(0);
+  EXPECT_HAS(Next(), "Their outage begins");
+  const std::string text = absl::StrJoin(ProgressLines(Report()), "\n");
+  EXPECT_HAS(text, "# First, on b, as root:\n");
+  EXPECT_HAS(text, "mesos-agent --check_config");
+  EXPECT_HAS(text,
+             R"('--resources=[{"name":"cpus"}]' --hostname=b --precheck)");
+}
+
+TEST_F(ProgressTest, TheWayBackSettlesAWindowFirstAndRestoresItLast) {
+  file_.windows = {Json(R"({'machine_ids':[{'hostname':'b'}],
+      'unavailability':{'start':{'nanoseconds':2000000000000}}})")};
+  file_.apps = {file_.apps[1]};
+  new_ = file_;
+  new_.agents = {With(file_.agents[1], "active", json::Value(true))};
+  old_.agents.pop_back();
+  old_.apps = {Counted(file_.apps[0], 0)};
+  old_.instances.clear();
+  EXPECT_HAS(Next(/*back=*/true), R"(-d '{"windows":[]}')");
+  new_.windows.clear();
+  EXPECT_HAS(Next(/*back=*/true), "begins.\nmesos drain S2 --no-kill\ncurl");
+  EXPECT_HAS(json::ToText(Report(/*back=*/true)["next"]["checks"]),
+             "--precheck");
+
+  std::swap(old_.apps, new_.apps);
+  old_.agents = file_.agents;
+  EXPECT_HAS(Next(/*back=*/true), "Wait until /db has 1 healthy");
+  old_.instances = file_.instances;
+  EXPECT_HAS(Next(/*back=*/true), json::ToText(file_.windows[0]));
+  old_.windows = file_.windows;
+  old_.time = 2001;  // The window stays when it begins.
+  EXPECT_HAS(Next(/*back=*/true), "Everything is back");
+  file_.agents[1] = With(file_.agents[1], "deactivated", json::Value(true));
+  EXPECT_HAS(Next(/*back=*/true), "DEACTIVATE_AGENT");
 }
 
 TEST_F(ProgressTest, ItListsWhatDiffersFromTheExport) {

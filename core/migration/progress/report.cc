@@ -174,6 +174,18 @@ std::vector<std::string> CountLines(const Value& report) {
   return lines;
 }
 
+Value CommandList(const std::vector<std::string>& commands) {
+  return Value(Value::Array(commands.begin(), commands.end()));
+}
+
+void AddCommandLines(const Value& list, std::vector<std::string>& lines) {
+  const Value::Array& commands = list.items();
+  for (const Value& command : commands) {
+    lines.push_back(absl::StrCat(command.AsString(),
+                                 &command == &commands.back() ? "" : " &&"));
+  }
+}
+
 }  // namespace
 
 Value ProgressReport(const Migration& migration, const NextStep& next) {
@@ -187,9 +199,6 @@ Value ProgressReport(const Migration& migration, const NextStep& next) {
   for (const auto& [host, agent] : migration.file.agents) {
     agents[host] = Value(PlaceOf(migration, host));
   }
-  Value::Array commands;
-  for (const std::string& command : next.commands)
-    commands.emplace_back(command);
   return Value(Value::Object{
       {"counts", Totals(migration)},
       {"apps", Value(std::move(apps))},
@@ -197,7 +206,9 @@ Value ProgressReport(const Migration& migration, const NextStep& next) {
       {"differences", Differences(migration)},
       {"next", Value(Value::Object{{"description", Value(next.description)},
                                    {"host", Value(next.host)},
-                                   {"commands", Value(std::move(commands))},
+                                   {"commands", CommandList(next.commands)},
+                                   {"checks", CommandList(next.checks)},
+                                   {"check_host", Value(next.check_host)},
                                    {"done", Value(next.done)}})}});
 }
 
@@ -221,11 +232,15 @@ std::vector<std::string> ProgressLines(const Value& report) {
                                  ", as root:"));
   }
   for (std::string& line : lines) line.insert(0, line.empty() ? "#" : "# ");
-  const Value::Array& commands = next["commands"].items();
-  for (const Value& command : commands) {
-    lines.push_back(absl::StrCat(command.AsString(),
-                                 &command == &commands.back() ? "" : " &&"));
+  if (!next["checks"].items().empty()) {
+    lines.push_back(absl::StrCat("# First, on ",
+                                 text::Escaped(next["check_host"].AsString()),
+                                 ", as root:"));
+    AddCommandLines(next["checks"], lines);
+    lines.insert(lines.end(),
+                 {"#", "# Only if that succeeds, on this machine:"});
   }
+  AddCommandLines(next["commands"], lines);
   return lines;
 }
 

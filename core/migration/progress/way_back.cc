@@ -53,6 +53,8 @@ class WayBack {
                            ListSome(missing), ", or go on with --agent.")};
     }
     if (moved) return EmptyHost(*moved);
+    if (Step step = AwaitHealth()) return *step;
+    if (Step step = RestoreMaintenance()) return *step;
     return {.description = options_.host
                                ? *options_.host + " is in the old cluster."
                                : "Everything is back in the old cluster.",
@@ -66,10 +68,46 @@ class WayBack {
     if (old_.AgentOn(host).deactivated && !file_.AgentOn(host).deactivated) {
       step.commands.push_back(commands_.SetActive(host, true));
     }
-    if (IsInMaintenance(old_, host) && !IsInMaintenance(file_, host)) {
+    if (IsInMaintenance(old_, host) && !HasExportedWindow(host)) {
       step.commands.push_back(commands_.Schedule(host, /*from_now=*/false));
     }
     return step.commands.empty() ? Step() : step;
+  }
+
+  bool HasExportedWindow(const std::string& host) const {
+    const auto exported = WindowOf(file_, host);
+    const auto present = WindowOf(old_, host);
+    return exported && present && exported->start_ns == present->start_ns;
+  }
+
+  Step AwaitHealth() const {
+    for (const std::string& id : apps_) {
+      const IndexedApp& exported = file_.App(id);
+      if (options_.host && exported.CountOn(*options_.host) == 0) continue;
+      const int64_t wanted =
+          std::min(exported.healthy, exported.count) - CountAway(id);
+      if (old_.App(id).healthy >= wanted) continue;
+      return NextStep{absl::StrCat(
+          "Wait until ", id, " has ", wanted,
+          " healthy instances in the old cluster, or name it with --skip.")};
+    }
+    return std::nullopt;
+  }
+
+  // This comes last, because it could keep instances from starting.
+  Step RestoreMaintenance() const {
+    for (const auto& [host, agent] : file_.agents) {
+      if (options_.host.value_or(host) != host) continue;
+      NextStep step{absl::StrCat("Restore the maintenance state that ", host,
+                                 " had before the move.")};
+      if (const auto window = WindowOf(file_, host);
+          window && !WindowOf(old_, host))
+        step.commands.push_back(commands_.RestoreWindow(host, *window));
+      if (file_.AgentOn(host).deactivated && !old_.AgentOn(host).deactivated)
+        step.commands.push_back(commands_.SetActive(host, false));
+      if (!step.commands.empty()) return step;
+    }
+    return std::nullopt;
   }
 
   NextStep ReturnAgent(const std::string& host) const {
@@ -122,9 +160,12 @@ class WayBack {
   }
 
   NextStep EmptyHost(const std::string& host) const {
-    NextStep step{
-        absl::StrCat("Stop the instances on ", host,
-                     " that have volumes, which stay. Their outage begins.")};
+    if (WindowOf(current_, host)) {
+      return {absl::StrCat("Take ", host,
+                           " out of the new cluster's maintenance schedule."),
+              {commands_.Unschedule(host)}};
+    }
+    NextStep step{.checks = commands_.CheckReturn(host), .check_host = host};
     std::vector<std::string> tasks;
     for (const auto& [id, app] : current_.apps) {
       if (!app.resident || app.CountOn(host) == 0) continue;
@@ -144,13 +185,23 @@ class WayBack {
     }
     if (!tasks.empty())
       step.commands.push_back(commands_.StopTasks(current_, tasks));
-    if (!step.commands.empty()) return step;
+    if (!step.commands.empty()) {
+      step.description = absl::StrCat("Move the other instances off ", host,
+                                      ", and stop those that have volumes, "
+                                      "which stay. Their outage begins.");
+      step.commands.insert(step.commands.begin(),
+                           commands_.Drain(host) + " --no-kill");
+      return step;
+    }
     if (current_.TasksOn(host).empty() && !current_.AgentOn(host).is_active()) {
       return ReturnAgent(host);
     }
-    return {absl::StrCat("Move the tasks on ", host,
-                         " to other agents of the new cluster."),
-            {commands_.Drain(host)}};
+    // The step that has deactivated the agent had the checks.
+    if (current_.AgentOn(host).deactivated) step = {};
+    step.description = absl::StrCat("Move the tasks on ", host,
+                                    " to other agents of the new cluster.");
+    step.commands = {commands_.Drain(host)};
+    return step;
   }
 
   const Migration& migration_;

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/client/apps.h"
 #include "core/client/cluster.h"
@@ -179,6 +180,21 @@ class WayForward {
                     {commands_.SwitchJobs(/*back=*/false)}};
   }
 
+  int64_t CountResidentTasks(const std::string& host) const {
+    int64_t resident_tasks = 0;
+    for (const std::string& id : apps_) {
+      const IndexedApp& old = old_.App(id);
+      if (!old.resident) continue;
+      resident_tasks += old.CountOn(host) * old.tasks_per_instance;
+    }
+    return resident_tasks;
+  }
+
+  void AddChecks(const std::string& host, NextStep& step) const {
+    step.checks = commands_.CheckAdoption(host);
+    step.check_host = host;
+  }
+
   NextStep BeginHost(const std::string& host) const {
     if (std::ranges::none_of(current_.cluster.agents, [](const auto& agent) {
           return client::As<client::Agent>(agent).is_active();
@@ -189,6 +205,8 @@ class WayForward {
       if (Step step = SwitchJobs()) return *step;
     }
     NextStep step{absl::StrCat("Stop new launches on ", host, ".")};
+    // With volumes, the checks directly precede the outage.
+    if (CountResidentTasks(host) == 0) AddChecks(host, step);
     if (CanDeactivate()) {
       step.commands = {commands_.SetActive(host, false)};
       return step;
@@ -224,6 +242,7 @@ class WayForward {
     }
     if (!tasks.empty())
       step.commands.push_back(commands_.StopTasks(old_, tasks));
+    if (resident) AddChecks(host, step);
     return step.commands.empty() ? Step() : step;
   }
 
@@ -241,14 +260,8 @@ class WayForward {
   NextStep EmptyHost(const std::string& host) const {
     if (Step step = StopInstances(host, /*resident=*/false)) return *step;
     // Resident instances stop last, which keeps their outage short.
-    int64_t resident_tasks = 0;
-    for (const std::string& id : apps_) {
-      const IndexedApp& old = old_.App(id);
-      if (!old.resident) continue;
-      resident_tasks += old.CountOn(host) * old.tasks_per_instance;
-    }
     const std::vector<std::string> tasks = old_.TasksOn(host);
-    if (std::ssize(tasks) <= resident_tasks) {
+    if (std::ssize(tasks) <= CountResidentTasks(host)) {
       if (Step step = StopInstances(host, /*resident=*/true)) return *step;
     }
     if (!tasks.empty()) {
@@ -268,18 +281,32 @@ class WayForward {
          client::AllAs<client::Quota>(current_.cluster.quotas)) {
       roles.insert(quota.role);
     }
+    const auto name = [](const client::Machine& machine) {
+      return machine.hostname.empty() ? machine.ip
+                                      : absl::AsciiStrToLower(machine.hostname);
+    };
+    std::set<std::string> scheduled;
+    for (const auto& window :
+         client::AllAs<client::Window>(current_.cluster.windows)) {
+      for (const client::Machine& machine : window.machines)
+        scheduled.insert(name(machine));
+    }
     // The import skips the windows that have begun.
-    const auto is_ahead = [this](const json::Value& window) {
-      return static_cast<double>(client::As<client::Window>(window).start_ns) >
-             current_.cluster.time * 1e9;
+    const auto is_missing = [&](const client::Window& window) {
+      return static_cast<double>(window.start_ns) >
+                 current_.cluster.time * 1e9 &&
+             std::ranges::any_of(window.machines, [&](const auto& machine) {
+               return !scheduled.contains(name(machine));
+             });
     };
     return std::ranges::any_of(
                client::AllAs<client::Quota>(file_.cluster.quotas),
                [&](const client::Quota& quota) {
                  return !roles.contains(quota.role);
                }) ||
-           (std::ranges::any_of(file_.cluster.windows, is_ahead) &&
-            current_.cluster.windows.empty());
+           std::ranges::any_of(
+               client::AllAs<client::Window>(file_.cluster.windows),
+               is_missing);
   }
 
   NextStep Finish() const {

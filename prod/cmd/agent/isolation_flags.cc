@@ -209,21 +209,11 @@ absl::StatusOr<IsolationOptions> IsolationFlags::ToIsolationOptions(
     if (!parsed.ok()) return parsed.status();
     *mask = *parsed;
   }
-  const bool is_auto = ListsIsolator(isolation, "auto");
-  const std::pair<bool, const char*> conflicts[] = {
-      {cgroups_enable_cfs && !options.cpu && !options.docker_cpu && !is_auto,
-       "--cgroups_enable_cfs requires cgroups/cpu in --isolation"},
-      {enforce_container_disk_quota && !options.disk,
-       "--enforce_container_disk_quota requires disk/du in --isolation"},
-      {(effective_capabilities || bounding_capabilities) &&
-           !options.capabilities,
-       "--effective_capabilities and --bounding_capabilities require "
-       "linux/capabilities in --isolation"},
-      {(options.effective_capabilities.value_or(0) &
-        ~options.bounding_capabilities.value_or(UINT64_MAX)) != 0,
-       "--effective_capabilities must be among --bounding_capabilities"}};
-  for (const auto& [applies, message] : conflicts) {
-    if (applies) return absl::InvalidArgumentError(message);
+  RETURN_IF_ERROR(CheckNeededIsolators(isolation, options));
+  if ((options.effective_capabilities.value_or(0) &
+       ~options.bounding_capabilities.value_or(UINT64_MAX)) != 0) {
+    return absl::InvalidArgumentError(
+        "--effective_capabilities must be among --bounding_capabilities");
   }
   if (launcher == "linux" && !has_cgroups) {
     return absl::FailedPreconditionError(

@@ -78,6 +78,24 @@ absl::Status CheckIsolation(const std::string& list) {
   return ParseIsolation(list, {}, &options);
 }
 
+absl::Status CheckNeededIsolators(const std::string& list,
+                                  const agent::IsolationOptions& options) {
+  const std::pair<bool, const char*> conflicts[] = {
+      {options.cpu_quota && !options.cpu && !options.docker_cpu &&
+           !ListsIsolator(list, "auto"),
+       "--cgroups_enable_cfs requires cgroups/cpu in --isolation"},
+      {options.enforce_disk_quota && !options.disk,
+       "--enforce_container_disk_quota requires disk/du in --isolation"},
+      {(options.effective_capabilities || options.bounding_capabilities) &&
+           !options.capabilities,
+       "--effective_capabilities and --bounding_capabilities require "
+       "linux/capabilities in --isolation"}};
+  for (const auto& [applies, message] : conflicts) {
+    if (applies) return absl::InvalidArgumentError(message);
+  }
+  return absl::OkStatus();
+}
+
 bool ListsIsolator(const std::string& list, const std::string& name) {
   return std::ranges::count(Entries(list), name) > 0;
 }

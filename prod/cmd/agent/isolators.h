@@ -19,6 +19,11 @@ absl::Status ParseIsolation(const std::string& list,
                             agent::IsolationOptions* options);
 absl::Status CheckIsolation(const std::string& list);
 
+// InvalidArgument if a setting of `options` lacks its isolator. `list` is the
+// text of --isolation.
+absl::Status CheckNeededIsolators(const std::string& list,
+                                  const agent::IsolationOptions& options);
+
 bool ListsIsolator(const std::string& list, const std::string& name);
 
 // The names of those that are turned on.

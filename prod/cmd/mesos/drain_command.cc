@@ -42,6 +42,7 @@ If no Marathon answers, it warns and kills the instances without moving them.
   --leave_volumes   let --mark_gone go on although the agent has persistent
                     volumes; their apps stay down
   --detach          return after the moves, as soon as the kills have begun
+  --no-kill         stop after the moves; what is left keeps running
   --deactivate      only stop offering the agent; its tasks keep running
   --reactivate      offer the agent again, and cancel its moves
 )";
@@ -208,12 +209,10 @@ void EmptyAgent(Session& session, const std::string& agent_id,
 void Drain(Session& session) {
   DrainClient::Options options;
   std::optional<io::Duration> wait;
-  bool now = false;
-  bool detach = false;
-  bool leave_volumes = false;
-  bool move_volumes = false;
-  bool deactivate = false;
-  bool reactivate = false;
+  bool now = false, kill = true, detach = false;
+  bool leave_volumes = false, move_volumes = false;
+  bool deactivate = false, reactivate = false;
+  session.AddFlag(&kill, "kill");
   session.AddFlag(&now, "now");
   session.AddFlag(&options.max_grace_period, "max_grace_period");
   session.AddFlag(&wait, "wait");
@@ -225,11 +224,13 @@ void Drain(Session& session) {
   session.AddFlag(&reactivate, "reactivate");
   const std::vector<std::string> words = session.Parse({kDrainUsage, 0, 1});
   const bool tunes = now || options.max_grace_period || wait ||
-                     options.mark_gone || detach || move_volumes;
+                     options.mark_gone || detach || move_volumes || !kill;
   if (deactivate + reactivate + tunes > 1) {
     session.FailUsage("--deactivate and --reactivate take no other drain flag");
   }
   if (wait && now) session.FailUsage("--wait cannot be used with --now");
+  if (!kill && (now || options.mark_gone))
+    session.FailUsage("--no-kill cannot be used with --now or --mark_gone");
   if (leave_volumes && !options.mark_gone)
     session.FailUsage("--leave_volumes needs --mark_gone");
   if (words.empty()) {
@@ -253,6 +254,7 @@ void Drain(Session& session) {
     // Also with --detach: the master finishes a drain only from its kills on.
     MoveServices(session, {options.agent, options.max_grace_period, wait});
   }
+  if (!kill) options.action = DrainClient::Action::kDeactivate;
   const std::string report = ChangeAgent(session, options);
   if (reactivate) CancelMoves(session, report);
   if (session.json()) session.Print(report);

@@ -16,18 +16,13 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/resources/resources.h"
 #include "io/status_macros.h"
+#include "prod/containers/permissions/modes.h"
 #include "prod/containers/runc/access_list.h"
 #include "prod/containers/tools/files.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
-
-constexpr mode_t kOthersRead = S_IROTH | S_IXOTH;
-constexpr mode_t kGroupRead = S_IRGRP | S_IXGRP;
-// Marks a volume that this step has closed. Any numeric chmod by the volume's
-// owner removes the mark.
-constexpr mode_t kClosedMark = S_ISVTX;
 
 struct PlannedVolume {
   std::string path;
@@ -90,11 +85,6 @@ mode_t ModeOf(const std::string& path) {
 // Any other permissions are the owner's choice, and are never changed.
 bool IsOpenByDefault(mode_t mode) { return (mode & S_IRWXO) == kOthersRead; }
 
-bool IsMarkedClosed(mode_t mode) {
-  return (mode & (kClosedMark | kGroupRead | S_IRWXO)) ==
-         (kClosedMark | kGroupRead);
-}
-
 absl::Status CloseToOthers(const std::string& path, mode_t mark = 0) {
   const mode_t mode = ModeOf(path);
   if (!IsOpenByDefault(mode) ||
@@ -110,7 +100,7 @@ absl::Status CloseToOthers(const std::string& path, mode_t mark = 0) {
 }
 
 absl::Status OpenToOthers(const std::string& path) {
-  const mode_t mode = (ModeOf(path) & ~kClosedMark) | kOthersRead;
+  const mode_t mode = Reopened(ModeOf(path));
   return chmod(path.c_str(), mode) == 0 ? absl::OkStatus()
                                         : ErrnoStatus(errno, "chmod " + path);
 }

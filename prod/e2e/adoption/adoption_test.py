@@ -98,6 +98,7 @@ class AdoptionTest(unittest.TestCase):
     def give_back(self, *flags, **options):
         return self.migrate(
             "return-agent", f"--work_dir={self.work}",
+            f"--runtime_dir={self.agent.folder}/run",
             "--from_marathon=%s:%d" % self.old.server_address, *flags,
             **options)
 
@@ -196,10 +197,20 @@ class AdoptionTest(unittest.TestCase):
             self.assertIn(text, answer.text)
         self.assertEqual(self.call("PUT", target + "x", body()).status, 400)
 
+    def old_files(self):
+        """What Mesos finds, but for its agent id and the volumes' data."""
+        paths = [each.directory for each in self.instances]
+        for name in ("meta", "slaves", "provisioner"):
+            paths += [self.work / name, *(self.work / name).rglob("*")]
+        return {path: (path.lstat().st_mode, path.lstat().st_uid,
+                       path.is_file() and path.read_bytes())
+                for path in paths if path != self.work / "meta/slaves/latest"}
+
     def test_counters_survive_a_move_the_way_back_and_a_second_move(self):
         self.count_under_mesos(10)
         self.check_refusals()
-        self.adopt()
+        before = self.old_files()
+        self.assertIn("adopt-instances old-host", self.adopt())
         self.assertIn("already adopted", self.adopt())
         self.check_records_that_do_not_fit()
         self.start_agent()
@@ -213,6 +224,7 @@ class AdoptionTest(unittest.TestCase):
             (task["ports"], task["localVolumes"][0]["persistenceId"]),
             ([FIRST_PORT], self.instances[0].volume_id))
 
+        self.give_back("--precheck")
         self.assertIn("an agent still runs", self.give_back(status=1))
         self.stop_agent(signal.SIGTERM)
         self.assertIn("still uses a sandbox", self.give_back(status=1))
@@ -224,7 +236,16 @@ class AdoptionTest(unittest.TestCase):
         self.assertIn(self.instances[-1].volume_id, self.give_back(status=1))
         self.old.instances = self.instances
         self.give_back("--dry_run")
-        self.give_back()
+        # A killed agent leaves such files, and Mesos allows only directories.
+        containers = self.agent.folder / "run/containers"
+        (containers / "of-mesos").mkdir()
+        for name in ("a.container", "a.exit", "b.container~"):
+            (containers / name).touch()
+        (containers / "other.container").write_text("1\nowner another\n")
+        self.assertIn("other.container, which belongs to", self.give_back())
+        self.assertEqual(sorted(os.listdir(containers)),
+                         ["of-mesos", "other.container"])
+        self.assertEqual(self.old_files(), before)
         self.assertTrue(self.sandbox.is_dir())
         self.assertEqual(os.listdir(self.work / "meta/slaves"), ["old-S0"])
         self.assert_agent_refuses()

@@ -212,6 +212,20 @@ class CheckTest(CommandTest):
             ("plugin vault", "JVM"), ("deployment d1", "in progress"),
             ("framework spark", "reservations on agents (1); it uses a v0")])
 
+    def test_flags_are_judged_together_and_lose_their_passwords(self):
+        old = self.shop("1.11")
+        zookeeper = "zk://mesos:hunter2@zk1:2181/mesos"
+        old.master_flags.update(authenticate_frameworks="true", zk=zookeeper)
+        old.agent_flags.update(
+            effective_capabilities='{"capabilities":["NET_RAW"]}',
+            docker_config='{"auths":{"r":{"auth":"hunter2"}}}',
+            master=zookeeper)
+        self.check(old, "blockers", [("agent node", "linux/capabilities")])
+        warnings = json.dumps(self.findings(3)["warnings"])
+        self.assertIn("--replica_credential", warnings)
+        self.assertIn("--v0_allow_reconnect", warnings)
+        self.assertNotIn("hunter2", self.file.read_text())
+
     def test_blockers_of_volumes(self):
         old = self.shop("1.11")
 

@@ -186,6 +186,11 @@ class MigrationTest(unittest.TestCase):
             step = report["next"]
             print(time.strftime("%T"), step["description"], flush=True)
             self.assertLess(time.monotonic(), deadline, step)
+            if "outage" in step["description"]:
+                self.assertIn("--precheck", step["checks"][-1])
+            # The other checks need packages and systemd.
+            for check in step["checks"][-1:]:
+                self.shell(check[check.index("mesos migrate"):])
             for command in step["commands"]:
                 self.assertNotRegex(command, "wipe|DELETE|(?i:mark.*gone)")
                 self._carry_out(command, step["host"])

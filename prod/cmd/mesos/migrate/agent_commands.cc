@@ -15,8 +15,10 @@
 #include "core/client/cluster.h"
 #include "core/migration/agent/agent_move.h"
 #include "core/migration/file/mesos_objects.h"
+#include "io/status_macros.h"
 #include "prod/cmd/agent/agent_options.h"
 #include "prod/cmd/mesos/migrate/clusters.h"
+#include "prod/cmd/mesos/migrate/host_cleanup.h"
 #include "prod/disk/disk.h"
 
 namespace quorate::prod {
@@ -34,12 +36,14 @@ to. Run it as root; it can be repeated after any interruption.
   --resources=TEXT  those that the new agent will have, as for mesos-agent
   --default_role=ROLE
                     the same
+  --hostname=NAME   the same; by default that of the old agent's checkpoint
   --from_framework_id=ID
                     the old Marathon, if several have reservations here
   --allow_unused_volumes
                     go on if an instance has no app or does not fit its app;
                     its volumes are kept, and nothing runs on them
   --dry-run         make all checks, and change nothing
+  --precheck        the same while the agent and its tasks still run
 )";
 
 constexpr char kAdoptInstancesUsage[] =
@@ -61,6 +65,9 @@ Quorate's directories are renamed to *.quorate. Run it as root, before removing
 Quorate's package; it can be repeated after any interruption.
 
   --work_dir=PATH   the agent's
+  --runtime_dir=PATH
+                    the same, by default /var/run/mesos; Quorate's files are
+                    removed from it, because Mesos would not start
   --from_marathon=WHERE
                     the old Marathon; needed if there are resident instances
   --from_credential=FILE
@@ -68,6 +75,7 @@ Quorate's package; it can be repeated after any interruption.
   --accept_changes  go on although volumes were created or destroyed under
                     Quorate; no cluster will use the created ones
   --dry-run         make all checks, and change nothing
+  --precheck        the same while the agent and its tasks still run
 )";
 
 std::string RequireWorkDir(Session& session,
@@ -143,8 +151,7 @@ const json::Value& FindActiveAgent(Session& session, const json::Value& agents,
 }  // namespace
 
 void MigrateAdoptAgent(Session& session) {
-  migration::AdoptAgentOptions step{.hostname = ThisHost(),
-                                    .marathon = AskNewMarathon(session)};
+  migration::AdoptAgentOptions step{.marathon = AskNewMarathon(session)};
   std::optional<std::string> work_dir;
   std::string resources;
   std::string default_role = "*";
@@ -154,7 +161,10 @@ void MigrateAdoptAgent(Session& session) {
   session.AddFlag(&step.from_framework_id, "from_framework_id");
   session.AddFlag(&step.allow_unused_volumes, "allow_unused_volumes");
   session.AddFlag(&step.dry_run, "dry_run");
+  session.AddFlag(&step.precheck, "precheck");
+  session.AddFlag(&step.hostname, "hostname");
   session.Parse({kAdoptAgentUsage, 1, 1});
+  step.dry_run |= step.precheck;
   step.work_dir = RequireWorkDir(session, work_dir);
   const absl::StatusOr<std::string> complete = options::CompleteResources(
       resources, session.Check(options::MeasureMachine(step.work_dir)));
@@ -166,6 +176,9 @@ void MigrateAdoptAgent(Session& session) {
   }
   step.resources = *parsed;
   PosixDisk disk;
+  if (step.hostname.empty())
+    step.hostname = migration::HostnameOfOldAgent(disk, step.work_dir);
+  if (step.hostname.empty()) step.hostname = ThisHost();
   migration::Report report;
   const absl::Status status = migration::AdoptAgent(disk, step, report);
   FinishStep(
@@ -205,11 +218,20 @@ void MigrateReturnAgent(Session& session) {
   session.AddFlag(&work_dir, "work_dir");
   session.AddFlag(&step.accept_changes, "accept_changes");
   session.AddFlag(&step.dry_run, "dry_run");
+  session.AddFlag(&step.precheck, "precheck");
+  std::string runtime_dir = options::AgentFlags().runtime_dir;
+  session.AddFlag(&runtime_dir, "runtime_dir");
   session.Parse({kReturnAgentUsage, 1, 1});
+  step.dry_run |= step.precheck;
   step.work_dir = RequireWorkDir(session, work_dir);
   old.Open({});
   PosixDisk disk;
   migration::Report report;
+  step.restore_host = [&](const std::vector<std::string>& volumes) {
+    RETURN_IF_ERROR(ReopenVolumes(volumes));
+    return RemoveContainerFiles(step.work_dir,
+                                std::filesystem::absolute(runtime_dir), report);
+  };
   const absl::Status status = migration::ReturnAgent(disk, step, report);
   FinishStep(
       session, status, step.dry_run, std::move(report),

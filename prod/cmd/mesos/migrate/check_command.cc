@@ -1,6 +1,7 @@
 #include "prod/cmd/mesos/migrate/check_command.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,10 @@ status is 3 if there is a blocker.
 void MigrateCheck(Session& session) {
   const std::string path = session.Parse({kCheckUsage, 2, 2})[1];
   const migration::Export file = LoadExport(session, path);
-  const std::vector<migration::Finding> findings =
+  std::vector<migration::Finding> findings =
       migration::CheckExport(file, JudgeMesosFlag);
+  std::ranges::move(JudgeFlagCombinations(file), std::back_inserter(findings));
+  std::ranges::stable_partition(findings, &migration::Finding::blocks);
   if (session.json()) {
     session.Print(migration::FindingsAsJson(findings));
   } else {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/migration/file/records.h"
@@ -59,6 +60,23 @@ void CheckDestination(Session& session, const std::string& path, bool force) {
   // During a migration, it alone has the original numbers of instances.
   session.Fail(absl::StrCat(text::Escaped(path),
                             " exists; name another file, or use --force"));
+}
+
+// Mesos and Marathon show these two kinds of password among their settings.
+json::Value WithoutPasswords(const json::Value& settings) {
+  const absl::string_view text = settings.AsString();
+  if (const size_t at = text.rfind('@');
+      at != text.npos && absl::StartsWith(text, "zk://")) {
+    return json::Value(absl::StrCat("zk://hidden:hidden", text.substr(at)));
+  }
+  if (!settings.is_object()) return settings;
+  json::Value::Object members = settings.members();
+  for (auto& [name, value] : members) {
+    value = name == "docker_config" && absl::StrContains(value.AsString(), '{')
+                ? json::Value(std::string("{}"))
+                : WithoutPasswords(value);
+  }
+  return json::Value(std::move(members));
 }
 
 absl::Status WriteExport(const std::string& path,
@@ -128,9 +146,12 @@ void ExportCluster(Session& session) {
     options.cluster.chronos.authorization =
         session.Check(ClientAuthorization(chronos_credential));
   }
-  const absl::StatusOr<migration::Export> cluster =
-      ReadCluster(session, options);
+  absl::StatusOr<migration::Export> cluster = ReadCluster(session, options);
   if (!cluster.ok()) FailWithHint(session, cluster.status());
+  cluster->cluster = WithoutPasswords(cluster->cluster);
+  cluster->marathon = WithoutPasswords(cluster->marathon);
+  for (json::Value& server : cluster->servers)
+    server = WithoutPasswords(server);
   const absl::Status written = WriteExport(path, *cluster, force);
   if (!written.ok()) session.Fail(text::Escaped(written.message()));
   ShowSummary(session, path, *cluster);

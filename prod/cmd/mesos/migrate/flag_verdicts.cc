@@ -1,5 +1,6 @@
 #include "prod/cmd/mesos/migrate/flag_verdicts.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/flags/flags.h"
 #include "core/flags/text.h"
+#include "core/migration/file/records.h"
 #include "prod/cmd/agent/isolators.h"
 #include "prod/options/mesos_flags.h"
 
@@ -50,7 +52,64 @@ FlagVerdict JudgeValue(const std::string& name, const std::string& value) {
                        " names what the agent does not implement: ", problems)};
 }
 
+void JudgeAgentFlags(migration::ServerRecord server, migration::Findings& out) {
+  auto& flags = server.flags;
+  agent::IsolationOptions wanted;
+  // JudgeValue reports an isolator that is not implemented.
+  if (!options::ParseIsolation(flags["isolation"],
+                               {.cpu = true, .memory = true, .pids = true},
+                               &wanted)
+           .ok()) {
+    return;
+  }
+  wanted.cpu_quota = flags["cgroups_enable_cfs"] == "true";
+  wanted.docker_cpu = absl::StrContains(flags["containerizers"], "docker");
+  wanted.enforce_disk_quota = flags["enforce_container_disk_quota"] == "true";
+  if (!flags["effective_capabilities"].empty())
+    wanted.effective_capabilities = 0;
+  if (!flags["bounding_capabilities"].empty()) wanted.bounding_capabilities = 0;
+  const absl::Status status =
+      options::CheckNeededIsolators(flags["isolation"], wanted);
+  if (status.ok()) return;
+  out.Block("agent " + server.name, std::string(status.message()),
+            "add the isolator, or remove the flag, which Mesos ignores");
+}
+
+void JudgeMasterFlags(migration::ServerRecord server,
+                      migration::Findings& out) {
+  auto& flags = server.flags;
+  if (flags.contains("v0_drivers")) return;  // It is Quorate's.
+  const std::string object = "master " + server.name;
+  if (std::ranges::any_of(flags, [](const auto& flag) {
+        return flag.first.starts_with("authenticate") && flag.second == "true";
+      })) {
+    out.Warn(object,
+             "with authentication, several masters start only if their "
+             "replicas authenticate too",
+             "give all new masters the same --replica_credential");
+  }
+  if (flags["authenticate_frameworks"] == "true" ||
+      flags["authenticate"] == "true" ||
+      flags["authenticate_http_frameworks"] == "true") {
+    out.Warn(object,
+             "an authenticated v0 scheduler is aborted when it loses its "
+             "connection",
+             "for Mesos' behaviour, give the new masters --v0_allow_reconnect "
+             "with --v0_drivers");
+  }
+}
+
 }  // namespace
+
+std::vector<migration::Finding> JudgeFlagCombinations(
+    const migration::Export& file) {
+  migration::Findings out;
+  for (const json::Value& record : file.servers) {
+    const auto server = client::As<migration::ServerRecord>(record);
+    (server.type == "agent" ? JudgeAgentFlags : JudgeMasterFlags)(server, out);
+  }
+  return out.Take();
+}
 
 FlagVerdict JudgeMesosFlag(bool of_agent, const std::string& name,
                            const std::string& value) {

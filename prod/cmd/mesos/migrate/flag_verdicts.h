@@ -4,8 +4,10 @@
 #define QUORATE_PROD_CMD_MESOS_MIGRATE_FLAG_VERDICTS_H_
 
 #include <string>
+#include <vector>
 
 #include "core/migration/check/findings.h"
+#include "core/migration/file/export_file.h"
 
 namespace quorate::prod {
 
@@ -13,6 +15,10 @@ namespace quorate::prod {
 // values that name a feature; others may name files on another host.
 migration::FlagVerdict JudgeMesosFlag(bool of_agent, const std::string& name,
                                       const std::string& value);
+
+// Finds the flags of an export's servers that are wrong only together.
+std::vector<migration::Finding> JudgeFlagCombinations(
+    const migration::Export& file);
 
 }  // namespace quorate::prod
 
