@@ -197,6 +197,43 @@ SCENARIO(OneShot, RestartOnFailureReplacesOnlyWhatFails) {
              c.Summary("/job", "status") == "Completed");
 }
 
+SCENARIO(OneShot, ADependencyOnTheStartDoesNotWaitForHealth) {
+  ModeCluster c(world);
+  c.LimitShop(0.05);
+  c.Call("PUT", "/v2/apps",
+         "[{'id': '/shop/db', 'role': 'shop', 'cmd': 'sleep 9999', 'env': "
+         "{'STATUS': '503'}, "
+         "'healthChecks': [{'portIndex': 0}]}, {'id': '/init', 'cmd': 'true', "
+         "'dependencies': "
+         "['/shop/db'], 'labels': {'QUORATE_MODE': 'once', "
+         "'QUORATE_AWAIT_START': '/shop/db'}}]");
+  c.RestartLeaders();
+  world.RunFor(1min);
+  EXPECT_NOW(c.Starts("/init").empty() &&
+             c.WaitReason("/init") == "waiting for /shop/db to start");
+  c.LimitShop(1);
+  EXPECT_SOON(c.Starts("/init").size() == 1, 3min);
+  world.RunFor(10s);
+  EXPECT_NOW(c.Count("/shop/db") == 1 && !c.state().deployments.empty());
+  c.Running("/shop/db").front()->env["STATUS"] = "200";
+  EXPECT_SOON(c.state().deployments.empty(), 2min);
+}
+
+SCENARIO(OneShot, AServerThatMayEndSurvivesARollbackAndADrain) {
+  ModeCluster c(world);
+  EXPECT_NOW(
+      c.Await(c.Put(
+          "/db",
+          "'labels': {'QUORATE_RESTART': 'on-failure'}, 'upgradeStrategy': "
+          "{'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}")) == "ok");
+  EXPECT_NOW(StrContains(
+      c.Await(c.Put("/db", "'cmd': 'exit 7'", "?verify=true")), "status 7"));
+  EXPECT_NOW(c.Count("/db") == 1);
+  sim::AgentNode& agent = *c.Running("/db").front()->agent;
+  c.ChangeAgent("drain_agent", agent);
+  EXPECT_SOON(c.CountOn("/db", agent) == 0 && c.Count("/db") == 1, 1min);
+}
+
 SCENARIO(EveryAgent, AnUpgradeTakesOneAgentAtATimeAndIsRolledBack) {
   ModeCluster c(world, 4);
   EXPECT_NOW(c.Await(c.PutShipper(1)) == "ok" && c.Count("/shop/logs") == 4);

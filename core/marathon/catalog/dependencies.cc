@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <compare>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 
 namespace quorate::marathon {
 namespace {
@@ -46,6 +48,7 @@ class Search {
     Node node;
     std::vector<Node> remaining;
     int level = 0;
+    std::set<std::string> start_only = {};  // These add no level.
   };
 
   std::vector<Node> Successors(const Node& node) const;
@@ -87,6 +90,8 @@ std::vector<Node> Search::Successors(const Node& node) const {
 void Search::Enter(const Node& node) {
   levels_[node] = kOnStack;
   stack_.push_back({node, Successors(node)});
+  if (node.kind == Node::Kind::kSpec)
+    stack_.back().start_only = StartOnlyDependencies(*view_.FindSpec(node.id));
 }
 
 void Search::RecordCycle(const Node& first) {
@@ -116,7 +121,8 @@ int Search::Level(const Node& start) {
     if (it->second == kOnStack) {
       RecordCycle(next);
     } else {
-      const bool counts = next.kind == Node::Kind::kSpec && counts_(next.id);
+      const bool counts = next.kind == Node::Kind::kSpec && counts_(next.id) &&
+                          !frame.start_only.contains(next.id);
       frame.level = std::max(frame.level, it->second + (counts ? 1 : 0));
     }
   }

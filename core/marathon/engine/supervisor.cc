@@ -1,6 +1,7 @@
 #include "core/marathon/engine/supervisor.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <vector>
 
@@ -8,12 +9,15 @@
 #include "core/marathon/engine/definitions.h"
 #include "core/marathon/engine/early_pulls.h"
 #include "core/marathon/engine/one_shots.h"
+#include "core/marathon/engine/start_order.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
 namespace {
+
+constexpr io::Duration kStartPollInterval = std::chrono::milliseconds(250);
 
 Mode ModeOf(const Workload& workload) {
   return workload.replacing ? Mode::kReplace : Mode::kMaintain;
@@ -81,6 +85,7 @@ void Supervisor::Evaluate(Workload& workload) {
     tracker_.Decommission(*replaced);
   }
   std::vector<Instance*> victims = VictimsOf(workload);
+  if (!UnstartedDependency(state, workload).empty()) victims.clear();
   if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
   for (Instance* victim : victims) tracker_.Decommission(*victim);
   if (coverage_ != nullptr) coverage_->FindVacancies(workload);
@@ -98,7 +103,13 @@ void Supervisor::Evaluate(Workload& workload) {
 void Supervisor::UpdateQueue(Workload& workload) {
   delays_.erase(workload.id);
   const auto [spec, count] = LaunchesOf(workload);
-  if (count == 0) {
+  const bool awaits_start =
+      !UnstartedDependency(context_.state, workload).empty();
+  if (awaits_start) {
+    delays_[workload.id] = context_.clock.RunAfter(
+        kStartPollInterval, [this, &workload] { context_.Touch(workload); });
+  }
+  if (count == 0 || awaits_start) {
     workload.queue.reset();
     return launcher_.Withdraw(workload);
   }

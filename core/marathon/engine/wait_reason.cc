@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/marathon/engine/agent_coverage.h"
 #include "core/marathon/engine/one_shots.h"
+#include "core/marathon/engine/start_order.h"
 #include "core/marathon/engine/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 
@@ -184,6 +185,8 @@ std::string RoleObstacle(const State& state, const std::string& role) {
 
 std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now) {
+  if (const std::string id = UnstartedDependency(state, workload); !id.empty())
+    return StrCat("waiting for ", id, " to start");
   if (!workload.deployment_id.empty() && !workload.deploying) {
     std::string reason = OtherStepReason(state, workload);
     if (!reason.empty()) return reason;

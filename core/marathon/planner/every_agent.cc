@@ -117,7 +117,7 @@ bool CoversEveryAgent(const Workload& workload, io::WallTime now) {
   for (const auto& [id, instance] : workload.instances.all()) {
     if (DelaysCoverage(workload, instance)) return false;
   }
-  if (!workload.queue) return true;
+  if (!workload.queue) return workload.vacant.empty();
   const io::WallTime since =
       workload.queue->offers.last_used_at.value_or(workload.queue->since);
   return AvailableAndCurrent(workload) > 0 &&

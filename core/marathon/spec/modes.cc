@@ -1,5 +1,7 @@
 #include "core/marathon/spec/modes.h"
 
+#include "absl/strings/str_split.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -25,6 +27,13 @@ bool IsReplicated(const RunSpec& spec) {
 
 bool RestartsOnlyOnFailure(const RunSpec& spec) {
   return HasLabelValue(spec, kRestartLabel, "on-failure");
+}
+
+std::set<std::string> StartOnlyDependencies(const RunSpec& spec) {
+  const auto label = spec.labels.find(kAwaitStartLabel);
+  if (label == spec.labels.end()) return {};
+  return absl::StrSplit(label->second, absl::ByAnyChar(", "),
+                        absl::SkipEmpty());
 }
 
 bool IsIndexed(const RunSpec& spec) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <set>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -120,6 +121,11 @@ void ValidateModes(const Scope& scope) {
                  {"always", "on-failure"});
   ValidateChoice(scope, kIndexedLabel, "QUORATE_INDEX", {"true", "false"});
   ValidateChoice(scope, kTemplatesLabel, "QUORATE_TEMPLATE", {"true", "false"});
+  std::set<std::string> unknown = StartOnlyDependencies(spec);
+  for (const std::string& id : spec.dependencies) unknown.erase(id);
+  scope["labels"][kAwaitStartLabel].Check(
+      unknown.empty(),
+      "must list absolute ids that are also in 'dependencies'");
   if (RunsOnce(spec)) ValidateOneShot(scope);
   if (RunsOnEveryAgent(spec)) ValidateEveryAgent(scope);
   if (RestartsOnlyOnFailure(spec))

@@ -56,6 +56,7 @@ constexpr Case kApps[] = {
     {"'uris':['a'],'fetch':[{'uri':'b'}]", "/uris"},
     {"'fetch':[{'uri':'b','destPath':'../x'}]", "/fetch(0)/destPath"},
     // Modes and indexes.
+    {"'labels':{'QUORATE_AWAIT_START':'/b'}", "/labels/QUORATE_AWAIT_START"},
     {"'labels':{'QUORATE_MODE':'global'}", "/labels/QUORATE_MODE"},
     {"'labels':{'QUORATE_INDEX':'true'}", "/labels/QUORATE_INDEX"},
     {"'labels':{'QUORATE_RESTARTED_AT':'1'}", "ok"},
