@@ -198,7 +198,13 @@ class MountTranslator {
   bool BecomesVolume(const Node& mount) const {
     const Files::Kind kind = context_.files.KindOf(mount["source"].text);
     if (kind != Files::Kind::kDirectory) return kind != Files::Kind::kFile;
-    return Exists(VolumeFor(mount)) && !context_.options.replace_volumes;
+    const bool is_uploaded =
+        std::ranges::any_of(Deployed(), [&](const DeployedMount& each) {
+          return each.provider == "files" &&
+                 each.target == mount["target"].text;
+        });
+    return Exists(VolumeFor(mount)) && !is_uploaded &&
+           !context_.options.replace_volumes;
   }
 
   void AddLocal(const Field& mount, const std::string& path) {

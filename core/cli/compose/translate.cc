@@ -29,6 +29,7 @@
 namespace quorate::cli::compose {
 namespace {
 
+constexpr char kAwaitStart[] = "QUORATE_AWAIT_START";
 constexpr size_t kMaxSteps = 16;
 constexpr size_t kMaxDefinitionBytes = 32 << 20;
 
@@ -110,7 +111,12 @@ class Translator {
             "connect again");
     }
     for (const auto& [name, entry] : DependenciesOf(service.node())) {
-      if (!traefik_.Replaces(name)) app.dependencies.insert(IdOf(name));
+      if (traefik_.Replaces(name)) continue;
+      app.dependencies.insert(IdOf(name));
+      if (IsOneOf((*entry)["condition"].text, {"", "service_started"})) {
+        std::string& ids = app.labels[kAwaitStart];
+        absl::StrAppend(&ids, ids.empty() ? "" : ",", IdOf(name));
+      }
     }
   }
 
@@ -139,6 +145,7 @@ class Translator {
       const std::string id = absl::StrCat(app.id, "-pre-start-", i + 1);
       AddStep(service, steps[i], id, app);
       app.dependencies = {id};
+      app.labels.erase(kAwaitStart);
     }
     TranslatePolicies(service, app);
     Add(service, app);
@@ -154,7 +161,7 @@ class Translator {
     app.others.erase("healthChecks");
     for (auto& [name, aliases] : app.networks) aliases.clear();
     std::erase_if(app.labels, [](const auto& label) {
-      return !IsOneOf(label.first, {kServiceLabel, kOriginLabel,
+      return !IsOneOf(label.first, {kServiceLabel, kOriginLabel, kAwaitStart,
                                     "QUORATE_TEMPLATES", "QUORATE_INDEXED"});
     });
     app.labels["QUORATE_MODE"] = "once";

@@ -288,6 +288,9 @@ TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
   files_["/shop/data/from-a-local-run"] = "";
   ASSERT_EQ(Web(mounts), "");
   EXPECT_EQ(At("web"), first);
+  options_.cluster.volumes->insert("/shop/local.d/conf");
+  ASSERT_EQ(Web(mounts), "");
+  EXPECT_EQ(At("web"), first);
   files_.Remove("/shop/conf/a");
   EXPECT_HAS(Web(mounts), "was uploaded before");
 }
@@ -314,6 +317,7 @@ TEST_F(ComposeTest, ASelectionDeletesNothing) {
   ASSERT_EQ(Web("depends_on: [db]", others + "  old: {image: i}"), "");
   const std::string first = At("web");
   Deploy();
+  EXPECT_EQ(At("web.labels.QUORATE_AWAIT_START"), "/shop/db");
   load_.profiles = {};
   load_.services = {"web"};
   load_.with_dependencies = false;
