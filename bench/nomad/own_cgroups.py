@@ -69,7 +69,8 @@ def run(argv: Sequence[str], environment: Mapping[str, str]) -> int:
                 for name in "cpuset.cpus", "cpuset.mems":
                     inherited = (cgroup.parent / name).read_text()
                     (cgroup / name).write_text(inherited)
-        return subprocess.call(
+        code = subprocess.call(
             ["unshare", "--cgroup", "--mount", "sh", "-ec",
              _mount_script(hierarchies), "sh", *argv],
             env=environment, preexec_fn=join)
+    return code

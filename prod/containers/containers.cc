@@ -63,7 +63,7 @@ absl::Status WithRuntimeMessage(const absl::Status& status,
   if (command.isolation == nullptr) return status;
   const auto log = ReadSmallFile(command.isolation->runtime_log);
   if (!log.ok() || log->empty()) return status;
-  if (absl::StartsWith(*log, "time=")) return WithLoggedMessage(status, *log);
+  if (absl::StrContains(*log, " msg=")) return WithLoggedMessage(status, *log);
   // crun writes plain lines.
   const absl::string_view lines = absl::StripAsciiWhitespace(*log);
   return {status.code(),
