@@ -26,7 +26,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"dependencies", Kind::kOption, 40},
     {"resize", Kind::kOption, 40},
     {"named-volume", Kind::kOption, 40},
-    {"https", Kind::kOption, 0},
+    {"https", Kind::kOption, 30},
     {"force", Kind::kOption, 75},
     {"detach", Kind::kOption, 40},
     {"no-verify", Kind::kOption, 30},

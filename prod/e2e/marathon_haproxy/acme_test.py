@@ -159,7 +159,9 @@ class AcmeTest(unittest.TestCase):
         first = self.await_served(self.first)
         self.pebble.names.target = "127.0.0.2"  # Nothing listens there.
         self.await_why("is not renewed")
-        print(self.mesos("why", "web", status=None))
+        # On a slow machine, the first certificate is due when it arrives.
+        self.assertRegex(self.mesos("https", status=3),
+                         "lego: .*connection refused|already due")
         self.await_served(self.first)
         self.pebble.names.target = HOST
         self.enable()
