@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/cli/compose/project.h"
+#include "core/cli/definitions/app_files.h"
 #include "core/cli/definitions/yaml_reader.h"
 #include "core/flags/text.h"
 #include "core/flags/values.h"
@@ -140,6 +142,15 @@ std::string Selector::ToText() const {
   return field.empty() ? value : absl::StrCat(field, ":", value);
 }
 
+std::vector<Event>::const_iterator LastWaits(const std::vector<Event>& events) {
+  return std::find_if(
+             events.rbegin(), events.rend(),
+             [](const Event& event) {
+               return !std::holds_alternative<Event::Wait>(event.action);
+             })
+      .base();
+}
+
 const std::vector<std::string>& EventReader::Names() {
   static const auto& names =
       *new std::vector<std::string>{"lose",   "drain", "lose_masters", "add",
@@ -180,12 +191,24 @@ Action EventReader::ParseDeploy(absl::string_view files) {
     const std::string path = file.starts_with('/') ? file : directory_ + file;
     const absl::StatusOr<std::string> bytes = read_file_(path);
     RETURN_IF_ERROR(bytes.status());
+    if (cli::compose::IsComposeFile(path, *bytes)) {
+      return Expected(
+          "definitions, not a Compose file; save the output of 'mesos deploy "
+          "--print', and name that file");
+    }
+    const auto stand_in = [&](const std::string& source) {
+      deploy.ignored.push_back(absl::StrCat(
+          path, ": ", source, " is not read, and counts as changed"));
+      return volumes::Archive{{"", {.data = source}}};
+    };
     auto definitions = cli::ReadDefinitions(path, *bytes, variables_);
     RETURN_IF_ERROR(Within(path, definitions.status()));
     for (cli::Definition& definition : *definitions) {
       for (const std::string& sentence : definition.ignored) {
         deploy.ignored.push_back(absl::StrCat(path, ": ", sentence));
       }
+      RETURN_IF_ERROR(
+          Within(path, cli::PackFiles(definition, stand_in, deploy.uploads)));
       all.push_back(std::move(definition));
     }
   }

@@ -54,7 +54,8 @@ struct Event {
   };
   struct Deploy {
     cli::DeployPlan plan;
-    std::vector<std::string> ignored;  // As in cli::Definition.
+    std::vector<std::string> ignored;            // As in cli::Definition.
+    std::map<std::string, std::string> uploads;  // As in cli::PackFiles.
   };
   struct Scale {
     std::string id;
@@ -73,6 +74,9 @@ struct Event {
   std::string text;  // "lose rack:3"
   Action action;
 };
+
+// Where the waits at the end of `events` begin.
+std::vector<Event>::const_iterator LastWaits(const std::vector<Event>& events);
 
 // The errors are InvalidArgument or those of `read_file`, with the cause.
 class EventReader {

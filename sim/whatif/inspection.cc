@@ -9,6 +9,7 @@
 #include "core/client/offers.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/placement/open_offer.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
 #include "core/master/master.h"
 #include "core/master/state/cluster.h"
@@ -105,12 +106,27 @@ std::string QuotaReason(SimulatedCluster& cluster, const std::string& role) {
   return "";
 }
 
+void AddNamedVolumes(const marathon::State& state, const marathon::Agent& agent,
+                     std::vector<VolumeResult>& results) {
+  for (const auto& [id, copy] : state.volume_copies) {
+    if (copy.agent->id != agent.id || state.FindVolume(copy.name) != &copy)
+      continue;
+    VolumeResult& result = results.emplace_back();
+    result.set_id(copy.name);
+    result.set_hostname(agent.hostname);
+    for (const auto& [app, spec] : state.catalog.specs()) {
+      if (marathon::UsesVolume(*spec, copy.name)) result.set_app(app);
+    }
+  }
+}
+
 }  // namespace
 
 bool IsInMotion(SimulatedCluster& cluster) {
-  return cluster.HasQuorum() &&
+  const Servers& servers = cluster.servers();
+  return cluster.HasQuorum() && servers.marathon.HasQuorum() &&
          (MasterIsBehind(cluster) || MarathonIsInMotion(cluster) ||
-          ChronosIsInMotion(cluster));
+          (servers.chronos.HasQuorum() && ChronosIsInMotion(cluster)));
 }
 
 bool HasWaitingWork(SimulatedCluster& cluster) {
@@ -125,6 +141,7 @@ bool HasWaitingWork(SimulatedCluster& cluster) {
 std::string WhyIncomplete(SimulatedCluster& cluster, const std::string& app,
                           std::map<std::string, std::string>& quota_reasons) {
   if (!cluster.HasQuorum()) return "no master leads";
+  if (!cluster.servers().marathon.HasQuorum()) return "no Marathon leads";
   const marathon::Workload* workload =
       cluster.marathon().state().FindWorkload(app);
   if (workload == nullptr) return "it is being deleted";
@@ -200,6 +217,7 @@ std::vector<VolumeResult> UnavailableVolumes(SimulatedCluster& cluster) {
   std::vector<VolumeResult> results;
   for (const SimulatedCluster::Agent& agent : cluster.agents()) {
     if (agent.program != nullptr && !agent.drained) continue;
+    AddNamedVolumes(cluster.marathon().state(), *agent.seed.fields, results);
     Resources::Protos volumes;
     PersistentVolumes(agent.program ? agent.program->total()
                                     : agent.total_at_loss)

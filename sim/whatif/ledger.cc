@@ -2,31 +2,15 @@
 
 #include <algorithm>
 
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/tasks/ids.h"
-#include "sim/whatif/snapshot/chronos_seeder.h"
 
 namespace quorate::whatif {
-namespace {
-
-// A guess must not make Marathon's own checks kill every new instance.
-io::Duration GuessedHealthTime(const marathon::RunSpecPtr& spec) {
-  io::Duration time = TaskTimes::kDefaultHealth;
-  if (!spec || !spec->app()) return time;
-  for (const auto& check : spec->app()->health_checks) {
-    if (check.RunsOnExecutor()) continue;
-    time = std::min<io::Duration>(
-        time, std::chrono::seconds(check.grace_period_seconds));
-  }
-  return time;
-}
-
-}  // namespace
 
 Ledger::Ledger(const Snapshot& snapshot, const TaskTimes& times, uint64_t seed,
                std::function<io::Instant()> now, FindSpec find_spec)
     : snapshot_(snapshot),
-      times_(times),
-      random_(seed),
+      timer_(snapshot, times, seed),
       now_(std::move(now)),
       find_spec_(std::move(find_spec)) {}
 
@@ -35,6 +19,7 @@ void Ledger::Reset() {
     timeline = {{now_(), timeline.back().healthy, timeline.back().wanted}};
   }
   foreign_losses_.clear();
+  unproven_starts_.clear();
 }
 
 void Ledger::OnCatalog(const marathon::Catalog& catalog) {
@@ -44,10 +29,24 @@ void Ledger::OnCatalog(const marathon::Catalog& catalog) {
   for (const auto& [id, spec] : catalog.specs()) {
     timelines_.try_emplace(id, Timeline(1));
   }
+  on_every_agent_.clear();
   for (const auto& [id, timeline] : timelines_) {
     const marathon::RunSpecPtr spec = catalog.FindSpec(id);
-    const int wanted = spec ? spec->instances : 0;
+    if (spec && marathon::RunsOnEveryAgent(*spec)) {
+      on_every_agent_.push_back(id);
+      continue;
+    }
+    const int wanted =
+        spec && marathon::IsReplicated(*spec) ? spec->instances : 0;
     if (timeline.back().wanted != wanted) Edit(id).wanted = wanted;
+  }
+}
+
+void Ledger::OnState(const marathon::State& state) {
+  OnCatalog(state.catalog);
+  for (const std::string& id : on_every_agent_) {
+    const int wanted = state.FindWorkload(id)->Wanted();
+    if (timelines_.at(id).back().wanted != wanted) Edit(id).wanted = wanted;
   }
 }
 
@@ -73,44 +72,26 @@ void Ledger::OnCutShort(const wire::AgentTask& task) {
 }
 
 StandInAgent::Schedule Ledger::ScheduleOf(const wire::AgentTask& task) {
-  const mesos::v1::TaskInfo& info = task.task_info();
+  const std::string& id = task.task_info().task_id().value();
   const std::string& framework = task.framework_id().value();
-  StandInAgent::Schedule schedule{
-      .start = times_.start.value_or(TaskTimes::kDefaultStart)};
-  if (framework == kChronosId) {
-    schedule.run = RunTimeOf(JobOfTask(info.task_id().value()));
-    if (!times_.start) schedule.start = std::min(schedule.start, *schedule.run);
-  }
-  const auto parts = marathon::ParseTaskId(info.task_id().value());
-  if (framework != kMarathonId || !parts) return schedule;
-  if (task.launch().group_index() == 0) schedule.app = parts->spec_id;
-  static const auto& unmeasured = *new Timings;
-  const auto found = snapshot_.timings.find(parts->spec_id);
-  const Timings& measured =
-      found == snapshot_.timings.end() ? unmeasured : found->second;
-  schedule.start = Draw(times_.start, measured.start, TaskTimes::kDefaultStart);
+  if (framework == kChronosId) return timer_.OfRun(id);
+  const auto parts = marathon::ParseTaskId(id);
+  if (framework != kMarathonId || !parts) return {};
   const marathon::RunSpecPtr spec = find_spec_(parts->spec_id);
-  if (spec && !marathon::HasHealthChecks(*spec)) return schedule;
-  schedule.health =
-      Draw(times_.health, measured.health, GuessedHealthTime(spec));
-  return schedule;
-}
-
-io::Duration Ledger::Draw(std::optional<io::Duration> given,
-                          const std::vector<io::Duration>& measured,
-                          io::Duration fallback) {
-  if (given || measured.empty()) return given.value_or(fallback);
-  return measured[random_.Below(measured.size())];
-}
-
-// A guess must not make a frequent job overlap with itself.
-io::Duration Ledger::RunTimeOf(const std::string& job) const {
-  const auto period = snapshot_.job_periods.find(job);
-  if (times_.run || period == snapshot_.job_periods.end() ||
-      period->second == io::Duration::zero()) {
-    return times_.run.value_or(TaskTimes::kDefaultRun);
+  StandInAgent::Schedule schedule =
+      timer_.OfInstance(parts->spec_id, spec.get());
+  if (task.launch().group_index() != 0) schedule.app.clear();
+  if (!spec) return schedule;
+  last_start_ = std::max(
+      last_start_,
+      now_() + schedule.start +
+          std::max(schedule.readiness, schedule.run.value_or(io::Duration())));
+  const auto unproven = snapshot_.unproven_apps.find(spec->id);
+  if (unproven != snapshot_.unproven_apps.end() &&
+      !marathon::ConfigDiffers(*spec, *unproven->second)) {
+    unproven_starts_.insert(spec->id);
   }
-  return std::min(TaskTimes::kDefaultRun, period->second / 4);
+  return schedule;
 }
 
 }  // namespace quorate::whatif

@@ -1,5 +1,5 @@
-// Decides how long tasks take, and records the instances that really serve,
-// whatever the master and Marathon believe.
+// Records the instances that really serve, whatever the master and Marathon
+// believe.
 
 #ifndef QUORATE_SIM_WHATIF_LEDGER_H_
 #define QUORATE_SIM_WHATIF_LEDGER_H_
@@ -9,27 +9,19 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/state.h"
 #include "io/random.h"
 #include "sim/whatif/cluster/stand_in_agent.h"
 #include "sim/whatif/snapshot/snapshot.h"
+#include "sim/whatif/task_timer.h"
 
 namespace quorate::whatif {
-
-// A value here overrides what the export shows.
-struct TaskTimes {
-  static constexpr io::Duration kDefaultStart = std::chrono::seconds(5);
-  static constexpr io::Duration kDefaultHealth = std::chrono::seconds(10);
-  static constexpr io::Duration kDefaultRun = std::chrono::minutes(1);
-
-  std::optional<io::Duration> start;
-  std::optional<io::Duration> health;
-  std::optional<io::Duration> run;
-};
 
 class Ledger final : public StandInAgent::Observer {
  public:
@@ -50,6 +42,16 @@ class Ledger final : public StandInAgent::Observer {
   void Reset();
   // Records the instance counts of `catalog`.
   void OnCatalog(const marathon::Catalog& catalog);
+  // The same, and also for the apps that run on every agent.
+  void OnState(const marathon::State& state);
+
+  TaskTimer& timer() { return timer_; }
+  // When the last of the launched instances will serve.
+  io::Instant last_start() const { return last_start_; }
+  // Those of Snapshot::unproven_apps that have got new instances.
+  const std::set<std::string>& unproven_starts() const {
+    return unproven_starts_;
+  }
 
   const std::map<std::string, Timeline>& timelines() const {
     return timelines_;
@@ -67,18 +69,16 @@ class Ledger final : public StandInAgent::Observer {
  private:
   // The point of the present instant.
   Point& Edit(const std::string& app);
-  io::Duration Draw(std::optional<io::Duration> given,
-                    const std::vector<io::Duration>& measured,
-                    io::Duration fallback);
-  io::Duration RunTimeOf(const std::string& job) const;
 
   const Snapshot& snapshot_;
-  const TaskTimes times_;
-  io::SeededRandom random_;
+  TaskTimer timer_;
   const std::function<io::Instant()> now_;
   const FindSpec find_spec_;
   std::map<std::string, Timeline> timelines_;
   io::Instant last_change_;
+  io::Instant last_start_;
+  std::set<std::string> unproven_starts_;
+  std::vector<std::string> on_every_agent_;
   std::optional<marathon::Version> catalog_version_;
   std::map<std::string, int> foreign_losses_;
 };

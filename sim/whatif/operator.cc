@@ -9,6 +9,7 @@
 #include "core/api/json.h"
 #include "core/api/quota.pb.h"
 #include "core/client/cluster.h"
+#include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/flags/text.h"
 #include "core/json/copy.h"
@@ -54,6 +55,26 @@ absl::Status Change(const Selector& change, mesos::v1::AgentInfo& info) {
   return ParseAttributes(change.ToText(), &all);
 }
 
+absl::Status UploadFiles(const Event::Deploy& event,
+                         const cli::DefinitionFile& file,
+                         SimulatedCluster& cluster) {
+  if (event.uploads.empty()) return absl::OkStatus();
+  const auto preview = client::Decode<client::DryRun>(
+      cluster.AskMarathon({.method = file.method,
+                           .target = file.target + "dryRun=true",
+                           .body = file.body}));
+  RETURN_IF_ERROR(preview.status());
+  for (const client::MissingFiles& files : preview->missing_files) {
+    // Marathon then refuses the deployment with the reason.
+    if (!event.uploads.contains(files.digest)) continue;
+    RETURN_IF_ERROR(cluster.CallMarathon(
+        {.method = "POST",
+         .target = "/v2/quorate/files" + client::IdPath(files.app_id),
+         .body = event.uploads.at(files.digest)}));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Operator::Agents> Operator::Select(
@@ -95,7 +116,13 @@ absl::Status Operator::NoMatch(const Selector& selector) {
 }
 
 Operator::Result Operator::Do(const Event::Lose& event) {
-  const absl::StatusOr<Agents> agents = Select(event.agents);
+  std::vector<Selector> of_agents;
+  for (const Selector& each : event.agents) {
+    const bool has_servers = cluster_.LoseServers(
+        each.field.empty() ? "hostname" : each.field, each.value);
+    if (!has_servers || Select({each}).ok()) of_agents.push_back(each);
+  }
+  const absl::StatusOr<Agents> agents = Select(of_agents);
   RETURN_IF_ERROR(agents.status());
   for (SimulatedCluster::Agent* agent : *agents) cluster_.Lose(*agent);
   return static_cast<int>(agents->size());
@@ -142,6 +169,7 @@ void Operator::MoveServices(RunningDrain& drain) {
 }
 
 void Operator::KillTheRest(RunningDrain& drain) {
+  drained_at_ = cluster_.world().now();
   drain.killer.emplace(
       cluster_.console().clock(), *drain.master,
       cli::DrainClient::Options{.agent = drain.agent.seed.fields->id,
@@ -192,6 +220,7 @@ Operator::Result Operator::Do(const Event::Add& event) {
 
 Operator::Result Operator::Do(const Event::Deploy& event) {
   for (const cli::DefinitionFile& file : event.plan.deployments) {
+    RETURN_IF_ERROR(UploadFiles(event, file, cluster_));
     RETURN_IF_ERROR(
         cluster_.CallMarathon({.method = file.method,
                                .target = file.target + "force=false",
@@ -207,6 +236,8 @@ Operator::Result Operator::Do(const Event::Deploy& event) {
 }
 
 Operator::Result Operator::Do(const Event::Scale& event) {
+  if (!cluster_.servers().marathon.HasQuorum())
+    return absl::UnavailableError("Marathon has no quorum");
   marathon::Engine& engine = cluster_.marathon();
   if (!engine.state().catalog.FindSpec(event.id)) {
     std::vector<std::string> ids;

@@ -37,6 +37,8 @@ class Operator {
 
   // One sentence for each drain that still waits or has failed.
   std::vector<std::string> UnfinishedDrains() const;
+  // When the services of the latest drain had left their agent.
+  std::optional<io::Instant> drained_at() const { return drained_at_; }
 
  private:
   struct RunningDrain {
@@ -58,6 +60,7 @@ class Operator {
 
   SimulatedCluster& cluster_;
   std::list<RunningDrain> drains_;
+  std::optional<io::Instant> drained_at_;
 };
 
 }  // namespace quorate::whatif

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/chronos/leader.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/spec/id.h"
 #include "io/status_macros.h"
@@ -39,7 +40,21 @@ std::string TimesAssumption(const Snapshot& snapshot, const TaskTimes& times) {
       "start ",
       phrase(times.start, TaskTimes::kDefaultStart), ", pass health checks ",
       phrase(times.health, TaskTimes::kDefaultHealth), " and stop in ",
-      DurationText(StandInAgent::kStopTime));
+      DurationText(StandInAgent::kStopTime),
+      ", or at the end of a grace period that they set");
+}
+
+std::string ServersAssumption(const Snapshot& snapshot) {
+  const ServerGroup& masters = snapshot.servers.masters;
+  std::string text = "The cluster has " + Counted(snapshot.masters, "master");
+  if (const int down = masters.Count(Server::State::kDown))
+    absl::StrAppend(&text, ", ", down, " of them down");
+  if (const int unknown = masters.Count(Server::State::kUnknown))
+    absl::StrAppend(&text, ", ", unknown, " of them not in the export");
+  return text +
+         ". A server is lost with its host, or with a zone that the export "
+         "gives it, and is spared otherwise. Marathon and Chronos fail over at "
+         "once";
 }
 
 std::string MinimumAssumption(const Minimum& minimum) {
@@ -103,18 +118,15 @@ Report NewReport(const Snapshot& snapshot, const RehearsalOptions& options,
   report.add_assumptions(MinimumAssumption(options.minimum));
   report.add_assumptions(TimesAssumption(snapshot, options.times));
   report.add_assumptions(
-      "Marathon, Chronos and the network do not fail, ACLs refuse nothing, and "
-      "flags that the export lacks have their defaults");
-  if (options.all_masters) {
-    report.add_assumptions(absl::StrCat(
-        "There are ", Counted(snapshot.masters, "master"),
-        ", all up, and they elect their leader without ZooKeeper"));
-  }
+      "The network does not fail, and --acls, --rights and --max_file_bytes "
+      "refuse nothing. Load balancers, DNS, certificates and backups of "
+      "volumes are not simulated");
+  report.add_assumptions(ServersAssumption(snapshot));
   if (!snapshot.job_periods.empty()) {
     report.add_assumptions(absl::StrCat(
         "Only runs within the simulated time count (--wait). Each takes ",
-        DurationText(options.times.run.value_or(TaskTimes::kDefaultRun)),
-        options.times.run ? "" : ", or at most a quarter of its period"));
+        options.times.run ? DurationText(*options.times.run)
+                          : "as long as the job's recent ones, if it had any"));
   }
   if (HasOtherFrameworks(snapshot)) {
     report.add_assumptions("Other frameworks keep their tasks and launch none");
@@ -123,6 +135,9 @@ Report NewReport(const Snapshot& snapshot, const RehearsalOptions& options,
   for (const Event& event : events) {
     const auto* deploy = std::get_if<Event::Deploy>(&event.action);
     if (deploy == nullptr) continue;
+    report.add_assumptions(event.text +
+                           ": new versions work and start as fast as the old "
+                           "ones, and one-shot steps succeed");
     for (const std::string& text : deploy->ignored)
       report.add_assumptions(text);
   }
@@ -150,6 +165,10 @@ Rehearsal::Rehearsal(const Snapshot& snapshot, RehearsalOptions options,
       operator_(cluster_) {}
 
 absl::Status Rehearsal::Start() {
+  if (options_.times.worst_case && snapshot_.guesses_accepted_roles) {
+    cluster_.marathon_options().engine.default_accepted_resource_roles = {"*"};
+    outcome_.add_guesses("Marathon's --default_accepted_resource_roles");
+  }
   RETURN_IF_ERROR(cluster_.Start());
   started_ = true;
   const auto exported = ledger_.timelines();
@@ -162,6 +181,8 @@ absl::Status Rehearsal::Start() {
   ledger_.Reset();
   start_ = cluster_.world().now();
   jobs_before_ = JobsOf(cluster_);
+  for (const auto& [name, job] : cluster_.chronos().engine().table().jobs())
+    jobs_before_[name].set_waiting(job.CountRuns(chronos::Run::QUEUED));
   room_before_ = RoomOf(cluster_);
   return absl::OkStatus();
 }
@@ -179,7 +200,9 @@ void Rehearsal::CompareWithExport(
 
 absl::Status Rehearsal::Play(const std::vector<Event>& events) {
   if (events.empty()) return absl::OkStatus();
+  auto pending = LastWaits(events) - events.begin();
   for (const Event& event : events) {
+    ledger_.timer().set_events_pending(--pending > 0);
     const double time = SecondsAt(cluster_.world().now());
     const Operator::Result agents = std::visit(
         [this](const auto& action) {
@@ -190,11 +213,16 @@ absl::Status Rehearsal::Play(const std::vector<Event>& events) {
           }
         },
         event.action);
+    if (!agents.ok() && options_.times.worst_case) {
+      outcome_.add_problems(absl::StrCat("'", event.text, "' fails (",
+                                         agents.status().message(), ")"));
+      continue;
+    }
     if (!agents.ok()) {
       return {agents.status().code(),
               absl::StrCat(event.text, ": ", agents.status().message())};
     }
-    ledger_.OnCatalog(cluster_.marathon().state().catalog);
+    ledger_.OnState(cluster_.marathon().state());
     Outcome::Mark& mark = *outcome_.add_events();
     mark.set_time(time);
     mark.set_text(*agents == 0 ? event.text
@@ -212,10 +240,10 @@ Operator::Result Rehearsal::Do(const Event::Wait& event) {
 
 // A rollback changes the catalog without an event, and before it kills.
 absl::Status Rehearsal::RunFor(io::Duration time) {
-  const marathon::Catalog& catalog = cluster_.marathon().state().catalog;
+  const marathon::State& state = cluster_.marathon().state();
   cluster_.world().RunUntil(
       [&] {
-        ledger_.OnCatalog(catalog);
+        ledger_.OnState(state);
         return false;
       },
       time);
@@ -228,7 +256,8 @@ absl::Status Rehearsal::Settle(io::Duration patience) {
   io::Instant in_motion = world.now();
   while (world.now() < deadline) {
     RETURN_IF_ERROR(RunFor(kTick));
-    if (IsInMotion(cluster_)) in_motion = world.now();
+    if (IsInMotion(cluster_) || world.now() < ledger_.last_start())
+      in_motion = world.now();
     const io::Duration quiet =
         world.now() - std::max(in_motion, ledger_.last_change());
     if (quiet >= patience ||
@@ -243,7 +272,7 @@ absl::Status Rehearsal::Settle(io::Duration patience) {
 }
 
 std::vector<std::string> Rehearsal::ValuesOf(const std::string& field) {
-  std::set<std::string> values;
+  std::set<std::string> values = cluster_.servers().ValuesOf(field);
   for (const SimulatedCluster::Agent& agent : cluster_.agents()) {
     const std::string* value = agent.seed.fields->Field(field);
     if (agent.program != nullptr && value != nullptr) values.insert(*value);
@@ -274,7 +303,10 @@ absl::StatusOr<Outcome> Rehearsal::Judge() {
   for (VolumeResult& volume : UnavailableVolumes(cluster_)) {
     *outcome.add_volumes() = std::move(volume);
   }
+  if (operator_.drained_at() && operator_.UnfinishedDrains().empty())
+    outcome.set_drained_at(SecondsAt(*operator_.drained_at()));
   ListProblems(outcome);
+  ListGuesses(outcome);
   JudgeApps(outcome);
   JudgeOutcome(outcome);
   RETURN_IF_ERROR(cluster_.status());
@@ -324,6 +356,9 @@ void Rehearsal::JudgeJobs(Outcome& outcome) {
     job.set_succeeded(job.succeeded() - before.succeeded());
     job.set_missed(job.missed() - before.missed());
     job.set_failed(job.failed() - before.failed());
+    job.set_waiting(std::max<int64_t>(job.waiting() - before.waiting(), 0));
+    // An endless run overlaps with the next ones, whatever the events are.
+    if (ledger_.timer().IsEndless(name)) job.set_missed(0);
     outcome.set_runs_succeeded(outcome.runs_succeeded() + job.succeeded());
     if (job.missed() + job.failed() + job.waiting() > 0) {
       *outcome.add_jobs() = std::move(job);
@@ -344,7 +379,28 @@ void Rehearsal::JudgeRoom(Outcome& outcome) {
   }
 }
 
+void Rehearsal::ListGuesses(Outcome& outcome) {
+  for (const std::string& id : ledger_.unproven_starts()) {
+    outcome.add_gaps(absl::StrCat(
+        id,
+        " gets new instances only if its current version works, but all "
+        "its working instances have an earlier one"));
+  }
+  if (!options_.times.worst_case) return;
+  const std::vector<std::string> doubts = cluster_.servers().Doubts();
+  if (!doubts.empty()) outcome.add_problems("a quorum is lost");
+  for (const std::string& text : doubts) outcome.add_guesses(text);
+  for (const auto& text : ledger_.timer().guesses()) outcome.add_guesses(text);
+}
+
 void Rehearsal::ListProblems(Outcome& outcome) {
+  const Servers& servers = cluster_.servers();
+  for (const auto& [name, group] : {std::pair("ZooKeeper", &servers.zookeeper),
+                                    std::pair("Marathon", &servers.marathon),
+                                    std::pair("Chronos", &servers.chronos)}) {
+    if (!group->HasQuorum())
+      outcome.add_problems(absl::StrCat(name, " has no quorum"));
+  }
   if (!cluster_.HasQuorum()) {
     outcome.add_problems(
         "the masters have no quorum, so no task can be started or replaced");

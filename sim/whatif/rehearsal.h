@@ -31,7 +31,8 @@ struct RehearsalOptions {
   Minimum minimum;
   // How long the cluster may take to come to rest after the last event.
   io::Duration limit = std::chrono::hours(2);
-  // Required by Event::LoseMasters. Otherwise one master does the same, faster.
+  // Required to simulate a failover. Otherwise one master does the same,
+  // faster.
   bool all_masters = false;
 };
 
@@ -66,6 +67,7 @@ class Rehearsal {
   void JudgeApps(Outcome& outcome);
   void JudgeJobs(Outcome& outcome);
   void JudgeRoom(Outcome& outcome);
+  void ListGuesses(Outcome& outcome);
   void ListProblems(Outcome& outcome);
 
   const Snapshot& snapshot_;

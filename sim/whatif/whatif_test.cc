@@ -8,10 +8,14 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
 #include "io/status_macros.h"
+#include "sim/whatif/program/study.h"
 #include "sim/whatif/rehearsal.h"
 #include "sim/whatif/report/verdicts.h"
 #include "sim/whatif/report/views.h"
+#include "sim/whatif/report/wording.h"
 #include "sim/whatif/testing/sample_export.h"
 
 namespace quorate::whatif {
@@ -66,6 +70,37 @@ class WhatIfTest : public testing::Test {
     if (!status.ok()) return testing::AssertionFailure() << status;
     if (report_.verdict() == verdict) return testing::AssertionSuccess();
     return testing::AssertionFailure() << ReportText(report_);
+  }
+
+  // As the program, with its further seeds and its worst case.
+  testing::AssertionResult Exits(Verdict verdict, const std::string& flags) {
+    const CommandLine line =
+        ParseCommandLine(absl::StrSplit("FILE --parallel=1 " + flags, ' '))
+            .value();
+    EventReader reader(
+        [this](const std::string& path) { return files_.at(path); }, {});
+    for (const auto& [name, value] : line.events) {
+      const absl::Status added = reader.Add(name, value);
+      if (!added.ok()) return testing::AssertionFailure() << added;
+    }
+    const auto file =
+        migration::ParseExport(absl::StrReplaceAll(sample_.Bytes(), edits_));
+    const auto report =
+        RunStudy(line, ReadSnapshot(file.value()), reader.events());
+    if (!report.ok()) return testing::AssertionFailure() << report.status();
+    report_ = *report;
+    if (report_.verdict() == verdict) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << ReportText(report_);
+  }
+
+  void AddMaster(const std::string& host, const std::string& zone) {
+    sample_.AddRecord(
+        "server",
+        absl::Substitute(
+            R"({"type":"master","address":"http://$0:5050","flags":{"domain":)"
+            R"("{\"fault_domain\":{\"region\":{\"name\":\"r\"},)"
+            R"(\"zone\":{\"name\":\"$1\"}}}"}})",
+            host, zone));
   }
 
   std::string Error(const std::string& events) {
@@ -344,6 +379,211 @@ TEST_F(WhatIfTest, RefusesBadEventsWithTheCause) {
   options_.minimum = Minimum::Parse("/wbe=2").value();
   EXPECT_THAT(Error("- wait: 1secs"), HasSubstr("no simulated app"));
   EXPECT_FALSE(Minimum::Parse("150%").ok());
+}
+
+TEST_F(WhatIfTest, NoLuckySeedIsFine) {
+  // /large has room only if the new instance of /small has left it some.
+  sample_.AddApp("/small", {});
+  sample_.AddApp("/large", {}, R"("cpus":4,"constraints":[["rack","IS","b"]])");
+  ASSERT_TRUE(
+      Gives(DEGRADED, "[scale: small=1, wait: 20secs, scale: large=1]", 8));
+  ASSERT_EQ(App("/large").after().high(), 1);
+  for (int seed = 1; seed <= 4; ++seed) {
+    EXPECT_TRUE(Exits(
+        DEGRADED,
+        absl::Substitute(
+            "--scale=small=1 --wait=20secs --scale=large=1 --seeds=1 --seed=$0",
+            seed)));
+  }
+}
+
+TEST_F(WhatIfTest, EachConfirmsAGoodVerdictWithMoreSeeds) {
+  sample_.AddApp("/web", {"node1"});
+  ASSERT_TRUE(Exits(FINE, "--scale=web=2 --each=rack"));
+  EXPECT_EQ(report_.seeds(), 20);
+}
+
+TEST_F(WhatIfTest, AMasterIsLostWithItsHostOrZone) {
+  AddMaster("node1", "z1");
+  AddMaster("node2", "z2");
+  AddMaster("apart", "z1");
+  for (const char* flags :
+       {"--lose=rack:a", "--lose=apart,node2", "--each=@zone"}) {
+    ASSERT_TRUE(Exits(DEGRADED, flags));
+    EXPECT_THAT(Summary(outcome()), HasSubstr("the masters have no quorum"));
+  }
+  EXPECT_EQ(outcome().name(), "@zone:z1");
+  EXPECT_EQ(report_.outcomes(1).verdict(), FINE);
+}
+
+TEST_F(WhatIfTest, MastersThatTheExportLacksMayBeDown) {
+  edits_[R"("quorum":"2")"] = R"("masters":"a:1,b:1,c:1")";
+  ASSERT_TRUE(Exits(INCOMPLETE, "--lose_masters=1"));
+  EXPECT_THAT(Answer(report_), HasSubstr("whether they are up"));
+  EXPECT_TRUE(Exits(DEGRADED, "--lose_masters=2"));
+}
+
+TEST_F(WhatIfTest, MarathonIsLostWithItsHosts) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  edits_[R"("frameworkId")"] =
+      R"("replicas":{"leader":"node1:80","store":"log","replicas":[{"id":"a",)"
+      R"("address":"node1:80","state":"ok","votes":true}]},"frameworkId")";
+  ASSERT_TRUE(Gives(DEGRADED, "- lose: node1"));
+  EXPECT_EQ(App("/web").reason(), "no Marathon leads");
+  EXPECT_TRUE(Gives(FINE, "- lose: node3"));
+}
+
+TEST_F(WhatIfTest, ACheckedAppDoesNotWaitTenMinutesForANewMaster) {
+  sample_.AddApp(
+      "/web", {"node1", "node2", "node3"},
+      R"("healthChecks":[{"protocol":"HTTP","intervalSeconds":5,"timeoutSeconds":2}],)"
+      R"("upgradeStrategy":{"minimumHealthCapacity":0.5,"maximumOverCapacity":0})");
+  options_.all_masters = true;
+  ASSERT_TRUE(Gives(FINE, "[lose_masters: 1, lose: node1]"));
+  EXPECT_LT(App("/web").recovered_at().high(), 180);
+}
+
+TEST_F(WhatIfTest, NamesAGuessedRunTimeIfItDecides) {
+  sample_.AddApp("/web", {"node1", "node2"}, kUnique);
+  sample_.AddRecord("job", R"({"name":"long","command":"run",)"
+                           R"("schedule":"R/2026-03-02T00:00:00Z/P1D"})");
+  sample_.AddTask("chronos", "ct:1:0:long:", "node3", 4);
+  ASSERT_TRUE(Exits(INCOMPLETE, "--lose=node1"));
+  EXPECT_THAT(
+      Answer(report_),
+      HasSubstr("how long long runs (--run_time); at worst, /web stays"));
+  EXPECT_TRUE(Exits(FINE, "--lose=node1 --run_time=1mins"));
+  EXPECT_TRUE(Exits(FINE, "--scale=web=1"));
+}
+
+TEST_F(WhatIfTest, AGuessDoesNotMakeAFrequentChildLoseRuns) {
+  sample_.AddRecord("job",
+                    R"({"name":"a","command":"true","schedule":"R//PT15S"})");
+  sample_.AddRecord("job", R"({"name":"b","command":"true","parents":["a"]})");
+  EXPECT_TRUE(Exits(FINE, "--wait=2mins"));
+}
+
+TEST_F(WhatIfTest, NamesAGuessedTimeToReadinessIfItDecides) {
+  sample_.AddApp(
+      "/web", {"node1", "node2"},
+      R"("portDefinitions":[{"name":"a"}],"readinessChecks":[{"portName":"a"}])");
+  const std::string twice = "--lose=node1 --wait=2mins --lose=node2";
+  ASSERT_TRUE(Exits(INCOMPLETE, twice));
+  EXPECT_THAT(Answer(report_), HasSubstr("how long /web takes to be ready"));
+  EXPECT_TRUE(Exits(BELOW_MINIMUM, twice + " --health_time=1mins"));
+  EXPECT_TRUE(Exits(FINE, "--lose=node1"));
+}
+
+TEST_F(WhatIfTest, AVersionWithoutInstancesMayNotWork) {
+  sample_.AddApp(
+      "/web", {"node1", "node2"},
+      R"("versionInfo":{"lastConfigChangeAt":"2026-02-02T00:00:00.000Z"})");
+  edits_[R"("stagedAt")"] =
+      R"("version":"2026-01-01T00:00:00.000Z","stagedAt")";
+  ASSERT_TRUE(Gives(INCOMPLETE, "- lose: node1"));
+  EXPECT_THAT(outcome().gaps(0), HasSubstr("if its current version works"));
+  EXPECT_TRUE(Gives(FINE, "- lose: node3"));
+}
+
+TEST_F(WhatIfTest, UsesOrNamesEachFlagOfTheMaster) {
+  sample_.AddApp("/web", {"node1", "node2"}, kUnique);
+  sample_.AddTask("spark", "large", "node3", 2.5);
+  ASSERT_TRUE(Gives(FINE, "- lose: node1"));
+  edits_[R"("quorum")"] = R"("min_allocatable_resources":"cpus:2;mem:512",)"
+                          R"("role_sorter":"random","port":"1","quorum")";
+  ASSERT_TRUE(Gives(DEGRADED, "- lose: node1"));
+  EXPECT_THAT(ReportText(report_), HasSubstr("not modelled: --role_sorter\n"));
+}
+
+TEST_F(WhatIfTest, AnOldExportDoesNotTellWhetherReservationsAreAccepted) {
+  sample_.AddApp("/web", {"node1"}, R"("cpus":5)");
+  edits_[R"("shop":[])"] = R"("shop":[{"name":"cpus","type":"SCALAR",)"
+                           R"("scalar":{"value":4},"role":"shop"}])";
+  ASSERT_TRUE(Exits(INCOMPLETE, "--scale=web=2"));
+  EXPECT_THAT(Answer(report_), HasSubstr("--default_accepted_resource_roles"));
+}
+
+TEST_F(WhatIfTest, AnOldExportHasANamedVolumeWhereItsUserRuns) {
+  const std::string volume =
+      R"("container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
+      R"("mode":"RW","external":{"name":"rows"}}]})";
+  sample_.AddApp("/db", {"node2"}, volume);
+  ASSERT_TRUE(Gives(BELOW_MINIMUM, "- lose: node2"));
+  EXPECT_EQ(App("/db").after().high(), 0);
+  EXPECT_THAT(ReportText(report_), HasSubstr("/rows on node2"));
+  EXPECT_TRUE(Gives(FINE, "[scale: db=0, wait: 1mins, scale: db=1]"));
+  sample_.AddApp("/idle/db", {}, volume);
+  EXPECT_TRUE(Gives(INCOMPLETE, "- lose: node1"));
+}
+
+TEST_F(WhatIfTest, AnAppOnEveryAgentFollowsTheAgents) {
+  sample_.AddApp("/logs", {"node1", "node2", "node3"},
+                 R"("labels":{"QUORATE_MODE":"every-agent"})");
+  edits_[R"("instances":3)"] = R"("instances":1)";
+  for (const auto& [event, count] :
+       {std::pair("- lose: node1", 2), std::pair("- drain: node1", 2),
+        std::pair("- add: node1=2", 5)}) {
+    ASSERT_TRUE(Gives(FINE, event, /*seeds=*/3));
+    EXPECT_EQ(App("/logs").after().low(), count) << event;
+    EXPECT_EQ(App("/logs").after().high(), count) << event;
+  }
+}
+
+TEST_F(WhatIfTest, AOneShotStepRunsOnlyWhenItIsDeployed) {
+  sample_.AddRecord(
+      "app", R"({"id":"/done","cmd":"run","labels":{"QUORATE_MODE":"once"}})");
+  files_["shop.yaml"] =
+      "{id: shop, apps: [{id: step, cmd: run, labels: {QUORATE_MODE: once}}, "
+      "{id: web, cmd: run, dependencies: [/shop/step]}]}";
+  ASSERT_TRUE(Exits(FINE, "--deploy=shop.yaml --run_time=200secs"));
+  EXPECT_EQ(outcome().apps_size(), 1);
+  EXPECT_GT(App("/shop/web").recovered_at().low(), 200);
+}
+
+TEST_F(WhatIfTest, AppsWithFilesImageChecksAndAClusterNetwork) {
+  sample_.AddApp(
+      "/web", {"node1", "node2"},
+      absl::Substitute(
+          R"("healthChecks":[{"protocol":"IMAGE"}],)"
+          R"("networks":[{"mode":"container","name":"cluster"}],)"
+          R"("container":{"docker":{"image":"web:1"},"volumes":[{"mode":"RO",)"
+          R"("containerPath":"/a","external":)"
+          R"({"provider":"files","name":"sha256:$0"}}]})",
+          std::string(64, 'a')));
+  ASSERT_TRUE(Gives(FINE, "- lose: node1"));
+  EXPECT_EQ(App("/web").after().low(), 2);
+  files_["plans/new.yaml"] =
+      "{id: new, container: {docker: {image: 'web:2'}}, "
+      "files: [{containerPath: /a, source: conf}]}";
+  ASSERT_TRUE(Gives(FINE, "- deploy: new.yaml"));
+  EXPECT_EQ(App("/new").after().low(), 1);
+  EXPECT_THAT(ReportText(report_), HasSubstr("conf is not read"));
+  files_["plans/compose.yaml"] = "services: {web: {image: nginx}}";
+  EXPECT_THAT(Error("- deploy: compose.yaml"), HasSubstr("deploy --print"));
+}
+
+TEST_F(WhatIfTest, ADrainWaitsForTheGracePeriod) {
+  sample_.AddApp("/web", {"node1"}, R"("taskKillGracePeriodSeconds":30)");
+  ASSERT_TRUE(Gives(FINE, "- drain: node1"));
+  EXPECT_NEAR(outcome().drained_at(), 3 + 5 + 30, 3);
+}
+
+TEST(WhatIfSeeds, AStuckDrainIsListedOnce) {
+  std::vector<Outcome> seeds(2);
+  seeds[0].add_problems("the drain of a does not finish (for 3 s)");
+  seeds[1].add_problems("the drain of a does not finish (for 4 s)");
+  seeds[1].add_problems("the drain of b does not finish (for 4 s)");
+  EXPECT_EQ(MergeSeeds(seeds).problems_size(), 2);
+}
+
+TEST_F(WhatIfTest, TheReportStressesWhatStaysDown) {
+  sample_.AddAgent("node4", "c", 8);
+  for (const char* id : {"/a", "/b", "/c", "/d"}) sample_.AddApp(id, {"node4"});
+  sample_.AddResidentApp("/z", "node4");
+  ASSERT_TRUE(Gives(BELOW_MINIMUM, "- lose: node4"));
+  EXPECT_THAT(Answer(report_), testing::StartsWith("/z, /a"));
+  EXPECT_THAT(ReportPage(report_),
+              HasSubstr(R"(<path class="missing" d="M0 0.0)"));
 }
 
 TEST_F(WhatIfTest, NamesStayText) {

@@ -34,6 +34,8 @@ class PredictionTest(MarathonTest):
         report = json.loads(
             self.mesos("simulate", file, event, "--json", status=status))
         self.assertNotIn("gaps", report)
+        self.assertNotRegex(" ".join(report["assumptions"]),
+                            "export lacks|not in the export")
         outcome, = report["outcomes"]
         return outcome, {app["id"]: app for app in outcome["apps"]}
 

@@ -9,13 +9,15 @@ constexpr io::Duration kProbeLatency = std::chrono::microseconds(500);
 
 class PassingConnection final : public io::Connection {
  public:
-  PassingConnection(io::Clock& clock, io::Endpoint peer)
-      : clock_(clock), peer_(std::move(peer)) {}
+  PassingConnection(io::Clock& clock, io::Endpoint peer, bool ready)
+      : clock_(clock), peer_(std::move(peer)), ready_(ready) {}
 
   void Start(Listener* listener) override { listener_ = listener; }
   bool Write(absl::string_view) override {
     reply_ = clock_.RunAfter(kProbeLatency, [this] {
-      listener_->OnData("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+      listener_->OnData(
+          ready_ ? "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
+                 : "HTTP/1.1 299 Starting\r\nContent-Length: 0\r\n\r\n");
     });
     return true;
   }
@@ -29,6 +31,7 @@ class PassingConnection final : public io::Connection {
  private:
   io::Clock& clock_;
   const io::Endpoint peer_;
+  const bool ready_;
   Listener* listener_ = nullptr;
   io::Timer reply_;
 };
@@ -55,8 +58,9 @@ std::unique_ptr<io::Connector> ProbeNetwork::Connect(const io::Endpoint& to,
   attempt->timer = clock_.RunAfter(
       answer == Answer::kSilence ? timeout : kProbeLatency,
       [this, to, answer, done = std::move(on_connected)] {
-        if (answer == Answer::kPasses) {
-          return done(std::make_unique<PassingConnection>(clock_, to));
+        if (answer == Answer::kPasses || answer == Answer::kNotReady) {
+          return done(std::make_unique<PassingConnection>(
+              clock_, to, answer == Answer::kPasses));
         }
         done(answer == Answer::kRefused
                  ? absl::UnavailableError("connection refused")

@@ -15,7 +15,8 @@ namespace quorate::whatif {
 
 class ProbeNetwork final : public io::Network {
  public:
-  enum class Answer { kNoProbe, kPasses, kRefused, kSilence };
+  // kNotReady passes a health check, and fails a readiness check.
+  enum class Answer { kNoProbe, kPasses, kRefused, kSilence, kNotReady };
   using Oracle = std::function<Answer(const io::Endpoint& target)>;
 
   // `clock` and `network` outlive this object.

@@ -6,9 +6,11 @@
 #include <chrono>
 #include <limits>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/chronos/chronos.h"
 #include "core/chronos/leader.h"
 #include "core/cli/drain/drain_client.h"
@@ -31,6 +33,10 @@ constexpr uint64_t kLogFileBytes = 256 << 10;
 // For each step of the start, and for each request.
 constexpr io::Duration kPatience = std::chrono::minutes(2);
 constexpr io::Duration kRestartDelay = seconds(1);
+// Enough for all masters to vote, or for all agents to connect.
+constexpr io::Duration kTimeToJoin = seconds(2);
+// Far more than the jitter of the network.
+constexpr io::Duration kBetweenAgents = std::chrono::milliseconds(2);
 
 struct MasterProgram final : sim::Program {
   MasterProgram(io::Environment& environment, master::MasterOptions options)
@@ -55,10 +61,13 @@ SimulatedCluster::SimulatedCluster(const Snapshot& snapshot, int masters,
                                    StandInAgent::Observer& observer)
     : snapshot_(snapshot),
       observer_(observer),
+      marathon_options_(snapshot.marathon),
+      servers_(snapshot.servers),
       world_(seed),
       network_(world_, {.split_probability = 0}),
       wall_offset_(snapshot.time - world_.wall_now()),
       masters_(masters) {
+  servers_.masters.members.resize(std::max(snapshot.masters, masters));
   world_.max_events = std::numeric_limits<uint64_t>::max();
   for (int i = 0; i < masters; ++i) {
     location_.masters.push_back({absl::StrCat("10.0.0.", i + 1), kMasterPort});
@@ -77,7 +86,7 @@ absl::Status SimulatedCluster::Start() {
     return std::make_unique<sim::Program>();
   });
   RETURN_IF_ERROR(Await([this] { return Leader(); }, "no master leads"));
-  for (const AgentSeed& seed : snapshot_.agents) StartAgent(seed);
+  StartAgentsInOrder();
   for (const Agent& agent : agents_) {
     RETURN_IF_ERROR(Await(
         [&] { return agent.program != nullptr && agent.program->registered(); },
@@ -87,7 +96,7 @@ absl::Status SimulatedCluster::Start() {
   marathon_ = &StartFramework(
       "Marathon", {kMarathonIp, kFrameworkPort},
       [this](io::Network& probes) {
-        marathon::MarathonOptions options = snapshot_.marathon;
+        marathon::MarathonOptions options = marathon_options_;
         options.engine.tls_network = &probes;
         return marathon::NewFactory(std::move(options));
       },
@@ -96,12 +105,34 @@ absl::Status SimulatedCluster::Start() {
       "Chronos", {kChronosIp, kFrameworkPort},
       [this](io::Network&) { return chronos::NewFactory(snapshot_.chronos); },
       snapshot_.chronos_store);
-  return Await(
+  RETURN_IF_ERROR(Await(
       [this] {
         return marathon_->leader() && !marathon().master().empty() &&
                chronos_->leader() && chronos().subscribed();
       },
-      "Marathon or Chronos does not subscribe");
+      "Marathon or Chronos does not subscribe"));
+  for (size_t i = 0; i < masters_.size(); ++i) {
+    if (LeaderIn(*masters_[i])) first_leader_ = i;
+  }
+  StopLostServers();
+  return absl::OkStatus();
+}
+
+// Where the export does not tell the order, the seed draws it.
+void SimulatedCluster::StartAgentsInOrder() {
+  const auto random = world_.NewRandom("order of agents");
+  std::vector<std::tuple<double, uint64_t, size_t>> order;
+  for (const AgentSeed& seed : snapshot_.agents) {
+    order.emplace_back(Mutated(NamedBug("whatif.agents_in_any_order"))
+                           ? 0
+                           : seed.registered_time,
+                       random->Next(), agents_.size());
+    StartAgent(seed);
+  }
+  std::ranges::sort(order);
+  io::Duration delay = kTimeToJoin;
+  for (const auto& [time, lot, index] : order)
+    agents_[index].program->RegisterAfter(delay += kBetweenAgents);
 }
 
 absl::Status SimulatedCluster::RestoreRegistry() {
@@ -208,6 +239,7 @@ SeededFramework& SimulatedCluster::StartFramework(
             environment, options, factory, state,
             [this](const io::Endpoint& target) { return AnswerProbe(target); });
       });
+  frameworks_[address.ip] = &process;
   return static_cast<SeededFramework&>(*CHECK_NOTNULL(process.program()));
 }
 
@@ -219,7 +251,8 @@ ProbeNetwork::Answer SimulatedCluster::AnswerProbe(
   if (agent == agents_by_ip_.end()) return Answer::kNoProbe;
   const StandInAgent* program = agent->second->program;
   if (program == nullptr) return Answer::kSilence;
-  return program->Serves(target) ? Answer::kPasses : Answer::kRefused;
+  if (program->Serves(target)) return Answer::kPasses;
+  return program->IsHealthy(target) ? Answer::kNotReady : Answer::kRefused;
 }
 
 void SimulatedCluster::AddAgent(AgentSeed seed) {
@@ -232,16 +265,43 @@ void SimulatedCluster::Lose(Agent& agent) {
   agent.total_at_loss = agent.program->total();
   std::exchange(agent.program, nullptr)->NoteLoss();
   agent.host.LosePower();
+  servers_.OnAgentLost(agent.seed.fields->id);
+  StopLostServers();
 }
 
 void SimulatedCluster::LoseMaster() {
-  sim::Host* victim = nullptr;
-  for (sim::Process* process : masters_) {
-    if (process->host().has_power() && (!victim || LeaderIn(*process))) {
-      victim = &process->host();
-    }
+  Server* victim = nullptr;
+  for (size_t i = 0; i < servers_.masters.members.size(); ++i) {
+    Server& member = servers_.masters.members[i];
+    if (!member.may_be_up()) continue;
+    // A single process stands for all members.
+    if (masters_.size() == 1) member.state = Server::State::kLost;
+    if (!victim || LeaderIn(*masters_[(first_leader_ + i) % masters_.size()]))
+      victim = &member;
   }
-  CHECK_NOTNULL(victim)->LosePower();
+  CHECK_NOTNULL(victim)->state = Server::State::kLost;
+  StopLostServers();
+}
+
+bool SimulatedCluster::LoseServers(const std::string& field,
+                                   const std::string& value) {
+  const bool any = servers_.Lose(field, value);
+  StopLostServers();
+  return any;
+}
+
+// A framework is only paused, so that its last state can be read.
+void SimulatedCluster::StopLostServers() {
+  for (size_t i = 0; i < masters_.size(); ++i) {
+    sim::Host& host = hosts_[(first_leader_ + i) % masters_.size()];
+    const bool up = masters_.size() == 1
+                        ? servers_.masters.HasQuorum()
+                        : servers_.masters.members[i].may_be_up();
+    if (host.has_power() && !(up && servers_.zookeeper.HasQuorum()))
+      host.LosePower();
+  }
+  if (!servers_.marathon.HasQuorum()) frameworks_.at(kMarathonIp)->Pause();
+  if (!servers_.chronos.HasQuorum()) frameworks_.at(kChronosIp)->Pause();
 }
 
 int SimulatedCluster::live_masters() const {
@@ -307,6 +367,11 @@ absl::Status SimulatedCluster::CallOperatorApi(const std::string& body) {
 }
 
 absl::Status SimulatedCluster::CallMarathon(const http::Request& request) {
+  return AskMarathon(request).status();
+}
+
+absl::StatusOr<json::Value> SimulatedCluster::AskMarathon(
+    const http::Request& request) {
   return Write(*NewMarathonClient(), request);
 }
 
@@ -314,15 +379,14 @@ absl::Status SimulatedCluster::CallChronos(const http::Request& request) {
   FrameworkClient client(console_->clock(), console_->network(),
                          {{kChronosIp, kFrameworkPort}}, kPatience / 2, "",
                          client::kChronos);
-  return Write(client, request);
+  return Write(client, request).status();
 }
 
-absl::Status SimulatedCluster::Write(FrameworkClient& client,
-                                     http::Request request) {
+absl::StatusOr<json::Value> SimulatedCluster::Write(FrameworkClient& client,
+                                                    http::Request request) {
   request.headers.Set("Content-Type", "application/json");
-  std::optional<absl::Status> answer;
-  client.Write(std::move(request),
-               [&](const auto& body) { answer = body.status(); });
+  std::optional<absl::StatusOr<json::Value>> answer;
+  client.Write(std::move(request), [&](const auto& body) { answer = body; });
   RETURN_IF_ERROR(
       Await([&] { return answer.has_value(); }, "a request is unanswered"));
   return *answer;

@@ -46,6 +46,9 @@ class SimulatedCluster {
                    StandInAgent::Observer& observer);
   ~SimulatedCluster();
 
+  // The flags with which Start runs Marathon.
+  marathon::MarathonOptions& marathon_options() { return marathon_options_; }
+
   // Starts all processes, and returns when the frameworks have subscribed. It
   // precedes every other call.
   absl::Status Start();
@@ -61,6 +64,9 @@ class SimulatedCluster {
   void Lose(Agent& agent);
   // Loses the leader, or any master if none leads.
   void LoseMaster();
+  // As Servers::Lose.
+  bool LoseServers(const std::string& field, const std::string& value);
+  const Servers& servers() const { return servers_; }
   int live_masters() const;
   bool HasQuorum() const;
 
@@ -77,12 +83,15 @@ class SimulatedCluster {
   absl::StatusOr<std::string> CallMaster(const http::Request& request);
   absl::Status CallOperatorApi(const std::string& body);
   absl::Status CallMarathon(const http::Request& request);
+  absl::StatusOr<json::Value> AskMarathon(const http::Request& request);
   absl::Status CallChronos(const http::Request& request);
 
  private:
   sim::Host& NewHost(const std::string& name, const std::string& ip);
   sim::Process& Run(sim::Host& host, sim::ProgramFactory factory);
   void StartMaster(size_t index);
+  void StartAgentsInOrder();
+  void StopLostServers();
   void StartAgent(const AgentSeed& seed);
   SeededFramework& StartFramework(const std::string& name,
                                   const io::Endpoint& address,
@@ -90,11 +99,17 @@ class SimulatedCluster {
                                   const store::State& state);
   absl::Status RestoreRegistry();
   absl::Status Await(const std::function<bool()>& condition, const char* what);
-  absl::Status Write(client::FrameworkClient& client, http::Request request);
+  absl::StatusOr<json::Value> Write(client::FrameworkClient& client,
+                                    http::Request request);
   ProbeNetwork::Answer AnswerProbe(const io::Endpoint& target) const;
 
   const Snapshot& snapshot_;
   StandInAgent::Observer& observer_;
+  marathon::MarathonOptions marathon_options_;
+  Servers servers_;
+  // The index in `masters_` of the first member in `servers_`.
+  size_t first_leader_ = 0;
+  std::map<std::string, sim::Process*> frameworks_;  // By address.
   election::MasterLocation location_;
   std::deque<AgentSeed> added_;
   sim::World world_;

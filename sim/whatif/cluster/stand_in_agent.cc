@@ -43,7 +43,8 @@ StandInAgent::StandInAgent(
       info_(seed.info),
       ip_(seed.fields->ip),
       total_(seed.total),
-      serial_(seed.tasks.size()) {
+      serial_(seed.tasks.size()),
+      volumes_(*seed.fields) {
   for (const auto& executor : seed.executors) {
     executors_[{executor.framework_id().value(),
                 executor.executor_info().executor_id().value()}] = executor;
@@ -62,16 +63,25 @@ void StandInAgent::NoteLoss() {
   }
 }
 
-// A port that no task was given passes once all of the agent's tasks serve.
 bool StandInAgent::Serves(const io::Endpoint& target) const {
+  return Passes(target, &Task::serves);
+}
+
+bool StandInAgent::IsHealthy(const io::Endpoint& target) const {
+  return Passes(target, &Task::healthy);
+}
+
+// A port that no task was given passes once all of the agent's tasks serve.
+bool StandInAgent::Passes(const io::Endpoint& target,
+                          bool Task::* check) const {
   bool all_serve = true;
   for (const auto& [key, task] : tasks_) {
     if (task.stopping) continue;
     if (target.ip == ip_ ? HoldsPort(task.listing.task_info(), target.port)
                          : target.ip == task.address) {
-      return task.serves;
+      return task.*check;
     }
-    all_serve &= task.serves || task.schedule.app.empty();
+    all_serve &= task.*check || task.schedule.app.empty();
   }
   return all_serve && target.ip == ip_;
 }
@@ -108,10 +118,17 @@ void StandInAgent::OnLeader(
       {}, environment_.random().Next(), this);
 }
 
+void StandInAgent::RegisterAfter(io::Duration delay) {
+  first_registration_ = environment_.clock().Now() + delay;
+}
+
 // Like the real agent, it waits for up to a second.
 void StandInAgent::OnUp(const wire::Handshake&) {
+  const io::Instant now = environment_.clock().Now();
   retry_ = environment_.clock().RunAfter(
-      environment_.random().Between({}, std::chrono::seconds(1)),
+      now < first_registration_
+          ? first_registration_ - now
+          : environment_.random().Between({}, std::chrono::seconds(1)),
       [this] { Register(); });
 }
 
@@ -180,6 +197,10 @@ void StandInAgent::OnMessage(absl::string_view payload) {
       return Reconcile(message.reconcile_tasks());
     case Message::kApplyOperation:
       return Apply(message.apply_operation());
+    case Message::kFrameworkMessage:
+      if (const auto answer = volumes_.Answer(message.framework_message()))
+        Send(*answer);
+      return;
     case Message::kAcknowledgeOperationStatus:
       return;
     case Message::kShutdownAgent:
@@ -217,6 +238,7 @@ void StandInAgent::Restore(const TaskSeed& seed) {
     status = NewStatus(task, mesos::v1::TASK_RUNNING);
     status.set_healthy(healthy);
   }
+  task.healthy = healthy;
   if (healthy) Serve(task);
 }
 
@@ -239,14 +261,21 @@ void StandInAgent::Start(Task& task) {
   io::Clock& clock = environment_.clock();
   task.timer = clock.RunAfter(task.schedule.start, [this, &clock, &task] {
     Report(task, NewStatus(task, mesos::v1::TASK_RUNNING));
-    task.timer = clock.RunAfter(task.schedule.health, [this, &task] {
-      Serve(task);
-      if (!task.listing.task_info().has_health_check()) return;
-      TaskStatus status = NewStatus(task, mesos::v1::TASK_RUNNING);
-      status.set_healthy(true);
-      Report(task, std::move(status));
-    });
+    task.timer = clock.RunAfter(task.schedule.health,
+                                [this, &task] { OnHealthy(task); });
   });
+}
+
+void StandInAgent::OnHealthy(Task& task) {
+  task.healthy = true;
+  const Schedule& schedule = task.schedule;
+  task.timer = environment_.clock().RunAfter(
+      std::max(schedule.readiness, schedule.health) - schedule.health,
+      [this, &task] { Serve(task); });
+  if (!task.listing.task_info().has_health_check()) return;
+  TaskStatus status = NewStatus(task, mesos::v1::TASK_RUNNING);
+  status.set_healthy(true);
+  Report(task, std::move(status));
 }
 
 void StandInAgent::Serve(Task& task) {
@@ -268,7 +297,10 @@ void StandInAgent::Kill(Task& task, bool for_drain) {
   if (std::exchange(task.stopping, true)) return;
   SetServing(task, false);
   observer_.OnCutShort(task.listing);
-  task.timer = environment_.clock().RunAfter(kStopTime, [=, this, &task] {
+  const auto& policy = task.listing.task_info().kill_policy();
+  const io::Duration time =
+      std::max(kStopTime, io::Duration(policy.grace_period().nanoseconds()));
+  task.timer = environment_.clock().RunAfter(time, [=, this, &task] {
     TaskStatus status = NewStatus(task, mesos::v1::TASK_KILLED);
     if (for_drain) status.set_reason(TaskStatus::REASON_AGENT_DRAINING);
     End(task, std::move(status));

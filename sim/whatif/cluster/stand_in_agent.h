@@ -18,6 +18,7 @@
 
 #include "core/election/election.h"
 #include "core/wire/link.h"
+#include "sim/whatif/cluster/stand_in_volumes.h"
 #include "sim/whatif/snapshot/snapshot.h"
 #include "sim/world/machine.h"
 
@@ -30,6 +31,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
     io::Duration start{};
     io::Duration health{};            // After the start.
     std::optional<io::Duration> run;  // No value if it runs until it is killed.
+    io::Duration readiness{};         // After the start.
   };
 
   class Observer {
@@ -42,6 +44,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
     virtual void OnCutShort(const wire::AgentTask& task) = 0;
   };
 
+  // A task with a kill policy uses its whole grace period instead.
   static constexpr io::Duration kStopTime = std::chrono::seconds(1);
 
   // `environment`, `frameworks` and `observer` outlive the agent.
@@ -50,11 +53,16 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
       const std::map<std::string, mesos::v1::FrameworkInfo>& frameworks,
       const election::MasterLocation& masters, Observer& observer);
 
+  // Replaces the random wait before the first registration.
+  void RegisterAfter(io::Duration delay);
+
   // Reports the end of all tasks to the observer, and not to the master.
   void NoteLoss();
 
   // Whether a probe of this agent's host, or of one of its tasks, passes.
   bool Serves(const io::Endpoint& target) const;
+  // The same for a health check alone.
+  bool IsHealthy(const io::Endpoint& target) const;
 
   bool registered() const { return registered_; }
   const Resources& total() const { return total_; }
@@ -67,6 +75,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
     wire::AgentTask listing;
     std::string address;
     Schedule schedule;
+    bool healthy = false;
     bool serves = false;
     bool stopping = false;
     // The first one is in flight.
@@ -74,6 +83,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
     io::Timer timer;
   };
 
+  bool Passes(const io::Endpoint& target, bool Task::* check) const;
   void OnLeader(const std::optional<mesos::v1::MasterInfo>& leader);
   void OnUp(const wire::Handshake& master) override;
   void OnDown(const absl::Status& reason) override;
@@ -85,6 +95,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
   void Restore(const TaskSeed& seed);
   void Launch(const wire::RunTask& run);
   void Start(Task& task);
+  void OnHealthy(Task& task);
   void Serve(Task& task);
   void SetServing(Task& task, bool serves);
   void Kill(Task& task, bool for_drain);
@@ -107,7 +118,9 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
   std::map<Key, Task> tasks_;
   std::map<Key, wire::ReregisterAgent::Executor> executors_;
   uint64_t serial_;  // Of the latest task.
+  StandInVolumes volumes_;
 
+  io::Instant first_registration_ = io::Instant::min();
   bool registered_ = false;
   std::string leader_ip_;
   std::unique_ptr<election::Detector> detector_;

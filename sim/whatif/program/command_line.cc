@@ -33,9 +33,10 @@ flags
   --minimum=RULES     the healthy instances to keep: 50%,/shop/db=2 (1)
   --start_time=TIME   for a task to start (as in the export, or 5secs)
   --health_time=TIME  from then until it is healthy (as in the export, or 10secs)
-  --run_time=TIME     for a run of a job (1mins)
+  --run_time=TIME     for a run of a job (as in the export, or 1mins)
   --limit=TIME        for the cluster to come to rest after the events (2hrs)
-  --seeds=N           runs that give the ranges (3, or 1 with --each)
+  --seeds=N           runs that give the ranges (3, or 1 with --each); status 0
+                      takes up to 20
   --seed=N            the first of them (1)
   --parallel=N        simulations at a time (one for each processor)
   --json              prints the report as JSON
@@ -47,7 +48,7 @@ exit status
   2  a wrong command line
   3  an app falls below its minimum
   4  every app keeps its minimum, but something does not recover
-  5  unknown: a part of the cluster could not be simulated
+  5  unknown: a part was not simulated, or the result depends on a guess
 )";
 
 namespace {

@@ -89,8 +89,10 @@ class Axis {
     StrAppend(&out,
               R"(<svg viewBox="0 0 100 100" preserveAspectRatio="none" )"
               R"(role="img" aria-label="healthy instances over time">)",
-              R"(<path class="area" d=")", healthy, R"(V100H0Z"/>)",
-              R"(<path class="wanted" d=")", steps(&AppResult::Point::wanted),
+              R"(<path class="missing" d=")", steps(&AppResult::Point::wanted),
+              R"(V100H0Z"/>)", R"(<path class="area" d=")", healthy,
+              R"(V100H0Z"/>)", R"(<path class="wanted" d=")",
+              steps(&AppResult::Point::wanted),
               R"("/><path class="healthy" d=")", healthy,
               R"("/><path class="event" d=")");
     for (const auto& event : outcome_.events()) {
@@ -143,7 +145,7 @@ void AddHtmlOutcome(const Outcome& outcome, std::string& out) {
             outcome.apps().empty()
                 ? ""
                 : "The charts show the healthy (solid) and the wanted (dashed) "
-                  "instances in each app's worst seed. ",
+                  "instances in each app's worst seed. Missing ones are red. ",
             Counted(outcome.unaffected_apps(), "app"), " unaffected in ",
             TimeText(outcome.seconds()), " of simulated time.</p>\n");
   out += "<h2>Events</h2><ol>\n";

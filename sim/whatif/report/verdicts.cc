@@ -48,10 +48,18 @@ AppResult MergeApp(const std::vector<const AppResult*>& results, size_t seeds) {
   return merged;
 }
 
+// The details in parentheses vary with the seed.
+std::string WithoutDetails(const std::string& text) {
+  return text.substr(0, text.find(" ("));
+}
+
 void AddMissing(const google::protobuf::RepeatedPtrField<std::string>& some,
                 google::protobuf::RepeatedPtrField<std::string>* all) {
   for (const std::string& text : some) {
-    if (std::count(all->begin(), all->end(), text) == 0) *all->Add() = text;
+    const auto same = [&](const std::string& other) {
+      return WithoutDetails(other) == WithoutDetails(text);
+    };
+    if (std::none_of(all->begin(), all->end(), same)) *all->Add() = text;
   }
 }
 
@@ -108,9 +116,12 @@ void JudgeOutcome(Outcome& outcome) {
   auto& apps = *outcome.mutable_apps();
   for (const AppResult& app : apps) verdict = std::max(verdict, app.verdict());
   outcome.set_verdict(verdict);
-  std::stable_sort(
-      apps.pointer_begin(), apps.pointer_end(),
-      [](auto* a, auto* b) { return a->verdict() > b->verdict(); });
+  const auto harm = [](const AppResult* app) {
+    const bool lasts = !app->has_recovered_at();
+    return std::tuple(app->verdict(), lasts, lasts && app->after().low() == 0);
+  };
+  std::stable_sort(apps.pointer_begin(), apps.pointer_end(),
+                   [&](auto* a, auto* b) { return harm(a) > harm(b); });
 }
 
 Outcome MergeSeeds(const std::vector<Outcome>& seeds) {
@@ -125,6 +136,9 @@ Outcome MergeSeeds(const std::vector<Outcome>& seeds) {
       const JobResult*& worst = jobs[job.name()];
       if (!worst || Severity(job) > Severity(*worst)) worst = &job;
     }
+    if (!seed.has_drained_at()) merged.clear_drained_at();
+    if (merged.has_drained_at())
+      merged.set_drained_at(std::max(merged.drained_at(), seed.drained_at()));
     AddMissing(seed.problems(), merged.mutable_problems());
     AddMissing(seed.gaps(), merged.mutable_gaps());
   }

@@ -142,6 +142,12 @@ std::string Summary(const Outcome& outcome) {
   return absl::StrJoin(parts, "; ");
 }
 
+std::string DependenceOnGuesses(const Outcome& worst) {
+  return StrCat("the export does not tell ",
+                Listed({worst.guesses().begin(), worst.guesses().end()}),
+                "; at worst, ", Summary(worst));
+}
+
 std::string Answer(const Report& report) {
   Texts fatal, degrading;
   for (const Outcome& outcome : report.outcomes()) {
@@ -155,6 +161,7 @@ std::string Answer(const Report& report) {
       return StrCat(Counted(std::ssize(fatal), "single point"),
                     " of failure: ", Listed(fatal));
     case INCOMPLETE:
+      if (!worst.guesses().empty()) return "Unknown, because " + Summary(worst);
       return "Unknown, because a part of the cluster was not simulated; no "
              "simulated app falls below its minimum";
     case DEGRADED:
@@ -205,6 +212,10 @@ std::vector<Section> Findings(const Outcome& outcome) {
                                 app.reason()));
   }
   for (const VolumeResult& volume : outcome.volumes()) {
+    if (!volume.has_megabytes()) {
+      volumes.items.push_back(StrCat(volume.id(), " on ", volume.hostname()));
+      continue;
+    }
     volumes.items.push_back(
         StrCat(volume.has_app() ? volume.app() : "role " + volume.role(), ": ",
                cli::TextOf(volume.megabytes()), " MB on ", volume.hostname(),
@@ -217,8 +228,12 @@ std::vector<Section> Findings(const Outcome& outcome) {
         StrCat(outcome.runs_succeeded(), " succeeded; none is missed"));
   }
   for (const Room& each : outcome.room()) room.items.push_back(RoomText(each));
+  Section drains{"Drains"};
+  if (outcome.has_drained_at())
+    drains.items.push_back("finished after " + TimeText(outcome.drained_at()));
   return WithoutEmpty(
       {apps,
+       drains,
        volumes,
        jobs,
        {"Other problems",

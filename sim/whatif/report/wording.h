@@ -30,6 +30,8 @@ std::string Subject(const Report& report);
 std::string Answer(const Report& report);
 // What goes wrong in `outcome`, in a few words.
 std::string Summary(const Outcome& outcome);
+// The gap for the harm that the worst case of the guesses has shown.
+std::string DependenceOnGuesses(const Outcome& worst);
 
 // The first column is the id.
 std::vector<std::string> AppColumns();

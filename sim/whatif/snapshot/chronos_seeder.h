@@ -8,6 +8,7 @@
 #include "core/chronos/engine/engine.h"
 #include "core/client/cluster.h"
 #include "core/json/value.h"
+#include "core/migration/file/facts.h"
 #include "sim/whatif/snapshot/snapshot.h"
 #include "sim/whatif/snapshot/task_placer.h"
 
@@ -33,6 +34,7 @@ class ChronosSeeder {
   absl::Status Define(const json::Value& job);
 
   Snapshot& snapshot_;
+  migration::ChronosFacts facts_;
   const chronos::Millis now_;
   chronos::Counters counters_;
   chronos::Engine engine_;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,13 +14,17 @@
 #include "core/marathon/json/stored.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/durations.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/storage/codec.h"
 #include "core/marathon/storage/keys.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/file/records.h"
+#include "sim/whatif/snapshot/app_history.h"
+#include "sim/whatif/snapshot/named_volume_seeder.h"
 
 namespace quorate::whatif {
 namespace {
@@ -88,6 +93,16 @@ void AssignPorts(const mesos::v1::TaskInfo& info, std::vector<int>& ports) {
   }
 }
 
+void SetKillPolicy(const RunSpec& spec, size_t task,
+                   mesos::v1::TaskInfo& info) {
+  const std::optional<double> seconds =
+      spec.app() ? std::optional<double>(spec.app()->kill_grace_period_seconds)
+                 : spec.pod()->containers[task].kill_grace_period_seconds;
+  if (!seconds) return;
+  info.mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(
+      marathon::FromSeconds(*seconds).count());
+}
+
 void NoteIncompleteApps(const marathon::Catalog& catalog, Snapshot& snapshot) {
   std::map<std::string, int> healthy;
   for (const AgentSeed& agent : snapshot.agents) {
@@ -96,7 +111,7 @@ void NoteIncompleteApps(const marathon::Catalog& catalog, Snapshot& snapshot) {
     }
   }
   for (const auto& [id, spec] : catalog.specs()) {
-    if (healthy[id] >= spec->instances) continue;
+    if (healthy[id] >= spec->instances || marathon::RunsOnce(*spec)) continue;
     snapshot.incomplete_apps[id] = healthy[id];
   }
 }
@@ -108,13 +123,18 @@ MarathonSeeder::MarathonSeeder(const migration::Export& file,
     : file_(file),
       snapshot_(snapshot),
       framework_id_(client::As<migration::Source>(file.marathon).framework_id),
+      facts_(client::As<migration::MarathonFacts>(file.marathon)),
       definitions_(migration::RulesOf(file.marathon), file.time) {
   ReadOptions();
   ReadDefinitions();
   for (const auto& instance : client::AllAs<client::AppTask>(file.instances)) {
     health_[instance.id] = instance.health;
-    Measure(instance);
+    if (const auto staged = marathon::ParseTimestamp(instance.staged_at))
+      staged_at_[instance.id] = *staged;
   }
+  ReadAppHistory(file, facts_, catalog(), snapshot);
+  for (const std::string& text : facts_.unexported)
+    snapshot.gaps.push_back(text);
   for (const json::Value& deployment : file.deployments) {
     snapshot.gaps.push_back(absl::StrCat(
         "Deployment ", migration::IdOf(deployment),
@@ -135,6 +155,23 @@ void MarathonSeeder::ReadOptions() {
       *value = std::chrono::milliseconds(millis);
     }
   }
+  if (!facts_.known) {
+    if (file_.marathon.is_null()) return;
+    snapshot_.assumptions.emplace_back(
+        "The export lacks Marathon's --default_accepted_resource_roles, "
+        "--draining_seconds and --gpu_scheduling_behavior, which have their "
+        "defaults");
+    return;
+  }
+  engine.default_accepted_resource_roles =
+      facts_.default_accepted_resource_roles;
+  engine.draining_time = FromMillis(facts_.draining_ms);
+  engine.min_revive_offers_interval = FromMillis(facts_.min_revive_offers_ms);
+  engine.max_instances_per_offer = static_cast<int>(
+      std::clamp<int64_t>(facts_.max_instances_per_offer, 1, INT32_MAX));
+  engine.max_running_deployments = facts_.max_running_deployments;
+  engine.max_definition_bytes = facts_.max_definition_bytes;
+  engine.restrict_gpu_agents = facts_.restrict_gpu_agents;
 }
 
 void MarathonSeeder::ReadDefinitions() {
@@ -153,33 +190,6 @@ void MarathonSeeder::ReadDefinitions() {
   }
   for (const json::Value& pod : file_.pods) {
     note(pod, definitions_.AddPod(migration::PortablePod(file_, pod)));
-  }
-}
-
-void MarathonSeeder::Measure(const client::AppTask& instance) {
-  const auto spec = catalog().FindSpec(instance.app_id);
-  const auto staged = marathon::ParseTimestamp(instance.staged_at);
-  const auto ran = marathon::ParseTimestamp(instance.started_at);
-  if (!spec || !spec->app() || !staged || !ran || *ran < *staged ||
-      *ran - *staged >= snapshot_.marathon.engine.task_launch_timeout) {
-    return;
-  }
-  Timings& timings = snapshot_.timings[spec->id];
-  timings.start.push_back(*ran - *staged);
-  // The original Marathon forgets first successes in a failover. A time that is
-  // later than the check would have tolerated is therefore no measurement.
-  std::chrono::seconds tolerated{};
-  for (const auto& check : spec->app()->health_checks) {
-    tolerated = std::max(
-        tolerated, std::chrono::seconds(int64_t{check.grace_period_seconds} +
-                                        check.interval_seconds));
-  }
-  std::optional<io::WallTime> healthy;
-  for (const client::HealthResult& result : instance.health) {
-    healthy = std::max(healthy, marathon::ParseTimestamp(result.first_success));
-  }
-  if (healthy && *healthy >= *ran && *healthy - *ran <= tolerated) {
-    timings.health.push_back(*healthy - *ran);
   }
 }
 
@@ -214,6 +224,8 @@ void MarathonSeeder::Relabel(const marathon::AgentPtr& agent,
       FindReservationLabel(resource, marathon::kFrameworkIdLabel);
   const std::string* label =
       FindReservationLabel(resource, marathon::kInstanceIdLabel);
+  snapshot_.guesses_accepted_roles |=
+      !facts_.known && !framework && !resource.reservations().empty();
   if (!framework || !label || *framework != framework_id_) return;
   const std::optional<Identity> identity = Identify(*label);
   if (!identity || !marathon::HasPersistentVolumes(*identity->spec)) return;
@@ -291,10 +303,15 @@ bool MarathonSeeder::Adopt(const client::Task& task, TaskPlacer& placer) {
     seed.listing.mutable_task_info()->mutable_health_check()->set_delay_seconds(
         0);
   }
+  SetKillPolicy(spec, index, *seed.listing.mutable_task_info());
   AssignPorts(seed.listing.task_info(), stored.host_ports);
   stored.ip_addresses = {seed.address};
   stored.condition = Condition::kStaging;
   if (seed.health == Health::kStarting) return true;
+  // The age decides which instances a scaling kills.
+  instance.staged_at = staged_at_.contains(task.id)
+                           ? staged_at_.at(task.id)
+                           : snapshot_.time - AgeOf(task, snapshot_);
   stored.condition = Condition::kRunning;
   stored.started_at = snapshot_.time - kAgeOfSeeds;
   for (size_t i = 0; i < HealthCheckCount(spec, index); ++i) {
@@ -321,12 +338,18 @@ void MarathonSeeder::Finish() {
   for (const auto& [id, group] : catalog().groups()) {
     store[StrCat(keys::kGroup, id)] = marathon::EncodeGroup(group);
   }
+  std::set<std::string> suspended;
+  for (const migration::AppFacts& app : facts_.apps) {
+    if (app.suspended) suspended.insert(app.id);
+  }
   for (const auto& [id, spec] : catalog().specs()) {
     store[StrCat(keys::kSpec, id, "@",
                  marathon::FormatTimestamp(spec->version))] =
         marathon::EncodeSpec(*spec);
     marathon::Workload workload;
     workload.active = spec;
+    workload.suspended = suspended.contains(id);
+    workload.completed_config = spec->last_config_change_at;
     store[StrCat(keys::kWorkload, id)] =
         marathon::EncodeWorkload(workload, spec.get());
   }
@@ -337,6 +360,7 @@ void MarathonSeeder::Finish() {
     store[StrCat(keys::kReservation, id)] =
         marathon::EncodeReservation(reservation);
   }
+  SeedNamedVolumes(facts_, catalog(), snapshot_);
   snapshot_.app_count = catalog().specs().size();
   NoteIncompleteApps(catalog(), snapshot_);
 }

@@ -16,6 +16,7 @@
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/state/reservation.h"
 #include "core/migration/definitions/rehearsal.h"
+#include "core/migration/file/facts.h"
 #include "sim/whatif/snapshot/snapshot.h"
 #include "sim/whatif/snapshot/task_placer.h"
 
@@ -48,7 +49,6 @@ class MarathonSeeder {
   }
   void ReadOptions();
   void ReadDefinitions();
-  void Measure(const client::AppTask& instance);
   // Takes a task id or a reservation's label, in any of Marathon's forms.
   std::optional<Identity> Identify(absl::string_view id) const;
   void Reserve(const Identity& identity, const marathon::AgentPtr& agent);
@@ -60,9 +60,11 @@ class MarathonSeeder {
   const migration::Export& file_;
   Snapshot& snapshot_;
   const std::string framework_id_;  // The exported one.
+  const migration::MarathonFacts facts_;
   migration::Rehearsal definitions_;
   std::map<std::string, std::vector<client::HealthResult>>
-      health_;  // By task id.
+      health_;                                     // By task id.
+  std::map<std::string, io::WallTime> staged_at_;  // By task id.
   std::map<std::string, marathon::Instance> instances_;
   std::map<std::string, marathon::Reservation> reservations_;
 };

@@ -7,20 +7,50 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/version.h"
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
 #include "core/flags/values.h"
 #include "core/json/copy.h"
 #include "core/migration/definitions/definitions.h"
+#include "core/resources/minimums.h"
 
 namespace quorate::whatif {
 namespace {
 
 constexpr int kMaxQuorum = 8;
+
+// The beginnings of the names of flags that affect neither placement nor
+// recovery, or whose effect is in other records.
+constexpr absl::string_view kNeutralFlags =
+    "advertise_ audit_log authenticat check_config cluster config_dir "
+    "credentials domain help hostname http_ ip join_files log masters "
+    "max_completed_ max_operator_ on_lost_leadership port proxy_to_leader "
+    "publish_ quiet registry replica_credential require_agent_domain "
+    "secrets_key ssl_ v0_ version webui_dir weights whitelist work_dir zk";
+
+void NameUnmodelledFlags(const std::map<std::string, std::string>& unread,
+                         Snapshot& snapshot) {
+  const std::vector<absl::string_view> neutral =
+      absl::StrSplit(kNeutralFlags, ' ');
+  std::vector<std::string> names;
+  for (const auto& [name, value] : unread) {
+    const auto begins = [&](auto start) {
+      return absl::StartsWith(name, start);
+    };
+    if (!value.empty() && std::ranges::none_of(neutral, begins))
+      names.push_back("--" + name);
+  }
+  if (names.empty()) return;
+  snapshot.assumptions.push_back(
+      "These flags of the master are not modelled: " +
+      absl::StrJoin(names, ", "));
+}
 
 bool ParseFlag(absl::string_view text, io::Duration& value) {
   return flags::ParseValue(text, &value).ok() &&
@@ -42,11 +72,23 @@ bool ParseFlag(absl::string_view text, std::optional<master::RateLimit>& rate) {
          ParseFlag(parts[1], rate->period);
 }
 
+bool ParseFlag(absl::string_view text, std::optional<io::Duration>& value) {
+  return text.empty() || ParseFlag(text, value.emplace());
+}
+
+bool ParseFlag(absl::string_view text, OfferMinimums& value) {
+  const absl::StatusOr<OfferMinimums> parsed = ParseMinimums(text);
+  if (parsed.ok()) value = *parsed;
+  return parsed.ok();
+}
+
 void ReadFlags(std::map<std::string, std::string> flags, Snapshot& snapshot) {
+  if (flags.empty())
+    snapshot.gaps.emplace_back("The export lacks the master's flags");
   const auto read = [&](const char* name, auto& value) {
     if (!flags.contains(name)) return;
     auto parsed = value;
-    if (ParseFlag(flags[name], parsed)) {
+    if (ParseFlag(flags.extract(name).mapped(), parsed)) {
       value = parsed;
     } else {
       snapshot.gaps.push_back(
@@ -62,10 +104,15 @@ void ReadFlags(std::map<std::string, std::string> flags, Snapshot& snapshot) {
   read("agent_unreachable_rate_limit", master.agent_unreachable_rate_limit);
   read("recovery_agent_removal_limit", master.recovery_agent_removal_limit);
   read("allocation_interval", master.allocation_interval);
+  read("offer_timeout", master.offer_timeout);
+  read("min_allocatable_resources", master.min_allocatable_resources);
+  if (flags["root_submissions"] == "true") flags.erase("root_submissions");
+  NameUnmodelledFlags(flags, snapshot);
   master.quorum = std::min(master.quorum, kMaxQuorum);
   snapshot.masters = 2 * master.quorum - 1;
-  if (flags.empty()) {
-    snapshot.gaps.emplace_back("The export lacks the master's flags");
+  if (!flags["masters"].empty()) {
+    snapshot.masters =
+        1 + static_cast<int>(std::ranges::count(flags["masters"], ','));
   }
   const absl::string_view whitelist = flags["whitelist"];
   if (!whitelist.empty() && whitelist != "*") {
@@ -104,6 +151,18 @@ migration::Export::Records WindowsOf(const migration::Export& file,
 void ReadMasterSettings(const migration::Export& file, Snapshot& snapshot) {
   const auto state = client::As<client::MasterState>(file.cluster);
   ReadFlags(state.flags, snapshot);
+  snapshot.servers = Servers(file, std::min(snapshot.masters, 2 * kMaxQuorum));
+  std::vector<Server>& members = snapshot.servers.masters.members;
+  if (std::ssize(members) > 2 * kMaxQuorum - 1) {
+    members.resize(2 * kMaxQuorum - 1);
+    snapshot.gaps.push_back(
+        absl::StrCat("Only ", members.size(), " masters are simulated"));
+  }
+  snapshot.masters = static_cast<int>(members.size());
+  if (state.build_user != kBuildUser) {
+    // A migration changes the order of the agents.
+    for (AgentSeed& agent : snapshot.agents) agent.registered_time = 0;
+  }
   snapshot.master.region = state.region;
   snapshot.master.zone = state.zone;
   const auto add_call = [&](const char* head,

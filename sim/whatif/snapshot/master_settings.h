@@ -7,7 +7,8 @@
 
 namespace quorate::whatif {
 
-// Sets `masters`, `master` and `operator_calls`. The agents must be read.
+// Sets `masters`, `master`, `servers` and `operator_calls`. The agents must be
+// read.
 void ReadMasterSettings(const migration::Export& file, Snapshot& snapshot);
 
 }  // namespace quorate::whatif

@@ -67,9 +67,11 @@ absl::Status ReadAgent(const json::Value& record, size_t number,
   if (info->hostname().empty() || total->empty()) {
     return absl::InvalidArgumentError("it has no host name or no resources");
   }
+  const auto exported = client::As<client::Agent>(record);
   AgentSeed agent{.info = *std::move(info),
                   .total = *std::move(total),
-                  .deactivated = client::As<client::Agent>(record).deactivated};
+                  .deactivated = exported.deactivated,
+                  .registered_time = exported.registered_time};
   CompleteAgent(number, agent);
   Resources used;
   if (agent.total.HasReservations()) {

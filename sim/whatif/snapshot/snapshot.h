@@ -21,6 +21,7 @@
 #include "core/store/store.h"
 #include "core/wire/agent.pb.h"
 #include "io/clock.h"
+#include "sim/whatif/snapshot/servers.h"
 
 namespace quorate::whatif {
 
@@ -49,12 +50,15 @@ struct AgentSeed {
   std::vector<wire::ReregisterAgent::Executor> executors;
   // From each persistence id in `total` to the exported one.
   std::map<std::string, std::string> volume_ids;
+  // When it joined the leader, which offers older agents first. 0 if unknown.
+  double registered_time = 0;
 };
 
 // What the exported instances of one app took.
 struct Timings {
-  std::vector<io::Duration> start;   // From the launch until it ran.
-  std::vector<io::Duration> health;  // From then until it was healthy.
+  std::vector<io::Duration> start;      // From the launch until it ran.
+  std::vector<io::Duration> health;     // From then until it was healthy.
+  std::vector<io::Duration> readiness;  // From then until it was ready.
 };
 
 struct Snapshot {
@@ -78,13 +82,21 @@ struct Snapshot {
 
   chronos::ChronosOptions chronos;
   store::State chronos_store;
-  // For each job, the time between two runs, or zero if it has no schedule.
+  // For each job, the time between two runs, or zero if it does not repeat.
   std::map<std::string, io::Duration> job_periods;
 
   // Sentences for the report. A gap is a part of the cluster that is missing
   // from the simulation, so that no result can be trusted to be complete.
   std::vector<std::string> assumptions;
   std::vector<std::string> gaps;
+
+  Servers servers;
+  // The definitions of which no instance works, while older instances run.
+  std::map<std::string, marathon::RunSpecPtr> unproven_apps;
+  // Agents have reservations, and the export does not tell who accepts them.
+  bool guesses_accepted_roles = false;
+  std::map<std::string, std::vector<io::Duration>> run_times;  // By job.
+  std::map<std::string, io::Duration> run_ages;  // By simulated task id.
 };
 
 // Whatever cannot be converted becomes one of Snapshot::gaps.
