@@ -47,9 +47,13 @@ void RestartEverything(sim::World& world, MarathonCluster& c) {
 
 SCENARIO(History, AMemoryKillOutlastsACrashLoopAndEveryRestart) {
   MarathonCluster c(world, 2);
+  for (sim::AgentNode* node : c.cluster.agents()) {
+    node->ChangeFlags([](auto& flags) { flags.isolation.memory = true; });
+  }
+  RestartEverything(world, c);
   c.Put("/web",
         "'cmd': 'echo last words; sleep 50; allocate 500; sleep 1000', "
-        "'resourceLimits': {'mem': 32}");
+        "'mem': 32");
   world.RunFor(65s);
   c.Put("/web", "'cmd': 'exit 7', 'backoffFactor': 1", "?force=true");
   world.RunFor(200s);

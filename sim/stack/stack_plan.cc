@@ -56,7 +56,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"large-task", Kind::kWork, 15, 10},
     {"preempt", Kind::kWork, 20, 20},
     {"app-modes", Kind::kWork, 0, 40},
-    {"events", Kind::kWork, 0, 20},
+    {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 0, 15},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
