@@ -48,7 +48,10 @@ void RestartEverything(sim::World& world, MarathonCluster& c) {
 SCENARIO(History, AMemoryKillOutlastsACrashLoopAndEveryRestart) {
   MarathonCluster c(world, 2);
   for (sim::AgentNode* node : c.cluster.agents()) {
-    node->ChangeFlags([](auto& flags) { flags.isolation.memory = true; });
+    node->ChangeFlags([](auto& flags) {
+      flags.isolation.memory = true;
+      flags.gc_delay = 24h;
+    });
   }
   RestartEverything(world, c);
   c.Put("/web",
