@@ -234,6 +234,38 @@ class RollingUpgradeTest(unittest.TestCase):
             self.mesos("exec", "db/resident", "cat", "data/starts").stdout,
             "started\n" * 2)
 
+    def test_released_frameworks_replicate_and_keep_the_history(self):
+        def restart(*releases):
+            processes.stop(self.frameworks.values(), 10)
+            for name, ports in self.ports.items():
+                for port, programs in zip(ports, releases):
+                    self.start_framework(name, port, programs)
+            self.await_cluster()
+
+        def create(name):
+            self.call("marathon", "POST", "/v2/apps",
+                      {"id": name, "cmd": "true", "instances": 0})
+            self.call("chronos", "POST", "/v1/scheduler/iso8601", {
+                "name": name, "command": "true",
+                "schedule": "R/2099-01-01T00:00:00Z/P1D"})
+
+        self.start_version_2()
+        restart(OLD, NEW, NEW)
+        # The first instance gets all requests, and must be a standby.
+        for name, ports in self.ports.items():
+            self.frameworks[name, ports[0]].stop(10)
+            self.await_answer(name, ports[1], "/quorate/history")
+            self.start_framework(name, ports[0], OLD)
+            self.await_answer(name, ports[0], "/quorate/history")
+        create("early")
+        events = self.mesos("events").stdout
+        self.assertRegex(events, "(?s)/early +created.*job:early +created")
+        restart(OLD, OLD, OLD)
+        create("unrecorded")
+        self.assertIn("upgrade it", self.mesos("events", check=False).stderr)
+        restart(NEW, NEW, NEW)
+        self.assertEqual(self.mesos("events").stdout, events)
+
     def test_tasks_apps_jobs_and_volumes_are_kept(self):
         self.start_version_2()
         self.deploy_apps()

@@ -115,6 +115,46 @@ class WorkingDayTest(unittest.TestCase):
             with self.subTest(step.__name__):
                 step()
 
+    def test_the_failures_of_the_night_are_found_after_a_restart(self):
+        self.await_text("status", r"(?s)chronos +healthy.*marathon +healthy")
+        self.mesos("deploy -", FAILED, {
+            "id": "/shop/web", "cmd": "echo last words; exit 7", **SMALL})
+        self.mesos("deploy -", stdin=POD)
+        self.mesos("delete pod")
+        self.mesos("deploy -", stdin={
+            "name": "mail", "command": "echo cannot send; exit 4",
+            "retries": 0, "schedule": "R/2099-01-01T00:00:00Z/P1W"})
+        for _ in range(2):
+            self.mesos("run mail", FAILED)
+        self.mesos("delete mail")
+        self.await_text("events --tasks pod", "(?s)stopped.*stopped")
+        for process in reversed(self.cluster.processes()):
+            process.stop(10)
+        self.cluster.up()
+        self.await_text("status", r"(?s)chronos +healthy.*marathon +healthy")
+
+        self.assertRegex(
+            self.mesos("events --since 1d"),
+            r"(?s)/shop/web +created.* failed [^\n]*status 7.*not-deployed.*"
+            r"/pod +deleted.*job:mail +failed [^\n]*status 4 \(2 times since")
+        self.assertNotIn("mail", self.mesos("events /shop --since=90m"))
+        self.assertIn("job:mail", self.mesos("events host:" + HOST))
+        self.assertIn("no events", self.mesos("events mail --since=2099-01-01"))
+        self.assertIn("left out", self.mesos("events --limit=1"))
+        self.assertIn("12h", self.mesos("events --since=night", USAGE))
+        self.assertIn("no event has this", self.mesos("events mial", ERROR))
+
+        self.assertRegex(self.mesos("logs --previous pod"),
+                         r"(?s)(?=.*\] main\n).*\] side\n")
+        self.assertIn("cannot send\n", self.mesos("logs --previous mail"))
+        task = next(each["taskId"]
+                    for each in self.json("events /shop/web")["events"]
+                    if each["kind"] == "failed")
+        short = task.partition("instance-")[2][:8]
+        for words in task, "--previous shop/web " + short:
+            self.assertIn("last words\n", self.mesos("logs " + words))
+        self.assertIn("--tasks", self.mesos("logs --previous mail 1", ERROR))
+
     def deploy_a_directory(self):
         for name, text in FILES.items():
             self.write("site/" + name, text)

@@ -184,7 +184,8 @@ class TeamsTest(SharedClusterTest):
         for own, other in PAIRS:
             for port, task in self.tasks_of(own):
                 self.await_output(own.member, port, task, own.private)
-                for what in "stdout?offset=0", "stderr", "usage":
+                for what in ("stdout?offset=0", "stderr", "usage",
+                             "usage-history"):
                     self.assertEqual(self.of_task(
                         other.member, port, task, what).status, 403)
                 usage = self.of_task(own.member, port, task, "usage")
@@ -202,6 +203,20 @@ class TeamsTest(SharedClusterTest):
         for what, status in ("stdout?offset=x", 400), ("data%2Ffile", 404):
             self.assertEqual(
                 self.of_task("rita", port, task, what).status, status)
+
+    def test_the_history_has_the_events_of_the_own_team(self):
+        for port, own, other in (
+                (self.marathon, SHOP.app, PAY.app),
+                (self.chronos, "job:" + SHOP.job, "job:" + PAY.job)):
+            def read(name):
+                return self.ask(
+                    "rita", port, "GET", "/quorate/history?name=" + name)
+            self.assertIn(("created", SHOP.member), [
+                (event["kind"], event.get("by"))
+                for event in read(own).check().json["events"]])
+            self.assertEqual(read(other).status, 403)
+            for name in "", "host:" + HOST:
+                self.assertNotIn(other, read(name).check().text)
 
     def test_the_command_line_reads_logs_through_the_frameworks(self):
         def logs(name):

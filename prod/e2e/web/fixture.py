@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 from typing import Any
+from unittest import mock
 
 from prod.e2e.harness.harness import RUNFILES, free_base_port
 from prod.local import cluster as local
@@ -34,6 +35,8 @@ class BrowserTest(unittest.TestCase):
             env={**os.environ, "NODE_PATH": str(modules),
                  "HOME": str(cls.folder)})
         cls.addClassCleanup(cls.browser.communicate)
+        cls.enterClassContext(
+            mock.patch.dict(os.environ, MARATHON_ENABLE_FEATURES="secrets"))
         cls.layout = local.Layout(
             base_port=base, marathon_port=base + 6, chronos_port=base + 7,
             secure=cls.secure,

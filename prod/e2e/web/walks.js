@@ -54,6 +54,24 @@ async function seeInvalid(label, message) {
   await see(message, page.locator(`[id="${await input.getAttribute("aria-describedby")}"]`));
 }
 
+const group = (name) => main.getByRole("group", { name, exact });
+const unfold = (title) => main.locator("summary").getByText(title).click();
+
+/** Adds a row to a list of the form, as its `number`th one. */
+async function addRow(list, number, cells, button = "Add") {
+  await press(button, group(list));
+  for (const [name, text] of Object.entries(cells)) {
+    await fill(`${list}: ${name} ${number}`, "");
+    await page.keyboard.type(text);
+  }
+}
+
+async function storedApp(marathon, id) {
+  const read = async (path) => (await page.request.get(`${marathon}v2/apps/${id}${path}`)).json();
+  const stored = await read(`/versions/${(await read("")).app.version}`);
+  return { ...stored, version: undefined, versionInfo: undefined };
+}
+
 const walks = {
   async tutorial({ marathon }) {
     await newApp(marathon, "hello", "echo hello; sleep 10");
@@ -141,6 +159,108 @@ const walks = {
     await see("must stay /kept");
     await follow("Cancel");
     await confirm("Destroy");
+  },
+
+  async wholeForm({ marathon }) {
+    await newApp(marathon, "forms/new", "true");
+    await fill("Instances", "0");
+    await fill("Image", "localhost/a");
+    await unfold("Ports");
+    await page.getByLabel("Network", { exact }).selectOption("container/bridge");
+    await addRow("Ports", 1, { "Container port": "80x", "Host names": "a.test" });
+    await unfold("Volumes");
+    await addRow("Mounts", 1, { "Container path": "/data", "Volume name": "d" }, "Named volume");
+    await addRow("Mounts", 2, { "Container path": "key", Secret: "forms/key" }, "Secret file");
+    await addRow("Environment variables", 1, { Name: "DB", Value: "db" });
+    await addRow("Secret variables", 1, { Name: "DB_PASS", Secret: "forms/db" });
+    await press("Create");
+    await see("containerPort", group("Ports"));
+    await fill("Ports: Container port 1", "8080");
+    await press("Create");
+    await seeStatus("Suspended");
+    const { container, labels, env, secrets } = await storedApp(marathon, "forms/new");
+    assert.equal(container.portMappings[0].containerPort, 8080);
+    assert.deepEqual(labels, { HAPROXY_0_GROUP: "external", HAPROXY_0_VHOST: "a.test" });
+    assert.equal(container.volumes[0].external.name, "d");
+    assert.equal(env.DB, "db");
+    assert.deepEqual(secrets, {
+      [container.volumes[1].secret]: { source: "forms/key" },
+      [env.DB_PASS.secret]: { source: "forms/db" },
+    });
+    await confirm("Destroy");
+  },
+
+  async editChangesNothingElse({ marathon }) {
+    const data = {
+      id: "/forms/old",
+      instances: 0,
+      args: ["serve"],
+      networks: [{ mode: "container/bridge", labels: { a: "b" } }],
+      container: {
+        docker: { image: "localhost/a", forcePullImage: true },
+        portMappings: [
+          { containerPort: 53, protocol: "udp" },
+          { containerPort: 80, name: "web", labels: { c: "d" } },
+        ],
+        volumes: [{ containerPath: "/d", mode: "RW", external: { name: "d", shared: true } }],
+      },
+      env: { LINES: "one\ntwo", PASS: { secret: "db" } },
+      secrets: { db: { source: "forms/db" }, unused: { source: "forms/unused" } },
+      labels: { HAPROXY_0_ENABLED: "false", HAPROXY_1_VHOST: "a.test" },
+      healthChecks: [{ protocol: "HTTP", portIndex: 1, gracePeriodSeconds: 7 }],
+      taskKillGracePeriodSeconds: 42,
+    };
+    const created = await page.request.post(`${marathon}v2/apps`, { data });
+    assert.ok(created.ok(), await created.text());
+    const expected = await storedApp(marathon, "forms/old");
+    await page.goto(`${marathon}ui/#/apps/%2Fforms%2Fold`);
+    await seeStatus("Suspended");
+    await follow("Edit");
+    for (const mode of ["container", "host", "container/bridge"]) {
+      await page.getByLabel("Network", { exact }).selectOption(mode);
+    }
+    await press("Remove row 2", group("Ports"));
+    await see("A check uses this port");
+    await press("Remove row 1", group("Ports"));
+    await fill("Mounts: Volume name 1", "e");
+    await addRow("Labels", 2, { Name: "team", Value: "shop" });
+    await addRow("Environment variables", 2, { Name: "PASSIVE", Value: "1" });
+    await press("Deploy");
+    await seeStatus("Suspended");
+    expected.container.portMappings.shift();
+    expected.container.volumes[0].external.name = "e";
+    expected.healthChecks[0].portIndex = 0;
+    expected.labels = { HAPROXY_0_VHOST: "a.test", team: "shop" };
+    expected.env.PASSIVE = "1";
+    assert.deepEqual(await storedApp(marathon, "forms/old"), expected);
+    await confirm("Destroy");
+  },
+
+  async lastNight({ marathon, markup }) {
+    await newApp(marathon, "night", `echo '${markup}' >&2; exit 7`);
+    await press("Create");
+    await press("Events");
+    const crashes = main.getByRole("listitem").filter({ hasText: /status 7.*\d times since/ });
+    await crashes.waitFor();
+    const data = { cmd: "echo hay; echo 'needle (1)' >&2; exec sleep 600", instances: 2 };
+    assert.ok((await page.request.put(`${marathon}v2/apps/night?force=true`, { data })).ok());
+    await see("instances 1 to 2, new command");
+    await see("the deployment has succeeded");
+    await see("2 of 2 instances running");
+
+    await press("Logs");
+    await seeOutput(/^hay$/);
+    await fill("Search the output", "NEEDLE (");
+    await main.locator("mark").nth(1).waitFor();
+    assert.equal(await main.getByText(/^hay$/).count(), 0);
+    await press("Usage");
+    await see(/Peak: .* of 160\sMiB/, card("Memory"));
+    await confirm("Destroy");
+
+    await go("Events");
+    await fill("Filter events", "/night");
+    await follow("Output", crashes);
+    await seeOutput(markup);
   },
 
   async residentApp({ marathon }) {
@@ -301,6 +421,7 @@ const walks = {
     await main.getByRole("heading", { name: "extract" }).waitFor();
     await press("Run now");
     await seeStatus("Succeeded");
+    await see("run now", card("Events"));
     await card("Timeline").getByRole("link").click();
     await seeOutput(/^extracted$/m);
 

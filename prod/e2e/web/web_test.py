@@ -26,6 +26,15 @@ class WebTest(fixture.BrowserTest):
     def test_editing_an_app_keeps_the_settings_that_the_form_hides(self):
         self.walk("editKeepsHiddenSettings", marathon=self.marathon)
 
+    def test_the_form_sets_ports_host_names_volumes_and_secrets(self):
+        self.walk("wholeForm", marathon=self.marathon)
+
+    def test_an_edit_changes_only_what_was_edited(self):
+        self.walk("editChangesNothingElse", marathon=self.marathon)
+
+    def test_an_app_has_a_timeline_searchable_logs_and_past_usage(self):
+        self.walk("lastNight", marathon=self.marathon, markup=MARKUP)
+
     def test_a_volume_is_listed_and_wiped(self):
         self.walk("residentApp", marathon=self.marathon)
 

@@ -4,6 +4,7 @@ import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
 import { href, navigate } from "../lib/route";
 import { ask, Button, perform } from "../ui/actions";
+import { Events } from "../ui/events";
 import { Icon } from "../ui/icons";
 import { Card, Facts, Notice, Page, Time, useNow, When } from "../ui/parts";
 import { API, Job, jobLink, jobUrl, Run, saveJob, useInfo } from "./api";
@@ -150,6 +151,7 @@ export function JobPage({ name }: { name: string }) {
             {oldest?.outcome === "queued" && <Queued run={oldest} />}
             <JobFacts name={name} job={data} />
             <RunHistory name={name} loaded={{ data: runs, error: history.error }} />
+            <Events name={`job:${name}`} title="Events" />
           </>
         )}
       </When>

@@ -1,6 +1,7 @@
 import { render } from "preact";
 import { follow } from "../lib/events";
 import { useRoute } from "../lib/route";
+import { EventsPage } from "../ui/events";
 import { NotFound, Notice } from "../ui/parts";
 import { clusterUis, Shell } from "../ui/shell";
 import { API, useInfo } from "./api";
@@ -14,6 +15,7 @@ import { OutputPage } from "./output";
 function Content() {
   const [section = "jobs", name, part, task] = useRoute().path;
   if (section === "graph") return <GraphPage />;
+  if (section === "events") return <EventsPage task={name} />;
   if (section === "new") return <NewJobPage />;
   if (section !== "jobs") return <NotFound />;
   if (name === undefined) return <JobsPage />;
@@ -31,6 +33,7 @@ function App() {
       sections={[
         { path: "jobs", label: "Jobs", icon: "clock" },
         { path: "graph", label: "Dependencies", icon: "graph" },
+        { path: "events", label: "Events", icon: "tasks" },
       ]}
     >
       {info?.subscribed === false && (

@@ -11,6 +11,8 @@ export interface Piece {
   begin: number;
   end: number;
   text: string;
+  /** For text that was appended while following: when it was read, as by Date.now(). */
+  arrived?: number;
 }
 
 export interface TailState {
@@ -42,12 +44,12 @@ export class Tail {
   /** `source` is a URL that takes an offset and a length, like an agent's `/files/read`. */
   constructor(private readonly source: string) {}
 
-  async run(): Promise<void> {
+  async run(pollMs = POLL_MS): Promise<void> {
     while (!this.stopped) {
       if (!document.hidden) await this.guard(() => this.poll());
       // Another attempt would ask for the password again.
       if (this.state.value.error?.status === 401) return;
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await new Promise((resolve) => setTimeout(resolve, pollMs));
     }
   }
 
@@ -78,6 +80,7 @@ export class Tail {
       // Rotation may have deleted the bytes in between.
       const before = piece.begin === at ? (this.state.value.pieces ?? []) : [];
       if (piece.end <= at) break; // The file ends in an incomplete character.
+      piece.arrived = Date.now();
       at = piece.end;
       this.update({ pieces: [...before.filter((old) => old.end > at - KEPT_BYTES), piece] });
     }

@@ -4,6 +4,7 @@ import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { Button, perform } from "../ui/actions";
+import { Events } from "../ui/events";
 import { Card, Json, Notice, Page, Status, Tabs, Time, toneOf, When } from "../ui/parts";
 import { crumbsOf, Definition, Kind, links, Summary, urls } from "./api";
 import { askToEnd } from "./deployments";
@@ -95,6 +96,7 @@ function LastFailure({ app: { id, lastTaskFailure: failure } }: { app: Summary }
             <Time at={failure.timestamp} /> on {failure.host}
           </span>
           <a href={links.logs(id, failure.taskId)}>Open its output</a>
+          <a href={links.app(id, "events")}>Show earlier events</a>
         </div>
         <code>{failure.message}</code>
       </div>
@@ -114,10 +116,12 @@ function Configuration({ url }: { url: string }) {
 function Body({ app }: { app: Summary }) {
   const [tab, setTab] = useParam("tab", "instances");
   const { id, kind, version } = app;
-  const tabs = ["instances", "logs", "usage", "configuration", "versions"].map((value) => ({
-    value,
-    label: format.sentence(value),
-  }));
+  const tabs = ["instances", "events", "logs", "usage", "configuration", "versions"].map(
+    (value) => ({
+      value,
+      label: format.sentence(value),
+    }),
+  );
   return (
     <>
       <Card>
@@ -145,6 +149,8 @@ function Body({ app }: { app: Summary }) {
           <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
           {tab === "configuration" ? (
             <Configuration url={urls.version(kind, id, version)} />
+          ) : tab === "events" ? (
+            <Events name={id} />
           ) : tab === "logs" ? (
             <Logs app={app} kind={kind} />
           ) : tab === "usage" ? (

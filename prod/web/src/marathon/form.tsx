@@ -1,8 +1,10 @@
 /** The common fields of an app. All others are edited as JSON. */
 
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Draft, DraftInput, Group } from "../ui/editor";
 import { Input, Select, Tuples } from "../ui/fields";
+import { Variables, Volume, Volumes } from "./form_data";
+import { Port, Ports } from "./form_ports";
 
 interface HealthCheck {
   protocol?: string;
@@ -19,7 +21,16 @@ export interface App {
   mem?: number;
   disk?: number;
   instances?: number;
-  container?: { type?: string; docker?: { image?: string } };
+  container?: {
+    type?: string;
+    docker?: { image?: string };
+    portMappings?: Port[];
+    volumes?: Volume[];
+  };
+  networks?: { mode?: string; name?: string }[];
+  portDefinitions?: Port[];
+  secrets?: Record<string, { source?: string }>;
+  check?: { http?: HealthCheck; tcp?: HealthCheck };
   /** A value that is not text refers to a secret. */
   env?: Record<string, unknown>;
   labels?: Record<string, string>;
@@ -35,6 +46,9 @@ export const FORM_FIELDS: (keyof App)[] = [
   "disk",
   "instances",
   "container",
+  "networks",
+  "portDefinitions",
+  "secrets",
   "env",
   "labels",
   "constraints",
@@ -43,11 +57,21 @@ export const FORM_FIELDS: (keyof App)[] = [
 
 export function fitsForm(app: App): boolean {
   const constraints = app.constraints ?? [];
-  const lists = Array.isArray(constraints) && Array.isArray(app.healthChecks ?? []);
+  const { healthChecks, networks, portDefinitions, container } = app;
+  const holdsObjects = (list: unknown) =>
+    Array.isArray(list) && list.every((item) => item instanceof Object);
+  const lists = [
+    constraints,
+    healthChecks,
+    networks,
+    portDefinitions,
+    container?.portMappings,
+    container?.volumes,
+  ].every((list) => holdsObjects(list ?? []));
   return lists && constraints.every(Array.isArray) && !("containers" in app);
 }
 
-interface Props {
+export interface Props {
   draft: Draft<App>;
 }
 
@@ -68,7 +92,7 @@ function Image({ draft }: Props) {
       hint="Optional. Without an image, the command runs on the agent's own files."
       placeholder="nginx:1.27"
       initial={container?.docker?.image}
-      error={draft.error("container")}
+      error={draft.error("container", /^(?!.*(volumes|portMappings))/)}
       onChange={change}
       wide
       code
@@ -137,26 +161,25 @@ function HealthCheckFields({ draft }: Props) {
   );
 }
 
-function Pairs({ draft, field, label }: Props & { field: "env" | "labels"; label: string }) {
-  const entries = Object.entries(draft.value[field] ?? {});
-  const texts = entries.filter((entry): entry is [string, string] => typeof entry[1] === "string");
-  const secrets = entries.filter(([, value]) => typeof value !== "string");
-  const change = (rows: string[][]) => {
-    const typed = rows.map(([name = "", value = ""]): [string, unknown] => [name, value]);
-    draft.change({ [field]: Object.fromEntries([...secrets, ...typed]) });
-  };
+function Labels({ draft }: Props) {
+  const change = (rows: string[][]) =>
+    draft.change({
+      labels: Object.fromEntries(rows.map(([name = "", value = ""]) => [name, value])),
+    });
   return (
     <Tuples
-      label={label}
+      label="Labels"
       parts={["Name", "Value"]}
-      initial={texts}
-      error={draft.error(field)}
+      initial={Object.entries(draft.value.labels ?? {})}
+      error={draft.error("labels")}
       onChange={change}
     />
   );
 }
 
 export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
+  // The list of labels starts afresh when the ports have changed some.
+  const [labelsKey, setLabelsKey] = useState(0);
   const has = (...fields: (keyof App)[]) =>
     fields.some((field) => Object.keys(draft.value[field] ?? {}).length > 0 || draft.error(field));
   const toConstraint = ([field = "", operator = "", value]: string[]) =>
@@ -187,6 +210,12 @@ export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
       <DraftInput draft={draft} field="mem" label="Memory (MiB)" type="number" />
       <DraftInput draft={draft} field="disk" label="Disk (MiB)" type="number" placeholder="0" />
       <Image draft={draft} />
+      <Group title="Ports and host names" open={has("portDefinitions", "networks")}>
+        <Ports draft={draft} onLabels={() => setLabelsKey(labelsKey + 1)} />
+      </Group>
+      <Group title="Volumes" open={!!draft.value.container?.volumes?.length}>
+        <Volumes draft={draft} />
+      </Group>
       <Group title="Health check" open={has("healthChecks")}>
         <HealthCheckFields draft={draft} />
       </Group>
@@ -200,9 +229,9 @@ export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
           onChange={(rows) => draft.change({ constraints: rows.map(toConstraint) })}
         />
       </Group>
-      <Group title="Environment and labels" open={has("env", "labels")}>
-        <Pairs draft={draft} field="env" label="Environment variables" />
-        <Pairs draft={draft} field="labels" label="Labels" />
+      <Group title="Variables, secrets and labels" open={has("env", "secrets", "labels")}>
+        <Variables draft={draft} />
+        <Labels key={labelsKey} draft={draft} />
       </Group>
     </>
   );

@@ -1,52 +1,53 @@
-/** The output of an app's instances, and of its last failure. */
+/** The output of an app's instances, together or alone, and of those that have ended. */
 
-import { useEffect } from "preact/hooks";
+import * as format from "../lib/format";
 import { useParam } from "../lib/route";
-import { TaskOutput } from "../ui/output";
-import { Card, Empty, Pending } from "../ui/parts";
+import { kindText, useHistory } from "../ui/events";
+import { MergedOutput } from "../ui/merged_output";
+import { Pending } from "../ui/parts";
 import { Kind, Summary } from "./api";
 import { useTasks } from "./tasks";
 
+/** Each task that is shown makes requests of its own. */
+const MAX_TOGETHER = 20;
+
 export function Logs({ app, kind }: { app: Summary; kind: Kind }) {
   const { data: tasks, error } = useTasks(kind, app.id);
-  const [chosen, setChosen] = useParam("task");
-  const failure = app.lastTaskFailure;
-  const choices = [
-    ...(tasks ?? []).map((row) => ({ ...row, label: `${row.name} on ${row.address}` })),
-    ...(failure ? [{ task: failure.taskId, label: "Last failure" }] : []),
-  ];
-  // The choice is kept in the URL, so the output stays on the page when its task ends.
-  useEffect(() => {
-    if (tasks && !chosen && choices[0]) setChosen(choices[0].task);
+  const history = useHistory(app.id, true).data?.events ?? [];
+  const [chosen, setChosen] = useParam("task", "0");
+  if (!tasks) return <Pending error={error} />;
+  const current = tasks.map(({ task, name, address }) => ({ task, label: `${name} ${address}` }));
+  const ended = [...history].reverse().map((event) => ({
+    task: event.taskId ?? "",
+    label: `${format.shortId(event.taskId ?? "")} ${kindText(event)}, ${format.date(event.last)}`,
+  }));
+  // A group of tasks is chosen by the index of its first one.
+  const groups = Array.from({ length: Math.ceil(tasks.length / MAX_TOGETHER) || 1 }, (_, i) => {
+    const first = i * MAX_TOGETHER;
+    const range = `Instances ${first + 1} to ${Math.min(first + MAX_TOGETHER, tasks.length)}`;
+    return { task: String(first), label: tasks.length > MAX_TOGETHER ? range : "All instances" };
   });
-  if (!chosen) {
-    return (
-      <Card>
-        {tasks && choices.length === 0 ? (
-          <Empty title="No output">No instance has started or failed yet.</Empty>
-        ) : (
-          <Pending error={error} />
-        )}
-      </Card>
-    );
+  const choices = [...groups, ...current, ...ended];
+  if (!choices.some(({ task }) => task === chosen)) {
+    choices.push({ task: chosen, label: "An instance that has ended" });
   }
+  // An app that keeps crashing has no instance most of the time.
+  const all = current.length > 0 ? current : ended.slice(0, 1);
+  const sources = /^\d+$/.test(chosen)
+    ? all.slice(Number(chosen), Number(chosen) + MAX_TOGETHER)
+    : [{ task: chosen, label: "" }];
   return (
-    <TaskOutput task={chosen}>
+    <MergedOutput key={chosen} sources={sources}>
       <select
         class="instance"
         aria-label="Instance"
         value={chosen}
         onChange={(event) => setChosen(event.currentTarget.value)}
       >
-        {!choices.some(({ task }) => task === chosen) && (
-          <option value={chosen}>An instance that has ended</option>
-        )}
         {choices.map(({ task, label }) => (
-          <option key={task} value={task}>
-            {label}
-          </option>
+          <option value={task}>{label}</option>
         ))}
       </select>
-    </TaskOutput>
+    </MergedOutput>
   );
 }

@@ -3,6 +3,7 @@ import { follow } from "../lib/events";
 import { setApiRoot } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useRoute } from "../lib/route";
+import { EventsPage } from "../ui/events";
 import { NotFound, Notice } from "../ui/parts";
 import { clusterUis, Shell } from "../ui/shell";
 import { Deployment, useInfo } from "./api";
@@ -31,6 +32,7 @@ function Content() {
   const [section = "apps", id, part] = useRoute().path;
   if (section === "deployments") return <DeploymentsPage />;
   if (section === "volumes") return <VolumesPage />;
+  if (section === "events") return <EventsPage task={id} />;
   if (section === "new") return <NewAppPage />;
   if (section !== "apps") return <NotFound />;
   if (id === undefined) return <AppsPage />;
@@ -55,6 +57,7 @@ function App() {
           count: deployments?.length,
         },
         { path: "volumes", label: "Volumes", icon: "volumes" },
+        { path: "events", label: "Events", icon: "tasks" },
       ]}
     >
       {info && !info.marathon_config.mesos_leader_ui_url && (

@@ -4,7 +4,8 @@ import "uplot/dist/uPlot.min.css";
 
 export interface Series {
   color: string;
-  values: number[];
+  /** Null leaves a gap. */
+  values: (number | null)[];
   /** A dashed line for a limit, instead of an area. */
   limit?: boolean;
   /** The area reaches down only to the next series. */
@@ -17,6 +18,13 @@ const MIN_SECONDS = 60;
 const MIN_TOP = 0.1;
 /** A canvas cannot use the style sheet's variables. These suit both themes. */
 export const COLORS = { used: "#6a70ee", offered: "#e8a531", limit: "#949bab" };
+const AXIS = {
+  stroke: "#858c9d",
+  font: "11px Inter, system-ui, sans-serif",
+  gap: 4,
+  ticks: { show: false },
+  grid: { stroke: "#858c9d22", width: 1 },
+};
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const exactTime = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
@@ -25,11 +33,15 @@ function timeRange(times: ArrayLike<number> = []): [number, number] {
   return [Math.min(times[0] ?? last, last - MIN_SECONDS), last];
 }
 
-function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot.Options {
+function optionsFor(
+  series: Series[],
+  onCursor: (index?: number) => void,
+  scale?: (value: number) => string,
+): UPlot.Options {
   return {
     width: 0,
     height: HEIGHT,
-    padding: [4, 0, 0, 0],
+    padding: [scale ? 8 : 4, 0, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { show: false } },
     scales: {
@@ -41,21 +53,24 @@ function optionsFor(series: Series[], onCursor: (index?: number) => void): UPlot
     ),
     axes: [
       {
-        stroke: "#858c9d",
-        font: "11px Inter, system-ui, sans-serif",
+        ...AXIS,
         size: 20,
-        gap: 4,
         space: 70,
-        ticks: { show: false },
-        grid: { stroke: "#858c9d22", width: 1 },
         values: (plot, ticks, _, __, step) =>
           ticks.map((tick) => {
             const x = plot.valToPos(tick, "x");
-            const fits = x > 26 && x < plot.width - 26;
+            const fits = x > 26 && x < plot.bbox.width / devicePixelRatio - 26;
             return fits ? (step < 60 ? exactTime : time).format(tick * 1000) : "";
           }),
       },
-      { show: false },
+      scale
+        ? {
+            ...AXIS,
+            size: 58,
+            splits: (_, __, ___, max) => [0, max / 2, max],
+            values: (_, ticks) => ticks.map(scale),
+          }
+        : { show: false },
     ],
     series: [
       {},
@@ -74,13 +89,15 @@ export function Chart(props: {
   label: string;
   times: number[];
   series: Series[];
+  /** Labels the vertical axis. It must not change. */
+  scale?: (value: number) => string;
   /** The text for the sample under the pointer. */
   describe: (index: number) => string;
 }) {
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>();
   const [cursor, setCursor] = useState<number>();
-  const [options] = useState(() => optionsFor(props.series, setCursor));
+  const [options] = useState(() => optionsFor(props.series, setCursor, props.scale));
   useEffect(() => {
     const parent = element.current;
     if (!parent) return;

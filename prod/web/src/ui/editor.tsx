@@ -20,7 +20,8 @@ export interface Draft<T> {
   value: T;
   /** A value of undefined removes the field. */
   change: (fields: Partial<T>) => void;
-  error: (field: keyof T & string) => string | undefined;
+  /** With `part`, only the problems whose paths match it. */
+  error: (field: keyof T & string, part?: RegExp) => string | undefined;
 }
 
 type KeyOf<T, Value> = { [K in keyof T]-?: Value extends T[K] ? K : never }[keyof T] & string;
@@ -140,9 +141,9 @@ export function Editor<T extends object>(props: {
   const draft: Draft<T> = {
     value,
     change: (fields) => setValue((last) => ({ ...last, ...fields })),
-    error: (field) =>
+    error: (field, part) =>
       problems
-        .filter((problem) => problem.field === field)
+        .filter((problem) => problem.field === field && (!part || part.test(problem.path)))
         .map(({ path, message }) => (path === field ? message : `${path}: ${message}`))
         .join("; ") || undefined,
   };

@@ -9,7 +9,7 @@ import { Icon } from "./icons";
 import { Card, Empty, Pending } from "./parts";
 
 // eslint-disable-next-line no-control-regex -- It matches terminal colour codes.
-const COLOR_CODES = /\x1b\[[\d;]*[mK]/g;
+export const COLOR_CODES = /\x1b\[[\d;]*[mK]/g;
 
 /** An agent's 404 has no text, but that of Marathon or Chronos names the cause. */
 export function explain(error: HttpError | undefined): HttpError | undefined {

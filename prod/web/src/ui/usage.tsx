@@ -1,5 +1,6 @@
 /** Charts and a table of the CPUs and the memory that some containers use. */
 
+import { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { Loaded } from "../lib/live";
@@ -111,6 +112,7 @@ function Trend(props: { title: string; samples: Sample[]; part: "cpus" | "mem" }
         label={`${props.title} since this page was opened`}
         times={props.samples.map((sample) => sample.time)}
         series={[{ color: COLORS.used, values }]}
+        scale={text}
         describe={(index) => text(values[index] ?? 0)}
       />
     </section>
@@ -118,7 +120,13 @@ function Trend(props: { title: string; samples: Sample[]; part: "cpus" | "mem" }
 }
 
 /** Each new `loaded.data` adds a sample. `heading` is the title of the first column. */
-export function Usage(props: { title: string; heading: string; loaded: Loaded<Reading[]> }) {
+export function Usage(props: {
+  title: string;
+  heading: string;
+  loaded: Loaded<Reading[]>;
+  /** Replaces the charts of the samples. */
+  charts?: ComponentChildren;
+}) {
   const { data, error } = props.loaded;
   const [{ rows, samples }, setReadings] = useState<{ rows?: Row[]; samples: Sample[] }>({
     samples: [],
@@ -138,10 +146,12 @@ export function Usage(props: { title: string; heading: string; loaded: Loaded<Re
   }, [data]);
   return (
     <>
-      <div class="columns">
-        <Trend title="CPUs in use" samples={samples} part="cpus" />
-        <Trend title="Memory in use" samples={samples} part="mem" />
-      </div>
+      {props.charts ?? (
+        <div class="columns">
+          <Trend title="CPUs in use" samples={samples} part="cpus" />
+          <Trend title="Memory in use" samples={samples} part="mem" />
+        </div>
+      )}
       <LocalTable
         title={props.title}
         titled
