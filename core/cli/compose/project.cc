@@ -130,7 +130,11 @@ class Loader {
   std::vector<YamlNode> Parse(const Node& file) {
     auto documents = ReadComposeYaml(file.text);
     if (documents.ok()) return *std::move(documents);
-    report_.Refuse(file, documents.status().message());
+    report_.Refuse(
+        file,
+        file.text.starts_with("```")
+            ? "the text is in a Markdown code fence; remove the lines with ```"
+            : WithInvisibleCause(documents.status(), file.text).message());
     return {};
   }
 

@@ -200,11 +200,16 @@ class Translator {
   }
 
   void CheckRoutes(const Field& field, const marathon::RunSpec& spec) {
-    const haproxy::Service service = marathon::ServiceOf(spec);
+    haproxy::Service service = marathon::ServiceOf(spec);
+    const std::vector<haproxy::ServicePort> written = service.ports;
+    // Marathon will choose a free number for each 0.
+    for (haproxy::ServicePort& port : service.ports)
+      port.number = std::max<int>(port.number, 1);
     for (const haproxy::PortRequest& port :
          haproxy::ReadLabels(spec.id, service).ports) {
       for (const std::string& problem : port.problems) field.Refuse(problem);
-      if (!port.deployment.group.empty()) continue;
+      if (!port.deployment.group.empty() || written[port.index].number == 0)
+        continue;
       for (const std::string& claim : haproxy::ClaimsOf(port.exposure)) {
         const auto [owner, is_new] = claims_.emplace(claim, field.key());
         if (!is_new)

@@ -152,6 +152,8 @@ TEST_F(ComposeTest, ReportsEachKeyThatItDoesNotHonour) {
   EXPECT_HAS(Web("", "volume: {}"), "did you mean 'volumes'");
   EXPECT_HAS(Web("", "networks: {default: {interal: true}}"),
              "did you mean 'internal'");
+  EXPECT_HAS(Read("name:\u00a0x\nservices: {}"), "line 1 has a no-break space");
+  EXPECT_HAS(Read("```yaml\nservices: {}\n```"), "code fence");
   EXPECT_HAS(Web("volumes_from: [a]"), "mount the same named volume");
   EXPECT_HAS(Web("volumes: ['/var/run/docker.sock:/s']"), "Docker daemon");
   EXPECT_HAS(Web("cap_add: [FLY]"), "services.web.cap_add: ");
@@ -180,7 +182,7 @@ TEST_F(ComposeTest, TranslatesTheProcess) {
 }
 
 TEST_F(ComposeTest, StepsPrecedeTheirService) {
-  ASSERT_EQ(Web("ports: [80], pre_start: [{command: warm}], depends_on: "
+  ASSERT_EQ(Web("ports: [80, 81], pre_start: [{command: warm}], depends_on: "
                 "{Set_up: {condition: service_completed_successfully}}",
                 "  Set_up: {image: i}"),
             "");

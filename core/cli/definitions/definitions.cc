@@ -148,17 +148,6 @@ absl::StatusOr<std::vector<Document>> ReadDocuments(
       ".yaml file may have"));
 }
 
-// Text that is copied from a web page may have no-break spaces for blanks.
-absl::Status WithInvisibleCause(const absl::Status& error,
-                                absl::string_view text) {
-  const size_t at = text.find("\xC2\xA0");
-  if (at == text.npos) return error;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "line ", std::ranges::count(text.substr(0, at), '\n') + 1,
-      " has a no-break space (U+00A0), which does not count as a blank; ",
-      error.message()));
-}
-
 absl::Status CheckNames(const std::vector<Definition>& definitions) {
   std::map<std::string, const Definition*> by_name;
   for (const Definition& each : definitions) {

@@ -259,6 +259,16 @@ class YamlReader {
 
 }  // namespace
 
+absl::Status WithInvisibleCause(const absl::Status& error,
+                                absl::string_view text) {
+  const size_t at = text.find("\xC2\xA0");
+  if (at == text.npos) return error;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "line ", std::ranges::count(text.substr(0, at), '\n') + 1,
+      " has a no-break space (U+00A0), which does not count as a blank; ",
+      error.message()));
+}
+
 bool YamlNode::is_null() const {
   return is_open && (text.empty() || text == "~" || text == "null" ||
                      text == "Null" || text == "NULL");

@@ -36,6 +36,11 @@ struct YamlNode {
 absl::StatusOr<std::vector<YamlNode>> ReadYamlNodes(
     absl::string_view text, std::vector<std::string> own_tags);
 
+// Adds to an error in `text` that it has no-break spaces for blanks, as text
+// that is copied from a web page may.
+absl::Status WithInvisibleCause(const absl::Status& error,
+                                absl::string_view text);
+
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_DEFINITIONS_YAML_READER_H_

@@ -39,7 +39,8 @@ WEB = """  web:
     depends_on: {my_db: {condition: service_healthy}}
     volumes: ["./www:/www", /www/cache, "$SHARED:/host"]
     secrets: [key]
-    ports: ["8081:80", "127.0.0.1:8082:80"]
+    ports: ["8081:80", "127.0.0.1:8082:80", "${UDP:-31053}:53/udp",
+            {target: 80, published: 31080, mode: host}]
     labels:
       traefik.http.routers.a.rule: Host(`shop.test`) && PathPrefix(`/page`)
 secrets: {key: {environment: WORD}}
@@ -101,7 +102,7 @@ class ComposeTest(unittest.TestCase):
         self.write("www/page", "hello")
         self.write("www/private", "no")
         self.mesos("deploy compose.yaml")
-        for port in (80, 8081):
+        for port in (80, 8081, 31080):
             await_true("it is served", lambda: self.get(port).body == b"hello")
         self.assertNotEqual(self.get(80, "/private").status, 200)
         with network_test.inside(self.net.agents[0].host):
@@ -114,6 +115,8 @@ class ComposeTest(unittest.TestCase):
             self.assertIn("/shop/my-db", self.mesos(verb + " my_db"))
         again = json.loads(self.mesos("deploy --json .").splitlines()[-1])
         self.assertEqual(again["message"], "nothing to change")
+        self.write(".env", "WORD=one\nUDP=53")
+        self.assertIn("no agent offers", self.mesos("deploy .", 1))
 
     def test_everyday_habits_keep_the_data(self):
         self.enter("blog", DB % "db" + TOOL)
