@@ -51,6 +51,18 @@ absl::Status MakeMountPoint(io::Disk& disk, const io::Mount& pin) {
   return made.ok() ? WriteFile(disk, pin.target, "") : made;
 }
 
+// The runtime reports a source that is missing.
+void FindMountedFiles(io::Disk& disk, OciContainer* oci) {
+  for (const io::Mount& mount : oci->mounts) {
+    if (!mount.read_only) continue;
+    const auto real = disk.RealPath(mount.source);
+    const auto info = real.ok() ? disk.Stat(*real) : real.status();
+    if (info.ok() && info->type != io::FileInfo::Type::kDirectory) {
+      oci->mounted_files.insert(mount.source);
+    }
+  }
+}
+
 // An ACL that has approved `name` has not approved root or its group.
 absl::Status CheckImageOnlyUser(const std::string& name,
                                 const io::UserIds& ids) {
@@ -88,6 +100,7 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   RETURN_IF_ERROR(AddUser(*image, &plan));
   RETURN_IF_ERROR(Annotate("Cannot initialize a named volume",
                            InitializeNamedVolumes(plan)));
+  FindMountedFiles(disk_, &plan.oci);
   stop_signal_ = plan.stop_signal;
 
   std::vector<std::string> command = plan.oci.arguments;

@@ -41,11 +41,12 @@ OciMount Special(std::string destination, const std::string& type,
   return {std::move(destination), type, type, std::move(options)};
 }
 
-OciMount Bind(const io::Mount& mount) {
+OciMount Bind(const io::Mount& mount, bool is_file = false) {
   OciMount result{mount.target, "bind", mount.source, {"rbind", "rslave"}};
-  // "rro" extends to the mounts below the source.
-  if (mount.read_only)
-    result.options.insert(result.options.end(), {"ro", "rro"});
+  if (mount.read_only) result.options.emplace_back("ro");
+  // "rro" extends to the mounts below the source. In crun 1.8, it fails for a
+  // file.
+  if (mount.read_only && !is_file) result.options.emplace_back("rro");
   return result;
 }
 
@@ -72,7 +73,10 @@ std::vector<OciMount> MountsOf(const OciContainer& container) {
       Special("/sys", "sysfs", {sys_mode}),
       Special("/sys/fs/cgroup", "cgroup", {"relatime", sys_mode}),
   };
-  for (const io::Mount& mount : container.mounts) mounts.push_back(Bind(mount));
+  for (const io::Mount& mount : container.mounts) {
+    mounts.push_back(
+        Bind(mount, container.mounted_files.contains(mount.source)));
+  }
   for (const auto& tmpfs : container.tmpfs) {
     mounts.push_back(Special(tmpfs.path, "tmpfs", tmpfs.options));
   }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,8 @@ struct OciContainer {
   std::optional<int64_t> pids_limit;
   std::map<std::string, std::string> annotations;
   std::map<std::string, std::vector<std::string>> hooks;  // JSON, by stage.
+  // The sources of read-only `mounts` that are known not to be directories.
+  std::set<std::string> mounted_files = {};
 };
 
 std::string OciConfig(const OciContainer& container);

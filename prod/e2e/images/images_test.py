@@ -290,6 +290,7 @@ class Lifecycle(unittest.TestCase):
             container=mesos(BUSYBOX),
             kill_policy={"grace_period": {"nanoseconds": 30 * 10**9}},
         )
+        AGENT.await_running(task)
         await_true("the trap is set", (AGENT.sandbox(task) / "ready").exists)
         result = AGENT.kill(task)
         self.assertEqual(
