@@ -18,6 +18,7 @@ namespace quorate::cli::compose {
 struct Reading {
   Report& report;
   // The keys that were looked up in each mapping.
+  // tidy-allow(pointer-order): the map is only searched
   std::map<const Node*, std::set<std::string>> asked;
 };
 

@@ -150,7 +150,7 @@ class ComposeTest(unittest.TestCase):
         digest = app["container"]["docker"]["image"].split("@")[1]
         self.assertIn("nothing to change", self.mesos(deploy + "buildah"))
         # A stand-in that prints the last line of `docker push`.
-        self.write("docker", f"#!/bin/sh\necho latest: digest: {digest} size: 1")
+        self.write("docker", f"#!/bin/sh\necho v: digest: {digest} size: 1")
         (self.folder / "docker").chmod(0o755)
         self.assertIn("nothing to change", self.mesos(deploy + "./docker"))
         self.write("Dockerfile", "FROM scratch\nCOPY absent /\n")
