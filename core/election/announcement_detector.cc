@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
 #include "core/election/announcement.pb.h"
@@ -12,6 +14,12 @@ namespace {
 
 // The time to connect and receive a leader before the next master is tried.
 constexpr io::Duration kAnswerTimeout = std::chrono::seconds(1);
+// That time doubles with each master that does not answer the handshake. If all
+// detectors kept giving up on busy masters, their retries would keep them busy.
+constexpr int kMaxDoublings = 4;
+// What one new link may cost the next master.
+constexpr io::Duration kSpreadPerDetector = std::chrono::microseconds(250);
+constexpr io::Duration kMaxSpread = std::chrono::seconds(5);
 constexpr io::Duration kSilenceTimeout = 3 * kAnnouncementInterval;
 // The pause between two links is random: short enough not to delay a failover,
 // but spread so that one master's detectors do not all reach the next at once.
@@ -54,6 +62,11 @@ void AnnouncementDetector::Ask() {
     left_.reset();
   }
   asking_ = true;
+  const io::Duration patience = kAnswerTimeout * (1 << slow_masters_);
+  // Only many detectors can fill a master's listen queue. Otherwise a master
+  // that accepts no connection is dead.
+  const io::Duration connect_timeout =
+      spread_ > kMaxPause ? patience : kAnswerTimeout;
   dialer_ = wire::NewDialer(
       environment_.clock(), environment_.network(), location_.masters[asked_],
       [this] {
@@ -66,12 +79,14 @@ void AnnouncementDetector::Ask() {
             cluster_id_.empty() && has_leader ? peer_cluster_ : cluster_id_;
         return mine;
       },
-      wire::Dialer::Options{}, random_->Next(), this);
-  WaitFor(kAnswerTimeout, "announces no leader");
+      {.connect_timeout = connect_timeout, .handshake_timeout = patience},
+      random_->Next(), this);
+  WaitFor(patience, "announces no leader");
 }
 
 void AnnouncementDetector::WaitFor(io::Duration patience, const char* what) {
   patience_ = environment_.clock().RunAfter(patience, [this, what] {
+    if (!dialer_->up() && slow_masters_ < kMaxDoublings) ++slow_masters_;
     AskNext(absl::StrCat("the master at ", location_.masters[asked_].ToString(),
                          " ", what));
   });
@@ -81,11 +96,12 @@ void AnnouncementDetector::AskNext(const std::string& why) {
   VLOG(1) << why << "; asking the next master";
   if (on_failure_ != nullptr) on_failure_();
   asked_ = (asked_ + 1) % location_.masters.size();
-  asking_ = knows_leader_ = leaving_ = false;
+  asking_ = has_announcement_ = knows_leader_ = leaving_ = false;
   leave_.Cancel();
   const bool all = ++fruitless_ >= static_cast<int>(location_.masters.size());
-  const io::Duration pause = all ? pause_.NextWithJitter(*random_)
-                                 : random_->Between(kMinPause, kMaxPause);
+  const io::Duration pause =
+      all ? pause_.NextWithJitter(*random_)
+          : random_->Between(kMinPause, std::max(kMaxPause, spread_));
   // Ask destroys the old dialer later, because this may run inside its
   // callback.
   patience_ = environment_.clock().RunAfter(pause, [this] { Ask(); });
@@ -96,6 +112,8 @@ void AnnouncementDetector::AskNext(const std::string& why) {
 }
 
 void AnnouncementDetector::OnUp(const wire::Handshake& peer) {
+  if (asking_ && std::exchange(slow_masters_, 0) > 0)
+    WaitFor(kAnswerTimeout, "announces no leader");
   if (peer.cluster_id.empty() || peer.cluster_id == peer_cluster_) return;
   LOG_IF(WARNING, !peer_cluster_.empty())
       << "the master at " << location_.masters[asked_].ToString()
@@ -150,6 +168,8 @@ void AnnouncementDetector::LeaveLeader(const LeaderAnnouncement& announcement) {
 
 void AnnouncementDetector::OnAnnouncement(
     const LeaderAnnouncement& announcement) {
+  const bool is_first = !std::exchange(has_announcement_, true);
+  spread_ = std::min(kMaxSpread, kSpreadPerDetector * announcement.detectors());
   const std::pair<uint32_t, uint64_t> term = {announcement.generation(),
                                               announcement.epoch()};
   // A master that is cut off from the others may still announce a deposed
@@ -158,7 +178,9 @@ void AnnouncementDetector::OnAnnouncement(
   if (!announcement.has_leader() || outdated) {
     // This master may learn of the next leader soon.
     if (std::exchange(knows_leader_, false)) {
-      WaitFor(kAnswerTimeout, "no longer announces a leader");
+      WaitFor(kAnswerTimeout + spread_, "no longer announces a leader");
+    } else if (is_first && announcement.has_detectors()) {
+      WaitFor(kAnswerTimeout + spread_, "announces no leader");
     }
     return;
   }

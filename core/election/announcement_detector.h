@@ -68,8 +68,13 @@ class AnnouncementDetector final : public Detector,
   Backoff pause_;
   // True while the current master's latest announcement names a leader.
   bool knows_leader_ = false;
+  bool has_announcement_ = false;  // From the current master.
   std::unique_ptr<wire::Dialer> dialer_;
   io::Timer patience_;
+  // Consecutive masters that did not answer the handshake in time.
+  int slow_masters_ = 0;
+  // The time over which all detectors of the last master spread their moves.
+  io::Duration spread_{};
   // True while the current master is the leader and `leave_` is running.
   bool leaving_ = false;
   io::Timer leave_;

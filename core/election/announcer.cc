@@ -2,11 +2,20 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/election/announcement.pb.h"
 
 namespace quorate::election {
+namespace {
+
+constexpr size_t kLinksPerSlice = 32;
+constexpr io::Duration kSlicePause = std::chrono::milliseconds(4);
+// Beyond this, the slices grow, so that a round ends well before the next.
+constexpr size_t kMaxSlices = 500;
+
+}  // namespace
 
 // One detector's link.
 class Announcer::DetectorLink final : public wire::Link::Listener {
@@ -17,10 +26,12 @@ class Announcer::DetectorLink final : public wire::Link::Listener {
 
   void Start() {
     link_->Start(this);
-    SendAnnouncement();
+    Send(announcer_.Payload());
   }
-  void SendAnnouncement() {
-    if (!closed_ && !link_->Send(announcer_.announcement_)) Close();
+  bool is_due() const { return round_ != announcer_.round_; }
+  void Send(absl::string_view payload) {
+    round_ = announcer_.round_;
+    if (!closed_ && !link_->Send(payload)) Close();
   }
 
   void OnMessage(absl::string_view) override {}
@@ -38,6 +49,7 @@ class Announcer::DetectorLink final : public wire::Link::Listener {
   const uint64_t id_;
   const std::unique_ptr<wire::Link> link_;
   bool closed_ = false;
+  uint64_t round_ = 0;
   io::Timer timer_;
 };
 
@@ -60,14 +72,43 @@ void Announcer::Announce(const LeaderAnnouncement& announcement) {
   std::string text = announcement.SerializeAsString();
   if (text == announcement_) return;
   announcement_ = std::move(text);
-  for (const auto& [id, detector] : links_) detector->SendAnnouncement();
+  BeginRound();
 }
 
 void Announcer::Repeat() {
   repeat_ = clock_.RunAfter(kAnnouncementInterval, [this] {
-    for (const auto& [id, detector] : links_) detector->SendAnnouncement();
+    BeginRound();
     Repeat();
   });
+}
+
+void Announcer::BeginRound() {
+  ++round_;
+  SendSlice();
+}
+
+void Announcer::SendSlice() {
+  const std::string payload = Payload();
+  size_t room = std::max(kLinksPerSlice, links_.size() / kMaxSlices);
+  auto next = links_.lower_bound(cursor_);
+  for (size_t left = links_.size(); left > 0; --left, ++next) {
+    if (next == links_.end()) next = links_.begin();
+    if (!next->second->is_due()) continue;
+    if (room-- == 0) {
+      cursor_ = next->first;
+      slice_ = clock_.RunAfter(kSlicePause, [this] { SendSlice(); });
+      return;
+    }
+    next->second->Send(payload);
+  }
+  cursor_ = 0;
+}
+
+std::string Announcer::Payload() const {
+  if (links_.size() <= kLinksPerSlice) return announcement_;
+  LeaderAnnouncement count;
+  count.set_detectors(links_.size());
+  return announcement_ + count.SerializeAsString();  // The parser merges them.
 }
 
 }  // namespace quorate::election

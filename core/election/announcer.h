@@ -2,6 +2,9 @@
 //
 //   announcer.Accept(std::move(link));       // Purpose::kDetector
 //   announcer.Announce(announcement);       // whenever it changes
+//
+// Many detectors are told a slice at a time. That keeps the turns of the event
+// loop short, and keeps their agents from all dialing a new leader at once.
 
 #ifndef QUORATE_CORE_ELECTION_ANNOUNCER_H_
 #define QUORATE_CORE_ELECTION_ANNOUNCER_H_
@@ -40,12 +43,20 @@ class Announcer {
   class DetectorLink;
 
   void Repeat();
+  void BeginRound();
+  void SendSlice();
+  std::string Payload() const;
 
   io::Clock& clock_;
   std::string announcement_;  // Serialized.
   uint64_t next_id_ = 0;
   std::map<uint64_t, std::unique_ptr<DetectorLink>> links_;
   io::Timer repeat_;
+  // Each link gets one announcement in each round. A new round goes on from
+  // `cursor_`, so that frequent changes starve no link.
+  uint64_t round_ = 0;
+  uint64_t cursor_ = 0;
+  io::Timer slice_;
 };
 
 }  // namespace quorate::election

@@ -22,6 +22,9 @@ namespace {
 
 using mesos::v1::Resource;
 
+// A longer list may have repetitions, which take no room.
+constexpr int kUsualEntries = 8;
+
 // Whether `role` is the other one or below it.
 bool IsWithin(absl::string_view role, absl::string_view other) {
   return absl::ConsumePrefix(&role, other) &&
@@ -122,6 +125,7 @@ absl::StatusOr<Resources::Entry> Resources::ToEntry(const Resource& resource) {
 
 absl::StatusOr<Resources> Resources::FromProto(const Protos& protos) {
   Resources resources;
+  resources.entries_.reserve(std::min(protos.size(), kUsualEntries));
   for (const Resource& resource : protos) {
     absl::StatusOr<Entry> entry = ToEntry(resource);
     if (!entry.ok()) {

@@ -11,6 +11,10 @@
 namespace quorate::wire {
 namespace {
 
+// An agent's handshake timeout doubles each time that it expires. Otherwise a
+// leader with a longer backlog would only ever answer abandoned attempts.
+constexpr int kMaxHandshakeDoublings = 3;
+
 class ReconnectingDialer final : public Dialer, public Link::Listener {
  public:
   ReconnectingDialer(io::Clock& clock, io::Network& network, io::Endpoint to,
@@ -49,14 +53,20 @@ class ReconnectingDialer final : public Dialer, public Link::Listener {
   }
 
   void Shake(std::unique_ptr<io::Connection> connection) {
-    timer_ = clock_.RunAfter(options_.handshake_timeout, [this] {
+    const Handshake mine = mine_();
+    const io::Duration timeout =
+        options_.handshake_timeout *
+        (mine.purpose == Purpose::kAgent ? 1 << doublings_ : 1);
+    timer_ = clock_.RunAfter(timeout, [this] {
+      if (doublings_ < kMaxHandshakeDoublings) ++doublings_;
       Lose(absl::DeadlineExceededError("the handshake timed out"));
     });
     link_ = std::make_unique<StreamLink>(std::move(connection));
-    link_->Dial(mine_(), [this](const absl::Status& status) {
+    link_->Dial(mine, [this](const absl::Status& status) {
       if (!status.ok()) return Lose(status);
       timer_.Cancel();
       up_ = true;
+      doublings_ = 0;
       up_since_ = clock_.Now();
       backoff_.Reset();
       NoteRefusal(absl::OkStatus());
@@ -107,6 +117,7 @@ class ReconnectingDialer final : public Dialer, public Link::Listener {
   Backoff backoff_;
   Dialer::Listener* const listener_;
   bool up_ = false;
+  int doublings_ = 0;
   io::Instant up_since_;
   absl::Status refusal_;
   std::unique_ptr<io::Connector> connector_;

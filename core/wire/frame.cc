@@ -11,8 +11,9 @@ namespace quorate::wire {
 namespace {
 
 constexpr size_t kMaxIdBytes = 255;
-// Most frames are smaller, and need no allocation.
-constexpr size_t kKeptBytes = 4 << 10;
+// Most frames are smaller, and need no allocation. A master keeps this much for
+// each agent.
+constexpr size_t kKeptBytes = 512;
 
 void PutU32(uint32_t value, std::string* out) {
   const char bytes[] = {static_cast<char>(value), static_cast<char>(value >> 8),

@@ -111,8 +111,8 @@ class TcpAcceptor final : public io::LimitedAcceptor {
         if (!PauseIfExhausted(errno)) continue;
         return;
       }
-      SetStreamOptions(fd.get());
-      const io::Endpoint local = LocalEndpoint(fd.get());
+      const io::Endpoint local =
+          local_.ip == "0.0.0.0" ? LocalEndpoint(fd.get()) : local_;
       auto connection = std::make_unique<TcpConnection>(
           loop_, std::move(fd), local, ToEndpoint(address));
       const auto on_accepted = alive.lock();
@@ -260,6 +260,7 @@ absl::StatusOr<std::unique_ptr<io::Acceptor>> TcpNetwork::Listen(
   if (!fd) return ErrnoStatus(errno, at.ToString());
   // A port whose old connections have not timed out yet may be used again.
   SetOption(fd.get(), SOL_SOCKET, SO_REUSEADDR, 1);
+  SetStreamOptions(fd.get());  // Accepted sockets inherit them.
   if (bind(fd.get(), reinterpret_cast<const sockaddr*>(&*address),
            sizeof(*address)) != 0 ||
       listen(fd.get(), kBacklog) != 0) {

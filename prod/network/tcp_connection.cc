@@ -43,7 +43,9 @@ TcpConnection::TcpConnection(EventLoop* loop, UniqueFd fd, io::Endpoint local,
       local_(std::move(local)),
       peer_(std::move(peer)),
       fd_(std::move(fd)) {
-  UpdateWatch();
+  // Most connections are started in this turn. OnEvents corrects the others.
+  watch_ = std::make_unique<FdWatch>(loop_, fd_.get(), EPOLLIN,
+                                     [this](uint32_t now) { OnEvents(now); });
 }
 
 TcpConnection::~TcpConnection() {
@@ -89,10 +91,8 @@ void TcpConnection::CloseWrite() {
   ScheduleFlush();
 }
 
-void TcpConnection::PauseReading() {
-  paused_ = true;
-  UpdateWatch();
-}
+// The watch changes only if data arrives during the pause.
+void TcpConnection::PauseReading() { paused_ = true; }
 
 void TcpConnection::ResumeReading() {
   paused_ = false;
@@ -214,6 +214,7 @@ bool TcpConnection::Read() {
     if (!Notify([&](Listener* listener) { listener->OnData(bytes); })) {
       return false;
     }
+    if (n < sizeof(buffer)) break;  // The watch reports any more.
   }
   return true;
 }

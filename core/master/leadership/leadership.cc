@@ -13,6 +13,9 @@
 namespace quorate::master {
 namespace {
 
+// Heartbeats share their links with the log's entries, and wait behind them.
+constexpr size_t kMaxSnapshotPartBytes = 512 << 10;
+
 // While there is no log yet, or the record names another cluster, the record is
 // read at this interval, because an operator may delete it.
 constexpr io::Duration kRecordInterval = std::chrono::seconds(5);
@@ -60,7 +63,8 @@ Leadership::Leadership(io::Environment& environment,
           {.fetch_timeout = options.registry_fetch_timeout,
            .store_timeout = options.registry_store_timeout,
            .snapshot_threshold = options.registry_snapshot_bytes,
-           .snapshot_part_bytes = options.registry_snapshot_bytes,
+           .snapshot_part_bytes =
+               std::min(options.registry_snapshot_bytes, kMaxSnapshotPartBytes),
            .observer = options.registry_observer},
           LogOptionsOf(options),
           [this](const absl::Status& reason) {

@@ -98,13 +98,13 @@ void Cluster::RemoveObserver(ClusterObserver* observer) {
 }
 
 Agent* Cluster::FindAgent(const std::string& id) const {
-  auto it = agents_.find(id);
-  return it == agents_.end() ? nullptr : it->second.get();
+  auto it = agent_index_.find(id);
+  return it == agent_index_.end() ? nullptr : it->second;
 }
 
 Agent* Cluster::FindAgentAt(const io::Endpoint& address) const {
   auto it = agents_by_address_.find(address);
-  return it == agents_by_address_.end() ? nullptr : FindAgent(it->second);
+  return it == agents_by_address_.end() ? nullptr : it->second;
 }
 
 Framework* Cluster::FindFramework(const std::string& id) const {
@@ -126,9 +126,11 @@ Offer* Cluster::FindOffer(const std::string& id) {
 
 Agent& Cluster::AddAgent(std::unique_ptr<Agent> agent) {
   Agent& added = *agent;
-  CHECK(agents_.emplace(added.id, std::move(agent)).second) << added.id;
+  const auto [entry, is_new] = agents_.emplace(added.id, std::move(agent));
+  CHECK(is_new) << entry->first;
+  agent_index_[entry->first] = &added;
   added.shared_id = std::make_shared<std::string>(added.id);
-  agents_by_address_[added.address] = added.id;
+  agents_by_address_[added.address] = &added;
   added.place = agents_by_change_.insert(agents_by_change_.end(), &added);
   Notify(&ClusterObserver::OnAgentAdded, added);
   NoteChange(added);
@@ -144,6 +146,7 @@ void Cluster::RemoveAgent(Agent& agent) {
   }
   ForgetAddress(agent);
   agents_by_change_.erase(agent.place);
+  agent_index_.erase(agent.id);
   agents_.erase(std::string(agent.id));
   ++changes_;
 }
@@ -151,7 +154,7 @@ void Cluster::RemoveAgent(Agent& agent) {
 void Cluster::SetAddress(Agent& agent, const io::Endpoint& address) {
   ForgetAddress(agent);
   agent.address = address;
-  agents_by_address_[address] = agent.id;
+  agents_by_address_[address] = &agent;
   Notify(&ClusterObserver::OnAgentChanged, agent);
 }
 
@@ -192,7 +195,7 @@ std::vector<const Agent*> Cluster::ChangedSince(uint64_t changes) const {
 
 void Cluster::ForgetAddress(const Agent& agent) {
   auto at = agents_by_address_.find(agent.address);
-  if (at != agents_by_address_.end() && at->second == agent.id) {
+  if (at != agents_by_address_.end() && at->second == &agent) {
     agents_by_address_.erase(at);
   }
 }

@@ -386,7 +386,9 @@ class Cluster {
   void Detach(Framework& framework, const Task& task);
 
   std::map<std::string, std::unique_ptr<Agent>> agents_;
-  std::map<io::Endpoint, std::string> agents_by_address_;
+  // The same, for lookups. The keys point into `agents_`.
+  absl::flat_hash_map<absl::string_view, Agent*> agent_index_;
+  std::map<io::Endpoint, Agent*> agents_by_address_;
   std::map<std::string, RecoveredAgent> recovered_;
   std::map<std::string, std::unique_ptr<Framework>> frameworks_;
   std::deque<std::unique_ptr<Framework>> completed_;

@@ -512,13 +512,16 @@ void Tasks::LoseUncheckpointed(Agent& agent) {
 }
 
 void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
+  // After a failover, the master knows no task that the agent could omit.
+  const bool had_tasks = !agent.tasks.empty();
   std::set<Key> listed;
   for (const wire::AgentTask& task : message.tasks()) {
     Framework* framework =
         context_.cluster.FindFramework(task.framework_id().value());
     // The framework is completed, and the agent is ordered to shut it down.
     if (framework == nullptr) continue;
-    listed.insert({framework->id, task.task_info().task_id().value()});
+    if (had_tasks)
+      listed.insert({framework->id, task.task_info().task_id().value()});
     Readmit(agent, *framework, task);
   }
   ReadmitExecutors(agent, message);
@@ -526,6 +529,7 @@ void Tasks::OnReregistered(Agent& agent, const wire::ReregisterAgent& message) {
   GiveUpUnreachable(agent.id, {.reason = TaskStatus::REASON_AGENT_REREGISTERED,
                                .message = "Agent registered again without it",
                                .state = mesos::v1::TASK_GONE});
+  if (!had_tasks) return RepeatKills(agent);
   for (Task* task : LaunchesWithoutResources(context_.cluster, agent, listed)) {
     LoseTask(*context_.cluster.FindFramework(task->framework_id()), *task,
              {.reason = TaskStatus::REASON_RESOURCES_UNKNOWN,

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "core/election/announcement.pb.h"
 #include "core/election/announcer.h"
 #include "core/election/election.h"
+#include "core/wire/frame.h"
 #include "core/wire/port.h"
 #include "sim/network/network.h"
 #include "sim/world/machine.h"
@@ -70,6 +72,50 @@ class AnnouncingMaster final : public Program {
   std::unique_ptr<wire::Port> port_;
 };
 
+// A master that gets to each connection only after `backlog`.
+class BusyMaster final : public Program {
+ public:
+  BusyMaster(io::Environment& environment, const io::Endpoint& at,
+             wire::Purpose purpose, io::Duration backlog) {
+    const std::string answer = absl::StrCat(
+        wire::kGreeting,
+        wire::EncodeFrame(wire::EncodeHandshake({.purpose = purpose})),
+        wire::EncodeFrame(Announcement("a", 5).SerializeAsString()));
+    const auto on_accepted =
+        [=, this, &environment](std::unique_ptr<io::Connection> accepted) {
+          io::Connection* connection = accepted.get();
+          connections_.push_back(std::move(accepted));
+          timers_.push_back(environment.clock().RunAfter(
+              backlog, [=] { connection->Write(answer); }));
+        };
+    acceptor_ = environment.network().Listen(at, on_accepted).value();
+  }
+
+ private:
+  std::unique_ptr<io::Acceptor> acceptor_;
+  std::vector<std::unique_ptr<io::Connection>> connections_;
+  std::vector<io::Timer> timers_;
+};
+
+class DialingAgent final : public Program, private wire::Dialer::Listener {
+ public:
+  DialingAgent(io::Environment& environment, const io::Endpoint& master,
+               std::vector<std::string>* reported)
+      : reported_(reported),
+        dialer_(wire::NewDialer(
+            environment.clock(), environment.network(), master,
+            [] { return wire::Handshake{.purpose = wire::Purpose::kAgent}; },
+            {}, /*jitter_seed=*/1, this)) {}
+
+ private:
+  void OnUp(const wire::Handshake&) override { reported_->push_back("up"); }
+  void OnMessage(absl::string_view) override {}
+  void OnDown(const absl::Status&) override {}
+
+  std::vector<std::string>* const reported_;
+  std::unique_ptr<wire::Dialer> dialer_;
+};
+
 class DetectingClient final : public Program {
  public:
   DetectingClient(io::Environment& environment,
@@ -106,6 +152,12 @@ class DetectorTest : public testing::TestWithParam<uint64_t> {
     host.Start("master", [&host, cluster_id, announcement](io::Environment& e) {
       return std::make_unique<AnnouncingMaster>(e, host.ip(), cluster_id,
                                                 announcement);
+    });
+  }
+  void StartBusyMaster(int i, wire::Purpose purpose, io::Duration backlog) {
+    hosts_[i]->Start("master", [=, this](io::Environment& e) {
+      return std::make_unique<BusyMaster>(e, location_.masters[i], purpose,
+                                          backlog);
     });
   }
   void Announce(int i, const election::LeaderAnnouncement& announcement) {
@@ -151,6 +203,38 @@ TEST_P(DetectorTest, EveryChangeIsReportedOnce) {
   ASSERT_TRUE(AwaitReported({"a", "b"}, milliseconds(100)));
   world_.RunFor(seconds(60));
   EXPECT_EQ(reported_.size(), 2);
+}
+
+TEST_P(DetectorTest, ManyDetectorsAreToldInSlicesAndNoneIsLeftOut) {
+  constexpr int kDetectors = 300;
+  const auto told = [&](const char* id) {
+    return std::ranges::count(reported_, id);
+  };
+  StartMaster(0, Announcement("a", 5));
+  for (int i = 0; i < kDetectors; ++i) StartAsker();
+  ASSERT_TRUE(
+      world_.RunUntil([&] { return told("a") == kDetectors; }, seconds(2)));
+  Announce(0, Announcement("b", 6));
+  world_.RunFor(milliseconds(10));
+  Announce(0, Announcement("c", 7));
+  world_.RunFor(milliseconds(200));
+  EXPECT_LT(told("b"), kDetectors / 2);
+  EXPECT_EQ(told("c"), kDetectors);
+}
+
+TEST_P(DetectorTest, BusyMastersGetMoreTime) {
+  for (int i = 0; i < 3; ++i)
+    StartBusyMaster(i, wire::Purpose::kDetector, seconds(3));
+  StartAsker();
+  EXPECT_TRUE(AwaitReported({"a"}, seconds(8)));
+}
+
+TEST_P(DetectorTest, AnAgentOutlastsTheBacklogOfItsLeader) {
+  StartBusyMaster(0, wire::Purpose::kAgent, seconds(12));
+  asker_.Start("agent", [this](io::Environment& e) {
+    return std::make_unique<DialingAgent>(e, location_.masters[0], &reported_);
+  });
+  EXPECT_TRUE(AwaitReported({"up"}, seconds(40)));
 }
 
 TEST_P(DetectorTest, OneLivingMasterIsEnough) {
