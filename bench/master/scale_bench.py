@@ -6,6 +6,8 @@ without sockets, on one master in one process.
 """
 
 import argparse
+import base64
+import concurrent.futures
 import dataclasses
 import json
 import os
@@ -16,12 +18,13 @@ import tempfile
 import time
 from collections.abc import Iterator
 
+from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.scale import large_cluster
 from prod.e2e.scale.large_cluster import LargeCluster, Master, Pollers
 from prod.local import http_client
 
 ROOT = pathlib.Path.cwd()
-PARTS = ("launch", "state", "failover", "allocation")
+PARTS = ("launch", "state", "failover", "rekey", "allocation")
 POLL_SECONDS = 4
 FRAMEWORKS = 200
 
@@ -128,9 +131,6 @@ class Failovers:
     def __init__(self, programs: pathlib.Path) -> None:
         self._programs = programs
         self._smallest: dict[str, tuple[int, float]] = {}
-        with LargeCluster(programs, 2) as cluster:
-            cluster.start()
-            self._first_write = 1000 * cluster.fail_over().first_write
 
     def _scaled(self, work: str, agents: int, seconds: float) -> Row:
         base, time_then = self._smallest.setdefault(work, (agents, seconds))
@@ -144,12 +144,15 @@ class Failovers:
             cluster.start()
             failover = cluster.fail_over()
             yield memory_row(cluster)
-        yield Row("first acknowledged write after a failover",
-                  1000 * failover.first_write, "ms", self._first_write,
-                  "the same with 2 agents")
+            parse = cluster.parse_seconds()
+        yield self._scaled("first acknowledged write after a failover", agents,
+                           failover.first_write)
+        yield self._scaled("slowest write while the agents return", agents,
+                           failover.slowest_write)
         yield self._scaled("all register with the new leader", agents,
                            failover.all_registered)
-        yield self._scaled("  leader's CPU time", agents, failover.leader_cpu)
+        yield Row("  leader's CPU time", 1000 * failover.leader_cpu, "ms",
+                  1000 * parse, "a bare parse of their messages")
         with LargeCluster(self._programs, agents, backoff="1ms") as cluster:
             cluster.start()
             failover = cluster.fail_over()
@@ -157,6 +160,39 @@ class Failovers:
                            failover.all_registered)
         yield self._scaled("  leader's CPU time then", agents,
                            failover.leader_cpu)
+
+
+def rekey_rows(programs: pathlib.Path) -> Iterator[Row]:
+    login = {"Authorization": "Basic " + base64.b64encode(b"a:b").decode()}
+    with tempfile.NamedTemporaryFile("w", buffering=1) as keys, LargeCluster(
+            programs, 0, master_flags=[
+                "--credentials=" + json.dumps(
+                    {"credentials": [{"principal": "a", "secret": "b"}]}),
+                "--secrets_key=" + keys.name]) as cluster:
+        keys.write("11" * 32 + "\n")
+        cluster.start()
+        leader = cluster.leader
+        address = (HOST, leader.port)
+        epoch = leader.metrics()["log/epoch"]
+        for i in range(28):
+            http_client.request(address, "PUT", "/secrets/large/%d" % i,
+                                bytes(512 << 10), login).check()
+        keys.seek(0)
+        keys.write("22" * 32 + "\n" + "11" * 32 + "\n")
+        await_true("the new key is read",
+                   lambda: "reloaded the keys" in leader.log.read_text())
+        start, longest = time.monotonic(), 0.0
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(http_client.request, address, "POST",
+                                 "/secrets", b"", login)
+            while not answer.done():
+                longest = max(longest, longest_waits(leader, 0.05)[1])
+        answer.result().check()
+        yield Row("rekey of 14 MiB", 1000 * (time.monotonic() - start), "ms")
+        yield Row("  leader's CPU time within the longest /health", longest,
+                  "ms")
+        if leader.metrics().get("log/epoch") != epoch:
+            sys.exit("the leader has changed:\n" + cluster.log_tails())
 
 
 def in_process_rows(agents: int) -> Iterator[Row]:
@@ -204,6 +240,9 @@ def main() -> None:
     if "launch" in flags.only:
         print("one real agent", flush=True)
         show(launch_rows())
+    if "rekey" in flags.only:
+        print("stored secrets", flush=True)
+        show(rekey_rows(flags.programs))
     failovers = Failovers(flags.programs) if "failover" in flags.only else None
     for agents in sorted(flags.agents):
         fits = large_cluster.fits(agents)

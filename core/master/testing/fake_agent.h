@@ -64,6 +64,7 @@ class FakeAgent : public FakeAgentState, private wire::Dialer::Listener {
   void Register();
   // Drops the message while the link is down.
   void Send(const wire::AgentMessage& message);
+  void SendBytes(absl::string_view payload) { dialer_->Send(payload); }
 
   virtual void OnConnected() { Register(); }
   virtual void OnDisconnected(const absl::Status& /*reason*/) {}

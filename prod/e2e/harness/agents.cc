@@ -9,6 +9,10 @@
 // agent's id, the epoch of the master. An id that was admitted is a fact that
 // the registry must never forget. "stale" reports a master of an earlier epoch
 // or of another cluster, "refused" one that wants the agent to shut down.
+//
+// An agent serializes its reregistration when it is admitted, so a failover
+// costs it only its sockets. On SIGUSR1, the process parses all these messages,
+// and prints "parsed" with the CPU seconds that this took, and their bytes.
 
 #include <glog/logging.h>
 #include <sys/resource.h>
@@ -16,6 +20,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,6 +59,7 @@ struct Options {
   bool report_tasks = false;
   std::string resources = "disk:1";
   flags::Duration backoff = std::chrono::seconds(1);
+  flags::Duration redial_pause = io::Duration::zero();
   flags::Duration zk_session_timeout = std::chrono::seconds(10);
 
   void AddTo(flags::FlagSet* flags) {
@@ -72,6 +78,10 @@ struct Options {
     flags->Add(&resources, "resources",
                "What each offers beside what its tasks use.");
     flags->Add(&backoff, "registration_backoff_factor", "As mesos-agent's.");
+    flags->Add(
+        &redial_pause, "redial_pause",
+        "The wait before a lost leader is dialed again. Attempts on a "
+        "dead one cost no master anything, but take this machine's CPU.");
     flags->Add(&zk_session_timeout, "zk_session_timeout", "As mesos-agent's.");
   }
 };
@@ -81,6 +91,7 @@ struct Context {
   io::Environment& environment;
   const election::MasterLocation master;
   const io::Duration backoff;
+  const io::Duration redial_pause;
   const Resources resources;
   const uint32_t tasks;
   const bool report_tasks;
@@ -109,6 +120,7 @@ class FailoverAgent final : private master::testing::FakeAgent {
   }
 
   bool admitted() const { return !id().empty(); }
+  const std::string& reregistration() const { return reregistration_; }
 
  private:
   // The range is reserved for documentation and is not routed.
@@ -128,9 +140,9 @@ class FailoverAgent final : private master::testing::FakeAgent {
     dialed_ = leader->id();
     registered_ = false;
     register_.Cancel();
-    Dial({leader->address().ip(),
-          static_cast<uint16_t>(leader->address().port())},
-         random_->Next());
+    address_ = {leader->address().ip(),
+                static_cast<uint16_t>(leader->address().port())};
+    Dial(address_, random_->Next());
   }
 
   void OnConnected() override {
@@ -142,6 +154,13 @@ class FailoverAgent final : private master::testing::FakeAgent {
     registered_ = false;
     register_.Cancel();
     silence_.Cancel();
+    if (context_.redial_pause == io::Duration::zero()) return;
+    // This is a callback of the dialer. A new leader cancels both timers.
+    register_ = environment().clock().RunAfter(io::Duration::zero(), [this] {
+      HangUp();
+      register_ = environment().clock().RunAfter(
+          context_.redial_pause, [this] { Dial(address_, random_->Next()); });
+    });
   }
 
   void RegisterAfter(io::Duration delay) {
@@ -151,10 +170,7 @@ class FailoverAgent final : private master::testing::FakeAgent {
 
   void RegisterAndRetry() {
     registered_ = false;
-    // The tasks are not kept, because a process may have thousands of agents.
-    if (admitted()) ListTasks();
-    Register();
-    listing = {};
+    admitted() ? SendBytes(reregistration_) : Register();
     RegisterAfter(backoff_.NextWithJitter(*random_));
   }
 
@@ -166,6 +182,11 @@ class FailoverAgent final : private master::testing::FakeAgent {
       return context_.Print("stale", id(), offered.epoch());
     const bool first = !admitted();
     FakeAgent::OnRegistered(assigned_id, offered, ping_timeout);
+    if (first) {
+      ListTasks();
+      reregistration_ = MakeReregistration().SerializeAsString();
+      listing = {};
+    }
     registered_ = true;
     register_.Cancel();
     ping_timeout_ = ping_timeout;
@@ -207,7 +228,9 @@ class FailoverAgent final : private master::testing::FakeAgent {
   const Context& context_;
   const std::unique_ptr<io::Random> random_;
   std::unique_ptr<election::Detector> detector_;
-  std::string dialed_;  // The id of the master that was dialed last.
+  std::string dialed_;    // The id of the master that was dialed last.
+  io::Endpoint address_;  // Its address.
+  std::string reregistration_;
   bool registered_ = false;
   Backoff backoff_;
   io::Timer register_;
@@ -256,6 +279,18 @@ class AgentPool {
     for (uint32_t i = 0; i < options.count; ++i) Add();
     if (join_every_ > io::Duration::zero()) JoinLater();
     Flush();
+  }
+
+  void MeasureParsing() const {
+    size_t bytes = 0;
+    const std::clock_t begin = std::clock();
+    for (const auto& agent : agents_) {
+      wire::AgentMessage message;
+      CHECK(message.ParseFromString(agent->reregistration()));
+      bytes += agent->reregistration().size();
+    }
+    const double ticks = static_cast<double>(std::clock() - begin);
+    context_.Print("parsed", absl::StrCat(ticks / CLOCKS_PER_SEC), bytes);
   }
 
  private:
@@ -332,12 +367,14 @@ void Main(int argc, char** argv) {
   const AgentPool pool({.environment = environment,
                         .master = *std::move(master),
                         .backoff = options.backoff,
+                        .redial_pause = options.redial_pause,
                         .resources = *std::move(resources),
                         .tasks = options.tasks,
                         .report_tasks = options.report_tasks,
                         .resources_of_task = std::move(of_task)},
                        options, most);
-  loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
+  loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
+    if (signal == SIGUSR1) return pool.MeasureParsing();
     std::fflush(stdout);
     environment.Exit(io::kExitOk, "stopped by a signal");
   });

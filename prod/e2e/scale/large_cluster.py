@@ -17,6 +17,7 @@ import os
 import pathlib
 import resource
 import shutil
+import signal
 import subprocess
 import tempfile
 import threading
@@ -57,6 +58,8 @@ class Failover:
     all_registered: float
     # CPU time that the new leader used until then.
     leader_cpu: float
+    # The longest of the writes, ten a second, while the agents returned.
+    slowest_write: float = 0
 
 
 class Master:
@@ -88,6 +91,12 @@ class Master:
             {"Accept": accept}, timeout=120)
         return response.status, response.body
 
+    def write(self) -> bool:
+        """Whether it acknowledges a write to the registry."""
+        call = {"type": "UPDATE_WEIGHTS", "update_weights": {
+            "weight_infos": [{"role": "probe", "weight": 1 + now()}]}}
+        return self.request("/api/v1", call)[0] == 200
+
     def metrics(self) -> dict[str, float]:
         """Empty if the master does not answer."""
         status, body = self.request("/metrics/snapshot")
@@ -103,12 +112,28 @@ class Master:
         return int(path.read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
+def _new_events(offsets: dict[pathlib.Path, int],
+                kind: str) -> dict[str, float]:
+    """Reads on in the agents' output; returns the times by third column."""
+    found = {}
+    for path, offset in offsets.items():
+        with path.open() as output:
+            output.seek(offset)
+            for line in output.read().split("\n")[:-1]:
+                offsets[path] += len(line) + 1
+                words = line.split()
+                if words[1:2] == [kind]:
+                    found[words[2]] = float(words[0])
+    return found
+
+
 class LargeCluster:
     """`programs` is the directory with mesos-master and e2e/agents."""
 
     def __init__(self, programs: pathlib.Path, agents: int, tasks: int = 10,
                  backoff: str = "1secs", report_tasks: bool = False,
-                 master_flags: Sequence[str] = ()) -> None:
+                 master_flags: Sequence[str] = (),
+                 agent_flags: Sequence[str] = ()) -> None:
         self.agents = agents
         self.tasks = agents * tasks
         self.masters: list[Master] = []
@@ -116,7 +141,8 @@ class LargeCluster:
             tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
         self._report_tasks = report_tasks
         self._programs = programs
-        self._agent_flags = ["--tasks=%d" % tasks,
+        self._agent_flags = ["--tasks=%d" % tasks, *agent_flags,
+                             "--redial_pause=10secs",
                              "--registration_backoff_factor=" + backoff]
         if report_tasks:
             self._agent_flags.append("--report_tasks")
@@ -160,32 +186,50 @@ class LargeCluster:
         if self._report_tasks:
             self._await_metric("master/tasks_running", self.tasks)
 
+    def kill_first_agents(self) -> None:
+        """Ends the first AGENTS_PER_PROCESS agents, without a notice."""
+        generator = self._generators.pop(0)
+        generator.kill()
+        generator.wait()
+        self.agents = max(0, self.agents - AGENTS_PER_PROCESS)
+
     def fail_over(self) -> Failover:
         """Kills the leader, waits for all agents, and restarts the master."""
         old = self.leader
         cpu = {master: master.cpu_seconds() for master in self.masters}
+        offsets = {path: path.stat().st_size
+                   for path in self.directory.glob("*.agents")}
         start = now()
-        old.kill()
-        self.leader = self._await_write()
+        old.process.kill()  # The kernel takes long to close all its sockets.
+        self.leader = self._await_write(old)
         first_write = now() - start
-        self._await_registrations(self.agents)
-        last = self._last_registration()
+        # Polling the leader's metrics would add to its CPU time.
+        returned: dict[str, float] = {}
+        slowest = 0.0
+        while len(returned) < self.agents:
+            sent = now()
+            if not self.leader.write() or sent > start + PATIENCE_SECONDS:
+                raise AssertionError("%d agents have returned:\n%s"
+                                     % (len(returned), self.log_tails()))
+            slowest = max(slowest, now() - sent)
+            time.sleep(0.1)
+            returned.update(_new_events(offsets, "registered"))
         failover = Failover(
-            first_write, last - start,
-            self.leader.cpu_seconds() - cpu.get(self.leader, 0))
+            first_write, max(returned.values()) - start,
+            self.leader.cpu_seconds() - cpu.get(self.leader, 0), slowest)
+        self._await_registrations(self.agents)
+        old.process.wait()
         old.start()
         await_true("the old leader votes again",
                    lambda: old.metrics().get("log/voting"), PATIENCE_SECONDS)
         return failover
 
-    def _await_write(self) -> Master:
+    def _await_write(self, dead: Master | None = None) -> Master:
         """The first master that acknowledges a write to the registry."""
-        call = {"type": "UPDATE_WEIGHTS", "update_weights": {
-            "weight_infos": [{"role": "probe", "weight": 1 + now()}]}}
         deadline = now() + PATIENCE_SECONDS
         while now() < deadline:
             for master in self.masters:
-                if master.request("/api/v1", call)[0] == 200:
+                if master is not dead and master.write():
                     return master
             time.sleep(0.005)
         raise AssertionError("no master leads:\n" + self.log_tails())
@@ -201,10 +245,20 @@ class LargeCluster:
                                      % (name, value, self.log_tails()))
             time.sleep(0.25)
 
-    def _last_registration(self) -> float:
-        time.sleep(0.2)  # The agents flush their output.
-        return max(float(path.read_text().rsplit("\n", 2)[-2].split()[0])
-                   for path in self.directory.glob("*.agents"))
+    def parse_seconds(self) -> float:
+        """The CPU time of a bare parse of all agents' reregistrations."""
+        offsets = dict.fromkeys(self.directory.glob("*.agents"), 0)
+        total = 0.0
+        for generator in self._generators:
+            generator.send_signal(signal.SIGUSR1)
+            parsed: list[str] = []
+
+            def has_parsed() -> bool:
+                parsed.extend(_new_events(offsets, "parsed"))
+                return bool(parsed)
+            await_true("the messages are parsed", has_parsed)
+            total += float(parsed[0])
+        return total
 
     def log_tails(self) -> str:
         return "\n".join(

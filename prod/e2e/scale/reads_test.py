@@ -1,11 +1,13 @@
-"""Checks that reads of a cluster are complete and harmless."""
+"""Checks the reads and the failover of a cluster with many agents."""
 
 import gzip
 import json
 import unittest
+from unittest import mock
 
 from prod.e2e.harness.framework import Framework, read_record
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.scale import large_cluster
 from prod.e2e.scale.large_cluster import (PATIENCE_SECONDS, LargeCluster,
                                           Pollers)
 from prod.local import http_client
@@ -13,6 +15,23 @@ from prod.local import http_client
 READS = ["/state"] * 4 + ["/tasks?limit=-1", "/frameworks", "/slaves",
                           "/state-summary", "GET_STATE", "GET_AGENTS"]
 ROUNDS = 3
+
+
+class FailoverTest(unittest.TestCase):
+    def test_writes_and_offers_do_not_wait_for_missing_agents(self):
+        self.enterContext(
+            mock.patch.object(large_cluster, "AGENTS_PER_PROCESS", 150))
+        cluster = self.enterContext(LargeCluster(
+            RUNFILES / "prod", 250, agent_flags=["--resources=cpus:1;mem:64"]))
+        cluster.start()
+        cluster.kill_first_agents()
+        cluster.fail_over()  # It writes all the while.
+        framework = Framework([(HOST, cluster.leader.port)], "early")
+        framework.subscribe()
+        self.addCleanup(framework.close)
+        await_true("the others are offered",
+                   lambda: len(framework.offers) == 100)
+        self.assertGreater(cluster.parse_seconds(), 0)
 
 
 class ReadsTest(unittest.TestCase):
