@@ -180,6 +180,12 @@ SCENARIO(MarathonVolumes, TheWaitReasonNamesTheWaysOutAfterADiskIsLost) {
   REQUIRE_NOW(parent.ok());
   agent->files().Link(**parent, "mesos", nullptr);
   agent->Restart();
+  // The agent is not blamed before it has had time to make an offer.
+  for (int i = 0; !absl::StrContains(s.WaitReason(), "volumes are on"); ++i) {
+    REQUIRE_NOW(i < 240);
+    world.RunFor(1s);
+  }
+  EXPECT_NOW(!absl::StrContains(s.WaitReason(), "start agent"));
   REQUIRE_SOON(!agent->id().empty() && agent->id() != old_id, 2min);
   world.RunFor(2min);
   EXPECT_NOW(s.Running().empty());
