@@ -81,6 +81,10 @@ SCENARIO(History, FailedChecksMovesAndLostHostsAreRecorded) {
   c.Put("/sick",
         "'env': {'STATUS': '500'}, 'healthChecks': [{'intervalSeconds': 2, "
         "'gracePeriodSeconds': 0}]");
+  c.Put(
+      "/checked",
+      "'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'false'}, "
+      "'intervalSeconds': 2, 'delaySeconds': 0, 'gracePeriodSeconds': 0}]");
   c.Put("/web", "'instances': 1");
   world.RunFor(30s);
   for (const char* kind : {"check-failed", "unhealthy"}) {
@@ -89,6 +93,10 @@ SCENARIO(History, FailedChecksMovesAndLostHostsAreRecorded) {
     if (events.empty()) return;
     EXPECT_NOW(absl::StrContains(events[0].message, "500"));
   }
+  const auto kills = EventsOf(c, "/checked", "unhealthy");
+  EXPECT_NOW(kills.size() == 1 && !kills[0].task_id.empty());
+  EXPECT_NOW(EventsOf(c, "/checked", "stopped").empty());
+  c.Call("DELETE", "/v2/apps/checked?force=true");
   c.Call("DELETE", "/v2/apps/sick?force=true");
   const auto agent = [&] {
     return *c.workload("/web").instances.all().begin()->second.agent;

@@ -71,6 +71,9 @@ const char* KindOfEnd(const mesos::v1::TaskStatus& status,
   if (status.reason() == status.REASON_CONTAINER_LIMITATION_MEMORY)
     return happened::kOutOfMemory;
   if (task.condition >= Condition::kDropped) return happened::kLost;
+  if (!instance.decommissioned && task.condition == Condition::kKilled &&
+      status.has_healthy() && !status.healthy())
+    return happened::kUnhealthy;
   if (instance.decommissioned || task.condition == Condition::kKilled)
     return happened::kStopped;
   return task.condition == Condition::kFinished ? happened::kFinished
@@ -151,7 +154,9 @@ void Recorder::OnDeploymentEnded(const Event& event) {
 }
 
 void Recorder::OnEvent(const Event& event, const Instance& instance) {
-  if (event.type == Event::Type::kUnhealthyInstanceKill) {
+  // OnStatus has recorded a kill by the executor.
+  if (event.type == Event::Type::kUnhealthyInstanceKill &&
+      instance.spec->app() && !IsTerminal(instance.condition())) {
     Add(instance, happened::kUnhealthy,
         "killed after failed health checks: " + event.text);
   } else if (event.type == Event::Type::kHealthStatusChanged && !event.alive) {

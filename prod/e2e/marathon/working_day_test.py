@@ -118,8 +118,10 @@ class WorkingDayTest(unittest.TestCase):
     def test_the_failures_of_the_night_are_found_after_a_restart(self):
         self.await_text("status", r"(?s)chronos +healthy.*marathon +healthy")
         self.mesos("deploy -", FAILED, {
-            "id": "/shop/web", "cmd": "echo last words; exit 7", **SMALL})
+            "id": "/shop/web", "cmd": "echo last words; exit 7", **SMALL,
+            "labels": {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "60"}})
         self.mesos("deploy -", stdin=POD)
+        self.await_text("logs pod", r"(?s)(?=.*\] main\n).*\] side\n")
         self.mesos("delete pod")
         self.mesos("deploy -", stdin={
             "name": "mail", "command": "echo cannot send; exit 4",

@@ -255,6 +255,7 @@ const walks = {
     assert.equal(await main.getByText(/^hay$/).count(), 0);
     await press("Usage");
     await see(/Peak: .* of 160\sMiB/, card("Memory"));
+    await seeStatus("Running");
     await confirm("Destroy");
 
     await go("Events");

@@ -121,7 +121,6 @@ export function Volumes({ draft }: Props) {
         change((declare) => replaceAt(volumes, index, { secret: declare(source) }));
       return [path, { name: "Secret", value: sourceOf(app, secret), onChange }];
     }
-    if (hostPath === undefined) return [path, { name: "Source", value: "See the JSON" }];
     return [path, cell("Host path", hostPath, (text) => ({ hostPath: text })), access];
   };
   const adding = (source: Volume) => () => change(() => [...volumes, { mode: "RW", ...source }]);

@@ -14,9 +14,9 @@ export interface Port extends Partial<Record<PortNumber, number | string>> {
 }
 
 const MODES: [string, string][] = [
-  ["host", "The host's network"],
-  ["container/bridge", "Bridge, with mapped ports"],
-  ["container", "A named network"],
+  ["host", "Host"],
+  ["container/bridge", "Bridge"],
+  ["container", "Named"],
 ];
 
 const modeOf = ({ networks }: App) => (networks?.[0] ? (networks[0].mode ?? "container") : "host");

@@ -54,7 +54,7 @@ function Item({ event, named }: { event: PastEvent; named: boolean }) {
       <Status state={kindText(event)} tone={toneOf(event)} />
       <div>
         {named && <a href={href(["events"], { name: event.name })}>{event.name}</a>} {event.message}{" "}
-        <span class="muted">{notes.filter(Boolean).join(" · ")}</span>
+        <div class="muted">{notes.filter(Boolean).join(" · ")}</div>
       </div>
       {event.taskId && <a href={href(["events", event.taskId], { name: event.name })}>Output</a>}
     </li>

@@ -8,8 +8,7 @@ export interface Cell {
   placeholder?: string;
   /** Values and their labels. They make the cell a menu. */
   options?: [string, string][];
-  /** Without it, the cell is read-only. */
-  onChange?: (text: string) => void;
+  onChange: (text: string) => void;
 }
 
 /** Other text is passed on, so that the server names the mistake. */
@@ -26,7 +25,7 @@ function Control({ cell, label }: { cell: Cell; label: string }) {
     "aria-label": label,
     value: cell.value ?? "",
     onInput: (event: { currentTarget: { value: string } }) =>
-      cell.onChange?.(event.currentTarget.value),
+      cell.onChange(event.currentTarget.value),
   };
   return cell.options ? (
     <select {...shared}>
@@ -35,7 +34,7 @@ function Control({ cell, label }: { cell: Cell; label: string }) {
       ))}
     </select>
   ) : (
-    <input {...shared} class="mono" placeholder={cell.placeholder} readOnly={!cell.onChange} />
+    <input {...shared} class="mono" placeholder={cell.placeholder} />
   );
 }
 
