@@ -119,7 +119,7 @@ class AcmeTest(unittest.TestCase):
                          r"^a-B_1\.[-\w]{43}$")
         for path in "/", CHALLENGE + "a.b", CHALLENGE + "a/b":
             self.assertEqual(fetch(port, path, Host=NAME).status, 301)
-        self.assertEqual(fetch(port, CHALLENGE + "a", Host="b.test").status, 503)
+        self.assertEqual(fetch(port, CHALLENGE + "a", Host="other").status, 503)
 
         def curl(path, *login):
             return subprocess.check_output(

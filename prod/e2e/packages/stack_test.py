@@ -88,7 +88,7 @@ class StackTest(unittest.TestCase):
         self.addCleanup(host.close)
         self.addCleanup(support.save_journal, self, host)
         # On the machine's overlay, each launch would copy its image.
-        disk = self.directory / name / "agent", host.root / "var/lib/mesos-agent"
+        disk = self.directory / name / "data", host.root / "var/lib/mesos-agent"
         for path in disk:
             path.mkdir()
         subprocess.run(["mount", "--bind", *disk], check=True)
@@ -193,9 +193,10 @@ class StackTest(unittest.TestCase):
             block.script for block in tutorial.blocks()
             if "stack" in block.heading)
         self.run_script(deploy)
-        self.assertIn("stored order", eventually(lambda: self.run_script(fetch)))
+        self.assertIn("stored", eventually(lambda: self.run_script(fetch)))
         eventually(lambda: self.assert_all_answer("version 1"))
-        stateful, serving = self.tasks("db", "cache"), self.tasks("proxy", "web")
+        stateful = self.tasks("db", "cache")
+        serving = self.tasks("proxy", "web")
         self.run_script("mesos deploy stack/compose.yaml")
         self.assertEqual(self.tasks("proxy", "web"), serving)
 

@@ -1,4 +1,4 @@
-"""POST stores an order in PostgreSQL. GET counts them, with Redis as a cache."""
+"""POST stores an order in PostgreSQL. GET counts them, cached in Redis."""
 
 import contextlib
 import http.server
