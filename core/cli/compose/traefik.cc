@@ -144,10 +144,13 @@ int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
     }
   }
   std::set<std::string> declared;
-  for (const Node& each : service.node()["expose"].items)
-    declared.insert(Cut(each.text, "/").first);
-  for (const Node& each : service.node()["ports"].items)
-    declared.insert(each["target"].text);
+  for (const Node& each : service.node()["expose"].items) {
+    if (!each.text.ends_with("/udp"))
+      declared.insert(Cut(each.text, "/").first);
+  }
+  for (const Node& each : service.node()["ports"].items) {
+    if (each["protocol"].text != "udp") declared.insert(each["target"].text);
+  }
   if (port == 0 &&
       (declared.size() != 1 || !absl::SimpleAtoi(*declared.begin(), &port))) {
     router.at("rule").Refuse(
