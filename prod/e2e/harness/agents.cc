@@ -105,6 +105,31 @@ struct Context {
   }
 };
 
+// The process's environment with other random numbers. Without them, all its
+// detectors would choose the same master, and move at the same instant.
+class OwnRandomness final : public io::Environment {
+ public:
+  OwnRandomness(io::Environment& base, io::Random& random)
+      : base_(base), random_(random) {}
+
+  io::Clock& clock() override { return base_.clock(); }
+  io::Network& network() override { return base_.network(); }
+  io::Disk& disk() override { return base_.disk(); }
+  io::Random& random() override { return random_; }
+  io::Coordination& coordination() override { return base_.coordination(); }
+  io::Containers& containers() override { return base_.containers(); }
+  std::unique_ptr<io::WorkQueue> NewWorkQueue(absl::string_view name) override {
+    return base_.NewWorkQueue(name);
+  }
+  void Exit(int code, absl::string_view message) override {
+    base_.Exit(code, message);
+  }
+
+ private:
+  io::Environment& base_;
+  io::Random& random_;
+};
+
 // Follows the leader, retries and rejects stale terms as mesos-agent does.
 class FailoverAgent final : private master::testing::FakeAgent {
  public:
@@ -131,7 +156,7 @@ class FailoverAgent final : private master::testing::FakeAgent {
 
   void Detect() {
     detector_ = election::NewDetector(
-        environment(), context_.master, term().cluster_id(),
+        detector_environment_, context_.master, term().cluster_id(),
         [this](const std::optional<MasterInfo>& leader) { OnLeader(leader); });
   }
 
@@ -227,6 +252,7 @@ class FailoverAgent final : private master::testing::FakeAgent {
 
   const Context& context_;
   const std::unique_ptr<io::Random> random_;
+  OwnRandomness detector_environment_{environment(), *random_};
   std::unique_ptr<election::Detector> detector_;
   std::string dialed_;    // The id of the master that was dialed last.
   io::Endpoint address_;  // Its address.
