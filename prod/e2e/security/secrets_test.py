@@ -123,6 +123,22 @@ class SecretsTest(SecuredClusterTest):
         self.assertLess(answer.status, 300, answer.text)
         return answer.text
 
+    def test_compose_stores_a_secret_once(self):
+        path = self.folder / "compose.yaml"
+        path.write_text(
+            "name: blog\nsecrets: {key: {environment: KEY}}\nservices:\n"
+            "  web: {image: unused, scale: 0, network_mode: host,"
+            " secrets: [key]}\n")
+        deploy = ("deploy", str(path),
+                  f"--marathon=127.0.0.1:{self.layout.marathon_port}")
+        self.mesos(*deploy, "--dry-run", KEY=VALUE)
+        self.assertIn("store secret", self.mesos(*deploy, KEY=VALUE))
+        app = self.marathon("/v2/apps/blog/web")
+        name = json.loads(app)["app"]["secrets"]["secret0"]["source"]
+        self.assertNotIn(VALUE, app)
+        self.assertEqual(self.mesos(*deploy, KEY=VALUE), "nothing to change\n")
+        self.mesos("secret", "delete", name)
+
     def start_app(self, name):
         self.marathon("/v2/apps", "POST", {
             "id": name, "cpus": 0.1, "mem": 32, "backoffSeconds": 3600,
