@@ -140,6 +140,7 @@ struct ProcessContainers::Container {
   ContainerRecord record;
   Step step = Step::kForked;
   bool is_child = false;
+  bool may_have_children = true;  // If not, none need to be looked for.
   // No process is left that only its session or its descent would reveal.
   bool tree_is_empty = false;
   bool draining = false;  // After Terminate.
@@ -227,6 +228,7 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   }
   auto container = std::make_unique<Container>();
   container->id = spec.id;
+  container->may_have_children = false;
   container->record = {.nested = spec.nested,
                        .supervised = !options_.supervisor.empty(),
                        .runtime = spec.isolation && spec.isolation->runtime,
@@ -238,12 +240,13 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
   Command& command = container->command = CommandOf(spec);
   command.supervisor = options_.supervisor;
   command.exit_file = records_.ExitPath(spec.id);
-  const Container* const parent = Find(spec.parent);
+  Container* const parent = Find(spec.parent);
   if (!spec.parent.empty()) {
     if (parent == nullptr || parent->step > Step::kRunning ||
         parent->destroyed) {
       return NotRunning(spec.parent);
     }
+    parent->may_have_children = true;
     command.parent = &parent->process;
     // Without the right to create namespaces, the parent has those of this
     // process, which may not even be allowed to look at them.
@@ -659,6 +662,7 @@ ProcessContainers::Container* ProcessContainers::FindRunning(
 std::vector<ProcessContainers::Container*> ProcessContainers::ChildrenOf(
     const std::string& id) const {
   std::vector<Container*> children;
+  if (!containers_.at(id)->may_have_children) return children;
   for (const auto& [other, container] : containers_) {
     if (container->record.parent == id) children.push_back(container.get());
   }

@@ -91,12 +91,19 @@ Workload::Place Workload::FindTask(const std::string& framework_id,
   Place place;
   place.framework = FindFramework(framework_id);
   if (place.framework == nullptr) return place;
-  for (const auto& [id, executor] : place.framework->executors) {
-    const auto it = executor->tasks.find(task_id);
-    if (it == executor->tasks.end()) continue;
-    place.executor = executor.get();
+  const auto find_in = [&](Executor& executor) {
+    const auto it = executor.tasks.find(task_id);
+    if (it == executor.tasks.end()) return false;
+    place.executor = &executor;
     place.task = &it->second;
-    break;
+    return true;
+  };
+  // The executor of a command task has the task's id.
+  const auto& executors = place.framework->executors;
+  const auto own = executors.find(task_id);
+  if (own != executors.end() && find_in(*own->second)) return place;
+  for (const auto& [id, executor] : executors) {
+    if (find_in(*executor)) break;
   }
   return place;
 }
