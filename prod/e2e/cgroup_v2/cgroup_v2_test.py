@@ -11,9 +11,9 @@ from prod.e2e.harness.harness import RUNFILES
 from prod.e2e.images import registry
 
 PROGRAMS = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
-            "mesos-containerizer", "mesos-unpack", "mesos-init")
+            "mesos-containerizer", "mesos-unpack", "mesos-init", "mesos")
 UNITS = RUNFILES / "prod/deb/systemd"
-GUEST = RUNFILES / "prod/e2e/cgroup_v2/guest.sh"
+SCRIPTS = RUNFILES / "prod/e2e/cgroup_v2"
 # Emulation is slow, so executors get longer to come back.
 FLAGS = """
 MESOS_MASTER=127.0.0.1:5050
@@ -33,15 +33,23 @@ storage: {filesystem: {rootdirectory: /registry}}
 @unittest.skipUnless(platform.machine() == "x86_64", "the guest is x86-64")
 class CgroupV2Test(unittest.TestCase):
     def test_every_check_of_the_guest_passes(self):
+        self.check("guest.sh")
+
+    def test_crun(self):
+        self.check("crun.sh")
+
+    def check(self, name):
+        script = "".join((SCRIPTS / each).read_text()
+                         for each in ("checks.sh", name))
         self.assertEqual(virtual_machine.missing_tools(), [],
                          "./dev test --all installs them")
         with tempfile.TemporaryDirectory() as folder:
             machine = virtual_machine.VirtualMachine(pathlib.Path(folder))
             self.install_quorate(machine)
             self.install_image(machine, pathlib.Path(folder) / "registry")
-            console = machine.run(GUEST.read_text(), seconds=780)
+            console = machine.run(script, seconds=780)
         print(console)
-        checks = re.findall(r'^check "([^"]+)"', GUEST.read_text(), re.M)
+        checks = re.findall(r'^check "([^"]+)"', script, re.M)
         self.assertEqual(re.findall(r"^passed: (.*)", console, re.M), checks)
         self.assertEqual(console.count("SKIPPED"), 0)
 
@@ -58,6 +66,7 @@ class CgroupV2Test(unittest.TestCase):
             machine.install(
                 shutil.which(tool, path=virtual_machine.SEARCH_PATH),
                 "/usr/bin/" + tool)
+        machine.install(shutil.which("crun"), "/crun")
         for path in ("/etc/containers/policy.json",
                      "/usr/share/containers/seccomp.json"):
             machine.write(path, pathlib.Path(path).read_text())

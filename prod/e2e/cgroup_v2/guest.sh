@@ -1,33 +1,5 @@
 #!/bin/sh
-# Runs inside the virtual machine of cgroup_v2_test.py. Each check prints
-# "passed: NAME" or "FAILED: NAME".
-
-HOLDER=/sys/fs/cgroup/system.slice/mesos-containers.service
-
-check() {
-  name=$1
-  shift
-  if "$@"; then echo "passed: $name"; else echo "FAILED: $name"; fi
-}
-
-await() {
-  for _ in $(seq 240); do
-    "$@" 2>/dev/null && return
-    sleep 0.5
-  done
-  return 1
-}
-
-# execute NAME COMMAND [FLAG]: runs a task with 32 MB. Prints to /tmp/NAME.
-execute() {
-  mesos-execute --master=127.0.0.1:5050 --checkpoint --name="$1" \
-    --resources='cpus:0.5;mem:32' --command="$2" ${3:+"$3"} >"/tmp/$1" 2>&1
-}
-
-registered() {
-  wget -qO- http://127.0.0.1:5051/metrics/snapshot |
-    grep -q 'slave.\?/registered":1'
-}
+# Runs inside the virtual machine of cgroup_v2_test.py, after checks.sh.
 
 has_limits() {
   cgroup=$(echo "$HOLDER"/mesos-*/c-*[0-9a-f])
@@ -57,9 +29,6 @@ cache() {
 
 cached_megabytes() { awk '$1 == "file" { print int($2 / 1048576) }' "$1/memory.stat"; }
 
-no_containers() { [ -z "$(find "$HOLDER" -name 'mesos-[0-9a-f][0-9a-f]*')" ]; }
-
-export PATH=/usr/sbin:/usr/bin
 check "only cgroup v2 is mounted" test -e /sys/fs/cgroup/cgroup.controllers
 
 cd /test || exit
