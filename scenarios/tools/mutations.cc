@@ -489,7 +489,7 @@ const Mutation kMutations[] = {
      "acknowledged data is lost"},
     {NamedBug("marathon.exports_no_named_volumes"),
      "an export lacks the named volumes",
-     "WhatIf.PredictsRandomEventsOnRandomClusters", "the prediction is wrong"},
+     "WhatIf.AVolumeWithoutAUserStillBindsItsApp", "the prediction is wrong"},
     {NamedBug("whatif.agents_in_any_order"),
      "the copy of a cluster has its agents in a random order",
      "WhatIf.TheCopyPlacesAsTheOriginalDoes", "is_lost_in_every_seed"},
