@@ -76,7 +76,7 @@ absl::Status JobTable::LoadJob(const store::State& state,
     children_[parent].insert(name);
   }
   Measure(job);
-  agenda_.Update(job);
+  unindexed_.insert(name);
   return absl::OkStatus();
 }
 
