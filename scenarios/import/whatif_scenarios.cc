@@ -100,6 +100,9 @@ whatif::Verdict Compare(Happenings events) {
   }
   std::string difference = Difference(c, report.outcomes(0));
   if (!report.gaps().empty()) difference = "the export has a gap";
+  for (const std::string& gap : report.outcomes(0).gaps()) {
+    if (absl::StrContains(gap, "--limit")) difference = gap;
+  }
   if (c.cluster().Leader() == nullptr &&
       !absl::StrContains(whatif::ReportText(report),
                          "masters have no quorum")) {
@@ -114,9 +117,8 @@ whatif::Verdict Compare(Happenings events) {
 
 void DrawWork(io::Random& random, OriginalCluster& c) {
   const auto size = [&] {
-    return Substitute("'cpus': $0, 'instances': $1",
-                      0.5 * static_cast<double>(1 + random.Below(3)),
-                      2 + random.Below(2));
+    const double cpus = 0.5 * static_cast<double>(1 + random.Below(3));
+    return Substitute("'cpus': $0, 'instances': $1", cpus, 2 + random.Below(2));
   };
   c.PutApp("/logs", "'cpus': 0.25, 'labels': {'QUORATE_MODE': 'every-agent'}");
   c.PutApp("/db", StrCat("'cpus': 0.5, ", kNamedVolume));

@@ -45,7 +45,11 @@ void Ledger::OnCatalog(const marathon::Catalog& catalog) {
 void Ledger::OnState(const marathon::State& state) {
   OnCatalog(state.catalog);
   for (const std::string& id : on_every_agent_) {
-    const int wanted = state.FindWorkload(id)->Wanted();
+    const marathon::Workload& workload = *state.FindWorkload(id);
+    // The selection is absent for a moment after each list of the agents.
+    if (!workload.agents && workload.active && workload.active->instances > 0)
+      continue;
+    const int wanted = workload.Wanted();
     if (timelines_.at(id).back().wanted != wanted) Edit(id).wanted = wanted;
   }
 }

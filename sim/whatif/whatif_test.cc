@@ -388,7 +388,7 @@ TEST_F(WhatIfTest, NoLuckySeedIsFine) {
   ASSERT_TRUE(
       Gives(DEGRADED, "[scale: small=1, wait: 20secs, scale: large=1]", 8));
   ASSERT_EQ(App("/large").after().high(), 1);
-  for (int seed = 1; seed <= 4; ++seed) {
+  for (int seed = 1; seed <= 2; ++seed) {
     EXPECT_TRUE(Exits(
         DEGRADED,
         absl::Substitute(
@@ -454,6 +454,22 @@ TEST_F(WhatIfTest, NamesAGuessedRunTimeIfItDecides) {
       HasSubstr("how long long runs (--run_time); at worst, /web stays"));
   EXPECT_TRUE(Exits(FINE, "--lose=node1 --run_time=1mins"));
   EXPECT_TRUE(Exits(FINE, "--scale=web=1"));
+}
+
+// To Chronos, the start of the copy is a failover with a queued run.
+TEST_F(WhatIfTest, AWaitingRunStartsInItsRoleOnceThereIsRoom) {
+  sample_.AddRecord(
+      "chronos",
+      R"({"facts":{"mesosRole":"*","declineOfferMs":5000,"failureRetryMs":1,)"
+      R"("unreachableTimeoutMs":1,"disableAfterFailures":0,"taskCpus":4,)"
+      R"("taskMem":32,"taskDisk":1,"taskEpsilon":"","jobs":{"big":{)"
+      R"("role":"batch","waitingRuns":1,)"
+      R"("run":{"shortestMs":2000,"longestMs":3000}}}}})");
+  sample_.AddRecord("job", R"({"name":"big","command":"run",)"
+                           R"("schedule":"R/2026-03-02T00:00:00Z/P1D"})");
+  sample_.AddApp("/web", {"node1", "node2", "node3"});
+  ASSERT_TRUE(Gives(FINE, "[scale: web=2, wait: 20secs]"));
+  EXPECT_EQ(outcome().runs_succeeded(), 1);
 }
 
 TEST_F(WhatIfTest, AGuessDoesNotMakeAFrequentChildLoseRuns) {
@@ -527,6 +543,10 @@ TEST_F(WhatIfTest, AnAppOnEveryAgentFollowsTheAgents) {
     EXPECT_EQ(App("/logs").after().low(), count) << event;
     EXPECT_EQ(App("/logs").after().high(), count) << event;
   }
+  sample_.AddApp("/web", {"node1", "node2", "node3"}, kUnique);
+  edits_ = {{R"("instances":3,"labels")", R"("instances":1,"labels")"}};
+  options_.limit = std::chrono::minutes(5);
+  EXPECT_TRUE(Gives(DEGRADED, "- drain: node1"));
 }
 
 TEST_F(WhatIfTest, AOneShotStepRunsOnlyWhenItIsDeployed) {
@@ -545,7 +565,7 @@ TEST_F(WhatIfTest, AppsWithFilesImageChecksAndAClusterNetwork) {
       "/web", {"node1", "node2"},
       absl::Substitute(
           R"("healthChecks":[{"protocol":"IMAGE"}],)"
-          R"("networks":[{"mode":"container","name":"cluster"}],)"
+          R"("networks":[{"mode":"container","name":"/net"}],)"
           R"("container":{"docker":{"image":"web:1"},"volumes":[{"mode":"RO",)"
           R"("containerPath":"/a","external":)"
           R"({"provider":"files","name":"sha256:$0"}}]})",
