@@ -80,6 +80,7 @@ class CgroupV2Test(unittest.TestCase):
                         "/test/isolation_test")
         machine.install(RUNFILES / "prod/mesos-containerizer",
                         "/test/prod/mesos-containerizer")
+        machine.install("/usr/bin/du", "/usr/bin/du")  # Not that of BusyBox.
         for unit in UNITS.glob("*.service"):
             machine.write("/etc/systemd/system/" + unit.name, unit.read_text())
         machine.write("/etc/systemd/system/system.slice.d/quorate.conf",
