@@ -26,8 +26,9 @@ class SimulatedAcmeClient final : public marathon::AcmeClient {
                                  OnOrdered done) override {
     io::Clock& clock = environment_.clock();
     auto order = std::make_unique<Pending>();
-    const io::Duration delay = environment_.random().Between(
-        std::chrono::seconds(1), std::chrono::seconds(8));
+    io::Random& random = environment_.random();
+    const io::Duration delay =
+        random.Between(std::chrono::seconds(1), std::chrono::seconds(8));
     order->end = clock.RunAfter(
         delay, std::bind_front(std::move(done),
                                server_.on_order(name, ThumbprintOf(account.key),
