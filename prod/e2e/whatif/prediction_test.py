@@ -1,12 +1,17 @@
 """Predicts what a real cluster will do, has it do that, and compares."""
 
 import json
+import os
 import re
 import signal
+import subprocess
+import tempfile
 import time
+import unittest
 
-from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.marathon.fixture import MarathonTest, sleeper
+from prod.local import cluster as local
 from prod.local import http_client
 
 BELOW_MINIMUM, DEGRADED = 3, 4
@@ -134,3 +139,33 @@ class PredictionTest(MarathonTest):
         self.await_predicted_rejections(apps)
         self.assertEqual(self.tasks_on(kept), predicted("after"))
         self.assert_predicted_cpus(outcome, self.master("/slaves")["slaves"])
+
+
+class MembersTest(unittest.TestCase):
+    def test_the_leader_tells_the_zones_and_health_of_all_masters(self):
+        folder = tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR"))
+        domain = json.dumps({"fault_domain": {"region": {"name": "r"},
+                                              "zone": {"name": "z1"}}})
+        cluster = local.LocalCluster(
+            folder, RUNFILES / "prod",
+            local.Layout(base_port=free_base_port(8), agents=1,
+                         master_flags=("--domain=" + domain,)))
+        self.addCleanup(cluster.down)
+        cluster.up()
+
+        def status_of(event):
+            port = cluster.layout.master_port(cluster.await_leader())
+            mesos, file = RUNFILES / "prod/mesos", folder + "/cluster.jsonl"
+            return (
+                subprocess.call([mesos, "export", file, "--force",
+                                 f"--master={HOST}:{port}"])
+                or subprocess.call([mesos, "simulate", file, event]))
+
+        await_true("one master can be spared",
+                   lambda: status_of("--lose_masters=1") == 0)
+        await_true("the masters' zone cannot",
+                   lambda: status_of("--each=@zone") == DEGRADED)
+        follower = cluster.masters[(cluster.await_leader() + 1) % 3]
+        follower.signal(signal.SIGKILL)
+        await_true("no further master can be spared",
+                   lambda: status_of("--lose_masters=1") == DEGRADED)
