@@ -28,6 +28,7 @@ class SimulatedAcmeClient final : public marathon::AcmeClient {
     auto order = std::make_unique<Pending>();
     io::Random& random = environment_.random();
     const io::Duration delay =
+        // tidy-allow(evaluation-order): the other draw is in NewAccount
         random.Between(std::chrono::seconds(1), std::chrono::seconds(8));
     order->end = clock.RunAfter(
         delay, std::bind_front(std::move(done),
