@@ -57,7 +57,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"preempt", Kind::kWork, 20, 20},
     {"app-modes", Kind::kWork, 0, 40},
     {"events", Kind::kWork, 30, 20},
-    {"release", Kind::kWork, 0, 15},
+    {"release", Kind::kWork, 20, 15},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
     {"cut-marathon-master", Kind::kFault, 15, 12},

@@ -25,6 +25,7 @@ class FilesTest(MarathonTest):
 
     @classmethod
     def setUpClass(cls):
+        os.environ["MARATHON_ENABLE_FEATURES"] = "secrets"
         super().setUpClass()
         registry = Registry(cls.cluster.folder / "registry")
         cls.addClassCleanup(registry.stop)

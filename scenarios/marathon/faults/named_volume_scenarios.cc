@@ -327,6 +327,21 @@ SCENARIO(NamedVolumes, NoAppStartsEmptyAfterAnOldBackupIsRestored) {
   EXPECT_NOW(s.directories.size() + state.reservations.size() == 1);
 }
 
+SCENARIO(AppFiles, AreRestoredFromABackup) {
+  NamedSetup s(world);
+  const http::Response upload =
+      s.Ask("POST", "/v2/quorate/files/shop/db",
+            R"([{"path":"","mode":"0644","data":"aGkK"}])");
+  s.Deploy(VolumeUser(
+      "db", "",
+      absl::Substitute(R"("external":{"provider":"files","name":"$0"})",
+                       json::Parse(upload.body).value()["digest"].AsString())));
+  const store::State backup = s.Backup();
+  s.Deploy("");
+  s.Restore(backup);
+  REQUIRE_SOON(s.Running("/shop/db") && s.starts.size() == 2, 5min);
+}
+
 SCENARIO(NamedVolumes, ARestoredMarathonLearnsOfALaterSwitch) {
   NamedSetup s(world);
   s.Deploy(VolumeUser("db"));

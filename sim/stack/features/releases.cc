@@ -1,6 +1,6 @@
 // The team pay releases an app that has a configuration file and its image's
 // HEALTHCHECK, and that stops before its successor starts. Each release edits
-// the file and has a new image, whose pull is slow. The team's share holds
+// the file and has a new image, whose pull may be slow. The team's share holds
 // three files.
 //
 // * Every instance has the file of its own revision.
@@ -17,14 +17,13 @@
 #include "absl/strings/substitute.h"
 #include "core/cli/definitions/app_files.h"
 #include "core/json/copy.h"
-#include "io/isolation.h"
 #include "sim/stack/features/features.h"
 
 namespace quorate::sim::stack {
 namespace {
 
 constexpr char kProxy[] = "/pay/proxy";
-constexpr io::Duration kSlowPull = 20s;
+constexpr io::Duration kSlowPull = 15s;
 
 class Releases final : public Feature {
  public:
@@ -43,12 +42,7 @@ class Releases final : public Feature {
   void OnStarted(const Instance& instance) override {
     if (instance.app != kProxy) return;
     started_at_ = now();
-    for (const io::Mount& mount : instance.spec.isolation->mounts) {
-      const auto file = instance.host->files().Find(mount.source, true);
-      if (mount.target == "/proxy.conf" && file.ok() &&
-          (*file)->content == ContentOf(instance.revision))
-        return;
-    }
+    if (ConfigurationOf(instance) == ContentOf(instance.revision)) return;
     Fail(instance.ToString(), " lacks the file of its revision");
   }
 
@@ -59,6 +53,24 @@ class Releases final : public Feature {
  private:
   static std::string ContentOf(int revision) {
     return absl::StrCat(revision, std::string(kSmallFileBytes / 10, '#'));
+  }
+
+  // The content of what the container's OCI bundle mounts as its file.
+  std::string ConfigurationOf(const Instance& instance) const {
+    const auto read = [&](absl::string_view path) {
+      const auto file = instance.host->files().Find(std::string(path), true);
+      return file.ok() ? (*file)->content : "";
+    };
+    for (const auto& [bundle, layers] : stack_.product.remote.mounts) {
+      if (!bundle.ends_with(instance.spec.id)) continue;
+      const json::Value config =
+          json::Parse(read(bundle + "/config.json")).value_or(json::Value());
+      for (const json::Value& mount : config["mounts"].items()) {
+        if (mount["destination"].AsString() == "/proxy.conf")
+          return read(mount["source"].AsString());
+      }
+    }
+    return "";
   }
 
   void CheckRights() {
@@ -81,13 +93,13 @@ class Releases final : public Feature {
     began_ = now();
     const int stable = ++revision_;
     if (!Succeeds(Deploy(stable, "true"))) return false;
-    if (!Succeeds(Deploy(++revision_, "true"))) return false;
+    if (!Succeeds(Deploy(++revision_, "true", kSlowPull))) return false;
     if (started_at_ - ended_at_ >= kSlowPull)
       Fail(kProxy, " is down while its image is pulled");
     const io::Instant started = started_at_;
     if (!Succeeds(Deploy(revision_, "true"))) return false;
     if (started_at_ != started) Fail("an unchanged file restarts ", kProxy);
-    for (uint64_t left = random.Below(3); left > 0; --left) {
+    for (uint64_t left = random.Below(4) == 0 ? 0 : 2; left > 0; --left) {
       const Exit exit = Deploy(++revision_, "false");
       if (IsDisturbed(exit)) return false;
       if (!absl::StrContains(exit.message, "health check failed"))
@@ -114,9 +126,10 @@ class Releases final : public Feature {
            (disturbed_ && absl::StrContains(exit.message, "bytes of files"));
   }
 
-  Exit Deploy(int revision, const std::string& health_check) {
+  Exit Deploy(int revision, const std::string& health_check,
+              io::Duration pull = 200ms) {
     const std::string image = absl::StrCat("registry.test/proxy:", revision);
-    stack_.product.remote.images[image] = {.behavior = {.delay = kSlowPull},
+    stack_.product.remote.images[image] = {.behavior = {.delay = pull},
                                            .health_check = health_check};
     cli::Definition app{
         .value =
@@ -126,7 +139,9 @@ class Releases final : public Feature {
                     R"("mem":8,"env":{"REVISION":"$1"},"portDefinitions":[],)"
                     R"("container":{"type":"MESOS","docker":{"image":"$2"}},)"
                     R"("files":[{"containerPath":"/proxy.conf","content":"$3"}],)"
-                    R"("healthChecks":[{"protocol":"IMAGE"}],"upgradeStrategy":)"
+                    R"("healthChecks":[{"protocol":"IMAGE","intervalSeconds":1}],)"
+                    R"("labels":{"QUORATE_DEPLOY_MIN_UPTIME_SECONDS":"1"},)"
+                    R"("upgradeStrategy":)"
                     R"({"minimumHealthCapacity":0,"maximumOverCapacity":0}})",
                     kProxy, revision, image, ContentOf(revision)))
                 .value()};
