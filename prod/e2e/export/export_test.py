@@ -140,7 +140,7 @@ class ExportTest(CommandTest):
         for damaged, cause in (
                 (good[:len(good) // 2], "truncated"),
                 (good.replace(b"10007", b"10008"), "checksum"),
-                (good.replace(b'"version":1,', b'"version":2,'), "version 2")):
+                (good.replace(b'"version":1,', b'"version":3,'), "version 3")):
             self.file.write_bytes(damaged)
             for step in "check", "import":
                 self.assertIn(cause, self.mesos(

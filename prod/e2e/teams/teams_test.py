@@ -41,6 +41,9 @@ class TeamsTest(SharedClusterTest):
         pod = team.app + "-pod"
         status = self.get(team.member, self.marathon, f"/v2/pods{pod}::status")
         instance = status["instances"][0]["id"]
+        upload = self.ask(
+            team.member, self.marathon, "POST", "/v2/quorate/files" + team.app,
+            [{"path": "", "mode": "0644", "data": ""}])
         names = {
             "/tasks": task["id"], "/versions": app["version"],
             "::versions": status["spec"]["version"],
@@ -66,6 +69,8 @@ class TeamsTest(SharedClusterTest):
             target = pattern.replace("{id}", owned)
             if named := re.search(r"((/|::)\w+)/\{name}", pattern):
                 target = target.replace("{name}", names[named[1]])
+            elif "/files" in pattern:
+                target = target.replace("{name}", upload.json["digest"])
             name = f"{method} {pattern}"
             if method == "GET":
                 yield name, (self.marathon, method, target + EMBEDS)
