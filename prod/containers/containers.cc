@@ -218,9 +218,8 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
     return absl::InvalidArgumentError(
         absl::StrCat("'", spec.id, "' is not a container id"));
   }
-  if (spec.program.empty() || spec.arguments.empty()) {
+  if (spec.program.empty() || spec.arguments.empty())
     return absl::InvalidArgumentError("a container without a program");
-  }
   RETURN_IF_ERROR(Load());
   if (containers_.count(spec.id) > 0) {
     return absl::AlreadyExistsError(
