@@ -33,6 +33,52 @@ constexpr char kAwaitStart[] = "QUORATE_AWAIT_START";
 constexpr size_t kMaxSteps = 16;
 constexpr size_t kMaxDefinitionBytes = 32 << 20;
 
+// Refuses a field with a variable that is not set, if the field `changes`.
+void RefuseChangeByUnset(const Field& field, bool changes) {
+  std::string unset = field.node().unset;
+  for (const Node& item : field.node().items) {
+    if (unset.empty()) unset = item.unset;
+  }
+  if (!changes || unset.empty()) return;
+  field.Refuse(absl::StrCat("would lose its deployed value, because ", unset,
+                            " is not set; restore .env, or set ", unset,
+                            "= to make it empty"));
+}
+
+std::string ParameterOfApp(const json::Value& app, const std::string& key) {
+  for (const json::Value& each :
+       app["container"]["docker"]["parameters"].items()) {
+    if (each["key"].AsString() == key)
+      return std::string(each["value"].AsString());
+  }
+  return "";
+}
+
+// A missing .env must not empty a password on a command line, or make a service
+// run as root.
+void CheckUnsetVariables(const Field& service, const json::Value& before,
+                         const json::Value& after) {
+  const auto text = [](const json::Value& word) { return word.AsString(); };
+  const bool args_differ = !std::ranges::equal(
+      before["args"].items(), after["args"].items(), {}, text, text);
+  const auto differs = [&](const std::string& key) {
+    return ParameterOfApp(before, key) != ParameterOfApp(after, key);
+  };
+  RefuseChangeByUnset(service["command"], args_differ);
+  RefuseChangeByUnset(service["entrypoint"],
+                      args_differ || differs("entrypoint"));
+  for (const char* key : {"user", "hostname"})
+    RefuseChangeByUnset(service[key], differs(key));
+  for (const Field& labels : {service["labels"], service["deploy"]["labels"]}) {
+    for (const Field& label : labels.Members()) {
+      const json::Value& old = before["labels"][label.key()];
+      RefuseChangeByUnset(
+          label,
+          old.is_string() && text(old) != text(after["labels"][label.key()]));
+    }
+  }
+}
+
 class Translator {
  public:
   Translator(const Context& context, Report& report)
@@ -149,6 +195,8 @@ class Translator {
     }
     TranslatePolicies(service, app);
     Add(service, app);
+    if (const DeployedApp* old = context_.options.cluster.project.Find(app.id))
+      CheckUnsetVariables(service, old->source, context_.result.apps.back());
   }
 
   // A step is a copy of its service that runs once, and that nobody can call.

@@ -312,6 +312,24 @@ TEST_F(ComposeTest, AMissingEnvFileChangesNothing) {
   EXPECT_EQ(Web(keys), "");
 }
 
+TEST_F(ComposeTest, AMissingEnvFileEmptiesNoCommandUserOrLabel) {
+  for (const char* keys :
+       {"command: [serve, $V]", "command: serve $V", "entrypoint: [serve, $V]",
+        "user: $V", "hostname: $V", "labels: [a=$V]"}) {
+    SCOPED_TRACE(keys);
+    files_["/shop/.env"] = "V=v";
+    ASSERT_EQ(Web(keys), "");
+    Deploy();
+    files_.Remove("/shop/.env");
+    EXPECT_HAS(Web(keys), "would lose its deployed value, because V");
+    files_["/shop/.env"] = "V=";
+    ASSERT_EQ(Web(keys), "");
+    Deploy();
+    files_.Remove("/shop/.env");
+    EXPECT_EQ(Web(keys), "");
+  }
+}
+
 TEST_F(ComposeTest, ASelectionDeletesNothing) {
   const std::string others =
       "  db: {image: i}\n  tool: {image: i, profiles: [debug]}\n";
