@@ -160,6 +160,43 @@ int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
   return port;
 }
 
+// Whether Traefik's `constraints`, in lower case, are empty or are one Label()
+// that the service has.
+bool MeetsProviderConstraints(const Field& service,
+                              const std::string& constraints) {
+  const std::string wanted =
+      absl::StrReplaceAll(constraints, {{"\"", "`"}, {", ", ","}});
+  for (const Field& labels : {service["labels"], service["deploy"]["labels"]}) {
+    for (const Field& label : labels.Members()) {
+      if (absl::EqualsIgnoreCase(
+              wanted,
+              absl::StrCat("label(`", label.key(), "`,`", label.Text(), "`)")))
+        return true;
+    }
+  }
+  return wanted.empty();
+}
+
+// `middlewares` has the project's first definition of each option.
+void CheckTraefikLabels(const TraefikLabels& labels,
+                        const TraefikLabels& middlewares) {
+  for (const auto& [key, label] : labels) {
+    if (!key.starts_with("http.routers.") &&
+        !key.starts_with("http.services.") &&
+        !key.starts_with("http.middlewares.") &&
+        !IsOneOf(Cut(key, ".").first,
+                 {"enable", "docker", "swarm", "constraint-label", "tags"}) &&
+        key != "backend") {
+      RefuseLabel(label);
+    }
+  }
+  for (const auto& [key, label] : LabelsBelow(labels, "http.middlewares.")) {
+    if (label.Text() != LabelText(middlewares, key))
+      label.Refuse(
+          "another service defines this middleware differently; rename one");
+  }
+}
+
 }  // namespace
 
 Traefik::Traefik(const Context& context) {
@@ -326,16 +363,7 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     return;
   if (labels.size() > 200)
     return service.Refuse("may have 200 labels for Traefik; remove some");
-  for (const auto& [key, label] : labels) {
-    if (!key.starts_with("http.routers.") &&
-        !key.starts_with("http.services.") &&
-        !key.starts_with("http.middlewares.") &&
-        !IsOneOf(Cut(key, ".").first,
-                 {"enable", "docker", "swarm", "constraint-label", "tags"}) &&
-        key != "backend") {
-      RefuseLabel(label);
-    }
-  }
+  CheckTraefikLabels(labels, middlewares_);
   const Labels routers = LabelsBelow(labels, "http.routers.");
   if (routers.empty()) {
     if (labels.contains("enable"))
@@ -343,6 +371,12 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
           "has no effect without a router; add one with a Host rule");
     return;
   }
+  if (!MeetsProviderConstraints(service,
+                                Flag("providers.docker.constraints")) ||
+      !MeetsProviderConstraints(service, Flag("providers.swarm.constraints")))
+    return service.Refuse(
+        "Traefik's constraints may hide its routes; make them one Label() that "
+        "this service has, or set traefik.enable=false");
   if (unread_file_)
     return unread_file_->Refuse(
         "Traefik's own files are not read, and may restrict access; use flags "

@@ -265,6 +265,23 @@ TEST_F(ComposeTest, OpensNoRouteWiderThanTraefik) {
       "entry point");
 }
 
+TEST_F(ComposeTest, PublishesNoRouteThatTraefikWouldDrop) {
+  const std::string rule = "R.a.rule: Host(`a.test`)";
+  const std::string proxy =
+      "  proxy: {image: traefik, ports: ['80:80'], command: "
+      "['--entrypoints.web.address=:80', "
+      "'--providers.docker.constraints=Label(`zone`, `public`)']}";
+  EXPECT_EQ(Routed(rule + ", zone: public", proxy), "");
+  EXPECT_HAS(Routed(rule + ", zone: lan", proxy), "Traefik's constraints");
+  const std::string guarded =
+      rule + ", R.a.middlewares: m, M.m.ipallowlist.sourcerange: ";
+  const std::string api =
+      "  api: {image: i, labels: "
+      "[traefik.http.middlewares.m.ipallowlist.sourcerange=10.0.0.0/8]}";
+  EXPECT_EQ(Routed(guarded + "10.0.0.0/8", api), "");
+  EXPECT_HAS(Routed(guarded + "10.1.0.0/16", api), "middleware differently");
+}
+
 // Data is stored under these names.
 TEST_F(ComposeTest, VolumesKeepTheirNames) {
   ASSERT_EQ(Web("volumes: ['pg_data:/a', 'old:/b', './data:/c', /d, '~/x:/e', "
