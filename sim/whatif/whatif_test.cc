@@ -433,6 +433,15 @@ TEST_F(WhatIfTest, MarathonIsLostWithItsHosts) {
   EXPECT_TRUE(Gives(FINE, "- lose: node3"));
 }
 
+TEST_F(WhatIfTest, EachTriesAHostThatHasOnlyMarathon) {
+  sample_.AddApp("/web", {"node1", "node3"});
+  edits_[R"("frameworkId")"] =
+      R"("replicas":{"leader":"apart:80","store":"log","replicas":[{"id":"a",)"
+      R"("address":"apart:80","state":"ok","votes":true}]},"frameworkId")";
+  ASSERT_TRUE(Exits(DEGRADED, "--each=hostname"));
+  EXPECT_EQ(outcome().name(), "apart");
+}
+
 TEST_F(WhatIfTest, ACheckedAppDoesNotWaitTenMinutesForANewMaster) {
   sample_.AddApp(
       "/web", {"node1", "node2", "node3"},

@@ -58,8 +58,8 @@ class CommandTest(unittest.TestCase):
                 self.assertEqual(
                     [(each["name"], each["verdict"])
                      for each in report["outcomes"]],
-                    [("node2", "BELOW_MINIMUM"), ("node0", "FINE"),
-                     ("node1", "FINE")])
+                    [("node2", "BELOW_MINIMUM"), ("zk1", "DEGRADED"),
+                     ("node0", "FINE"), ("node1", "FINE")])
                 volume, = report["outcomes"][0]["volumes"]
                 self.assertEqual(volume["app"], "/shop/db")
 

@@ -179,6 +179,16 @@ std::set<std::string> Servers::ValuesOf(const std::string& field) const {
     if (master.may_be_up() && (master.agents.empty() || field == "@zone"))
       values.insert(FieldOf(master, field));
   }
+  for (const ServerGroup* group : {&marathon, &chronos, &zookeeper}) {
+    // Without a list of members, the address may be that of a load balancer.
+    if (group->Count(ServerState::kUnknown) > 0) continue;
+    for (const Server& server : group->members) {
+      const bool loopback =
+          server.ip == "localhost" || server.ip.starts_with("127.");
+      if (server.may_be_up() && server.agents.empty() && !loopback)
+        values.insert(FieldOf(server, field));
+    }
+  }
   values.erase("");
   return values;
 }
