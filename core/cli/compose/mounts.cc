@@ -44,8 +44,8 @@ class MountTranslator {
     if (needs_anchor_) AddAnchor();
     if (!context_.options.replace_volumes) CompareWithDeployed();
     const std::string program =
-        Cut(BaseName(service_["image"].Text()), ":").first;
-    if (!writes_ && app_.mode != App::Mode::kOnce &&
+        Cut(BaseName(Cut(service_["image"].Text(), "@").first), ":").first;
+    if (!keeps_database_ && app_.mode != App::Mode::kOnce &&
         IsOneOf(program, {"postgres", "postgis", "mysql", "mariadb", "mongo",
                           "influxdb"})) {
       service_["image"].Warn(
@@ -140,6 +140,19 @@ class MountTranslator {
     return volumes && volumes->contains(volume);
   }
 
+  // A mount for backups, logs or scripts does not keep a database's data.
+  bool MayHoldDatabase(const Field& mount) const {
+    const std::string target = mount["target"].Text();
+    std::vector<std::string> settings = service_["command"].Words();
+    for (const auto& [name, value] : app_.env) settings.push_back(value);
+    return !read_only_ &&
+           (IsWithin(target, "/var/lib") || IsWithin(target, "/data") ||
+            IsWithin(target, "/bitnami") ||
+            std::ranges::any_of(settings, [&](const std::string& text) {
+              return absl::StrContains(text, target);
+            }));
+  }
+
   bool NeedsSeveralAgents() const {
     return app_.mode == App::Mode::kEveryAgent ||
            app_.instances >
@@ -159,7 +172,7 @@ class MountTranslator {
           "all replicas run on one agent and share these files; for separate "
           "data, write a service for each");
     }
-    writes_ |= !read_only_;
+    keeps_database_ |= MayHoldDatabase(mount);
     app_.has_exclusive_volume |= !is_shared && !read_only_;
     // A bind mount hides the image's files.
     const bool copies =
@@ -269,7 +282,7 @@ class MountTranslator {
       return mount.Refuse("needs an absolute path as its source");
     if (!IsSystemPath(path)) {
       needs_anchor_ = !NeedsSeveralAgents();
-      writes_ |= !read_only_;
+      keeps_database_ |= MayHoldDatabase(mount);
       mount.Warn(absl::StrCat(
           path,
           needs_anchor_
@@ -338,7 +351,7 @@ class MountTranslator {
       sources_;                    // Volumes and host paths, by target.
   std::set<std::string> missing_;  // The targets of local paths without files.
   bool read_only_ = false;         // Applies to the mount that is being added.
-  bool writes_ = false;
+  bool keeps_database_ = false;
   bool needs_anchor_ = false;
 };
 

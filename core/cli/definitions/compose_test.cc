@@ -297,6 +297,18 @@ TEST_F(ComposeTest, VolumesKeepTheirNames) {
             "/shop/home.d/x /srv/x /shop/host.anchor");
 }
 
+TEST_F(ComposeTest, WarnsOfADatabaseWhoseDataIsNotMounted) {
+  const auto warns = [&](const std::string& keys) {
+    EXPECT_EQ(Read("services: {db: {" + keys + "}}"), "");
+    return absl::StrContains(warnings_, "the image's VOLUME");
+  };
+  EXPECT_TRUE(warns("image: 'postgres@sha256:" + std::string(64, 'a') + "'"));
+  EXPECT_TRUE(warns("image: postgres, volumes: ['./b:/backups']"));
+  EXPECT_FALSE(warns("image: mysql, volumes: ['./d:/var/lib/mysql']"));
+  EXPECT_FALSE(warns(
+      "image: postgres, volumes: ['./d:/pg'], environment: [PGDATA=/pg/16]"));
+}
+
 TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
   files_["/shop/conf/a"] = "";
   const std::string mounts = "volumes: ['./data:/data', './conf:/conf']";
