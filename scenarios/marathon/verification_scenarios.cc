@@ -313,6 +313,18 @@ SCENARIO(Canary, ADependentFollowsTheUpgradeThatWasTakenOver) {
   }
 }
 
+SCENARIO(OneShot, AnEarlyExitDoesNotReplaceARunningInstance) {
+  MarathonCluster c(world);
+  const std::string label = "'labels': {'QUORATE_RESTART': 'on-failure'}";
+  const std::string first = c.Put("/web", label + ", 'env': {'V': '1'}");
+  EXPECT_SOON(c.Succeeded(first), 30s);
+  const std::string second =
+      c.Put("/web", label + ", 'env': {'V': '2'}, 'cmd': 'true'", kVerify);
+  EXPECT_SOON(c.Ended(second, Result::kFailed), 1min);
+  EXPECT_SOON(c.state().deployments.empty(), 1min);
+  EXPECT_NOW(c.Count("/web", "1") == 1);
+}
+
 SCENARIO(Canary, AForcedChangeNeverSpreadsAVersionThatWasNotPromoted) {
   MarathonCluster c(world);
   const std::string first = c.Put("/web", WithCanary(1));

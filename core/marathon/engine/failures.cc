@@ -115,6 +115,16 @@ std::string RejectionOf(const Instance& instance, const Task& task,
       message.empty() ? "" : ": ", message);
 }
 
+// True if `instance` needs no replacement after its exit with 0. One that has
+// not passed verification must not take the place of an old one that runs.
+bool MayEndForGood(const Workload& workload, const Instance& instance) {
+  if (!workload.instances.IsCurrent(instance)) return false;
+  if (RunsOnce(*instance.spec)) return true;
+  return RestartsOnlyOnFailure(*instance.spec) &&
+         (workload.instances.Live(Config::kOutdated) == 0 ||
+          !FailsVerification(workload, instance, Ending::kFinished));
+}
+
 // Counts an instance that has ended for good.
 void RecordSuccess(Context& context, Workload& workload) {
   const RunSpec& spec = *workload.active;
@@ -162,8 +172,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   RateAgent(context, instance, task, ending);
   // A suspended workload keeps showing the failure that suspended it.
   if (workload.suspended) return;
-  if (ending == Ending::kFinished && workload.instances.IsCurrent(instance) &&
-      (RunsOnce(*instance.spec) || RestartsOnlyOnFailure(*instance.spec)))
+  if (ending == Ending::kFinished && MayEndForGood(workload, instance))
     return RecordSuccess(context, workload);
   const io::WallTime now = context.clock.WallNow();
   const bool rejects = workload.instances.IsCurrent(instance) &&
