@@ -1,6 +1,7 @@
 // How Marathon deploys changes. The seed selects the store.
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -235,6 +236,24 @@ SCENARIO(Deployment, OldVersionsAreDroppedUnlessAnInstanceRunsThem) {
   EXPECT_NOW(c.workload("/web").versions.size() == 3);
   EXPECT_NOW(c.workload("/web").instances.all().size() == 2);
   EXPECT_NOW(c.state().changes.size() == 2);
+}
+
+SCENARIO(Indexes, OnlyTheHighestCanBeKilledWithScaling) {
+  MarathonCluster c(world);
+  const std::string first =
+      c.Put("/web", "'instances': 2, 'labels': {'QUORATE_INDEXED': 'true'}");
+  EXPECT_SOON(c.Succeeded(first) && c.Count("/web") == 2, 30s);
+  std::map<std::string, std::string> targets;  // By index.
+  for (RunningCommand* each : c.Running("/web")) {
+    const std::string task = each->env["MESOS_TASK_ID"];
+    targets[each->env["QUORATE_INSTANCE_INDEX"]] =
+        StrCat("/v2/apps/web/tasks/", task, "?scale=true");
+  }
+  EXPECT_NOW(
+      StrContains(c.Call("DELETE", targets["1"]).body, "still need index 1"));
+  EXPECT_NOW(c.Call("DELETE", targets["2"]).status == 200);
+  EXPECT_SOON(c.state().deployments.empty() && c.Count("/web") == 1, 1min);
+  EXPECT_NOW(c.Starts("/web").size() == 2);
 }
 
 }  // namespace

@@ -389,6 +389,20 @@ absl::StatusOr<Submitted> Engine::KillAndScale(
     int& count = counts.try_emplace(spec->id, spec->instances).first->second;
     count = std::max(0, count - 1);
   }
+  // The scaling would stop the highest indexes in addition to these instances.
+  for (const Instance* instance : instances) {
+    const auto count = counts.find(instance->spec->id);
+    if (count == counts.end() || instance->decommissioned ||
+        instance->index == 0 || instance->index > count->second ||
+        HasPersistentVolumes(*instance->spec)) {
+      continue;
+    }
+    return InvalidField(
+        "/instances",
+        absl::StrCat(count->first, " would still need index ", instance->index,
+                     "; kill that instance without scaling, or scale down to "
+                     "remove the highest indexes"));
+  }
   absl::StatusOr<Submitted> submitted =
       Submit([&](const Catalog& catalog,
                  Version version) { return Scale(catalog, counts, version); },
