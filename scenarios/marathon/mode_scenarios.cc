@@ -11,6 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
+#include "sim/provisioning/remote.h"
+#include "sim/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -354,7 +356,16 @@ SCENARIO(Indexes, EachOneIsServedThroughUpgradesAndDrains) {
 }
 
 SCENARIO(Indexes, EachOneStaysWithItsPersistentVolume) {
+  sim::Remote remote;
   ModeCluster c(world);
+  for (sim::AgentNode* agent : c.cluster.agents()) {
+    agent->ChangeFlags([&](agent::AgentOptions& flags) {
+      sim::AddProvisioningSteps(*agent, remote, {}, &flags);
+    });
+    agent->Kill();
+    agent->Restart();
+  }
+  c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
   std::map<std::string, std::string> index_of;  // By reservation.
   c.on_change = [&] {
     for (RunningCommand* each : c.Running("/shop/db")) {
