@@ -21,8 +21,8 @@ namespace quorate::cli::compose {
 struct Json {
   template <typename T>
     requires std::is_constructible_v<json::Value::Data, T>
-  Json(T data)
-      : value(std::move(data)) {}  // NOLINT(google-explicit-constructor)
+  Json(T data)  // NOLINT(google-explicit-constructor)
+      : value(std::move(data)) {}
   Json() = default;
 
   json::Value value;
