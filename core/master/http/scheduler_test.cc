@@ -585,6 +585,12 @@ TEST_F(SchedulerTest, AFewChangesAreOfferedAtOnceAndManyTogether) {
     return runs() - before;
   };
   EXPECT_EQ(change(5, std::chrono::microseconds(1)), 5);
+  // An allocation that no framework takes part in is cheap, and rests less.
+  EXPECT_NEAR(change(1000, std::chrono::microseconds(100)), 266, 10);
+  TestFramework framework(master_);
+  framework.Subscribe();
+  master_.Run(std::chrono::milliseconds(100));
+  EXPECT_EQ(change(5, std::chrono::microseconds(1)), 5);
   EXPECT_NEAR(change(1000, std::chrono::microseconds(100)), 23, 2);
 }
 
