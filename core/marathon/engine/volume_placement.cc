@@ -124,6 +124,8 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
   const std::string& host = first->agent->hostname;
   std::string reason =
       absl::StrCat("the volume ", first->name, " is on ", host);
+  if (!first->report && !first->created)
+    return reason + ", whose agent has not created it yet";
   if (!first->report) return reason + ", whose agent does not answer; start it";
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
       workload.failures > 0)
