@@ -55,7 +55,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"network", Kind::kWork, 30, 30},
     {"large-task", Kind::kWork, 15, 10},
     {"preempt", Kind::kWork, 20, 20},
-    {"app-modes", Kind::kWork, 0, 40},
+    {"app-modes", Kind::kWork, 30, 40},
     {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 20, 15},
     {"cut-master-agents", Kind::kFault, 15, 12},

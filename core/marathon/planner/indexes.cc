@@ -68,6 +68,7 @@ int NextIndex(const State& state, const RunSpec& spec, const std::string& id) {
 std::optional<std::vector<Instance*>> ChooseExcessByIndex(
     const InstanceSet& instances, const RunSpec& spec, int wanted,
     std::initializer_list<Config> configs) {
+  if (Mutated(NamedBug("marathon.index_is_a_count"))) return std::nullopt;
   std::vector<Instance*> victims;
   std::map<int, Instance*, std::greater<>> holders;
   for (Instance* each : ByUsefulness(instances, configs)) {
