@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/compose/selection.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -150,9 +151,30 @@ void TranslateRestarts(const Field& service, App& app) {
   }
 }
 
-void TranslateUpdates(const Field& update, App& app) {
-  bool starts_first =
-      update["order"].Choice({"stop-first", "start-first"}) == "start-first";
+// A service that nobody calls may be a scheduler, which must not run twice.
+bool TakesRequests(const Project& project, const Field& service,
+                   const App& app) {
+  return !app.ports.empty() || !service.node()["expose"].items.empty() ||
+         std::ranges::any_of(
+             project.root["services"].members, [&](const auto& other) {
+               return DependenciesOf(other.second).contains(service.key());
+             });
+}
+
+// False if a second instance would share data, a port, a device or a slot.
+bool MayRunTwice(const Node& service, const App& app) {
+  return app.mode == App::Mode::kService && !app.has_host_port &&
+         service["devices"].items.empty() && !app.others.contains("gpus") &&
+         !app.labels.contains("QUORATE_INDEXED") &&
+         std::ranges::none_of(app.volumes, [](const Json& volume) {
+           return volume.value["mode"].AsString() == "RW";
+         });
+}
+
+// `starts_first` is the default for `order`.
+void TranslateUpdates(const Field& update, bool starts_first, App& app) {
+  if (const Field order = update["order"]; order.present())
+    starts_first = order.Choice({"stop-first", "start-first"}) == "start-first";
   const int64_t parallelism = update["parallelism"].Count(1);
   const int64_t uptime =
       std::max(update["monitor"].Seconds(0), update["delay"].Seconds(0));
@@ -219,9 +241,12 @@ void TranslateScheduling(const Context& context, const Field& service,
   TranslatePlacement(deploy["placement"], app);
 }
 
-void TranslatePolicies(const Field& service, App& app) {
+void TranslatePolicies(const Context& context, const Field& service, App& app) {
   TranslateRestarts(service, app);
-  TranslateUpdates(service["deploy"]["update_config"], app);
+  TranslateUpdates(service["deploy"]["update_config"],
+                   app.instances == 1 && MayRunTwice(service.node(), app) &&
+                       TakesRequests(context.project, service, app),
+                   app);
 }
 
 }  // namespace quorate::cli::compose

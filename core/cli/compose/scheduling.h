@@ -12,7 +12,7 @@ void TranslateScheduling(const Context& context, const Field& service,
                          App& app);
 
 // Restarts and upgrades. These depend on all other parts of `app`.
-void TranslatePolicies(const Field& service, App& app);
+void TranslatePolicies(const Context& context, const Field& service, App& app);
 
 }  // namespace quorate::cli::compose
 

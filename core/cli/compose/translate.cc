@@ -193,7 +193,7 @@ class Translator {
       app.dependencies = {id};
       app.labels.erase(kAwaitStart);
     }
-    TranslatePolicies(service, app);
+    TranslatePolicies(context_, service, app);
     Add(service, app);
     if (const DeployedApp* old = context_.options.cluster.project.Find(app.id))
       CheckUnsetVariables(service, old->source, context_.result.apps.back());

@@ -181,6 +181,25 @@ TEST_F(ComposeTest, TranslatesTheProcess) {
             "{maximumOverCapacity:0,minimumHealthCapacity:0.666}");
 }
 
+TEST_F(ComposeTest, ASingleStatelessServerStartsFirst) {
+  const std::string minimum = "web.upgradeStrategy.minimumHealthCapacity";
+  for (const char* keys : {"ports: ['81:80']", "expose: [80]",
+                           "expose: [80], volumes: ['/srv:/srv:ro']"}) {
+    ASSERT_EQ(Web(keys), "");
+    EXPECT_EQ(At(minimum), "1") << keys;
+  }
+  ASSERT_EQ(Web("", "  cron: {image: i, depends_on: [web]}"), "");
+  EXPECT_EQ(At(minimum), "1");
+  EXPECT_EQ(At("cron.upgradeStrategy.minimumHealthCapacity"), "0");
+  for (const std::string keys :
+       {"volumes: [/data]", "volumes: ['/srv:/srv']", "network_mode: host",
+        "devices: [/dev/ttyS0]", "gpus: all", "hostname: 'w{{.Task.Slot}}'",
+        "deploy: {update_config: {order: stop-first}}"}) {
+    ASSERT_EQ(Web("expose: [80], " + keys), "");
+    EXPECT_EQ(At(minimum), "0") << keys;
+  }
+}
+
 TEST_F(ComposeTest, StepsPrecedeTheirService) {
   ASSERT_EQ(Web("ports: [80, 81], pre_start: [{command: warm}], depends_on: "
                 "{Set_up: {condition: service_completed_successfully}}",
