@@ -15,6 +15,7 @@ void Canary::Read(const Field& in) {
   in.Required("state", state);
   in.Optional("stableFails", stable_fails);
   in.Optional("promoteAfterSeconds", promote_after_seconds);
+  in.Optional("taskIds", task_ids);
 }
 
 void AppSummary::Read(const Field& in) {
@@ -44,6 +45,8 @@ void FieldChange::Read(const Field& in) {
   in.Optional("before", before);
   in.Optional("after", after);
 }
+
+void JobChange::Read(const Field& in) { in.Required("fields", fields); }
 
 void Change::Read(const Field& in) {
   in.Required("id", id);

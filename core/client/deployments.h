@@ -27,6 +27,7 @@ struct Canary {
   std::string state;  // "starting", "held" or "promoted".
   bool stable_fails = false;
   std::optional<int64_t> promote_after_seconds;
+  std::vector<std::string> task_ids;  // Empty after the promotion.
 
   void Read(const Field& in);
 };
@@ -67,6 +68,15 @@ struct FieldChange {
   std::string path;
   json::Value before;
   json::Value after;
+
+  void Read(const Field& in);
+};
+
+// /v1/scheduler/dry-run.
+struct JobChange {
+  static constexpr char kSubject[] = "Chronos' dry run";
+
+  std::vector<FieldChange> fields;
 
   void Read(const Field& in);
 };

@@ -162,6 +162,24 @@ Result PutJobIfJson(const Call& call, bool dependent) {
 Result PutScheduled(const Call& call) { return PutJobIfJson(call, false); }
 Result PutDependent(const Call& call) { return PutJobIfJson(call, true); }
 
+// This has its own route, because an earlier release would ignore a query
+// parameter and store the job.
+Result CompareJob(const Call& call) {
+  const absl::StatusOr<JobDefinition> posted =
+      ReadJob(call.request.body, call.defaults, call.now);
+  if (!posted.ok()) return posted.status();
+  RETURN_IF_ERROR(call.Authorize(*posted));
+  RETURN_IF_ERROR(call.caller.Check(rights::kReadId, posted->name()));
+  const Job* job = call.engine.table().Find(posted->name());
+  if (job == nullptr) {
+    return absl::NotFoundError(
+        absl::StrCat("Job ", Quoted(posted->name()), " not found"));
+  }
+  absl::StatusOr<std::string> text = JobChangeJson(*job, *posted);
+  if (!text.ok()) return text.status();
+  return http::Response::Json(*std::move(text));
+}
+
 Result ListJobs(const Call& call) {
   std::vector<const Job*> jobs;
   for (const auto& [name, job] : call.engine.table().jobs()) {
@@ -330,6 +348,7 @@ constexpr Route kRoutes[] = {
     {"PUT", "/iso8601", PutScheduled, kDeploySome},
     {"POST", "/dependency", PutDependent, kDeploySome},
     {"PUT", "/dependency", PutDependent, kDeploySome},
+    {"POST", "/dry-run", CompareJob, kDeploySome},
     {"GET", "/jobs", ListJobs, kReadSome},
     {"GET", "/jobs/search", SearchJobs, kReadSome},
     {"GET", "/jobs/summary", Summary, kReadSome},

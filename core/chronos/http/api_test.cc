@@ -40,6 +40,21 @@ TEST(ApiTest, JobReadsBackWithDefaultsAndProperTypes) {
       "'errorsSinceLastSuccess':0,'lastSuccess':'','lastError':''}");
 }
 
+TEST(ApiTest, ADryRunListsTheChangedFieldsAndStoresNothing) {
+  TestEngine e;
+  const auto compare = [&](const std::string& fields) {
+    return e.Call(
+        "POST", "/dry-run",
+        R"({"name":"a","command":"true","schedule":"R//PT1H")" + fields + "}");
+  };
+  EXPECT_EQ(compare("").status, 400);
+  e.Post("{'name':'a','schedule':'R//PT1H'}");
+  EXPECT_EQ(compare(R"(,"mem":64)").body,
+            R"({"fields":[{"path":"/mem","before":128,"after":64}]})");
+  EXPECT_EQ(compare(R"(,"mem":"x")").status, 400);
+  EXPECT_EQ(compare("").body, R"({"fields":[]})");
+}
+
 TEST(ApiTest, OnlyANewJobTakesThePostedCounters) {
   TestEngine e;
   e.Post(

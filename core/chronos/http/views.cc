@@ -9,8 +9,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/chronos/job/job_reader.h"
 #include "core/chronos/job/job_writer.h"
 #include "core/http/message.h"
+#include "core/json/copy.h"
 
 namespace quorate::chronos {
 namespace {
@@ -49,6 +51,15 @@ std::string ScheduleText(const Job& job) {
   return job.schedule && job.definition.cron().empty()
              ? job.schedule->Text(job.cursor())
              : "";
+}
+
+absl::StatusOr<json::Value> DefinitionValue(const JobDefinition& job,
+                                            absl::string_view schedule) {
+  std::string text;
+  JsonWriter out(&text);
+  WriteJobMembers(job, schedule, out.StartObject());
+  out.EndObject();
+  return json::Parse(text);
 }
 
 absl::string_view LastStatus(const Job& job) {
@@ -162,6 +173,35 @@ std::string JobJson(const Job& job) {
   std::string text;
   JsonWriter out(&text);
   WriteJob(job, out);
+  return text;
+}
+
+absl::StatusOr<std::string> JobChangeJson(const Job& job,
+                                          const JobDefinition& posted) {
+  const absl::StatusOr<std::optional<Schedule>> schedule = ScheduleOf(posted);
+  if (!schedule.ok()) return schedule.status();
+  const bool continues = job.schedule && schedule->has_value() &&
+                         job.schedule->IsContinuedBy(**schedule, job.cursor());
+  const std::string current = ScheduleText(job);
+  const absl::StatusOr<json::Value> before =
+      DefinitionValue(job.definition, current);
+  if (!before.ok()) return before.status();
+  const absl::StatusOr<json::Value> after =
+      DefinitionValue(posted, continues ? current : posted.schedule());
+  if (!after.ok()) return after.status();
+  json::Value::Object all = before->members();
+  all.insert(after->members().begin(), after->members().end());
+  std::string text;
+  JsonWriter out(&text);
+  out.StartObject().Key("fields").StartArray();
+  for (const auto& [key, value] : all) {
+    if (json::ToText((*before)[key]) == json::ToText((*after)[key])) continue;
+    out.StartObject().Key("path").String("/" + key);
+    json::CopyJson((*before)[key], out.Key("before"));
+    json::CopyJson((*after)[key], out.Key("after"));
+    out.EndObject();
+  }
+  out.EndArray().EndObject();
   return text;
 }
 

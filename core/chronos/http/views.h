@@ -20,6 +20,9 @@ void WriteCounters(const Job& job, json::JsonWriter& out);
 
 std::string JobJson(const Job& job);
 std::string JobsJson(const std::vector<const Job*>& jobs);
+// The top-level fields of `job` that posting `posted` would change.
+absl::StatusOr<std::string> JobChangeJson(const Job& job,
+                                          const JobDefinition& posted);
 // If `recent` is not 0, each job lists the outcomes of that many runs.
 std::string SummaryJson(const JobTable& table, size_t recent,
                         const rights::Caller& caller = {});

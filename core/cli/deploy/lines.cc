@@ -79,6 +79,12 @@ std::vector<std::string> WarningLines(const client::Change& change) {
   return lines;
 }
 
+std::string FieldChangeLine(const client::FieldChange& field) {
+  return absl::StrCat("  ", Printable(field.path), ": ",
+                      FieldValue(field.before), " -> ",
+                      FieldValue(field.after));
+}
+
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
   std::vector<std::string> lines;
   for (const client::Change& group : dry_run.groups) {
@@ -92,9 +98,7 @@ std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
         kind == "restart" ? " (replaces all instances)" : "",
         kind == "scale" ? " (no restart)" : ""));
     for (const client::FieldChange& field : change.fields) {
-      lines.push_back(absl::StrCat("  ", Printable(field.path), ": ",
-                                   FieldValue(field.before), " -> ",
-                                   FieldValue(field.after)));
+      lines.push_back(FieldChangeLine(field));
     }
     if (!change.obstacle.empty()) {
       lines.push_back(

@@ -19,6 +19,7 @@ std::vector<std::string> AppsLines(const client::AppList& answer);
 std::vector<std::string> WarningLines(const client::AppSummary& app);
 std::vector<std::string> WarningLines(const client::Change& change);
 
+std::string FieldChangeLine(const client::FieldChange& field);
 std::vector<std::string> ChangeLines(const client::DryRun& dry_run);
 std::vector<std::string> StepLines(const client::DryRun& dry_run);
 

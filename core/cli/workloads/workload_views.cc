@@ -118,13 +118,22 @@ std::vector<std::string> DefinitionLines(const Value& definition) {
 }
 
 std::vector<std::string> InstanceLines(const Value& answer) {
+  return InstanceLines(answer, {});
+}
+
+std::vector<std::string> InstanceLines(
+    const Value& answer, const std::vector<std::string>& canaries) {
+  const auto state_of = [&](const auto& task) {
+    return Printable(task.state) +
+           (std::ranges::count(canaries, task.id) > 0 ? " (canary)" : "");
+  };
   Table table(
       {{"TASK"}, {"HOST"}, {"PORTS"}, {"STATE"}, {"HEALTHY"}, {"STARTED"}});
   for (const client::AppTask& task :
        client::As<client::AppTaskList>(answer).tasks) {
     table.Add({Printable(task.id), Printable(task.host),
-               absl::StrJoin(task.ports, ","), Printable(task.state),
-               HealthText(task), Printable(task.started_at)});
+               absl::StrJoin(task.ports, ","), state_of(task), HealthText(task),
+               Printable(task.started_at)});
   }
   for (const client::PodInstance& instance :
        client::As<client::PodStatus>(answer).instances) {
@@ -134,7 +143,7 @@ std::vector<std::string> InstanceLines(const Value& answer) {
         if (endpoint.host_port) ports.push_back(*endpoint.host_port);
       }
       table.Add({Printable(task.id), Printable(instance.host),
-                 absl::StrJoin(ports, ","), Printable(task.state),
+                 absl::StrJoin(ports, ","), state_of(task),
                  task.conditions.empty()                   ? ""
                  : task.conditions.front().value == "true" ? "yes"
                                                            : "no",

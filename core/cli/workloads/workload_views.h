@@ -25,6 +25,9 @@ std::vector<std::string> DefinitionLines(const json::Value& definition);
 
 // `answer` is the checked one of an app's /tasks or a pod's ::status.
 std::vector<std::string> InstanceLines(const json::Value& answer);
+// Also marks the tasks whose ids are in `canaries`.
+std::vector<std::string> InstanceLines(
+    const json::Value& answer, const std::vector<std::string>& canaries);
 
 // The released forms, which take JSON.
 [[deprecated]] inline std::vector<std::string> WhyJobLines(

@@ -99,6 +99,14 @@ void PutCanary(const Workload& workload, ObjectWriter& out) {
   canary.Put("state", NameOf(workload.canary->phase, kPhases));
   canary.Put("instances", policy.instances);
   canary.Put("available", std::min(available, policy.instances));
+  if (workload.AwaitsPromotion()) {
+    std::vector<absl::string_view> tasks;
+    for (const auto& [id, instance] : workload.instances.all()) {
+      if (!workload.instances.IsCurrent(instance)) continue;
+      for (const Task& task : instance.tasks) tasks.emplace_back(task.id);
+    }
+    canary.Put("taskIds", tasks);
+  }
   if (FailsToScaleStable(workload)) canary.Put("stableFails", true);
   if (policy.promote_after) {
     canary.Put("promoteAfterSeconds",

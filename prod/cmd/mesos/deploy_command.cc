@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/definitions/definitions.h"
+#include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
 #include "core/client/jobs.h"
@@ -156,6 +157,25 @@ bool IsUnknownJob(const absl::Status& error) {
           absl::EndsWith(error.message(), " not found"));
 }
 
+std::string PreviewReplacement(Session& session, const cli::Definition& job) {
+  const auto change =
+      session.AskChronos<client::JobChange>({.method = "POST",
+                                             .target = "/v1/scheduler/dry-run",
+                                             .body = json::ToText(job.value)});
+  std::string text = "replace job " + job.name;
+  const auto status = client::HttpStatusOf(change.status());
+  if (absl::IsNotFound(change.status()) || status == 405 || status == 501)
+    return text + " (this Chronos is too old to compare the definitions)";
+  if (!change.ok()) {
+    session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
+                              change.status().message()));
+  }
+  if (change->fields.empty()) return "job " + job.name + " is unchanged";
+  for (const client::FieldChange& field : change->fields)
+    absl::StrAppend(&text, "\n", cli::FieldChangeLine(field));
+  return text;
+}
+
 DeployResult DeployJob(Session& session, const cli::Definition& job,
                        bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
@@ -165,9 +185,9 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
                               before.status().message()));
   }
   DeployResult result;
-  result.message =
-      absl::StrCat(before.ok() ? "replace" : "create", " job ", job.name);
   if (dry_run) {
+    result.message = before.ok() ? PreviewReplacement(session, job)
+                                 : "create job " + job.name;
     absl::StrAppend(&result.message, "\ndry run: nothing was changed");
     return result;
   }

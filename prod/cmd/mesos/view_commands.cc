@@ -160,7 +160,11 @@ void ShowWorkload(Session& session) {
           : cli::WhyAppLines(workload);
   AppendBlock(cli::DefinitionLines(definition), lines);
   AppendBlock(
-      workload.is_job() ? cli::RunLines(runs) : cli::InstanceLines(tasks),
+      workload.is_job()
+          ? cli::RunLines(runs)
+          : cli::InstanceLines(
+                tasks,
+                workload.app().canary.value_or(client::Canary()).task_ids),
       lines);
   if (!workload.is_job() && !session.json()) {
     const std::vector<std::string> volumes =

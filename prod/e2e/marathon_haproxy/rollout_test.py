@@ -149,6 +149,10 @@ class RolloutTest(BridgeTest):
             await_true("both serve", lambda: self.revisions() == {"1", "2"})
             self.assertEqual(len(self.task_ids("web") - old), 1)
             self.assertLess(old, self.task_ids("web"))
+            marked = {line.split()[0]
+                      for line in self.mesos("show", "/web").splitlines()
+                      if "(canary)" in line}
+            self.assertEqual(marked, self.task_ids("web") - old)
             self.assertIn("succeeded", self.mesos("promote", "web"))
         self.assertEqual(load.failures(), [])
         self.assertEqual(self.revisions(), {"2"})

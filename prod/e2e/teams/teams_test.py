@@ -81,7 +81,7 @@ class TeamsTest(SharedClusterTest):
     def chronos_requests(self, team):
         job = {"name": team.job, "command": "true", "runAsUser": team.user}
         bodies = {"/iso8601": {**job, "schedule": "R1//PT1H"},
-                  "/dependency": {**job, "parents": ["a"]}}
+                  "/dependency": {**job, "parents": ["a"]}, "/dry-run": job}
         for method, pattern in routes_in("core/chronos/http/api.cc"):
             target = JOBS + pattern.format(job=team.job, figure="mean")
             yield f"{method} {pattern}", (
