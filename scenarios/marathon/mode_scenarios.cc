@@ -236,6 +236,72 @@ SCENARIO(OneShot, AServerThatMayEndSurvivesARollbackAndADrain) {
   EXPECT_SOON(c.CountOn("/db", agent) == 0 && c.Count("/db") == 1, 1min);
 }
 
+SCENARIO(OneShot, ALaterChangeDoesNotPreventTheRollback) {
+  ModeCluster c(world);
+  EXPECT_NOW(
+      c.Await(c.Put("/web", "'env': {'V': '1'}, 'dependencies': ['/api']")) ==
+      "ok");
+  const std::string upgrade = c.PutStack(2, "sleep 30; exit 7");
+  c.Put("/api", "'dependencies': ['/web']");
+  EXPECT_NOW(StrContains(c.Await(upgrade),
+                         "from restoring the removed dependencies:"));
+  EXPECT_NOW(c.Starts("/web").size() == 1);
+  c.RestartLeaders();
+  world.RunFor(1min);
+  c.Call("DELETE", "/v2/apps/web/tasks");
+  EXPECT_SOON(c.Starts("/web").size() == 2 && c.Count("/web", "1") == 1, 1min);
+}
+
+SCENARIO(OneShot, AnEarlyExitFailsAnUpgradeThatStopsFirst) {
+  ModeCluster c(world);
+  EXPECT_NOW(
+      c.Await(c.Put(
+          "/db",
+          "'labels': {'QUORATE_RESTART': 'on-failure'}, 'upgradeStrategy': "
+          "{'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}")) == "ok");
+  EXPECT_NOW(StrContains(c.Await(c.Put("/db", "'cmd': 'true'", "?verify=true")),
+                         "right after its start"));
+  EXPECT_NOW(c.Count("/db") == 1);
+  EXPECT_NOW(c.Await(c.Put("/db", "'instances': 0")) == "ok");
+  EXPECT_NOW(c.Await(c.Put("/db", "'instances': 1, 'cmd': 'true'",
+                           "?verify=true")) == "ok");
+}
+
+SCENARIO(OneShot, ARollbackDoesNotRepeatAFinishedInstance) {
+  ModeCluster c(world);
+  const auto put = [&](const std::string& fields) {
+    return c.Put("/seed",
+                 "'labels': {'QUORATE_RESTART': 'on-failure'}, " + fields,
+                 "?verify=true");
+  };
+  EXPECT_NOW(c.Await(put("'cmd': 'true'")) == "ok");
+  EXPECT_NOW(StrContains(c.Await(put("'cmd': 'exit 7'")), "status 7"));
+  const std::string stuck = put("'cpus': 99");
+  c.RestartLeaders();
+  world.RunFor(1min);
+  c.Call("DELETE", "/v2/deployments/" + stuck);
+  EXPECT_NOW(StrContains(c.Await(stuck), "rolled back"));
+  EXPECT_NOW(c.Starts("/seed").size() == 2 &&
+             c.Summary("/seed", "status") == "Completed");
+  EXPECT_NOW(c.Await(put("'cmd': 'exit 0'")) == "ok" &&
+             c.Starts("/seed").size() == 3);
+}
+
+SCENARIO(EveryAgent, ADeploymentWaitsForAMatchingAgent) {
+  ModeCluster c(world);
+  sim::AgentNode& only = *c.cluster.agents()[1];
+  only.Kill();
+  world.RunFor(15min);
+  const std::string first =
+      c.PutShipper(1, ", 'constraints': [['rack', 'IS', 'r1']]");
+  world.RunFor(1min);
+  EXPECT_NOW(c.state().deployments.contains(first));
+  EXPECT_NOW(c.Summary("/shop/logs", "status") == "Waiting" &&
+             StrContains(c.Summary("/shop/logs", "reason"), "no active agent"));
+  only.Restart();
+  EXPECT_NOW(c.Await(first) == "ok" && c.Count("/shop/logs") == 1);
+}
+
 SCENARIO(EveryAgent, AnUpgradeTakesOneAgentAtATimeAndIsRolledBack) {
   ModeCluster c(world, 4);
   EXPECT_NOW(c.Await(c.PutShipper(1)) == "ok" && c.Count("/shop/logs") == 4);
@@ -353,6 +419,25 @@ SCENARIO(Indexes, EachOneIsServedThroughUpgradesAndDrains) {
                  ", 'upgradeStrategy': {'minimumHealthCapacity': 0.5, "
                  "'maximumOverCapacity': 0}")) == "ok");
   EXPECT_NOW(c.Await(c.PutIndexed(4, 2)) == "ok" && c.Indexes() == "12");
+}
+
+SCENARIO(Indexes, ScalingDownKeepsTheOnlyInstanceThatWorks) {
+  ModeCluster c(world);
+  EXPECT_NOW(c.Await(c.PutIndexed(1, 2, ", 'role': 'shop'")) == "ok");
+  c.LimitShop(0.05);
+  world.RunFor(1min);
+  std::map<std::string, std::string> tasks;  // By index.
+  for (RunningCommand* each : c.Running("/shop/db"))
+    tasks[each->env["SLOT"]] = each->env["MESOS_TASK_ID"];
+  c.Call("DELETE", "/v2/apps/shop/db/tasks/" + tasks["1"]);
+  EXPECT_SOON(c.Indexes() == "2", 1min);
+  EXPECT_NOW(
+      StrContains(c.Call("PUT", "/v2/apps/shop/db", "{'instances': 1}").body,
+                  "a lower index is not available"));
+  world.RunFor(1min);
+  EXPECT_NOW(c.Indexes() == "2");
+  c.Call("PUT", "/v2/apps/shop/db?force=true", "{'instances': 1}");
+  EXPECT_SOON(c.Indexes().empty(), 1min);
 }
 
 SCENARIO(Indexes, EachOneStaysWithItsPersistentVolume) {

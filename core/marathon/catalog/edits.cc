@@ -1,5 +1,7 @@
 #include "core/marathon/catalog/edits.h"
 
+#include <algorithm>
+#include <memory>
 #include <ranges>
 #include <utility>
 
@@ -33,6 +35,16 @@ bool ChangedSettings(const GroupChange& entry) {
   return !entry.after ||
          entry.before->dependencies != entry.after->dependencies ||
          entry.before->enforce_role != entry.after->enforce_role;
+}
+
+// Restoring this definition adds no dependency, and so closes no cycle.
+RunSpecPtr WithoutRemovedDependencies(const SpecChange& entry) {
+  if (!entry.before) return nullptr;
+  RunSpec spec = *entry.before;
+  std::erase_if(spec.dependencies, [&](const std::string& id) {
+    return std::ranges::count(entry.after->dependencies, id) == 0;
+  });
+  return std::make_shared<const RunSpec>(std::move(spec));
 }
 
 }  // namespace
@@ -85,6 +97,31 @@ absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
   }
   if (!status.ok()) return status;
   return std::move(draft).Finish();
+}
+
+RevertiblePart FindRevertiblePart(const Catalog& catalog, const Change& done,
+                                  Version version) {
+  RevertiblePart part;
+  Change removed;
+  Change updated;
+  for (const auto& [id, entry] : done.specs) {
+    (entry.after ? updated : removed).specs[id] = entry;
+    if (entry.after)
+      part.change.specs[id] = {WithoutRemovedDependencies(entry), entry.after};
+  }
+  const auto add = [&](Change more, const char* name) {
+    more.specs.insert(part.change.specs.begin(), part.change.specs.end());
+    more.groups.insert(part.change.groups.begin(), part.change.groups.end());
+    if (Revert(catalog, more, version).ok()) {
+      part.change = std::move(more);
+    } else {
+      part.lost.emplace_back(name);
+    }
+  };
+  add(std::move(removed), "the removed apps and pods");
+  add({.groups = done.groups}, "the settings of groups");
+  add(std::move(updated), "the removed dependencies");
+  return part;
 }
 
 }  // namespace quorate::marathon

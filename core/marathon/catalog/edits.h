@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/marathon/catalog/catalog.h"
@@ -41,6 +42,16 @@ absl::StatusOr<Change> Remove(const Catalog& catalog, const std::string& id,
 // result, for example by taking an id or by forming a dependency cycle.
 absl::StatusOr<Change> Revert(const Catalog& catalog, const Change& done,
                               Version version);
+
+// The part of `done` that Revert accepts despite later changes. It has every
+// created or updated app and pod. It may lack the settings of groups, the
+// removed apps and pods, or the removed dependencies; `lost` names these.
+struct RevertiblePart {
+  Change change;
+  std::vector<std::string> lost;
+};
+RevertiblePart FindRevertiblePart(const Catalog& catalog, const Change& done,
+                                  Version version);
 
 }  // namespace quorate::marathon
 

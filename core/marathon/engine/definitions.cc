@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "core/marathon/engine/failures.h"
+#include "core/marathon/spec/modes.h"
 
 namespace quorate::marathon {
 namespace {
@@ -97,6 +99,34 @@ void EmitHealthChecks(Context& context, Event::Type type,
   }
 }
 
+bool IsRollingBack(const State& state, const Workload& workload) {
+  const auto running = state.deployments.find(workload.deployment_id);
+  return running != state.deployments.end() &&
+         !running->second.plan->rollback_of.empty();
+}
+
+// Records how the active configuration's instances stand when `next`, which may
+// be null, replaces it.
+void SwitchFinishedRuns(const State& state, Workload& workload,
+                        const RunSpecPtr& next) {
+  using enum Availability;
+  const int earlier =
+      next && next->last_config_change_at == workload.finished_config
+          ? std::exchange(workload.finished_config_runs, 0)
+          : 0;
+  if (workload.finished_runs > 0 && workload.active &&
+      !RunsOnce(*workload.active)) {
+    workload.finished_config = workload.active->last_config_change_at;
+    workload.finished_config_runs = workload.finished_runs;
+  }
+  workload.finished_runs = IsRollingBack(state, workload) ? earlier : 0;
+  const InstanceSet& instances = workload.instances;
+  const int working = instances.Count(kAvailable) +
+                      instances.Count(kUnconfirmed) + instances.Count(kLeaving);
+  workload.replaces_working =
+      next && RestartsOnlyOnFailure(*next) && working > 0;
+}
+
 }  // namespace
 
 void MeasureDefinitions(State& state) {
@@ -147,7 +177,7 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
     workload.queue.reset();
     workload.shares_from.reset();
     workload.agents.reset();
-    workload.finished_runs = 0;
+    SwitchFinishedRuns(context.state, workload, spec);
   }
   if (spec)
     workload.finished_runs = std::min(workload.finished_runs, spec->instances);

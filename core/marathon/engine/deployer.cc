@@ -18,6 +18,7 @@
 #include "core/marathon/engine/takeover.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/every_agent.h"
+#include "core/marathon/planner/indexes.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/id.h"
@@ -62,6 +63,25 @@ absl::Status KeepsVolumes(const Change& change) {
         "/",
         absl::StrCat("this change would destroy the persistent volumes of ", id,
                      "; delete the app first if that is intended"));
+  }
+  return absl::OkStatus();
+}
+
+// Scaling down stops the highest indexes, even if only those work.
+absl::Status KeepsWorkingIndexes(const State& state, const Change& change) {
+  for (const auto& [id, spec] : change.specs) {
+    if (!spec.before || !spec.after || spec.Restarts() ||
+        spec.after->instances >= spec.before->instances ||
+        !IsIndexed(*spec.after) || RunsOnce(*spec.after) ||
+        !StopsNeededIndex(state.FindWorkload(id)->instances, *spec.after)) {
+      continue;
+    }
+    return InvalidField(
+        "/instances",
+        absl::StrCat("scaling ", id,
+                     " down would stop a working instance while a lower index "
+                     "is not available; wait for that one, or use --force "
+                     "(force=true)"));
   }
   return absl::OkStatus();
 }
@@ -214,6 +234,7 @@ absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
   }
   if (!locks.empty() && !force) return Locked(locks);
   RETURN_IF_ERROR(CheckStepsHaveRun(state, *change));
+  if (!force) RETURN_IF_ERROR(KeepsWorkingIndexes(state, *change));
   const size_t limit = context_.options.max_running_deployments;
   if (!change->specs.empty() && locks.empty() &&
       state.deployments.size() >= limit) {
@@ -532,9 +553,19 @@ absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
   }
   absl::StatusOr<Change> change =
       Revert(context_.state.catalog, undone, NextVersion());
+  std::string text = reason;
+  // Without a rollback, the definitions of the later steps would take effect.
+  if (!change.ok() && result == Result::kFailed) {
+    const RevertiblePart part =
+        FindRevertiblePart(context_.state.catalog, undone, NextVersion());
+    absl::StrAppend(&text, "; later changes keep the rollback from restoring ",
+                    absl::StrJoin(part.lost, " and "), ": ",
+                    change.status().message());
+    change = Revert(context_.state.catalog, part.change, NextVersion());
+  }
   if (!change.ok()) return change.status();
   const std::string rollback_id = context_.random.Uuid();
-  End(plan->id, result, reason, rollback_id);
+  End(plan->id, result, text, rollback_id);
   const auto stored = std::make_shared<const Change>(*std::move(change));
   return Start(stored,
                {.id = rollback_id, .change = stored, .rollback_of = plan->id});

@@ -116,12 +116,16 @@ std::string RejectionOf(const Instance& instance, const Task& task,
 }
 
 // True if `instance` needs no replacement after its exit with 0. One that has
-// not passed verification must not take the place of an old one that runs.
+// not passed verification must not take the place of an old one that runs, or
+// that the upgrade has stopped.
 bool MayEndForGood(const Workload& workload, const Instance& instance) {
   if (!workload.instances.IsCurrent(instance)) return false;
   if (RunsOnce(*instance.spec)) return true;
+  const bool has_predecessor =
+      workload.instances.Live(Config::kOutdated) > 0 ||
+      (workload.replacing && workload.replaces_working);
   return RestartsOnlyOnFailure(*instance.spec) &&
-         (workload.instances.Live(Config::kOutdated) == 0 ||
+         (!has_predecessor ||
           !FailsVerification(workload, instance, Ending::kFinished));
 }
 

@@ -114,6 +114,10 @@ std::vector<Instance*> ChooseKillsOnEveryAgent(const Workload& workload) {
 
 bool CoversEveryAgent(const Workload& workload, io::WallTime now) {
   if (!workload.agents || !DisruptedAgents(workload).empty()) return false;
+  // A rollback, whose configuration has completed before, needs no agent.
+  if (workload.agents->open.empty() &&
+      (workload.verifying || !workload.HasCompleted()))
+    return false;
   for (const auto& [id, instance] : workload.instances.all()) {
     if (DelaysCoverage(workload, instance)) return false;
   }

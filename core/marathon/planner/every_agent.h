@@ -19,8 +19,9 @@ std::set<std::string> VacatedAgents(const Workload& workload);
 
 std::vector<Instance*> ChooseKillsOnEveryAgent(const Workload& workload);
 
-// True if a deployment may end. It does not wait for an absent or closed agent,
-// nor for a full one unless it has stopped an instance there.
+// True if a deployment may end. Once an instance works, it does not wait for
+// an absent or closed agent, nor for a full one unless it has stopped an
+// instance there.
 bool CoversEveryAgent(const Workload& workload, io::WallTime now);
 
 }  // namespace quorate::marathon

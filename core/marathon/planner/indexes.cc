@@ -88,6 +88,21 @@ std::optional<std::vector<Instance*>> ChooseExcessByIndex(
   return victims;
 }
 
+bool StopsNeededIndex(const InstanceSet& instances, const RunSpec& spec) {
+  using enum Availability;
+  const auto victims = ChooseExcessByIndex(
+      instances, spec, spec.instances, {Config::kOutdated, Config::kCurrent});
+  if (!victims) return false;
+  const auto stopped =
+      std::ranges::count_if(*victims, [](const Instance* each) {
+        return each->availability() == kAvailable ||
+               each->availability() == kUnconfirmed;
+      });
+  const int working = instances.Count(kAvailable) +
+                      instances.Count(kUnconfirmed) + instances.Count(kLeaving);
+  return stopped > 0 && working - stopped < spec.instances;
+}
+
 int TakeReplacedFirst(const InstanceSet& instances, const RunSpec& spec,
                       const InstanceSet::Bucket& bucket, int limit,
                       std::vector<Instance*>& victims) {

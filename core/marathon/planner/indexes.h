@@ -24,6 +24,10 @@ std::optional<std::vector<Instance*>> ChooseExcessByIndex(
     const InstanceSet& instances, const RunSpec& spec, int wanted,
     std::initializer_list<Config> configs);
 
+// True if scaling down to `spec` would stop a working instance, and leave fewer
+// than spec.instances that work.
+bool StopsNeededIndex(const InstanceSet& instances, const RunSpec& spec);
+
 // Appends up to `limit` instances of `bucket`, first those whose successor is
 // available. Returns how many.
 int TakeReplacedFirst(const InstanceSet& instances, const RunSpec& spec,

@@ -149,6 +149,12 @@ struct Workload {
   // The instances of the active configuration that have exited with 0, and are
   // not replaced.
   int finished_runs = 0;
+  // The latest replaced configuration that had such instances, and their
+  // number. A rollback to it does not run them again.
+  Version finished_config;
+  int finished_config_runs = 0;
+  // True if the active configuration may end, and found working instances.
+  bool replaces_working = false;
 
   // The next three fields are for an app that runs on every agent. This one has
   // no value until the master has listed the agents, and is not stored.

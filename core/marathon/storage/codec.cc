@@ -193,6 +193,11 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     record.set_completed_config(Nanos(workload.completed_config));
   if (workload.finished_runs > 0)
     record.set_finished_runs(workload.finished_runs);
+  if (workload.finished_config_runs > 0) {
+    record.set_finished_config(Nanos(workload.finished_config));
+    record.set_finished_config_runs(workload.finished_config_runs);
+  }
+  if (workload.replaces_working) record.set_replaces_working(true);
   for (const std::string& id : workload.vacated) record.add_vacated(id);
   if (workload.time_to_readiness)
     record.set_time_to_readiness(workload.time_to_readiness->count());
@@ -240,6 +245,9 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
                            record.destinations().end()};
   workload.completed_config = Time(record.completed_config());
   workload.finished_runs = record.finished_runs();
+  workload.finished_config = Time(record.finished_config());
+  workload.finished_config_runs = record.finished_config_runs();
+  workload.replaces_working = record.replaces_working();
   workload.vacated = {record.vacated().begin(), record.vacated().end()};
   if (record.has_time_to_readiness())
     workload.time_to_readiness = io::Duration(record.time_to_readiness());

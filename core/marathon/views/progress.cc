@@ -34,6 +34,9 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
     if (workload.backoff.TimeLeft(now) > io::Duration::zero()) return "Delayed";
     return "Waiting";
   }
+  if (workload.agents && workload.agents->open.empty() &&
+      workload.agents->closed.empty())
+    return "Waiting";
   if (workload.canary && workload.canary->phase == Canary::Phase::kHeld)
     return "Canary";
   if (!workload.deployment_id.empty()) return "Deploying";
