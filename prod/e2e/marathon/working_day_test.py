@@ -173,6 +173,11 @@ class WorkingDayTest(unittest.TestCase):
                       output)
         self.assertRegex(output, r"(?s)job weekly created; next run at 2099.*"
                                  r"job mail created")
+        self.assertIn("job weekly is unchanged",
+                      self.mesos(deploy + " --dry-run"))
+        edited = {**self.json("show weekly"), "mem": 77}
+        self.assertRegex(self.mesos("deploy - --dry-run", stdin=edited),
+                         r"replace job weekly\n  /mem: \d+ -> 77\ndry run")
         self.assertRegex(self.mesos("show shop/api"),
                          r"(?s)2 of 2 running.*mem +16\n.*TASK_RUNNING")
         for name in "/shop/api", "report":
