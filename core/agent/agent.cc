@@ -137,7 +137,7 @@ class Agent::Core final : private Registration::Listener,
  public:
   Core(io::Environment& environment, AgentOptions options);
 
-  absl::Status Start();
+  absl::Status Start(std::function<void()> on_restored);
   void ShutDown();
   View view() const;
   const std::string& id() const { return info_.id().value(); }
@@ -222,6 +222,7 @@ class Agent::Core final : private Registration::Listener,
   Drain drain_;
   Commands commands_;
   Recovery recovery_;
+  std::function<void()> on_restored_;
   std::optional<io::Duration> recovery_time_;
   bool recovering_ = true;
   bool retiring_ = false;
@@ -356,7 +357,8 @@ SecretsOptions Agent::Core::SecretsContext() {
       .executors = [this] { return LiveContainerIds(executors_.workload()); }};
 }
 
-absl::Status Agent::Core::Start() {
+absl::Status Agent::Core::Start(std::function<void()> on_restored) {
+  on_restored_ = std::move(on_restored);
   absl::Status status = ParseOptions();
   if (status.ok()) status = security_.Start();
   security_.guard().AcceptTokens(tokens_);
@@ -507,6 +509,7 @@ void Agent::Core::OnReconnecting() {
   v0_gateway_->Reconnect();
   sandboxes_.Start([this] { return executors_.workload().Containers(); });
   disk_.Start();
+  on_restored_();
 }
 
 void Agent::Core::OnRecovered(Registration::Identity identity) {
@@ -635,7 +638,13 @@ Agent::Agent(io::Environment& environment, AgentOptions options)
 
 Agent::~Agent() = default;
 
-absl::Status Agent::Start() { return core_->Start(); }
+absl::Status Agent::Start() {
+  return Start([] {});
+}
+
+absl::Status Agent::Start(std::function<void()> on_restored) {
+  return core_->Start(std::move(on_restored));
+}
 
 void Agent::ShutDown() { core_->ShutDown(); }
 

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_AGENT_AGENT_H_
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -51,6 +52,9 @@ class Agent {
   // recovery fails later ("Incompatible agent info detected ..."), the process
   // exits with a message.
   absl::Status Start();
+  // Also calls `on_restored` once the agent has accepted the content of
+  // work_dir and taken over its tasks.
+  absl::Status Start(std::function<void()> on_restored);
 
   // Handles SIGUSR1: kills all tasks, unregisters, and exits with code 0.
   void ShutDown();

@@ -85,10 +85,8 @@ void Serve(prod::EventLoop& loop, prod::Environment& environment,
     systemd.Stopping();
     environment.Exit(io::kExitOk, "stopping on a signal; tasks keep running");
   });
-  if (absl::Status started = agent.Start(); !started.ok()) {
-    environment.Exit(io::kExitFailure, started.message());
-  }
-  systemd.Ready();
+  const absl::Status started = agent.Start([&] { systemd.Ready(); });
+  if (!started.ok()) environment.Exit(io::kExitFailure, started.message());
   environment.Run();
 }
 

@@ -130,6 +130,31 @@ class NotifyTest(unittest.TestCase):
         self.assertEqual(self.heard(), "WATCHDOG=1")
         self.assert_stops(agent)
 
+    def test_an_agent_that_refuses_its_new_flags_is_never_ready(self):
+        base = free_base_port(2)
+        flags = ("--master=%s:%d" % (HOST, base),
+                 "--runtime_dir=%s" % (self.folder / "run"),
+                 "--launcher_dir=%s" % (RUNFILES / "prod"))
+        for program, port, work, own in (
+                ("mesos-master", base, "master", ()),
+                ("mesos-agent", base + 1, "work", flags)):
+            process = subprocess.Popen(
+                [RUNFILES / "prod" / program, "--ip=" + HOST,
+                 "--port=%d" % port, "--hostname=" + HOST,
+                 "--work_dir=%s" % (self.folder / work), *own],
+                stderr=subprocess.DEVNULL)
+            self.addCleanup(process.wait)
+            self.addCleanup(process.kill)
+        await_true("the agent has registered",
+                   (self.folder / "work/meta/slaves/latest").exists)
+        process.terminate()
+        process.wait(30)
+
+        changed = self.start("mesos-agent", *flags, "--resources=cpus:0.5")
+        self.assertEqual(changed.wait(30), 1)
+        self.socket.setblocking(False)
+        self.assertRaises(BlockingIOError, self.heard)
+
 
 class ExitTest(unittest.TestCase):
     """How a leader ends that has lost its leadership."""
