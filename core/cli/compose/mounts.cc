@@ -254,9 +254,35 @@ class MountTranslator {
     AddNamed(mount, name);
   }
 
+  // Leaving such a file out could start the service with other settings.
+  void RefuseImplicitSecrets(const Field& mount) const {
+    const Project& project = context_.project;
+    const std::string directory = mount["source"].Text();
+    std::set<std::string> paths = {AbsolutePath(directory, ".env"),
+                                   AbsolutePath(project.directory, ".env")};
+    for (const auto& [name, secret] : project.root["secrets"].members)
+      paths.insert(AbsolutePath("/", secret["file"].text));
+    for (const auto& [target, other] : by_target_)
+      paths.erase(other.node()["source"].text);
+    for (const std::string& path : paths) {
+      if (!IsWithin(path, directory) ||
+          context_.files.KindOf(path) != Files::Kind::kFile)
+        continue;
+      const std::string shown = RelativePath(project.directory, path);
+      mount.Refuse(absl::StrCat(
+          "would upload ", shown,
+          " unencrypted, for all who can read the app; move that file, mount "
+          "less, or allow it with the further mount './",
+          shown, ":",
+          AbsolutePath(mount["target"].Text(), RelativePath(directory, path)),
+          ":ro'"));
+    }
+  }
+
   // Writing fails, rather than succeed and be lost. The exception is a
   // directory in which mount points must be made.
   void AddUpload(const Field& mount, const std::string& shown) {
+    RefuseImplicitSecrets(mount);
     const std::string target = mount["target"].Text();
     const auto next = by_target_.lower_bound(target + "/");
     const bool is_copy = !read_only_ && next != by_target_.end() &&

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/definitions/app_files.h"
 #include "core/cli/setup/encoding.h"
+#include "core/cli/table.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {
@@ -94,6 +95,18 @@ fs::path PathOfSource(const cli::Definition& definition,
   return fs::path(definition.file).parent_path() / source;
 }
 
+void WarnOfEnvFiles(Session& session, const fs::path& source,
+                    const volumes::Archive& archive) {
+  for (const auto& [name, entry] : archive) {
+    if (fs::path(name).filename() != ".env") continue;
+    session.Progress(absl::StrCat(
+        "warning: ",
+        cli::Printable((source / name).lexically_normal().string()),
+        " is uploaded unencrypted, for all who can read the app; keep "
+        "passwords in secrets"));
+  }
+}
+
 // Ends in a slash. Empty if the path does not exist.
 std::string RealPrefix(const fs::path& path) {
   std::error_code error;
@@ -109,7 +122,10 @@ std::shared_ptr<const std::map<std::string, std::string>> PackLocalFiles(
     const absl::Status packed = cli::PackFiles(
         definition,
         [&](const std::string& source) {
-          return SourceReader().Read(PathOfSource(definition, source));
+          const fs::path path = PathOfSource(definition, source);
+          absl::StatusOr<volumes::Archive> archive = SourceReader().Read(path);
+          if (archive.ok()) WarnOfEnvFiles(session, path, *archive);
+          return archive;
         },
         *uploads);
     if (!packed.ok())
