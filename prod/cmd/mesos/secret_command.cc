@@ -2,20 +2,24 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/cli/table.h"
 #include "core/client/credentials.h"
+#include "prod/cmd/mesos/secret_users.h"
 #include "prod/runtime/posix.h"
 #include "prod/security/secret_files.h"
 
@@ -25,7 +29,7 @@ namespace {
 constexpr char kSecretUsage[] =
     R"(usage: mesos secret set [--file=PATH] SCOPE/SECRET
        mesos secret list [SCOPE]
-       mesos secret delete SCOPE/SECRET
+       mesos secret delete [--force] SCOPE/SECRET
        mesos secret rekey
 
 The masters keep secrets encrypted, and give shop/password only to tasks in the
@@ -39,6 +43,9 @@ rekey encrypts all secrets with the first key of the masters' --secrets_key.
 
 flags of set
   --file=PATH  reads the value from this file
+
+flags of delete
+  --force      deletes a secret although an app, a pod or a job names it
 )";
 
 // Reads at most one byte more than a secret may have.
@@ -99,6 +106,20 @@ void ListSecrets(Session& session, absl::string_view scope) {
                table.Lines());
 }
 
+// No command can bring a value back, and its absence shows only at a launch.
+void FailIfSecretIsUsed(Session& session, const std::string& name) {
+  const auto all = session.Check(
+      session.AskMaster<client::SecretList>({.target = "/secrets"}));
+  // The master refuses that deletion, and knows the cause.
+  if (std::ranges::count(all.secrets, name, &client::Secret::name) == 0) return;
+  const std::set<std::string> users = FindUsersOfSecret(session, name);
+  if (users.empty()) return;
+  session.Fail(absl::StrCat(name, " is used by ",
+                            cli::Printable(absl::StrJoin(users, ", ")),
+                            ", whose next start would fail; remove it from "
+                            "there first, or add --force"));
+}
+
 // Each step is short, and may be repeated at another leader.
 void Rekey(Session& session) {
   constexpr io::Duration kPatience = std::chrono::minutes(1);
@@ -136,10 +157,14 @@ void Rekey(Session& session) {
 void RunSecretCommand(Session& session) {
   std::optional<std::string> path;
   session.AddFlag(&path, "file");
+  bool force = false;
+  session.AddFlag(&force, "force");
   // Parse would quote a word too many, which may be a value.
   const std::vector<std::string> words =
       session.Parse({kSecretUsage, 1, SIZE_MAX});
   const std::string& verb = words[0];
+  if (force && verb != "delete")
+    session.FailUsage("only 'secret delete' takes --force");
   if (verb == "set" && words.size() > 2) {
     session.FailUsage(
         "other users can see a command line, so give the value on standard "
@@ -154,6 +179,7 @@ void RunSecretCommand(Session& session) {
   }
   if (verb == "delete" && words.size() == 2) {
     const std::string name = CheckedName(session, words[1]);
+    if (!force) FailIfSecretIsUsed(session, name);
     return session.Show(
         session.Check(session.MasterJson(
             {.method = "DELETE", .target = "/secrets/" + name})),

@@ -3,7 +3,7 @@ import base64
 import json
 import signal
 
-from prod.e2e.harness.harness import await_true
+from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.security.secured_cluster import (
     GUEST, SecuredClusterTest, edit_json)
 
@@ -137,7 +137,9 @@ class SecretsTest(SecuredClusterTest):
         name = json.loads(app)["app"]["secrets"]["secret0"]["source"]
         self.assertNotIn(VALUE, app)
         self.assertEqual(self.mesos(*deploy, KEY=VALUE), "nothing to change\n")
-        self.mesos("secret", "delete", name)
+        self.assertIn("is used by /blog/web,",
+                      self.mesos("secret", "delete", name, status=1))
+        self.mesos("secret", "delete", name, "--force")
 
     def start_app(self, name):
         self.marathon("/v2/apps", "POST", {
@@ -216,6 +218,21 @@ class SecretsTest(SecuredClusterTest):
         self.cluster.start_master(index)
         self.cluster.await_leader()
 
+    def check_that_a_used_secret_stays(self):
+        delete = ("secret", "delete", "shop/db")
+        users = "is used by /shop/pod, /shop/web, job:shop-report,"
+        self.assertIn(users, self.mesos(*delete, status=1))
+        # The new versions find no room, so the old instances stay.
+        self.marathon("/v2/apps/shop/web?force=true&partialUpdate=false", "PUT",
+                      {"cmd": "true", "cpus": 1000})
+        self.marathon("/v2/pods/shop/pod?force=true", "PUT", {
+            "id": "/shop/pod", "containers": [{
+                "name": "in-pod", "resources": {"cpus": 1000, "mem": 32},
+                "exec": {"command": {"shell": "true"}}}]})
+        self.assertIn(users, self.mesos(*delete, status=1))
+        self.assertIn("cannot tell whether", self.mesos(
+            *delete, f"--chronos=127.0.0.1:{free_base_port(1)}", status=1))
+
     def test_secrets(self):
         self.check_commands()
         self.rotate_key()
@@ -268,6 +285,7 @@ class SecretsTest(SecuredClusterTest):
                              self.call(port, self.admin, "GET_STATE").body)
         self.assertLessEqual({"backup", "audit.log"},
                              self.assert_nowhere(VALUE, "shop/db"))
+        self.check_that_a_used_secret_stays()
 
 
 class PersistentRuntimeDirectoryTest(SecuredClusterTest):
