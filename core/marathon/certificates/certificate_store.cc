@@ -71,7 +71,7 @@ absl::Status CertificateStore::Load() {
   return absl::DataLossError(
       "the leading Marathon's --certificates_key does not decrypt the stored "
       "certificates; give all instances the same file, or if it is lost, run "
-      "'mesos https enable' to order new ones");
+      "'mesos https enable --discard_unreadable' to order new ones");
 }
 
 void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {

@@ -66,12 +66,11 @@ Issuer::Issuer(io::Environment& environment, store::Store& store,
   Tick();
 }
 
-absl::Status Issuer::Configure(AcmeSettings settings) {
+absl::Status Issuer::Configure(AcmeSettings settings, bool discard_unreadable) {
   // Only the first call loads: later the store may lag behind the memory.
   if (digest_.empty()) {
     absl::Status status = stored_.Load();
-    const bool starts_anew =
-        absl::IsDataLoss(status) && !settings.server.empty();
+    const bool starts_anew = absl::IsDataLoss(status) && discard_unreadable;
     if (!status.ok() && !starts_anew) {
       return absl::FailedPreconditionError(status.message());
     }

@@ -36,8 +36,9 @@ class Issuer {
          AcmeBackend backend);
 
   // Replaces the settings, which are valid, and retries every failed name.
-  // FailedPrecondition if the store's key is missing.
-  absl::Status Configure(AcmeSettings settings);
+  // FailedPrecondition if the store's key is missing, or does not decrypt all
+  // that is stored and `discard_unreadable` is false.
+  absl::Status Configure(AcmeSettings settings, bool discard_unreadable);
 
   const CertificateStore& stored() const { return stored_; }
   // Why nothing is ordered. Empty if that is not so.

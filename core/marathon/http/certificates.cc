@@ -69,7 +69,8 @@ http::Response NoAcmeClient() {
 
 http::Response ConfigureAcme(const Call& call, AcmeSettings settings) {
   if (call.issuer == nullptr) return NoAcmeClient();
-  const absl::Status status = call.issuer->Configure(std::move(settings));
+  const absl::Status status = call.issuer->Configure(
+      std::move(settings), call.query.Flag("discardUnreadable"));
   return status.ok() ? ListCertificates(call)
                      : MessageResponse(409, status.message());
 }

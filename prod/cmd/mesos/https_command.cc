@@ -32,10 +32,13 @@ flags of enable
   --server_ca=FILE      the authority of a private server's own certificate
   --check_address=HOST  a load balancer's host[:port], at which Marathon tests
                         challenges if it cannot reach the public addresses
+  --discard_unreadable  deletes the account and the certificates that Marathon's
+                        --certificates_key does not decrypt, if the key is lost
 )";
 
 struct AcmeFlags {
   std::optional<std::string> server, email, server_ca, check_address;
+  bool discard_unreadable = false;
 };
 
 std::string AcmeSettingsJson(Session& session, const AcmeFlags& flags) {
@@ -88,13 +91,15 @@ void RunHttpsCommand(Session& session) {
   session.AddFlag(&flags.email, "email");
   session.AddFlag(&flags.server_ca, "server_ca");
   session.AddFlag(&flags.check_address, "check_address");
+  session.AddFlag(&flags.discard_unreadable, "discard_unreadable");
   const std::vector<std::string> words = session.Parse({kHttpsUsage, 0, 1});
   http::Request request{.method = "DELETE", .target = "/v2/quorate/acme"};
   if (!words.empty() && words[0] == "enable") {
     request.method = "PUT";
+    if (flags.discard_unreadable) request.target += "?discardUnreadable=true";
     request.body = AcmeSettingsJson(session, flags);
   } else if (flags.server || flags.email || flags.server_ca ||
-             flags.check_address) {
+             flags.check_address || flags.discard_unreadable) {
     session.FailUsage("only 'https enable' takes these flags");
   } else if (words.empty()) {
     return ListPublicCertificates(session);

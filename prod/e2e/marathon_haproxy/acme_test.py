@@ -144,12 +144,20 @@ class AcmeTest(unittest.TestCase):
         key.write_text("ab" * 32 + "\n")
         self.cluster.up()
         self.await_why("does not decrypt")
+        self.assertIn("--discard_unreadable", self.enable(status=1))
         self.assertEqual(self.await_served(self.second), certificate)
         key.write_text(key.read_text() + old_key)
         self.mesos("https", "disable")
         self.await_why("is not renewed: the cluster has no ACME server")
         self.assertEqual(self.await_served(self.start_bridge("third")),
                          certificate)
+
+        self.stop_marathon()
+        key.write_text("cd" * 32 + "\n")
+        self.cluster.up()
+        self.await_why("does not decrypt")
+        self.enable(discard_unreadable="true")
+        self.await_served(self.first, other_than=certificate)
 
     def test_a_failed_renewal_keeps_the_old_certificate(self):
         self.start_pebble(lifetime_seconds=12)
