@@ -180,7 +180,8 @@ absl::Status SecretsStep::ReadAll(io::Disk& disk,
   return status;
 }
 
-// Command checks and `mesos exec` inherit the variables of their task.
+// Command checks and `mesos exec` inherit the variables of their task, and the
+// pull before an upgrade uses its registry login.
 void SecretsStep::Recover(const std::vector<Launch*>& live, Done done) {
   struct Item {
     Launch* launch;
@@ -213,7 +214,9 @@ void SecretsStep::Recover(const std::vector<Launch*>& live, Done done) {
       [this, items, held, done = std::move(done)](const absl::Status& status) {
         held_ = std::move(*held);
         for (const Item& item : *items) {
-          if (item.work != nullptr) item.work->SetVariables(item.launch->spec);
+          if (item.work == nullptr) continue;
+          item.work->SetVariables(item.launch->spec);
+          item.launch->config.container = std::move(item.work->container);
         }
         done(status);
       });

@@ -68,13 +68,21 @@ bool MayHaveRegistryLogin(const RunSpec& spec) {
          });
 }
 
+// No login would have helped. The first two phrases are the agent's advice.
+bool RegistryIsUnusable(const std::string& error) {
+  return absl::StrContains(error, "cannot reach the registry") ||
+         absl::StrContains(error, "has no trusted certificate") ||
+         absl::StrContains(error, "unexpected HTTP status: 5");
+}
+
 // The pull has used the agent and the credentials of the old instance, which a
 // new one need not have.
 bool LaunchWouldFailToo(const RunSpec& spec, const RunSpec& old,
                         const std::string& error) {
   return absl::StrContains(error, "manifest unknown") ||
-         (spec.constraints == old.constraints && !MayHaveRegistryLogin(spec) &&
-          !MayHaveRegistryLogin(old));
+         (spec.constraints == old.constraints &&
+          (RegistryIsUnusable(error) ||
+           (!MayHaveRegistryLogin(spec) && !MayHaveRegistryLogin(old))));
 }
 
 bool IsOldAndWorking(const Instance& instance, const RunSpec& spec) {

@@ -1,15 +1,18 @@
 """Uploaded files and the image's HEALTHCHECK, in images on real agents."""
 
+import base64
 import json
 import os
 import pathlib
+import signal
 import tempfile
 import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
-from prod.e2e.images.registry import Registry, busybox_layer
+from prod.e2e.images.registry import PASSWORD, USER, Registry, busybox_layer
 from prod.e2e.images.single_agent import isolate
 from prod.e2e.marathon.fixture import ERROR, FAILED, MarathonTest, sleeper
+from prod.local.cluster import get_json
 
 SECRETS = pathlib.Path(tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
 
@@ -134,6 +137,46 @@ class FilesTest(MarathonTest):
                     container={"docker": {"image": self.image + ":typo"}})
         self.assertIn("has no such image", self.deploy_project(status=FAILED))
         self.assertEqual(self.task_ids("web"), tasks)
+
+    def restart_agents(self):
+        for index, agent in enumerate(self.cluster.agents):
+            agent.signal(signal.SIGKILL)
+            await_true("the agent ends", lambda: not agent.running())
+            self.cluster.start_agent(index)
+        await_true("the agents are back", lambda: all(
+            each["active"] and "reregistered_time" in each
+            for each in get_json(self.cluster.layout.master_port(0),
+                                 "/slaves")["slaves"]))
+
+    def test_a_failed_pull_from_a_private_registry_stops_no_instance(self):
+        registry = Registry(self.cluster.folder / "private", private=True)
+        self.addCleanup(registry.stop)
+        image = registry.push("db", [busybox_layer()])
+        login = base64.b64encode((USER + ":" + PASSWORD).encode()).decode()
+        (SECRETS / "login").write_text(
+            json.dumps({"auths": {registry.address: {"auth": login}}}))
+
+        def release(name, **options):
+            self.define(
+                upgradeStrategy={"minimumHealthCapacity": 0,
+                                 "maximumOverCapacity": 0},
+                secrets={"login": {"source": "login"}},
+                container={"type": "MESOS", "docker": {
+                    "image": name, "pullConfig": {"secret": "login"}}})
+            return self.deploy_project(**options)
+
+        def assert_harmless(error):
+            tasks = self.task_ids("web")
+            self.assertIn(error, release(image + ":typo", status=FAILED))
+            self.assertEqual(self.task_ids("web"), tasks)
+        release(image)
+        assert_harmless("has no such image")
+        self.restart_agents()
+        with self.subTest("after a restart of the agent"):
+            assert_harmless("has no such image")
+        release(registry.push("db:2", [busybox_layer()]))
+        registry.stop()
+        assert_harmless("cannot reach the registry")
 
     def test_what_cannot_be_uploaded_is_refused(self):
         self.write("large", "x" * (8 * 2**20 + 1))
