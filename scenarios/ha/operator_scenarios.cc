@@ -206,6 +206,36 @@ SCENARIO(Quota, SurvivesAFailover) {
   EXPECT_SOON(c.framework().Waiting() == 0, 30s);
 }
 
+// A role has used up its limit on an agent that the new leader has not seen. It
+// gets no more, and a role without a quota does not wait for that agent.
+SCENARIO(Quota, OnlyItsOwnRoleWaitsForMissingAgents) {
+  sim::ClusterOptions options = AnyElection(world);
+  options.agents = options.frameworks = 2;
+  options.roles = {"eng", "ops"};
+  Cluster c(world, options);
+  c.AwaitRegistered(60s);
+  const auto set = c.console().SetQuota("eng", {.limit = 0.1});
+  REQUIRE_SOON(set->status == 200, 30s);
+  sim::FrameworkNode& limited = c.framework();
+  sim::AgentNode& missing = *c.agents()[0];
+  sim::AgentNode& other = *c.agents()[1];
+  other.Kill();
+  world.RunFor(5s);
+  limited.Launch("first", "sleep 900");
+  c.AwaitTask("first", "TASK_RUNNING", 60s);
+  other.Restart();
+  c.AwaitRegistered(60s);
+  MasterNode& old = c.AwaitLeader(60s);
+  c.Cut({missing}, c.Others(missing));
+  old.Kill();
+  c.AwaitLeaderOtherThan(old, 60s);
+  limited.Launch("second", "sleep 900");
+  c.frameworks()[1]->Launch("free", "sleep 1");
+  c.AwaitTask("free", "TASK_FINISHED", 120s);
+  world.RunFor(30s);
+  EXPECT_NOW(limited.Waiting() == 1);
+}
+
 // A framework can reach only a follower. With --proxy_to_leader, its calls and
 // its event stream pass through that follower. The stream ends when the leader
 // dies and the next one comes from the new leader; the task is not disturbed.

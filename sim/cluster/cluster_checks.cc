@@ -261,6 +261,8 @@ void ClusterChecks::CheckSharing(WatchedMaster& watched) {
   }
   if (!is_due) return;
   seen.next_sample = world_.now() + kSampleInterval;
+  // Roles with a quota wait for the agents on which they may have tasks.
+  if (!master.cluster().recovered_agents().empty()) return;
   quota_.Sample(node.name(), sharing);
 }
 

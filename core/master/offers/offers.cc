@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/allocator/allocator.h"
+#include "core/allocator/quota_book.h"
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
@@ -149,6 +150,18 @@ void Offers::SetQuota(const std::string& role, const allocator::Quota& quota) {
   Poke();
 }
 
+void Offers::PauseQuotaRoles(bool paused) {
+  pauses_quota_roles_ = paused;
+  Poke();
+}
+
+bool Offers::IsPaused(const std::string& role) const {
+  return pauses_quota_roles_ &&
+         context_.registry->state().quotas().contains(
+             std::string(allocator::TopLevel(role))) &&
+         !Mutated(NamedBug("master.quota_ignores_missing_agents"));
+}
+
 void Offers::Run() {
   const io::Instant start = context_.clock().Now();
   const std::vector<allocator::Demand> demands = Demands();
@@ -215,7 +228,8 @@ std::vector<allocator::Demand> Offers::Demands() const {
       continue;
     }
     for (std::string& role : framework->roles()) {
-      if (framework->suppressed_roles.count(role) > 0) continue;
+      if (framework->suppressed_roles.count(role) > 0 || IsPaused(role))
+        continue;
       demands.push_back(DemandOf(*framework, std::move(role)));
     }
   }

@@ -43,6 +43,12 @@ class Offers {
   void SetWeight(const std::string& role, double weight);
   void SetQuota(const std::string& role, const allocator::Quota& quota);
 
+  // While this is set, roles with a quota and their children get no offers.
+  // Their guarantees are still withheld from the other roles.
+  void PauseQuotaRoles(bool paused);
+  bool pauses_quota_roles() const { return pauses_quota_roles_; }
+  bool IsPaused(const std::string& role) const;
+
   // Ignores unknown offers and the offers of other frameworks. Resources that
   // are declined without a filter would come straight back, so while nothing
   // else happens, their next offer is delayed longer each time, up to the
@@ -121,6 +127,7 @@ class Offers {
   // The value of Cluster::changes when the allocator was last updated.
   uint64_t seen_changes_ = 0;
   bool started_ = false;
+  bool pauses_quota_roles_ = false;
   // Each allocation incurs a pause. This is when all of them will have passed.
   io::Instant rested_;
   Backoff reoffer_backoff_;

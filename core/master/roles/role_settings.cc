@@ -82,15 +82,15 @@ void RoleSettings::Start() {
   inherited_ = context_.cluster.recovered_agents().size();
   recovery_end_ = context_.clock().Now() + kQuotaRecoveryTimeout;
   if (inherited_ > 0) {
-    LOG(WARNING) << "no offers yet: " << quotas.size()
-                 << " roles have quotas, so this new leader waits until "
-                 << kQuotaRecoveryPercent << " % of " << inherited_
-                 << " agents have registered, for "
+    LOG(WARNING) << "this new leader makes no offers to the " << quotas.size()
+                 << " roles with a quota until " << kQuotaRecoveryPercent
+                 << " % of " << inherited_ << " agents have registered, for "
                  << kQuotaRecoveryTimeout / std::chrono::minutes(1)
-                 << " minutes at most; it stops waiting when all quotas are "
-                    "removed";
+                 << " minutes at most; removing a role's quota ends its wait";
   }
+  offers_.PauseQuotaRoles(true);
   AwaitAgents();
+  offers_.Start();
 }
 
 void RoleSettings::AwaitAgents() {
@@ -99,10 +99,11 @@ void RoleSettings::AwaitAgents() {
       context_.clock().Now() >= recovery_end_ ||
       context_.registry->state().quotas().empty()) {
     if (missing > 0) {
-      LOG(INFO) << "offers begin; " << missing << " of " << inherited_
+      LOG(INFO) << "offers to roles with a quota begin; " << missing << " of "
+                << inherited_
                 << " agents have not registered with this new leader";
     }
-    return offers_.Start();
+    return offers_.PauseQuotaRoles(false);
   }
   recovery_timer_ = context_.clock().RunAfter(
       context_.options.allocation_interval, [this] { AwaitAgents(); });

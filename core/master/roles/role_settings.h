@@ -28,9 +28,9 @@ class RoleSettings {
   RoleSettings& operator=(const RoleSettings&) = delete;
 
   // Starts the offers. Call this when the master leads and has recovered its
-  // agents from the registry. If any role has a quota, offers wait until 80% of
-  // those agents are back or kQuotaRecoveryTimeout has passed, because half a
-  // cluster could not honour the guarantees.
+  // agents from the registry. Roles with a quota wait until 80% of those agents
+  // are back or kQuotaRecoveryTimeout has passed, because what they use on the
+  // missing agents is unknown.
   void Start();
 
   // Gets OK once the change is durable, InvalidArgument if it is invalid, and

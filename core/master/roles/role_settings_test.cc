@@ -397,7 +397,9 @@ class QuotaRecoveryTest : public ::testing::Test {
     auto& quota = *operation.mutable_update_quotas()->add_quotas();
     quota.set_role("eng");
     quota.add_limits()->set_resource("cpus");
-    quota.mutable_limits(0)->set_thousandths(1000);
+    quota.mutable_limits(0)->set_thousandths(9000);
+    quota.add_guarantees()->set_resource("cpus");
+    quota.mutable_guarantees(0)->set_thousandths(1000);
     EXPECT_TRUE(!with_quota || state.Apply(operation).ok());
     return state;
   }
@@ -417,6 +419,7 @@ class QuotaRecoveryTest : public ::testing::Test {
 TEST_F(QuotaRecoveryTest, OffersWaitForFourFifthsOfTheAgents) {
   Harness master({}, Registry(5, true));
   TestFramework framework(master);
+  framework.info.set_roles(0, "eng/ci");
   framework.Subscribe();
   std::vector<std::unique_ptr<TestAgent>> agents;
   for (int i = 0; i < 4; ++i) {
@@ -435,6 +438,7 @@ TEST_F(QuotaRecoveryTest, ForTenMinutes) {
   TestAgent agent(master, "10.0.1.0");
   Return(agent, 0);
   TestFramework framework(master);
+  framework.info.set_roles(0, "eng/ci");
   framework.Subscribe();
   for (int i = 0; i < 9; ++i) {
     master.Run(minutes(1));
@@ -450,12 +454,45 @@ TEST_F(QuotaRecoveryTest, UntilTheLastQuotaIsRemoved) {
   TestAgent agent(master, "10.0.1.0");
   Return(agent, 0);
   TestFramework framework(master);
+  framework.info.set_roles(0, "eng/ci");
   framework.Subscribe();
   master.Run(seconds(5));
   EXPECT_TRUE(framework.TakeOffers().empty());
   EXPECT_EQ(master.Send(UpdateQuota(R"([{"role":"eng"}])")).status, 200);
   master.Run(seconds(2));
   EXPECT_EQ(framework.TakeOffers().size(), 1u);
+}
+
+TEST_F(QuotaRecoveryTest, UntilTheLostAgentsAreMarkedGone) {
+  Harness master({}, Registry(2, true));
+  TestAgent agent(master, "10.0.1.0");
+  Return(agent, 0);
+  TestFramework framework(master);
+  framework.info.set_roles(0, "eng");
+  framework.Subscribe();
+  master.Run(seconds(5));
+  EXPECT_TRUE(framework.TakeOffers().empty());
+  http::Request gone = UpdateQuota("[]");
+  gone.body = R"({"type":"MARK_AGENT_GONE",
+                  "mark_agent_gone":{"agent_id":{"value":"S1"}}})";
+  EXPECT_EQ(master.Send(gone).status, 200);
+  master.Run(seconds(2));
+  EXPECT_EQ(framework.TakeOffers().size(), 1u);
+}
+
+TEST_F(QuotaRecoveryTest, OtherRolesGetAllButTheGuaranteesAtOnce) {
+  Harness master({}, Registry(5, true));
+  TestAgent first(master, "10.0.1.0");
+  TestAgent second(master, "10.0.1.1");
+  Return(first, 0);
+  Return(second, 1);
+  TestFramework framework(master);
+  framework.Subscribe();
+  master.Run(seconds(1));
+  double cpus = 0;
+  for (const mesos::v1::Offer& offer : framework.TakeOffers())
+    cpus += Resources::FromProto(offer.resources())->Scalar("cpus");
+  EXPECT_EQ(cpus, 1);
 }
 
 TEST_F(QuotaRecoveryTest, WithoutQuotasOffersDoNotWait) {

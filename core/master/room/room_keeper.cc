@@ -263,7 +263,7 @@ void RoomKeeper::Tick() {
       !context_.cluster.recovered_agents().empty() &&
       context_.clock().WallNow() <
           *context_.elected_time + std::chrono::seconds(30);
-  if (offers_.started() && !awaits_agents) {
+  if (offers_.started() && !offers_.pauses_quota_roles() && !awaits_agents) {
     const QuotaRoom quotas(context_, offers_);
     std::vector<Waiter*> due = line_;
     std::ranges::stable_sort(due, {}, &Waiter::next_survey);

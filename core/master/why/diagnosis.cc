@@ -127,7 +127,8 @@ std::vector<Finding> Diagnose(Context& context, Offers& offers,
   if (framework.suppressed_roles.count(role) > 0) {
     return only(Obstacle::kSuppressed);
   }
-  if (!offers.started()) return only(Obstacle::kRecovering);
+  if (!offers.started() || offers.IsPaused(role))
+    return only(Obstacle::kRecovering);
   std::vector<Finding> findings =
       Survey(context.cluster, offers, offers.DemandOf(framework, role)).Run();
   if (findings.empty()) return only(Obstacle::kNoAgents);

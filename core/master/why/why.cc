@@ -34,8 +34,9 @@ constexpr struct Wording {
      "The framework has suppressed offers for this role, usually because it "
      "has nothing to launch. It must send REVIVE."},
     {Obstacle::kRecovering, "recovering",
-     "Quotas are set, so this new leader makes no offers until 80% of its "
-     "agents have registered, or for 10 minutes."},
+     "The role has a quota, so this new leader makes it no offers until 80% of "
+     "the agents have registered, or for 10 minutes. Marking lost agents as "
+     "gone ends the wait sooner."},
     {Obstacle::kNoAgents, "no_agents", "No agent is registered."},
     {Obstacle::kOffered, "offered",
      "The framework holds an offer and has not accepted or declined it."},
