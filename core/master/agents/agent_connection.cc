@@ -1,6 +1,7 @@
 #include "core/master/agents/agent_connection.h"
 
 #include <glog/logging.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include "absl/hash/hash.h"
 #include "core/api/media.h"
@@ -85,8 +86,9 @@ void AgentConnection::OnMessage(absl::string_view payload) {
   const absl::Status fits = CheckDecodedSize(
       payload, *wire::AgentMessage::descriptor(), kMaxDecodedPeerBytes);
   if (!fits.ok()) return Break(fits);
-  wire::AgentMessage message;
-  if (!message.ParseFromArray(payload.data(), payload.size())) {
+  wire::AgentMessage message = handler_.BlankFor(payload);
+  google::protobuf::io::ArrayInputStream input(payload.data(), payload.size());
+  if (!message.MergeFromBoundedZeroCopyStream(&input, payload.size())) {
     return Break(absl::InvalidArgumentError("not a message of an agent"));
   }
   handler_.OnMessage(*this, std::move(message));

@@ -30,6 +30,10 @@ class AgentConnection final : public AgentPeer, public wire::Link::Listener {
     virtual ~Handler() = default;
     virtual void OnMessage(AgentConnection& connection,
                            wire::AgentMessage message) = 0;
+    // Returns the message into which `payload` is merged for OnMessage.
+    virtual wire::AgentMessage BlankFor(absl::string_view /*payload*/) {
+      return {};
+    }
     // The agent has repeated, byte for byte, the reregistration that was last
     // completed on this link. Returns false if the message must be parsed and
     // passed to OnMessage after all.

@@ -15,7 +15,7 @@ AgentRecovery::AgentRecovery(Context& context, AgentHealth& health)
 void AgentRecovery::Start() {
   for (const auto& [id, agent] : context_.registry->state().admitted()) {
     Add(agent, {});
-    expected_.insert(id);
+    expected_.insert(expected_.end(), id);
   }
   inherited_ = expected_.size();
   timer_ = context_.clock().RunAfter(context_.options.agent_reregister_timeout,
@@ -39,8 +39,11 @@ void AgentRecovery::AwaitReregistration(
 void AgentRecovery::Add(const registry::Registry::Agent& entry,
                         io::Timer timer) {
   const std::string& id = entry.info().id().value();
-  RecoveredAgent& recovered = context_.cluster.recovered_agents()[id];
-  recovered_at_.erase({recovered.address, id});
+  auto& all = context_.cluster.recovered_agents();
+  const size_t before = all.size();
+  // A new leader adds its agents in order, before its first write.
+  RecoveredAgent& recovered = all.try_emplace(all.end(), id)->second;
+  if (all.size() == before) recovered_at_.erase({recovered.address, id});
   recovered = {entry.info(), entry.address(), std::move(timer)};
   recovered_at_.emplace(recovered.address, id);
   context_.cluster.Notify(&ClusterObserver::OnRecoveredAgentChanged, id);

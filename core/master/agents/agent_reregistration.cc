@@ -20,6 +20,12 @@ namespace {
 // An agent that is not answered repeats its request at least once a minute.
 constexpr io::Duration kRefusalLifetime = std::chrono::minutes(3);
 
+// The first byte of a serialized request.
+constexpr char kReregisterTag =
+    wire::AgentMessage::kReregisterAgentFieldNumber << 3 | 2;
+// A reused message retains memory in proportion to the bytes parsed into it.
+constexpr size_t kMaxReusedBytes = 1 << 20;
+
 }  // namespace
 
 AgentReregistration::AgentReregistration(Context& context, Offers& offers,
@@ -71,6 +77,26 @@ void AgentReregistration::OnReregister(AgentConnection& connection,
   health_.CancelUnreachable(id);
   recovery_.StopExpecting(id);
   Write(id);
+}
+
+wire::AgentMessage AgentReregistration::BlankFor(absl::string_view payload) {
+  wire::AgentMessage blank;
+  if (payload.empty() || payload.front() != kReregisterTag) return blank;
+  reused_bytes_ += payload.size();
+  blank.Swap(&spare_);
+  return blank;
+}
+
+void AgentReregistration::Recycle(wire::AgentMessage request) {
+  spare_.Clear();
+  if (reused_bytes_ > kMaxReusedBytes ||
+      context_.cluster.recovered_agents().empty()) {
+    reused_bytes_ = 0;
+    return;
+  }
+  // Clearing the outer message would free this part.
+  spare_.set_allocated_reregister_agent(request.release_reregister_agent());
+  spare_.mutable_reregister_agent()->Clear();
 }
 
 // Returns false if the agent has used a newer link. The request is then a late
@@ -223,7 +249,7 @@ void AgentReregistration::OnWritten(const std::string& id, const Entry& written,
 }
 
 void AgentReregistration::OnReadmitted(const std::string& id) {
-  const RegistrationRequest request = std::move(pending_.extract(id).mapped());
+  RegistrationRequest request = std::move(pending_.extract(id).mapped());
   const wire::ReregisterAgent& message = request.message.reregister_agent();
   AgentConnection* connection = links_.Find(request.connection);
   // The checks are repeated, because the state may have changed meanwhile.
@@ -246,6 +272,7 @@ void AgentReregistration::OnReadmitted(const std::string& id) {
   Readmit(*agent, message, is_first);
   if (is_new) health_.Ping(id);
   connection->set_completed(request.fingerprint);
+  Recycle(std::move(request.message));
 }
 
 void AgentReregistration::Refresh(Agent& agent,

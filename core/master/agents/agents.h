@@ -84,6 +84,9 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
   // AgentConnection::Handler.
   void OnMessage(AgentConnection& connection,
                  wire::AgentMessage message) override;
+  wire::AgentMessage BlankFor(absl::string_view payload) override {
+    return reregistration_.BlankFor(payload);
+  }
   bool OnRepeatedReregistration(AgentConnection& connection) override;
   void OnClosed(AgentConnection& connection,
                 const absl::Status& reason) override;

@@ -195,8 +195,8 @@ absl::Status CheckReportedReservations(Context& context,
   }
   const wire::ReregisterAgent& message = request.reregister_agent();
   RETURN_IF_ERROR(CheckReported(context, connection, message, claimed_id));
-  if (IsInRegistry(context.registry->state(), claimed_id) ||
-      !LimitsApply(context, connection.principal())) {
+  if (!LimitsApply(context, connection.principal()) ||
+      IsInRegistry(context.registry->state(), claimed_id)) {
     return absl::OkStatus();
   }
   const ReservationLimit* limit = CurrentLimit(context, claimed_id);
