@@ -354,8 +354,9 @@ class Runc final : public io::ContainerRuntime {
     spec->program = arguments.front();
     spec->arguments = std::move(arguments);
     // The runtime is root and must not see the task's variables, LD_PRELOAD for
-    // one.
-    spec->environment = {{"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}};
+    // one. runc works in sequence, so further threads only slow its start.
+    spec->environment = {{"GOMAXPROCS", "1"},
+                         {"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}};
     isolation->runtime = true;
     isolation->enter_parent = false;
   }

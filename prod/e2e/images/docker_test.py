@@ -318,7 +318,7 @@ class Defaults(unittest.TestCase):
             ["HOSTNAME=" + socket.gethostname(), "web", str(files)],
             AGENT.output(
                 program(
-                    "test -e /.dockerenv && "
+                    "test -e /.dockerenv && test -z $GOMAXPROCS && "
                     "tr '\\0' '\\n' < /proc/1/environ | grep ^HOSTNAME= && "
                     "echo $MESOS_CONTAINER_NAME $(ulimit -n)"
                 ),
