@@ -53,7 +53,9 @@ Leader::Leader(const Process& process, store::Store& store)
 
 absl::Status Leader::Start() {
   RETURN_IF_ERROR(engine_.Recover(store_.state()));
-  history_.Load(store_.state());
+  history_.Load(store_.state(), [this](const std::string& name) {
+    return process_.shell.CallerOf({}).PartyOf(name).name;
+  });
   LOG(INFO) << "loaded " << engine_.table().jobs().size() << " jobs";
   ArmWakeTimer();
   session_.Start();
@@ -99,10 +101,11 @@ std::optional<framework_host::TaskLocation> Leader::FindTask(
   if (!id.is_run()) return std::nullopt;
   framework_host::TaskLocation location{std::string(id.name),
                                         engine_.table().framework_id()};
-  if (const history::EndedTask* ended =
+  if (const history::Event* end =
           history_.FindTask(history::kJobPrefix + location.owner, task_id)) {
-    location.framework_id = ended->framework_id;
-    location.agent_id = ended->agent_id;
+    location.framework_id = end->task->framework_id;
+    location.agent_id = end->task->agent_id;
+    location.host = end->host;
   }
   const Job* job = engine_.table().Find(location.owner);
   if (job == nullptr) return location;

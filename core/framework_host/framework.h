@@ -52,6 +52,8 @@ struct TaskLocation {
   // below the executor's directory "runs", and is "latest" if it is empty.
   std::string executor_id = {};
   std::string directory = {};
+  // The agent on this host is asked if none is registered as `agent_id`.
+  std::string host = {};
 };
 
 // All that a framework does only while it leads: its scheduler driver, its

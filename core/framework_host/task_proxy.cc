@@ -21,6 +21,22 @@ constexpr size_t kMaxQuotedErrorBytes = 500;
 constexpr char kNotRunning[] = "The task is not running, so it has no usage.";
 constexpr char kNoSamples[] =
     "The agent has no samples of this task from the last hour.";
+constexpr char kNoOutput[] =
+    "The agent has no such output: the task has not started, or its sandbox "
+    "was removed.";
+constexpr char kNoOutputOnHost[] =
+    "The agent that is now registered on the task's host has no such output: "
+    "the sandbox was removed, or is another agent's.";
+
+// `place` is HOST or HOST/AGENT_ID.
+void LocateAt(const std::string& place, const std::string& task_id,
+              TaskLocation& location) {
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(place, absl::MaxSplits('/', 1));
+  location.host = parts.first;
+  if (!parts.second.empty()) location.agent_id = parts.second;
+  if (location.in_task_group) location.directory = "latest/tasks/" + task_id;
+}
 
 // The parameters of /files/read that the caller chooses.
 std::string RangeParameters(const http::Request& request) {
@@ -74,6 +90,8 @@ struct TaskProxy::Exchange {
   std::string executor_id =
       location.executor_id.empty() ? task_id : location.executor_id;
   std::string subdirectory = {};  // Of the executor's sandbox.
+  // The agent is chosen by its host, because it may have a new id.
+  bool by_host = location.agent_id.empty() && !location.host.empty();
   io::Timer deadline = {};
   std::unique_ptr<http::ClientConnection> master = nullptr;
 };
@@ -115,6 +133,18 @@ void TaskProxy::Serve(const Leader& leader, const rights::Caller& caller,
   if (!location) return refuse(404, "This is not the id of a task.");
   const absl::Status allowed = caller.Check(rights::kReadId, location->owner);
   if (!allowed.ok()) return refuse(403, allowed.message());
+  if (const auto host = request.query.find("host");
+      host != request.query.end()) {
+    if (host->second.empty() || host->second.starts_with('/'))
+      return refuse(400, "The host is empty. Write HOST or HOST/AGENT_ID.");
+    // Nobody confirms that such a task was its owner's.
+    if (!caller.MayAll(rights::Right::kRead)) {
+      return refuse(403,
+                    "Naming a host needs the right to read the whole cluster. "
+                    "Ask an administrator.");
+    }
+    LocateAt(host->second, parts[0], *location);
+  }
   if (exchanges_.size() >= kMaxRequests) {
     return refuse(503, "Too many requests wait for agents. Try again later.");
   }
@@ -137,7 +167,8 @@ void TaskProxy::Begin(uint64_t id) {
   exchange.master = std::make_unique<http::ClientConnection>(
       environment_.clock(), environment_.network(), *master_,
       http::ClientOptions{.max_body_bytes = kMaxAgentResponseBytes});
-  if (!exchange.location.agent_id.empty()) return AskAgent(id);
+  if (exchange.by_host || !exchange.location.agent_id.empty())
+    return AskAgent(id);
   Get(id,
       absl::StrCat(
           "/ui/task?id=", PercentEncode(exchange.task_id),
@@ -173,8 +204,10 @@ void TaskProxy::OnTask(uint64_t id, const std::string& body) {
 
 void TaskProxy::AskAgent(uint64_t id) {
   const Exchange& exchange = *exchanges_.at(id);
+  const std::string& agent_id = exchange.location.agent_id;
   const std::string agent =
-      absl::StrCat("?agent_id=", PercentEncode(exchange.location.agent_id));
+      exchange.by_host ? "?host=" + PercentEncode(exchange.location.host)
+                       : "?agent_id=" + PercentEncode(agent_id);
   if (exchange.resource == "usage") {
     return Get(id, "/ui/agent/containers" + agent, kNotRunning,
                &TaskProxy::OnContainers);
@@ -187,15 +220,14 @@ void TaskProxy::AskAgent(uint64_t id) {
   }
   const std::string& directory = exchange.location.directory;
   const std::string path = absl::StrCat(
+      exchange.by_host && !agent_id.empty() ? "/slaves/" + agent_id : "",
       "/frameworks/", exchange.location.framework_id, "/executors/",
       exchange.executor_id, "/runs/", directory.empty() ? "latest" : directory,
       "/", exchange.subdirectory, exchange.resource);
   Get(id,
       absl::StrCat("/ui/agent/files/read", agent, "&path=", PercentEncode(path),
                    exchange.range),
-      "The agent has no such output: the task has not started, or its sandbox "
-      "was removed.",
-      &TaskProxy::Succeed);
+      exchange.by_host ? kNoOutputOnHost : kNoOutput, &TaskProxy::Succeed);
 }
 
 void TaskProxy::OnContainers(uint64_t id, const std::string& body) {
@@ -232,7 +264,14 @@ void TaskProxy::Get(uint64_t id, std::string target,
     }
     const int status = response->status;
     if (status == 200) return (this->*next)(id, response->body);
-    if (status == 404) return Fail(id, 404, if_missing);
+    Exchange& exchange = *exchanges_.at(id);
+    if (status == 410 && !exchange.location.host.empty() &&
+        !std::exchange(exchange.by_host, true)) {
+      return AskAgent(id);
+    }
+    // Clients read 404 as proof that the sandbox was removed.
+    if (status == 404)
+      return Fail(id, exchange.by_host ? 410 : 404, if_missing);
     const std::string cause = response->body.substr(0, kMaxQuotedErrorBytes);
     if (status == 400) return Fail(id, 400, cause);
     Fail(id, 502,

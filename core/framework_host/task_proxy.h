@@ -28,6 +28,8 @@ namespace quorate::framework_host {
 class TaskProxy {
  public:
   // Followed by "TASK_ID/" and "stdout", "stderr", "usage" or "usage-history".
+  // The parameter `host`, as HOST or HOST/AGENT_ID, says where the task has
+  // run.
   static constexpr absl::string_view kPrefix = "/quorate/tasks/";
   static constexpr size_t kMaxRequests = 128;
   static constexpr io::Duration kTimeout = std::chrono::seconds(25);

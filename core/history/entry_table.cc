@@ -2,8 +2,12 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <iterator>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/history/history.pb.h"
 
@@ -67,19 +71,21 @@ Entry Decode(uint64_t id, const Record& record) {
 
 }  // namespace
 
-void EntryTable::Load(const store::State& state) {
+void EntryTable::Load(const store::State& state, TeamOf team_of) {
+  team_of_ = std::move(team_of);
+  Series loaded;
   for (const auto& [key, value] : store::WithPrefix(state, key_prefix_)) {
     uint64_t id = 0;
     Record record;
     if (absl::SimpleAtoi(key.substr(key_prefix_.size()), &id) &&
         record.ParseFromString(value) && record.sequence() >= id &&
-        !by_sequence_.contains(record.sequence())) {
-      Insert(Decode(id, record));
+        loaded.emplace(record.sequence(), Decode(id, record)).second) {
       continue;
     }
     LOG(WARNING) << "dropping the unreadable record " << key;
     unsaved_[id] = nullptr;
   }
+  for (auto& [sequence, entry] : loaded) Insert(std::move(entry));
 }
 
 void EntryTable::Add(Event event, uint64_t sequence, int64_t now_ms,
@@ -98,20 +104,46 @@ void EntryTable::Add(Event event, uint64_t sequence, int64_t now_ms,
   const Series& series = Insert(std::move(entry));
   const Entry& added = series.at(sequence);
   unsaved_[added.id] = &added;
-  while (series.size() > kMaxPerKind) Extract(series.begin()->second);
-  while (bytes_ > max_bytes_) Extract(*by_sequence_.begin()->second);
+  while (surplus_ == Surplus::kDrop && series.size() > kMaxPerKind)
+    Extract(series.begin()->second);
+  while (bytes_ > max_bytes_) Extract(NextToDrop(now_ms));
+}
+
+const Entry& EntryTable::NextToDrop(int64_t now_ms) const {
+  if (Mutated(NamedBug("history.oldest_goes_first")))
+    return *by_sequence_.begin()->second;
+  const auto bytes = [](const auto& each) { return each.second.bytes; };
+  const Share& share = std::ranges::max_element(shares_, {}, bytes)->second;
+  const Entry& oldest = *by_sequence_.at(*share.all.begin());
+  return share.surplus.empty() || now_ms - oldest.last_ms > kStaleMs
+             ? oldest
+             : *by_sequence_.at(*share.surplus.begin());
 }
 
 const EntryTable::Series& EntryTable::Insert(Entry entry) {
+  const std::string& subject = entry.event.subject;
+  if (team_of_ && !subject.starts_with(kHostPrefix))
+    entry.team = team_of_(std::string(absl::StripPrefix(subject, kJobPrefix)));
+  Share& share = shares_[entry.team];
+  share.all.insert(entry.sequence);
+  share.bytes += StoredSize(entry);
   bytes_ += StoredSize(entry);
-  Series& series = subjects_[entry.event.subject][entry.event.kind];
+  Series& series = subjects_[subject][entry.event.kind];
   Entry& place = series[entry.sequence];
   place = std::move(entry);
   by_sequence_[place.sequence] = &place;
+  if (series.size() > kMaxPerKind) {
+    const Entry& passed = std::next(series.rbegin(), kMaxPerKind)->second;
+    shares_[passed.team].surplus.insert(passed.sequence);
+  }
   return series;
 }
 
 Entry EntryTable::Extract(const Entry& entry) {
+  Share& share = shares_[entry.team];
+  share.all.erase(entry.sequence);
+  share.surplus.erase(entry.sequence);
+  share.bytes -= StoredSize(entry);
   bytes_ -= StoredSize(entry);
   by_sequence_.erase(entry.sequence);
   unsaved_[entry.id] = nullptr;

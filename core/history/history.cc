@@ -29,9 +29,9 @@ void Shorten(std::string& message) {
 
 }  // namespace
 
-void History::Load(const store::State& state) {
-  events_.Load(state);
-  tasks_.Load(state);
+void History::Load(const store::State& state, const TeamOf& team_of) {
+  events_.Load(state, team_of);
+  tasks_.Load(state, team_of);
   sequence_ = std::max(events_.last_sequence(), tasks_.last_sequence());
 }
 
@@ -70,15 +70,15 @@ void History::TakeChanges(store::Transaction& transaction) {
   tasks_.TakeChanges(transaction);
 }
 
-const EndedTask* History::FindTask(const std::string& subject,
-                                   const std::string& task_id) const {
+const Event* History::FindTask(const std::string& subject,
+                               const std::string& task_id) const {
   for (const EntryTable* table : {&tasks_, &events_}) {
     const auto kinds = table->subjects().find(subject);
     if (kinds == table->subjects().end()) continue;
     for (const auto& [name, series] : kinds->second) {
       for (const auto& [sequence, entry] : series) {
         const auto& task = entry.event.task;
-        if (task && task->id == task_id) return &*task;
+        if (task && task->id == task_id) return &entry.event;
       }
     }
   }

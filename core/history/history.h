@@ -26,13 +26,13 @@ class History {
   // entry.
   static constexpr int64_t kMaxPauseMs = int64_t{30} * 60 * 1000;
 
-  void Load(const store::State& state);
+  void Load(const store::State& state, const TeamOf& team_of = nullptr);
   void Add(Event event, io::WallTime now);
   void TakeChanges(store::Transaction& transaction);
 
-  // Null if no entry of `subject` has the task.
-  const EndedTask* FindTask(const std::string& subject,
-                            const std::string& task_id) const;
+  // The end of the task, or null if no entry of `subject` has it.
+  const Event* FindTask(const std::string& subject,
+                        const std::string& task_id) const;
 
   const EntryTable& events() const { return events_; }
   // The events that have a task once more, without folding.
@@ -41,8 +41,10 @@ class History {
  private:
   const Entry* FindRepeated(const Event& event, int64_t now_ms) const;
 
-  EntryTable events_{"history:event:", kMaxEventBytes};
-  EntryTable tasks_{"history:task:", kMaxTaskBytes};
+  EntryTable events_{"history:event:", kMaxEventBytes,
+                     EntryTable::Surplus::kDrop};
+  EntryTable tasks_{"history:task:", kMaxTaskBytes,
+                    EntryTable::Surplus::kKeepWhileItFits};
   uint64_t sequence_ = 0;
 };
 

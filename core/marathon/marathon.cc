@@ -66,20 +66,24 @@ class MarathonLeader final : public framework_host::Leader {
       const std::string& task_id) const override {
     const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
     if (!parts) return std::nullopt;
-    if (const history::EndedTask* ended =
+    if (const history::Event* end =
             engine_->recorder().history().FindTask(parts->spec_id, task_id)) {
-      return framework_host::TaskLocation{.owner = parts->spec_id,
-                                          .framework_id = ended->framework_id,
-                                          .agent_id = ended->agent_id,
-                                          .executor_id = ended->executor_id,
-                                          .directory = ended->directory};
+      return framework_host::TaskLocation{
+          .owner = parts->spec_id,
+          .framework_id = end->task->framework_id,
+          .agent_id = end->task->agent_id,
+          .executor_id = end->task->executor_id,
+          .directory = end->task->directory,
+          .host = end->host};
     }
     const State& state = engine_->state();
+    const bool in_pod = !task_id.starts_with(parts->instance_id + "._app.");
     return framework_host::TaskLocation{
         .owner = parts->spec_id,
         .framework_id = state.framework_id,
         .agent_id = AgentOfCommandTask(state, parts->spec_id, task_id),
-        .in_task_group = !task_id.starts_with(parts->instance_id + "._app.")};
+        .in_task_group = in_pod,
+        .executor_id = in_pod ? PodExecutorId(parts->instance_id) : ""};
   }
 
   std::string Isolation() const override { return engine_->Isolation(); }

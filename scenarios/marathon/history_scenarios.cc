@@ -76,6 +76,53 @@ SCENARIO(History, AMemoryKillOutlastsACrashLoopAndEveryRestart) {
   EXPECT_NOW(absl::StrContains(output["data"].AsString(), "last words"));
 }
 
+std::vector<client::PastEvent> EndedTasksOf(MarathonCluster& c,
+                                            const std::string& name) {
+  return EventsOf(c, name + "&tasks=true", "failed");
+}
+
+http::Response OutputOf(MarathonCluster& c, const std::string& task_id,
+                        const std::string& query = "") {
+  return c.Call("GET", absl::StrCat("/quorate/tasks/", task_id,
+                                    "/stdout?offset=0", query));
+}
+
+SCENARIO(History, TheFirstCrashOfALoopIsReadUnderANewAgentId) {
+  MarathonCluster c(world, 1);
+  sim::AgentNode& agent = *c.cluster.agents()[0];
+  agent.ChangeFlags([](auto& flags) { flags.gc_delay = 24h; });
+  RestartEverything(world, c);
+  c.Put("/web",
+        "'cmd': 'printenv MESOS_TASK_ID; exit 7', 'backoffFactor': 1, "
+        "'labels': {'QUORATE_MAX_FAILURES': '70'}");
+  c.Call(
+      "POST", "/v2/pods",
+      "{'id': '/db', 'labels': {'QUORATE_MAX_FAILURES': '3'}, "
+      "'volumes': [{'name': 'data', 'persistent': {'size': 8}}], "
+      "'containers': [{'name': 'main', 'resources': {'cpus': 0.1, 'mem': 32}, "
+      "'volumeMounts': [{'name': 'data', 'mountPath': 'data'}], "
+      "'exec': {'command': {'shell': 'printenv MESOS_TASK_ID; exit 7'}}}]}");
+  world.RunFor(10min);
+  const std::string former = agent.id();
+  REQUIRE_NOW(agent.role() != nullptr);
+  agent.process()->Run([&] { agent.role()->ShutDown(); });
+  c.cluster.AwaitExit(agent, io::kExitOk, 30s);
+  agent.Restart();
+  world.RunFor(30s);
+  RestartEverything(world, c);
+  EXPECT_NOW(agent.id() != former);
+  for (const auto& [name, count] : {std::pair("/web", 70), {"/db", 3}}) {
+    EXPECT_NOW(CountsOf(c, name, "suspended") == Counts{1});
+    const auto ended = EndedTasksOf(c, name);
+    EXPECT_NOW(std::ssize(ended) == count);
+    if (ended.empty()) return;
+    const std::string& first = ended[0].task_id;
+    EXPECT_NOW(absl::StrContains(OutputOf(c, first).body, first + "\\n"));
+    const std::string host = "&host=" + ended[0].hosts.at(0);
+    EXPECT_NOW(OutputOf(c, first, host + "/other").status == 410);
+  }
+}
+
 SCENARIO(History, FailedChecksMovesAndLostHostsAreRecorded) {
   MarathonCluster c(world);
   c.Put("/sick",
@@ -121,6 +168,19 @@ SCENARIO(History, FailedChecksMovesAndLostHostsAreRecorded) {
   EXPECT_NOW(CountsOf(c, "/sick", "deleted") == Counts{1});
   EXPECT_NOW(CountsOf(c, "/si", "deleted").empty());
   EXPECT_NOW(c.Call("GET", "/quorate/history?since=night").status == 400);
+}
+
+SCENARIO(History, AHostThatAnswersAgainIsRecorded) {
+  MarathonCluster c(world, 1);
+  c.Put("/web", "'unreachableStrategy': 'disabled'");
+  world.RunFor(30s);
+  sim::AgentNode& agent = *c.cluster.agents()[0];
+  c.cluster.Cut({agent}, c.cluster.Others(agent));
+  world.RunFor(3min);
+  c.cluster.Heal();
+  world.RunFor(3min);
+  // The app and the host have one line each.
+  EXPECT_NOW(CountsOf(c, "", "returned") == Counts(2, 1));
 }
 
 SCENARIO(History, AnAgentKeepsAnHourOfUsage) {
@@ -183,6 +243,40 @@ SCENARIO(History, TheStoredRecordsAreFoldedAndBounded) {
   for (const auto& [key, value] : stored) bytes += key.size() + value.size();
   EXPECT_NOW(bytes <= History::kMaxEventBytes + History::kMaxTaskBytes);
   EXPECT_NOW(!next.FindTask("/b0", "task") && next.FindTask("/b14999", "task"));
+}
+
+SCENARIO(History, ANoisyTeamOrAppDisplacesOnlyItsOwnEvents) {
+  using history::History;
+  const auto team_of = [](const std::string& id) { return id.substr(0, 3); };
+  io::WallTime now;
+  const auto fail = [&](History& events, const std::string& name, int task) {
+    events.Add({.subject = name,
+                .kind = "failed",
+                .message = std::string(500, 'x'),
+                .task = {{.id = absl::StrCat(task)}}},
+               now);
+  };
+  store::State stored;
+  History first;
+  for (const char* name : {"job:pay", "job:shop"}) {
+    for (int i = 0; i < 2; ++i) fail(first, name, i);
+  }
+  for (int i = 0; i < 3000; ++i) fail(first, "job:shop-loop", i);
+  SaveHistory(first, stored);
+  History next;
+  next.Load(stored, team_of);
+  for (int i = 3000; i < 5000; ++i) fail(next, "job:shop-loop", i);
+  const bool quiet_job_is_kept = next.FindTask("job:shop", "0") != nullptr;
+  EXPECT_NOW(quiet_job_is_kept);
+  EXPECT_NOW(!next.FindTask("job:shop-loop", "1000") &&
+             next.FindTask("job:shop-loop", "2000"));
+  now += 8 * 24h;
+  for (int i = 5000; i < 5010; ++i) fail(next, "job:shop-loop", i);
+  EXPECT_NOW(!next.FindTask("job:shop", "0"));
+  for (int i = 0; i < 12000; ++i) fail(next, absl::StrCat("job:shop", i), 0);
+  EXPECT_NOW(!next.events().subjects().contains("job:shop"));
+  EXPECT_NOW(next.events().subjects().contains("job:pay") &&
+             next.FindTask("job:pay", "0"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 namespace quorate::agent {
 
@@ -32,17 +33,21 @@ void SandboxFiles::Detach(const Executor& executor) {
 void SandboxFiles::ServeForgotten(const std::string& agent_id) {
   files_.SetFallback([this, &agent_id](
                          absl::string_view name) -> std::optional<std::string> {
+    absl::string_view agent = agent_id;
+    if (absl::ConsumePrefix(&name, "/slaves/")) {
+      agent = name.substr(0, name.find('/'));
+      name.remove_prefix(agent.size());
+    }
     const std::vector<absl::string_view> parts =
         absl::StrSplit(name, absl::MaxSplits('/', 6));
     if (parts.size() != 7 || !parts[0].empty() || parts[1] != "frameworks" ||
         parts[3] != "executors" || parts[5] != "runs") {
       return std::nullopt;
     }
-    for (const auto id :
-         {absl::string_view(agent_id), parts[2], parts[4], parts[6]}) {
+    for (const auto id : {agent, parts[2], parts[4], parts[6]}) {
       if (!ValidateId(id).ok()) return std::nullopt;
     }
-    return paths_.Sandbox({agent_id, std::string(parts[2]),
+    return paths_.Sandbox({std::string(agent), std::string(parts[2]),
                            std::string(parts[4]), std::string(parts[6])});
   });
 }

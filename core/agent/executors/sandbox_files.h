@@ -23,7 +23,8 @@ class SandboxFiles {
   // paths keep leading to that run.
   void Detach(const Executor& executor);
   // Serves /frameworks/F/executors/E/runs/R for every sandbox that is still on
-  // disk, also from before a restart. `agent_id` outlives this object.
+  // disk, also from before a restart. With /slaves/ID in front, the path names
+  // a sandbox of an earlier id. `agent_id` outlives this object.
   void ServeForgotten(const std::string& agent_id);
 
  private:

@@ -57,6 +57,7 @@ TEST(ScheduleTest, OutageIsRecordedAndTheLatestRunIsLaunched) {
   e.AdvanceTo("2027-01-05T12");
   const json::Value answer = e.Get("/job/a/runs");
   EXPECT_EQ(answer["missedCount"].AsInt(), 4);
+  EXPECT_EQ(e.outbox.events.at(1).kind, "missed");
   EXPECT_EQ(answer["runs"][1]["count"].AsInt(), 4);
   EXPECT_EQ(answer["runs"][1]["due"].AsString(), "2027-01-01T03:00:00.000Z");
   EXPECT_EQ(answer["runs"][1]["lastDue"].AsString(),
@@ -257,6 +258,7 @@ TEST(RetryTest, ManualFailuresDoNotDisableAJob) {
     if (manual_next) e.Call("PUT", "/job/a");
     if (!manual_next) e.AdvanceBy(kHour);
   }
+  EXPECT_EQ(e.outbox.events.back().kind, "suspended");
   EXPECT_TRUE(e.Get("/job/a")["disabled"].AsBool());
   EXPECT_EQ(e.Launch(), "");
 }

@@ -34,6 +34,8 @@ void TestEngine::CommitAndReload() {
   store_.Commit(engine_->table().TakeChanges(), nullptr);
   store_.CompleteAll();
   const Outbox more = engine_->TakeOutbox();
+  outbox.events.insert(outbox.events.end(), more.events.begin(),
+                       more.events.end());
   outbox.kills.insert(outbox.kills.end(), more.kills.begin(), more.kills.end());
   outbox.notifications.insert(outbox.notifications.end(),
                               more.notifications.begin(),

@@ -71,7 +71,9 @@ LogReader::LogReader(io::Environment& environment, const Relay& relay,
       agent_(clock_, environment.network(), relay.server,
              {.connect_timeout = options_.timeout,
               .response_timeout = options_.timeout}),
-      relay_query_("&agent=" + http::PercentEncode(relay.agent_id)),
+      relay_query_(!relay.host.empty()
+                       ? "&host=" + http::PercentEncode(relay.host)
+                       : "&agent=" + http::PercentEncode(relay.agent_id)),
       last_round_(!options_.follow),
       last_reply_(clock_.Now()) {
   Start("/quorate/tasks/" + http::PercentEncode(relay.task_id));

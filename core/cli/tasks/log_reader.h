@@ -44,6 +44,8 @@ class LogReader {
     io::Endpoint server;
     std::string task_id;
     std::string agent_id;
+    // HOST or HOST/AGENT_ID, for a task that the framework has forgotten.
+    std::string host = {};
   };
   LogReader(io::Environment& environment, const Relay& relay, Options options,
             Callbacks callbacks);

@@ -270,7 +270,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
       std::make_unique<Core>(environment, store, master, std::move(options),
                              std::move(state), std::move(abdicate));
   RETURN_IF_ERROR(core->transfers.Load(store.state()));
-  core->recorder.history().Load(store.state());
+  core->recorder.Load(store.state());
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }

@@ -100,6 +100,13 @@ std::string ContainerPrefix(const Instance& instance, const Task& task) {
 
 }  // namespace
 
+void Recorder::Load(const store::State& state) {
+  history_.Load(state, [this](const std::string& id) {
+    const auto& party_of = context_.options.party_of;
+    return party_of ? party_of(id).name : "";
+  });
+}
+
 void Recorder::Add(history::Event event) {
   event.actor = actor_;
   history_.Add(std::move(event), context_.clock.WallNow());

@@ -25,6 +25,7 @@ class Recorder {
     context.recorder = this;
   }
 
+  void Load(const store::State& state);
   history::History& history() { return history_; }
   // The principal whose request is being handled, or empty.
   void set_actor(std::string actor) { actor_ = std::move(actor); }

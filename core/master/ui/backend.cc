@@ -44,8 +44,21 @@ auth::Ticket::Purpose PurposeOf(absl::string_view path) {
   return path == "/containers" || path == "/metrics" ? kUsage : kLogs;
 }
 
+// Chooses the one that has registered last if the host has several.
+const Agent* AgentOnHost(const Cluster& cluster, const std::string& host) {
+  const Agent* found = nullptr;
+  for (const auto& [id, agent] : cluster.agents()) {
+    if (agent->info.hostname() == host &&
+        (found == nullptr || agent->registered_time > found->registered_time))
+      found = agent.get();
+  }
+  return found;
+}
+
 // An address counts only if an agent is registered at it.
 const Agent* RequestedAgent(Cluster& cluster, const Request& request) {
+  if (request.query.contains("host"))
+    return AgentOnHost(cluster, request.query.at("host"));
   const auto address = io::ParseEndpoint(Parameter(request, "agent"));
   return address.ok() ? cluster.FindAgentAt(*address)
                       : cluster.FindAgent(Parameter(request, "agent_id"));
@@ -139,7 +152,7 @@ class Backend::Core {
     if (agent == nullptr) {
       return responder.Send(Response::Text(
           410,
-          "No agent with this ID is registered, so its files cannot be read. "
+          "No such agent is registered, so its files cannot be read. "
           "If the agent is restarting, try again."));
     }
     if (!proxy_) {

@@ -87,9 +87,14 @@ MergedHistory FetchHistory(Session& session, const std::string& word,
 
 // A misspelt name must not look like a quiet night.
 void FailIfUnknown(Session& session, const std::string& name) {
-  if (name.empty() || name == "/" || name.starts_with(history::kHostPrefix) ||
+  if (name.empty() || name == "/" ||
       FetchHistory(session, name, "&limit=0").omitted > 0) {
     return;
+  }
+  if (name.starts_with(history::kHostPrefix)) {
+    return session.Note(
+        "no event that you may read has ever named this host; check its "
+        "spelling with 'mesos agents'");
   }
   const absl::Status found = FindWorkload(session, name).status();
   if (found.ok()) return;
@@ -145,7 +150,8 @@ void ShowEvents(Session& session) {
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
     Session& session, const std::string& name) {
   MergedHistory all =
-      FetchHistory(session, ExpandServiceName(session, name), "&tasks=true");
+      FetchHistory(session, ExpandServiceName(session, name),
+                   absl::StrCat("&tasks=true&limit=", kMaxEventLines));
   if (!all.error.ok()) return all.error;
   if (all.events.empty()) {
     return absl::NotFoundError(cli::Printable(absl::StrCat(

@@ -40,6 +40,8 @@ there may be several. With --json, each line is an object.
   -f, --follow      goes on, also with instances that start later; for a task,
                     until it has ended
   --previous        the task that has ended last, or the TASK of 'mesos events'
+  --host=HOST       with --previous and the whole id of a task that the history
+                    no longer has: where it ran, as HOST or HOST/AGENT_ID
   --tail=LINES      begins with the last LINES lines of each file
   --container=NAME  only this container of a pod
   --framework=ID    the framework of the tasks, by id or name
@@ -60,6 +62,7 @@ class LogsCommand {
     session.AddFlag(&container_, "container");
     session.AddFlag(&query_.framework, "framework");
     session.AddFlag(&previous_, "previous");
+    session.AddFlag(&host_, "host");
     const std::vector<std::string> words = session.Parse({kLogsUsage, 1, 2});
     query_.task = words[0];
     if (words.size() > 1) ended_task_ = words[1];
@@ -67,9 +70,15 @@ class LogsCommand {
       session.FailUsage("too many arguments; only --previous takes a TASK");
     if (previous_ && (follow_ || !query_.framework.empty()))
       session.FailUsage("--previous takes neither --follow nor --framework");
+    if (!host_.empty() &&
+        (!previous_ || words.size() > 1 || !container_.empty() ||
+         cli::OriginOf(query_.task).owner.empty()))
+      session.FailUsage("write --previous --host=HOST and a task's whole id");
   }
 
   void Run() {
+    if (!host_.empty())
+      return CopyEnded({{.hosts = {host_}, .task_id = query_.task}});
     if (previous_) return CopyEnded(session_.Check(SelectEnded()));
     absl::StatusOr<cli::Selection> current = Select();
     // Only the history has a task that the masters have forgotten.
@@ -166,9 +175,10 @@ class LogsCommand {
         *std::move(ended),
         owner.empty() || !ended_task_.empty() ? ended_task_ : query_.task);
     if (!chosen.empty()) return chosen;
-    return absl::NotFoundError(cli::Printable(
-        absl::StrCat("the history has no such task; 'mesos events --tasks ",
-                     name, "' lists those that have ended")));
+    return absl::NotFoundError(cli::Printable(absl::StrCat(
+        "the history has no such task; 'mesos events --tasks ", name,
+        "' lists those that have ended. For an earlier one, use --previous "
+        "--host=HOST and its whole id")));
   }
 
   void CopyEnded(const std::vector<client::PastEvent>& ended) {
@@ -180,9 +190,11 @@ class LogsCommand {
                    .host = end.hosts.empty() ? "" : end.hosts.back(),
                    .state = mesos::v1::TASK_GONE};
       copy.tail = tail_;
-      session_.Note(cli::Printable(absl::StrCat(
-          "task ", end.task_id, " on ", copy.task.host, " ended at ", end.last,
-          " (", end.kind, "): ", end.message)));
+      if (host_.empty()) {
+        session_.Note(cli::Printable(absl::StrCat(
+            "task ", end.task_id, " on ", copy.task.host, " ended at ",
+            end.last, " (", end.kind, "): ", end.message)));
+      }
       Read(copy);
       while (Reap()) session_.loop().RunOnce();
     }
@@ -243,7 +255,7 @@ class LogsCommand {
                    uses_frameworks_ ? RelayOf(task) : nullptr) {
       copy.reader.emplace(
           session_.EnvironmentOf(*relay),
-          cli::LogReader::Relay{relay->server(), task.id, task.agent_id},
+          cli::LogReader::Relay{relay->server(), task.id, task.agent_id, host_},
           options, callbacks);
     } else {
       copy.result = absl::UnavailableError(
@@ -355,6 +367,7 @@ class LogsCommand {
   std::string ended_task_;  // The word after the name, if any.
   std::optional<uint64_t> tail_;
   std::string container_;
+  std::string host_;
 
   std::string owner_;  // Empty for a single task.
   // The source that has known the name is kept.

@@ -29,6 +29,8 @@ class MovesTest(TransferTest):
         if ROOT:
             os.chown(source / "hard", 1234, 5678)
         output = self.mesos("volume", "move", "db/store")
+        self.assertRegex(self.mesos("events", "/db/store"),
+                         "transferred .* volume move")
         self.await_log("+-+")
         target = self.directory()
         self.assertNotEqual(target.parent, source.parent)

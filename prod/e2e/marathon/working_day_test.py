@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -156,6 +157,32 @@ class WorkingDayTest(unittest.TestCase):
         for words in task, "--previous shop/web " + short:
             self.assertIn("last words\n", self.mesos("logs " + words))
         self.assertIn("--tasks", self.mesos("logs --previous mail 1", ERROR))
+        self.assertIn("spelling", self.mesos("events host:nod2"))
+        self.read_tasks_that_the_history_lacks()
+
+    def read_tasks_that_the_history_lacks(self):
+        """Renamed copies of sandboxes stand for such tasks."""
+        ids = list(self.folder.glob("cluster/*/work/slaves/*"))
+        for name, output in ("mail", "cannot send\n"), ("pod", "side\n"):
+            task = max(each["taskId"] for each in
+                       self.json("events --tasks " + name)["events"])
+            part = re.search(r"[0-9a-f]{12,}", task)[0]
+            unknown = task.replace(part, "1" * len(part))
+            (home, source), = (
+                (each, found) for each in ids
+                for found in each.glob(f"frameworks/*/executors/*{part}*"))
+            below = str(source.relative_to(home)).replace(part, "1" * len(part))
+            for each in ids:
+                shutil.copytree(source, each / below, symlinks=True)
+                for link in (each / below).glob("runs/latest/tasks/" + task):
+                    link.rename(link.with_name(unknown))
+            line = "logs --previous " + unknown
+            self.assertIn("--host", self.mesos(line, ERROR))
+            for host in HOST, f"{HOST}/{home.name}":
+                self.assertIn(output, self.mesos(f"{line} --host={host}"))
+        self.assertIn("No such agent", self.mesos(line + " --host=a", ERROR))
+        self.assertIn(
+            "whole id", self.mesos("logs --previous mail --host=a", USAGE))
 
     def deploy_a_directory(self):
         for name, text in FILES.items():

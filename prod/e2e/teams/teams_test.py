@@ -193,6 +193,8 @@ class TeamsTest(SharedClusterTest):
                              "usage-history"):
                     self.assertEqual(self.of_task(
                         other.member, port, task, what).status, 403)
+                self.assertEqual(self.of_task(
+                    own.member, port, task, "stdout?host=" + HOST).status, 403)
                 usage = self.of_task(own.member, port, task, "usage")
                 if port == self.chronos:
                     self.assertEqual(usage.status, 404)
