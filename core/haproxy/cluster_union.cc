@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/services.h"
+#include "core/haproxy/syntax.h"
 
 namespace quorate::haproxy {
 namespace {
@@ -60,7 +61,9 @@ std::optional<Services> RestoreCluster(absl::string_view config,
 }  // namespace
 
 ClusterUnion::ClusterUnion(absl::string_view saved_config) {
-  const bool has_servers = absl::StrContains(saved_config, "\n  server ");
+  const bool has_servers = absl::StrContains(
+      saved_config.substr(0, saved_config.find(kSuccessorSection)),
+      "\n  server ");
   for (const Cluster cluster : {kCurrent, kOld}) {
     clusters_[cluster] =
         RestoreCluster(saved_config, kClusterComments[cluster]);

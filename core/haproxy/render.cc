@@ -61,6 +61,56 @@ void RenderMode(bool http, const Settings& settings, std::string& text) {
   Line(text, "option ", http ? "httplog" : "tcplog");
 }
 
+// A request is lost if it crosses the closing of its idle connection, so a
+// worker that a reload has replaced waits for one more on each connection. Its
+// own servers may be gone by then, and it passes the request to its successor.
+void RenderHandOver(absl::string_view condition, std::string& text) {
+  Line(text, "option idle-close-on-response");
+  Line(text, "use_backend successor", condition);
+}
+
+bool HasListener(const Exposure& exposure, const Settings& settings) {
+  return exposure.bind.port != 0 &&
+         !settings.is_virtual_host_port(exposure.bind.port);
+}
+
+bool HandsOver(const Exposure& exposure, const Settings& settings) {
+  return settings.hands_over && HasListener(exposure, settings) &&
+         exposure.http && exposure.certificate.empty() &&
+         exposure.templates.empty();
+}
+
+// The PROXY protocol carries the client's address and the port that it called.
+std::string HandOverBind(absl::string_view name) {
+  return absl::StrCat("bind unix@", name, ".sock mode 600 accept-proxy");
+}
+
+void RenderSuccession(const Config& config, const Settings& settings,
+                      std::string& text) {
+  text += kSuccessorSection;
+  Line(text, "mode http");
+  Line(text, "retries 0");
+  // The successor applies the app's timeouts.
+  Line(text, "timeout server 24d");
+  Line(text, "timeout tunnel 24d");
+  // Without a successor the connection closes, and the client goes elsewhere.
+  Line(text, "errorfile 503 /dev/null");
+  Line(text, "use-server https if { ssl_fc }");
+  Line(text, "use-server http if { fe_name -m str virtual_hosts }");
+  Line(text,
+       "server https unix@https.sock send-proxy weight 0 ssl verify none");
+  Line(text, "server http unix@http.sock send-proxy weight 0");
+  Line(text, "server ports unix@ports.sock send-proxy");
+  text += "\nfrontend predecessors\n";
+  Line(text, HandOverBind("ports"));
+  RenderMode(/*http=*/true, settings, text);
+  for (const auto& [name, proxy] : config) {
+    if (!HandsOver(proxy.exposure, settings)) continue;
+    Line(text, "use_backend ", name, " if { dst_port ",
+         proxy.exposure.bind.port, " }");
+  }
+}
+
 void RenderStats(const Settings& settings, std::string& text) {
   if (settings.stats_port == 0) return;
   text += "\nfrontend stats\n";
@@ -148,6 +198,13 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   RenderMode(/*http=*/true, settings, text);
   Line(text, kSetHost);
   RenderChallenges(settings.public_certificates, text);
+  if (settings.hands_over) {
+    Line(text, HandOverBind("http"));
+    if (settings.serves_https()) {
+      Line(text, HandOverBind("https"), " ssl", CertificateOptions(settings));
+    }
+    RenderHandOver(" if { stopping }", text);
+  }
   RenderRoutes(config, text);
   // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
@@ -185,7 +242,10 @@ void RenderHttp(const TemplateContext& context, const Settings& settings,
   const Exposure& exposure = context.exposure;
   if (exposure.redirect_to_https) RenderRedirect(exposure, settings, text);
   if (!RenderTemplate("BACKEND_HTTP_OPTIONS", context, text)) {
-    Line(text, "option forwardfor");
+    // The option would also apply to a request that is handed over.
+    Line(text, HandsOver(exposure, settings)
+                   ? "http-request add-header X-Forwarded-For %[src]"
+                   : "option forwardfor");
     Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
     Line(text, "http-request set-header X-Forwarded-Proto ",
          "%[ssl_fc,iif(https,http)]");
@@ -229,8 +289,7 @@ void RenderListener(const TemplateContext& context, const Settings& settings,
 void RenderHeads(const TemplateContext& context, const Settings& settings,
                  std::string& text) {
   const Exposure& exposure = context.exposure;
-  const bool listens = exposure.bind.port != 0 &&
-                       !settings.is_virtual_host_port(exposure.bind.port);
+  const bool listens = HasListener(exposure, settings);
   if (listens && exposure.templates.empty()) {
     absl::StrAppend(&text, "\nlisten ", context.name, "\n");
     return RenderListener(context, settings, text);
@@ -263,6 +322,13 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   const Exposure& exposure = proxy.exposure;
   const TemplateContext context{name, exposure};
   RenderHeads(context, settings, text);
+  const bool hands_over = HandsOver(exposure, settings);
+  // Other frontends use this section too, and NAT can hide the port.
+  const std::string handed_over =
+      absl::StrCat(" if { stopping } { fe_name -m str ", name, " } { dst_port ",
+                   exposure.bind.port, " }");
+  // This skips the other rules, which the successor applies.
+  if (hands_over) Line(text, "http-request allow", handed_over);
   Line(text, "balance ", exposure.balance);
   // Servers can be added at run time only to a consistent hash.
   if (exposure.balance == "source" || exposure.balance == "uri") {
@@ -275,6 +341,7 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   }
   RenderTemplate("BACKEND_HEAD", context, text);
   if (exposure.http) RenderHttp(context, settings, text);
+  if (hands_over) RenderHandOver(handed_over, text);
   RenderServers(context, proxy, text);
 }
 
@@ -335,6 +402,7 @@ std::string Render(const Config& config, const Settings& settings) {
   for (const auto& [name, proxy] : config) {
     RenderProxy(name, proxy, settings, text);
   }
+  if (settings.hands_over) RenderSuccession(config, settings, text);
   return text;
 }
 

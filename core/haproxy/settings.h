@@ -40,6 +40,9 @@ struct Settings {
   // The target of HAProxy's `log` directive, or empty for no request log.
   std::string request_log = "stdout";
   PublicCertificates public_certificates = {};
+  // Keeps idle HTTP connections through a reload. HAProxy then creates sockets
+  // in its working directory.
+  bool hands_over = false;
 
   bool serves_https() const {
     return https_port != 0 &&

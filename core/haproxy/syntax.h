@@ -12,6 +12,9 @@
 
 namespace quorate::haproxy {
 
+// The sections of all apps precede this one.
+inline constexpr char kSuccessorSection[] = "\nbackend successor\n";
+
 inline std::string ServerName(const io::Endpoint& server) {
   return absl::StrCat(server.ip, "_", server.port);
 }

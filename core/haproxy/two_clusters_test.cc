@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/haproxy/cluster_union.h"
+#include "core/haproxy/config.h"
 #include "core/haproxy/original_apps.h"
 
 namespace quorate::haproxy {
@@ -120,6 +121,11 @@ TEST(ClusterUnionTest, ASilentClusterIsRestoredFromTheComments) {
   EXPECT_EQ(before.Comments().find("\n "), std::string::npos);
   ClusterUnion after("listen a\n  server s 10.0.0.1:1\n" + before.Comments());
   EXPECT_EQ(*after.Update(ClusterUnion::kCurrent, {}), old);
+}
+
+TEST(ClusterUnionTest, AConfigurationWithoutInstancesIsNotWorthKeeping) {
+  ClusterUnion clusters(Render({}, {.hands_over = true}));
+  EXPECT_NE(clusters.Update(ClusterUnion::kCurrent, {}), nullptr);
 }
 
 TEST(ClusterUnionTest, ServersOfAnUnknownClusterWaitForBothAnswers) {

@@ -157,6 +157,7 @@ haproxy::Settings HaproxyFlags::settings() const {
   settings.groups = Items(groups_);
   settings.certificates = Items(certificates_.value_or(""));
   settings.certificate_list = work_dir_ + "/crt-list";
+  settings.hands_over = true;
   if (settings.request_log == "none") settings.request_log.clear();
   return settings;
 }

@@ -4,6 +4,7 @@
 //   crt-list      the paths of the certificates
 //   haproxy.pid   the master process
 //   master.sock   the master CLI
+//   other *.sock  where replaced workers pass their last requests on
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_
 #define QUORATE_PROD_CMD_HAPROXY_MANAGED_HAPROXY_H_

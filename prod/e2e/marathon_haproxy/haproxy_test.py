@@ -9,6 +9,7 @@ import unittest
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon_haproxy.bridge import Load, fetch
 from prod.e2e.marathon_haproxy.fixture import BridgeTest
+from prod.local import http_client
 
 
 class HaproxyTest(BridgeTest):
@@ -31,6 +32,37 @@ class HaproxyTest(BridgeTest):
             self.assertEqual(load.replies[0].json["revision"], "1")
             self.assertEqual(load.replies[-1].json["revision"], "2")
         self.assertEqual(self.bridge.count_in_log("reloaded HAProxy"), reloads)
+
+    def test_an_idle_connection_outlasts_a_reload_and_the_old_instances(self):
+        labels = {"VHOST": "a.test", "HTTP_BACKEND_PROXYPASS_PATH": "/v"}
+        self.put("web", self.ports[0], "1", **labels)
+        self.await_service(self.ports[0])
+        tls = ssl.create_default_context(cafile=self.certificate)
+        connections = [
+            http_client.connect((HOST, port), timeout=30, tls=context)
+            for port, context in ((self.ports[0], None),
+                                  (self.bridge.http_port, None),
+                                  (self.bridge.https_port, tls))]
+
+        def post_on_each():
+            replies = [http_client.exchange(each, "POST", "/v/v/x", b"x",
+                                            {"Host": "a.test"}).json
+                       for each in connections]
+            self.assertEqual(
+                [(each["scheme"], each["client"]) for each in replies],
+                [("http", HOST), ("http", HOST), ("https", HOST)])
+            return {(each["revision"], each["path"]) for each in replies}
+
+        # This app takes the port and the host name once they are free.
+        self.put("next", self.ports[1], "2", PORT=str(self.ports[0]), **labels)
+        self.await_deployments()
+        self.assertEqual(post_on_each(), {("1", "/v/x")})
+        self.call("DELETE", "/v2/apps/web?force=true")
+        await_true("the route has changed", lambda: all(
+            '"revision": "2"' in fetch(self.ports[0]).text for _ in range(10)))
+        self.assertEqual(post_on_each(), {("2", "/v/x")})
+        for each in connections:
+            each.close()
 
     def test_only_healthy_instances_get_traffic_and_keep_their_clients(self):
         self.put("web", self.ports[0], instances=2, STICKY="true")
@@ -140,14 +172,15 @@ class HaproxyTest(BridgeTest):
         self.put("web", self.ports[0])
         self.await_service(self.ports[0])
         reloads = self.bridge.count_in_log("reloaded HAProxy")
-        with Load(self.ports[:1], keep_alive=False) as load:
+        with Load(self.ports[:1], keep_alive=False) as load, \
+                Load(self.ports[:1], keep_alive=True) as kept:
             self.bridge.signal(signal.SIGHUP)
             self.bridge.await_log("reloaded HAProxy", reloads + 1)
             self.bridge.signal(signal.SIGKILL)
             await_true("the bridge dies", lambda: not self.bridge.running())
             self.bridge.launch()
             self.bridge.await_log("reloaded HAProxy", reloads + 2)
-        self.assertEqual(load.failures(), [])
+        self.assertEqual(load.failures() + kept.failures(), [])
         self.assertEqual(self.bridge.count_in_log("started HAProxy"), 1)
         # The request log has not overwritten the lines of the later runs.
         self.assertEqual(self.bridge.count_in_log("adopting the running"), 2)
