@@ -30,7 +30,7 @@ def merge(source: pathlib.Path, stage: pathlib.Path,
         private.symlink_to("quorate")
     for unit in prefix.glob("lib/systemd/system/*.service"):
         if not unit.is_symlink():
-            unit.write_text(re.sub(r"^(ExecStart=|Documentation=file:)/usr/",
+            unit.write_text(re.sub(r"^(Exec\w+=|Documentation=file:)/usr/",
                                    r"\1/%s/" % PREFIX, unit.read_text(),
                                    flags=re.M))
     documents = prefix / "share/doc/quorate"

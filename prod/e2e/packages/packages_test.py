@@ -129,7 +129,16 @@ class HostTest(unittest.TestCase):
         for pid in self.tasks():
             self.assertNotIn("LD_", self.host.run("cat /proc/%s/environ" % pid))
 
+    def check_a_reload_with_a_bad_flag_fails(self):
+        for unit in "marathon-haproxy", "marathon-dns":
+            self.host.run(
+                "mkdir -p /etc/{0}/conf; echo 1 > /etc/{0}/conf/misspelt; "
+                "if systemctl reload {0}; then exit 1; fi; "
+                "rm /etc/{0}/conf/misspelt; systemctl is-active {0}"
+                .format(unit))
+
     def check_upgrade(self):
+        self.check_a_reload_with_a_bad_flag_fails()
         settings, tasks = self.host.run(SETTINGS), self.tasks()
         self.assertEqual(len(tasks), 3)
         with support.Load(WEB) as load:
