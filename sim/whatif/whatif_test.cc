@@ -407,6 +407,9 @@ TEST_F(WhatIfTest, AMasterIsLostWithItsHostOrZone) {
   AddMaster("node1", "z1");
   AddMaster("node2", "z2");
   AddMaster("apart", "z1");
+  edits_[R"("frameworkId")"] =
+      R"("replicas":{"leader":"node3:80","store":"log","replicas":[{"id":"a",)"
+      R"("address":"node3:80","state":"ok","votes":true}]},"frameworkId")";
   for (const char* flags :
        {"--lose=rack:a", "--lose=apart,node2", "--each=@zone"}) {
     ASSERT_TRUE(Exits(DEGRADED, flags));
@@ -414,6 +417,16 @@ TEST_F(WhatIfTest, AMasterIsLostWithItsHostOrZone) {
   }
   EXPECT_EQ(outcome().name(), "@zone:z1");
   EXPECT_EQ(report_.outcomes(1).verdict(), FINE);
+}
+
+TEST_F(WhatIfTest, AServerOfAnUnknownZoneMayBeLostWithAny) {
+  AddMaster("node1", "z1");
+  AddMaster("node2", "z2");
+  AddMaster("node3", "z3");
+  edits_[R"("quorum":"2")"] = R"("quorum":"2","zk":"zk://apart:2181/m")";
+  ASSERT_TRUE(Exits(INCOMPLETE, "--lose=@zone:z2"));
+  EXPECT_THAT(ReportText(report_), HasSubstr("All ZooKeeper servers"));
+  EXPECT_THAT(Answer(report_), HasSubstr("where the other servers of"));
 }
 
 TEST_F(WhatIfTest, MastersThatTheExportLacksMayBeDown) {

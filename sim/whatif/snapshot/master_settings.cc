@@ -152,6 +152,11 @@ void ReadMasterSettings(const migration::Export& file, Snapshot& snapshot) {
   const auto state = client::As<client::MasterState>(file.cluster);
   ReadFlags(state.flags, snapshot);
   snapshot.servers = Servers(file, std::min(snapshot.masters, 2 * kMaxQuorum));
+  if (!snapshot.servers.zookeeper.members.empty()) {
+    snapshot.assumptions.emplace_back(
+        "All ZooKeeper servers in --zk are up, and they are the whole "
+        "ensemble");
+  }
   std::vector<Server>& members = snapshot.servers.masters.members;
   if (std::ssize(members) > 2 * kMaxQuorum - 1) {
     members.resize(2 * kMaxQuorum - 1);

@@ -204,7 +204,7 @@ std::vector<std::string> Servers::Doubts() const {
                  (!domain_lost_ || !each.zone.empty() || !each.agents.empty());
         });
     const bool exposed = group->Count(ServerState::kLost) > 0 ||
-                         (domain_lost_ && group == &masters);
+                         (domain_lost_ && !group->members.empty());
     if (exposed && group->HasQuorum() &&
         2 * certain <= std::ssize(group->members)) {
       doubts.push_back(absl::StrCat("where the other servers of ", name,

@@ -47,7 +47,7 @@ class Servers {
   bool Lose(const std::string& field, const std::string& value);
   void OnAgentLost(const std::string& id);
 
-  // The values of such a field that only masters may have.
+  // The values of such a field that servers add to those of the agents.
   std::set<std::string> ValuesOf(const std::string& field) const;
   // What the export does not tell, if a quorum now depends on it.
   std::vector<std::string> Doubts() const;
