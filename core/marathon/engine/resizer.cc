@@ -30,10 +30,14 @@ bool IsIncomplete(const Rejections& reasons) {
 }
 
 // The source of a move keeps only its volumes. A store from before that move
-// still names it, and has no record of the target.
+// still names it, and has no record of the target, whose agent may not have
+// answered yet.
 bool MayHaveMoved(const State& state, const Reservation& reservation,
                   const OpenOffer& offer) {
-  return !UnrecordedOf(state, reservation.spec_id).empty() &&
+  const bool awaits_agents =
+      state.unrecorded.searching &&
+      !Mutated(NamedBug("marathon.source_used_during_search"));
+  return (awaits_agents || !UnrecordedOf(state, reservation.spec_id).empty()) &&
          std::ranges::all_of(
              offer.reserved().at(reservation.id),
              [](const auto& each) { return each.disk().has_persistence(); });

@@ -108,8 +108,16 @@ std::string VolumeReason(const State& state, const Workload& workload,
     return places;
   }
   // The reasons for refusing its offer have been named.
-  if (workload.queue->offers.last_unused.contains(first->agent->id))
-    return places;
+  if (workload.queue->offers.last_unused.contains(first->agent->id)) {
+    if (!state.unrecorded.searching) return places;
+    return StrCat(places,
+                  ", but may have moved since Marathon's backup; it waits for "
+                  "an answer from ",
+                  state.unrecorded.awaited.empty()
+                      ? "the master"
+                      : absl::StrJoin(state.unrecorded.awaited, ", "),
+                  " (see 'mesos help volume')");
+  }
   return StrCat(places, "; start agent ", first->agent->id,
                 " if it is down, or run 'mesos drain ", host,
                 " --reactivate' if it is drained");

@@ -10,6 +10,7 @@
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/files.h"
+#include "core/marathon/http/mount_checks.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/shares.h"
 #include "core/marathon/requests/authorization.h"
@@ -153,6 +154,7 @@ absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
       RETURN_IF_ERROR(CheckKeptVolumes(call.state(), *entry.after));
     }
   }
+  RETURN_IF_ERROR(CheckNamedMounts(call, *change));
   RETURN_IF_ERROR(CheckShares(call, *change, force));
   RETURN_IF_ERROR(CheckFilesAreUploaded(call, *change));
   return change;

@@ -141,7 +141,7 @@ struct NamedSetup {
         group.AwaitLeader().address(),
         [&](const absl::StatusOr<store::State>& result) { state = result; });
     if (!world.RunUntil([&] { return state.ok(); }, 30s))
-      world.Fail("no backup");
+      world.FailStuck("no backup");
     return state.value_or(store::State());
   }
 
@@ -375,6 +375,60 @@ SCENARIO(NamedVolumes, ARenamedAppStopsFirst) {
   EXPECT_NOW(s.Running("/shop/renamed") && s.directories.size() == 1);
 }
 
+SCENARIO(NamedVolumes, ASecondWriterMustBeDeliberate) {
+  NamedSetup s(world);
+  const auto add = [&](const std::string& app) {
+    return s.Ask("POST", "/v2/apps", app).status;
+  };
+  s.Deploy(VolumeUser("db"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  if (add(VolumeUser("db2")) == 201)
+    return world.Fail("a copy of an app writes beside it");
+  EXPECT_NOW(add(VolumeUser("tool", "",
+                            R"("external":{"name":"rows","shared":true})")) ==
+             201);
+  EXPECT_NOW(s.Ask("DELETE", "/v2/apps/shop/db").status == 200);
+  world.RunFor(20s);
+  const auto service = [](const std::string& id, const std::string& name) {
+    return VolumeUser(
+        id, absl::Substitute(R"("labels":{"QUORATE_COMPOSE_SERVICE":"$0"},)",
+                             name));
+  };
+  EXPECT_NOW(add(service("db2", "db")) == 201);
+  EXPECT_NOW(add(service("db3", "db")) == 409);
+  EXPECT_NOW(add(service("web", "web")) == 201);
+  EXPECT_SOON(s.Running("/shop/db2") && s.Running("/shop/web") &&
+                  s.directories.size() == 1,
+              1min);
+}
+
+SCENARIO(NamedVolumes, AMistypedNameStartsNoAppOnAnEmptyVolume) {
+  NamedSetup s(world);
+  s.Deploy(VolumeUser("db"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  const std::string other =
+      VolumeUser("db", "", R"("external":{"name":"row"})");
+  const http::Response refusal =
+      s.Ask("PUT", "/v2/apps/shop/db?force=true", other);
+  EXPECT_NOW(refusal.status == 409 &&
+             absl::StrContains(refusal.body, "mesos volume create /shop/row "));
+  s.Ask("POST", "/v2/quorate/named-volumes/shop/row?agentId=" +
+                    s.engine().state().FindVolume(kRows)->agent->id);
+  s.Deploy(other);
+  EXPECT_NOW(s.Running("/shop/db") && s.directories.size() == 2);
+}
+
+SCENARIO(NamedVolumes, TheAgentOfANewVolumeIsNotBlamed) {
+  NamedSetup s(world);
+  s.Deploy("");
+  sim::AgentNode& home = *s.cluster.agents().front();
+  const std::string id = home.id();
+  home.Kill();
+  s.Ask("POST", std::string(kRowsPath) + "?agentId=" + id);
+  s.Ask("POST", "/v2/apps", VolumeUser("db"));
+  EXPECT_SOON(s.DbSays("whose agent has not created it yet"), 10s);
+}
+
 SCENARIO(NamedVolumes, AnEmptySuccessorInheritsNoBackupSchedule) {
   NamedSetup s(world);
   s.Deploy(VolumeUser("db"));
@@ -424,6 +478,34 @@ SCENARIO(VolumeMoves, ARestoredMarathonDoesNotReturnToTheSource) {
   EXPECT_NOW(
       s.Running("/shop/db")->agent == second &&
       s.engine().state().ReservationsOf("/shop/db").front()->incarnation > 1);
+}
+
+SCENARIO(VolumeMoves, ARestoredMarathonWaitsForTheAbsentTarget) {
+  NamedSetup s(world);
+  sim::AddVolumeTasks({s.cluster.agents().begin(), s.cluster.agents().end()});
+  s.Deploy(VolumeUser("db", R"("role":"shop",)", R"("persistent":{"size":1})"));
+  const store::State backup = s.Backup();
+  s.Ask("POST", "/v2/quorate/transfers/shop/db", R"({"kind":"move"})");
+  world.RunFor(1min);
+  REQUIRE_NOW(s.Running("/shop/db") && s.starts.size() == 2);
+  sim::AgentNode& target = *s.Running("/shop/db")->agent;
+  const sim::AgentNode* source = nullptr;
+  for (const auto& [id, start] : s.starts) {
+    if (start.agent != &target) source = start.agent;
+  }
+  target.LosePower();
+  s.Restore(backup);
+  world.RunFor(20min);
+  if (s.Running("/shop/db") && s.Running("/shop/db")->agent == source)
+    return world.Fail("an app starts on its former data");
+  EXPECT_NOW(s.DbSays("may have moved"));
+  if (world.seed() % 2 == 0) {
+    target.Restart();
+    EXPECT_SOON(s.DbSays("has later ones") && s.starts.size() == 2, 2min);
+  } else {
+    EXPECT_NOW(s.Ask("DELETE", "/v2/quorate/volume-search").status == 200);
+    EXPECT_SOON(s.starts.size() == 3, 2min);
+  }
 }
 
 SCENARIO(MarathonVolumes, ADeploymentThatEndsWithoutARollbackKeepsOmittedApps) {
