@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.h"
 #include "core/election/announcement.pb.h"
 
 namespace quorate::election {
@@ -96,6 +97,7 @@ void Announcer::SendSlice() {
     if (!next->second->is_due()) continue;
     if (room-- == 0) {
       cursor_ = next->first;
+      if (Mutated(NamedBug("election.later_slices_not_sent"))) return;
       slice_ = clock_.RunAfter(kSlicePause, [this] { SendSlice(); });
       return;
     }

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/election/election.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
@@ -29,6 +31,22 @@ ClusterOptions WithoutZooKeeper(sim::World& world, bool standby = false) {
           .standby = standby,
           .network = network};
 }
+
+// Keeps the IP address of the last leader that it has detected in `leader`.
+class LeaderWatcher final : public sim::Program {
+ public:
+  LeaderWatcher(io::Environment& environment,
+                const election::MasterLocation& location, std::string* leader)
+      : detector_(election::NewDetector(environment, location,
+                                        /*cluster_id=*/"",
+                                        [leader](const auto& info) {
+                                          if (info)
+                                            *leader = info->address().ip();
+                                        })) {}
+
+ private:
+  std::unique_ptr<election::Detector> detector_;
+};
 
 // Launches a task that the scenario's faults must not disturb.
 void BeginTask(Cluster& c) {
@@ -230,6 +248,33 @@ SCENARIO(ZooKeeper, AFormerLeaderStandsBy) {
     EXPECT_NOW(old.running());
   }
   AwaitUndisturbedTask(world, c);
+}
+
+// Each master has more detectors than it tells at once. None of them has to
+// wait for a timeout or a repeated announcement.
+SCENARIO(Builtin, ManyClientsLearnOfTheNewLeaderSoon) {
+  ClusterOptions options = WithoutZooKeeper(world);
+  options.network = {};
+  Cluster c(world, options);
+  c.AwaitRegistered(60s);
+  std::vector<std::string> known(300);
+  sim::Host clients(world, c.network(), "clients", "10.0.9.9");
+  for (std::string& leader : known) {
+    clients.Start("watcher", [&](io::Environment& environment) {
+      return std::make_unique<LeaderWatcher>(environment, c.master_location(),
+                                             &leader);
+    });
+  }
+  const auto all_know = [&](MasterNode& master) {
+    return std::ranges::count(known, master.ip()) == std::ssize(known);
+  };
+  world.RunFor(10s);
+  MasterNode& old = c.AwaitLeader(60s);
+  EXPECT_NOW(all_know(old));
+  old.Kill();
+  MasterNode& next = c.AwaitLeaderOtherThan(old, 60s);
+  world.RunFor(800ms);
+  EXPECT_NOW(all_know(next));
 }
 
 // A cluster under load moves from ZooKeeper to the built-in election, one
