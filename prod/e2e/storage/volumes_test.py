@@ -2,6 +2,7 @@
 import json
 import os
 import pwd
+import subprocess
 import unittest
 
 from prod.e2e.harness.framework import get_json
@@ -69,6 +70,25 @@ class Commands(unittest.TestCase):
                 and directory.exists() == (directory == AGENT.mount_root)))
         self.assertEqual(
             {}, get_json(AGENT.address, "/state")["reserved_resources"])
+
+    def test_no_task_starts_on_a_disk_that_is_no_longer_mounted(self):
+        if not IMAGE:
+            self.skipTest("mounts need root")
+        disk, root = AGENT.folder / "device", AGENT.mount_root
+        disk.mkdir()
+        subprocess.run(["mount", "-n", "--bind", disk, root], check=True)
+        volume = AGENT.create("mount", AGENT.mount_disk)
+        self.addCleanup(AGENT.destroy, volume)
+        AGENT.output("echo rows >data/file", volume=volume)
+        subprocess.run(["umount", "-nl", root], check=True)
+        AGENT.restart_agent()
+        (record,) = AGENT.work.glob("meta/resources/mounted*")
+        error = "no longer mounted; mount it, or remove %s" % record
+        self.assertIn(error, AGENT.refusal("true", volume=volume))
+        self.assertIn(error, AGENT.refusal({
+            "shell": False, "value": "ls", "arguments": ["ls", str(root)]}))
+        record.unlink()
+        self.assertEqual("", AGENT.output("ls data/", volume=volume))
 
     def test_an_operator_grows_a_volume_whose_usage_is_measured(self):
         volume = AGENT.create("measured")
