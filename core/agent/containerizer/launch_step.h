@@ -113,6 +113,9 @@ struct Launch {
   std::shared_ptr<const mesos::v1::HealthCheck> image_health;
   // The archives of uploaded files by name, until they have been written.
   std::map<std::string, std::shared_ptr<const std::string>> archives;
+  // A list of the image's VOLUMEs that nothing mounts. It is not restored after
+  // an agent restart.
+  std::string unmounted_volumes;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which

@@ -88,10 +88,15 @@ void TaskReporter::AddContainerStatus(const Executor& executor,
     container.mutable_container_id()->set_value(own_id);
   }
   if (launch == nullptr) launch = context_.containerizer.Find(own_id);
-  if (launch != nullptr && !launch->image_digest.empty()) {
+  const auto add_label = [status](const char* key, const std::string& value) {
+    if (value.empty()) return;
     mesos::v1::Label& label = *status->mutable_labels()->add_labels();
-    label.set_key("QUORATE_IMAGE_DIGEST");
-    label.set_value(launch->image_digest);
+    label.set_key(key);
+    label.set_value(value);
+  };
+  if (launch != nullptr) {
+    add_label("QUORATE_IMAGE_DIGEST", launch->image_digest);
+    add_label("QUORATE_UNMOUNTED_VOLUMES", launch->unmounted_volumes);
   }
   if (executor.pid > 0) {
     container.set_executor_pid(static_cast<uint32_t>(executor.pid));

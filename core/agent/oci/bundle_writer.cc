@@ -13,6 +13,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/agent/oci/image_volumes.h"
 #include "core/agent/oci/seccomp.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "core/volume_protocol/name.h"
@@ -23,16 +24,6 @@ namespace quorate::agent {
 namespace {
 
 constexpr char kDockerMarker[] = "/.dockerenv";
-
-// Whether one of the task's mounts provides `path`.
-bool IsMounted(const OciContainer& oci, const std::string& path) {
-  const auto covers = [&path](const std::string& target) {
-    return absl::StartsWith(path + "/",
-                            NormalizePath(target).value_or(target) + "/");
-  };
-  return std::ranges::any_of(oci.mounts, covers, &io::Mount::target) ||
-         std::ranges::any_of(oci.tmpfs, covers, &DockerParameters::Tmpfs::path);
-}
 
 // The container has its own terminals.
 bool IsTerminalDevice(const std::string& path) {
@@ -89,6 +80,9 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   if (!image.ok()) return image.status();
   RETURN_IF_ERROR(AddEnvFiles(&plan));
   RETURN_IF_ERROR(ApplyImage(*image, options, &plan));
+  const auto unmounted = CheckImageVolumes(*image, plan.oci);
+  if (!unmounted.ok()) return unmounted.status();
+  unmounted_volumes_ = *unmounted;
   if (IsDockerType(plan.config.container)) {
     RETURN_IF_ERROR(AddDockerDefaults(*image, host, &plan));
   }

@@ -33,6 +33,8 @@ class BundleWriter {
 
   // After WriteConfig, the value for io::Isolation::stop_signal.
   int stop_signal() const { return stop_signal_; }
+  // Likewise, the value for Launch::unmounted_volumes.
+  const std::string& unmounted_volumes() const { return unmounted_volumes_; }
 
   // Writes the description of a further process. If `user` is empty, it runs as
   // the container's user.
@@ -59,6 +61,7 @@ class BundleWriter {
   const std::string bundle_;
   std::string work_dir_;
   int stop_signal_ = 0;
+  std::string unmounted_volumes_;
 };
 
 }  // namespace quorate::agent

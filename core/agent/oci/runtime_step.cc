@@ -1,6 +1,7 @@
 #include "core/agent/oci/runtime_step.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -154,12 +155,14 @@ void RuntimeStep::Run(Launch& launch, Done done) {
         auto command = linked.ok()
                            ? writer.WriteConfig(plan, options_.runtime, host)
                            : linked;
-        return std::pair(std::move(command), writer.stop_signal());
+        return std::tuple(std::move(command), writer.stop_signal(),
+                          writer.unmounted_volumes());
       },
       [this, &launch, bundle, done = std::move(done)](const auto& written) {
-        const auto& [command, stop_signal] = written;
+        const auto& [command, stop_signal, unmounted_volumes] = written;
         if (!command.ok()) return done(command.status());
         launch.isolation.stop_signal = stop_signal;
+        launch.unmounted_volumes = unmounted_volumes;
         launch.spec.program = command->front();
         launch.spec.arguments = *command;
         // Only a command task's own sandbox passes to its user.

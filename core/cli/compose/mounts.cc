@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/crypto/secret.h"
@@ -43,18 +44,20 @@ class MountTranslator {
     for (const auto& [target, mount] : by_target_) Add(mount);
     if (needs_anchor_) AddAnchor();
     if (!context_.options.replace_volumes) CompareWithDeployed();
-    const std::string program =
-        Cut(BaseName(Cut(service_["image"].Text(), "@").first), ":").first;
-    if (!keeps_database_ && app_.mode != App::Mode::kOnce &&
-        IsOneOf(program, {"postgres", "postgis", "mysql", "mariadb", "mongo",
-                          "influxdb"})) {
-      service_["image"].Warn(
-          "the data in the image's VOLUME ends with each instance; mount a "
-          "named volume there");
-    }
+    // Only the agent knows the image's VOLUMEs.
+    if (app_.mode == App::Mode::kService && !has_chosen_storage_ && !IsCache())
+      app_.labels.emplace("QUORATE_IMAGE_VOLUMES", "require-mount");
   }
 
  private:
+  bool IsCache() const {
+    const std::string program =
+        Cut(BaseName(Cut(service_["image"].Text(), "@").first), ":").first;
+    return IsOneOf(program, {"redis", "valkey", "keydb", "dragonfly"}) &&
+           !absl::StrContains(absl::StrJoin(service_["command"].Words(), " "),
+                              "appendonly yes");
+  }
+
   void Add(const Field& mount) {
     const std::string type = mount["type"].Choice({"volume", "bind", "tmpfs"});
     const Field source = mount["source"];
@@ -89,6 +92,7 @@ class MountTranslator {
 
   void AddAnonymous(const Field& mount) {
     if (app_.instances > 1 || app_.mode == App::Mode::kEveryAgent) {
+      has_chosen_storage_ = true;
       return mount.Warn(
           "its files end with each instance, because there are several; give "
           "the volume a name");
@@ -140,17 +144,15 @@ class MountTranslator {
     return volumes && volumes->contains(volume);
   }
 
-  // A mount for backups, logs or scripts does not keep a database's data.
-  bool MayHoldDatabase(const Field& mount) const {
+  // A setting such as PGDATA may move the data out of the image's VOLUME.
+  bool IsNamedInSettings(const Field& mount) const {
     const std::string target = mount["target"].Text();
     std::vector<std::string> settings = service_["command"].Words();
     for (const auto& [name, value] : app_.env) settings.push_back(value);
     return !read_only_ &&
-           (IsWithin(target, "/var/lib") || IsWithin(target, "/data") ||
-            IsWithin(target, "/bitnami") ||
-            std::ranges::any_of(settings, [&](const std::string& text) {
-              return absl::StrContains(text, target);
-            }));
+           std::ranges::any_of(settings, [&](const std::string& text) {
+             return absl::StrContains(text, target);
+           });
   }
 
   bool NeedsSeveralAgents() const {
@@ -172,7 +174,7 @@ class MountTranslator {
           "all replicas run on one agent and share these files; for separate "
           "data, write a service for each");
     }
-    keeps_database_ |= MayHoldDatabase(mount);
+    has_chosen_storage_ |= IsNamedInSettings(mount);
     app_.has_exclusive_volume |= !is_shared && !read_only_;
     // A bind mount hides the image's files.
     const bool copies =
@@ -308,7 +310,7 @@ class MountTranslator {
       return mount.Refuse("needs an absolute path as its source");
     if (!IsSystemPath(path)) {
       needs_anchor_ = !NeedsSeveralAgents();
-      keeps_database_ |= MayHoldDatabase(mount);
+      has_chosen_storage_ |= IsNamedInSettings(mount);
       mount.Warn(absl::StrCat(
           path,
           needs_anchor_
@@ -377,7 +379,7 @@ class MountTranslator {
       sources_;                    // Volumes and host paths, by target.
   std::set<std::string> missing_;  // The targets of local paths without files.
   bool read_only_ = false;         // Applies to the mount that is being added.
-  bool keeps_database_ = false;
+  bool has_chosen_storage_ = false;  // The file says where the data goes.
   bool needs_anchor_ = false;
 };
 

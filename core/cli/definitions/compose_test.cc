@@ -316,15 +316,18 @@ TEST_F(ComposeTest, VolumesKeepTheirNames) {
             "/shop/home.d/x /srv/x /shop/host.anchor");
 }
 
-TEST_F(ComposeTest, WarnsOfADatabaseWhoseDataIsNotMounted) {
-  const auto warns = [&](const std::string& keys) {
+TEST_F(ComposeTest, AsksTheAgentToGuardTheImagesVolumes) {
+  const auto guards = [&](const std::string& keys) {
     EXPECT_EQ(Read("services: {db: {" + keys + "}}"), "");
-    return absl::StrContains(warnings_, "the image's VOLUME");
+    return At("db.labels.QUORATE_IMAGE_VOLUMES") == "require-mount";
   };
-  EXPECT_TRUE(warns("image: 'postgres@sha256:" + std::string(64, 'a') + "'"));
-  EXPECT_TRUE(warns("image: postgres, volumes: ['./b:/backups']"));
-  EXPECT_FALSE(warns("image: mysql, volumes: ['./d:/var/lib/mysql']"));
-  EXPECT_FALSE(warns(
+  EXPECT_TRUE(guards("image: any"));
+  EXPECT_TRUE(guards("image: postgres, volumes: ['./b:/backups']"));
+  EXPECT_TRUE(guards("image: redis, command: redis-server --appendonly yes"));
+  EXPECT_FALSE(guards("image: 'redis@sha256:" + std::string(64, 'a') + "'"));
+  EXPECT_FALSE(guards("image: any, labels: [QUORATE_IMAGE_VOLUMES=discard]"));
+  EXPECT_FALSE(guards("image: any, volumes: [/d], deploy: {replicas: 2}"));
+  EXPECT_FALSE(guards(
       "image: postgres, volumes: ['./d:/pg'], environment: [PGDATA=/pg/16]"));
 }
 

@@ -28,6 +28,15 @@ bool UpdateCondition(Condition reported, Task& task, io::WallTime now) {
   return true;
 }
 
+bool UpdateUnmountedVolumes(const TaskStatus& status, Task& task) {
+  if (!task.unmounted_volumes.empty()) return false;
+  for (const mesos::v1::Label& label : status.labels().labels()) {
+    if (label.key() == "QUORATE_UNMOUNTED_VOLUMES")
+      task.unmounted_volumes = label.value().substr(0, kMaxMessageBytes);
+  }
+  return !task.unmounted_volumes.empty();
+}
+
 bool UpdateAddresses(const TaskStatus& status, Task& task) {
   std::vector<std::string> addresses;
   for (const auto& network : status.container_status().network_infos()) {
@@ -102,6 +111,7 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
   }
   effect.task_changed |= UpdateAddresses(status, task);
   effect.task_changed |= UpdateCheck(status, task);
+  effect.task_changed |= UpdateUnmountedVolumes(status, task);
   if (task.image_digest.empty()) {
     task.image_digest = ImageDigestOf(status);
     effect.task_changed |= !task.image_digest.empty();

@@ -53,6 +53,10 @@ std::string PolicyLabelError(const std::string& name,
     if (value == "rollback" || value == "stop") return "";
     return "must be 'rollback' or 'stop'";
   }
+  if (name == kImageVolumesLabel) {
+    if (value == "require-mount" || value == "discard") return "";
+    return "must be 'require-mount' or 'discard'";
+  }
   if (name == kDnsInstancesLabel) {
     if (value == "healthy" || value == "running") return "";
     return "must be 'healthy' or 'running'";

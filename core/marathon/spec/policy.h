@@ -22,6 +22,7 @@ inline constexpr char kCanaryPromoteLabel[] = "QUORATE_CANARY_PROMOTE_SECONDS";
 inline constexpr char kMaxFailuresLabel[] = "QUORATE_MAX_FAILURES";
 inline constexpr char kDrainLabel[] = "QUORATE_DRAIN_SECONDS";
 inline constexpr char kDnsInstancesLabel[] = "QUORATE_DNS_INSTANCES";
+inline constexpr char kImageVolumesLabel[] = "QUORATE_IMAGE_VOLUMES";
 inline constexpr char kSingleInstanceLabel[] = "MARATHON_SINGLE_INSTANCE_APP";
 
 struct FailurePolicy {

@@ -108,6 +108,8 @@ struct Task {
   std::optional<CheckResult> check;
   // What the agent resolved the tag of a forced pull to. May be empty.
   std::string image_digest;
+  // The agent's list of the image's VOLUMEs that nothing mounts.
+  std::string unmounted_volumes;
 };
 
 // What an instance contributes to the capacity of its app or pod. The first

@@ -109,6 +109,8 @@ void Write(const Task& task, records::Instance::Task* out) {
   }
   if (task.check) Write(*task.check, out->mutable_check());
   if (!task.image_digest.empty()) out->set_image_digest(task.image_digest);
+  if (!task.unmounted_volumes.empty())
+    out->set_unmounted_volumes(task.unmounted_volumes);
 }
 
 Task Read(const records::Instance::Task& in) {
@@ -122,6 +124,7 @@ Task Read(const records::Instance::Task& in) {
   for (const auto& health : in.health()) task.health.push_back(Read(health));
   if (in.has_check()) task.check = Read(in.check());
   task.image_digest = in.image_digest();
+  task.unmounted_volumes = in.unmounted_volumes();
   return task;
 }
 

@@ -11,6 +11,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/views/deployments.h"
 #include "core/marathon/views/offers.h"
 #include "core/marathon/views/tasks.h"
@@ -45,10 +46,33 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
                                                             : "Running";
 }
 
-// The warnings of the definition, and one about a spread that has decayed.
+// The image's VOLUMEs whose files the active configuration loses unasked.
+std::string UnmountedVolumesOf(const Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  if (!spec || RunsOnce(*spec)) return "";
+  const auto policy = spec->labels.find(kImageVolumesLabel);
+  if (policy != spec->labels.end() && policy->second == "discard") return "";
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (instance.spec->last_config_change_at != spec->last_config_change_at)
+      continue;
+    for (const Task& task : instance.tasks) {
+      if (!task.unmounted_volumes.empty()) return task.unmounted_volumes;
+    }
+  }
+  return "";
+}
+
+// The warnings of the definition and of its image, and one about a spread that
+// has decayed.
 std::vector<std::string> WarningSentences(const Workload& workload,
                                           const Warnings& warnings) {
   std::vector<std::string> sentences = warnings.Sentences();
+  if (const std::string paths = UnmountedVolumesOf(workload); !paths.empty()) {
+    sentences.push_back(absl::StrCat(
+        "The data in the image's VOLUME ", paths,
+        " is lost with each instance; mount a volume there, or set the label ",
+        kImageVolumesLabel, "=discard."));
+  }
   const RunSpecPtr& spec = workload.active;
   if (!spec || !workload.deployment_id.empty() || HasLocalData(*spec) ||
       !HasConverged(workload.instances, *spec, Mode::kMaintain)) {

@@ -63,6 +63,8 @@ class ComposeTest(unittest.TestCase):
             cls.registry = Registry(net.folder / "registry")
             cls.addClassCleanup(cls.registry.stop)
             image = cls.registry.push("busybox", [busybox_layer()])
+            cls.database = cls.registry.push(
+                "rows", [busybox_layer()], Volumes={"/data": {}, "/more": {}})
         net.start("marathon-haproxy", f"--marathon={net.ip}:8080")
         storage = net.folder / "storage.conf"
         storage.write_text(
@@ -137,6 +139,14 @@ class ComposeTest(unittest.TestCase):
         self.write("data/local", "from a run on this machine")
         self.mesos("deploy .")
         self.assertIn("one\ntwo\ntwo\n", self.mesos("exec sql cat /data/log"))
+
+    def test_no_service_starts_to_fill_an_unmounted_volume(self):
+        service = (DB % "db") + f"    image: {self.database}\n"
+        self.enter("rows", service.replace('"./data:/data"', ""))
+        self.assertIn("'volumes: [/data, /more]'", self.mesos("deploy .", 3))
+        self.enter("rows", service.replace("./data:", ""))
+        self.assertIn("VOLUME /more is lost", self.mesos("deploy ."))
+        self.mesos("delete --group rows")
 
     def test_an_image_is_built_pushed_and_deployed_by_its_digest(self):
         self.enter("made", "  app: {<<: *common, build: {args: [WORD]}}\n")

@@ -32,6 +32,9 @@ class NamedVolumesTest(MarathonTest):
         files = tar(Entry("db", kind=tarfile.DIRTYPE, mode=0o700, uid=1234),
                     Entry("db/rows", b"image\n", uid=1234))
         cls.image = registry.push("db", [busybox_layer(), files], User="app")
+        cls.with_volumes = registry.push(
+            "declares", [busybox_layer(), files],
+            Volumes={"/db": {}, "/other": {}, "/tmp": {}})
 
     def app(self, name, command, *volumes, **fields):
         return sleeper(
@@ -99,6 +102,17 @@ class NamedVolumesTest(MarathonTest):
         self.await_rows("/shop/bare", "a", "a")
         self.await_rows("/shop/new", "b", "b")
 
+    def test_an_unmounted_volume_of_the_image_gets_a_warning(self):
+        db = self.app("db", "true")
+        db["container"]["docker"]["image"] = self.with_volumes
+        warning = "VOLUME /db, /other is lost"
+        self.assertIn(warning, self.deploy_file(db))
+        self.cluster.frameworks[0].stop(5)
+        self.cluster.up()
+        self.assertIn(warning, self.mesos("apps"))
+        self.assertNotIn(warning, self.deploy_file(
+            {**db, "labels": {"QUORATE_IMAGE_VOLUMES": "discard"}}))
+
     def test_a_job_uses_a_volume_that_was_created_for_it(self):
         self.deploy_file(sleeper("/any"))
         (task,) = self.get("/v2/tasks")["tasks"]
@@ -120,7 +134,10 @@ class NamedVolumesTest(MarathonTest):
         db = self.app("db", "echo app >> /db/rows", mount("late"))
         self.deploy_file(db)
         self.await_rows("/shop/late", "image", "app")
+        (task,) = self.get("/v2/apps/shop/db/tasks")["tasks"]
         marathon.stop(5)
+        self.assertIn("cannot ask Marathon", self.command(
+            "drain", task["slaveId"], "--mark_gone", "--now", status=ERROR))
         tool("restore", "--force")
         self.cluster.up()
         self.deploy_file(db)
