@@ -103,6 +103,18 @@ TEST_F(ComposeTest, ReplacesVariables) {
   EXPECT_HAS(Web(""), ".env:3: the quote is not closed");
 }
 
+TEST_F(ComposeTest, UploadsPasswordsOnlyIfAMountNamesTheirFile) {
+  files_["/shop/.env"] = "PASSWORD=1";
+  files_["/shop/src/key"] = "2";
+  EXPECT_HAS(Web("volumes: ['.:/app']"), "mount './.env:/app/.env:ro'");
+  EXPECT_EQ(Web("volumes: ['.:/app', './.env:/app/.env:ro']"), "");
+  EXPECT_EQ(Web("volumes: ['./src:/app']"), "");
+  EXPECT_HAS(Web("volumes: ['./src:/app']", "secrets: {k: {file: src/key}}"),
+             "would upload src/key unencrypted");
+  files_["/shop/src/.env"] = "";
+  EXPECT_HAS(Web("volumes: ['./src:/app']"), "would upload src/.env");
+}
+
 TEST_F(ComposeTest, EnvironmentOverridesEnvFile) {
   load_.environment = {{"C", "3"}};
   files_["/shop/e"] = "A=0\nB=2";

@@ -87,6 +87,7 @@ class FilesTest(MarathonTest):
         self.write("site/größe 1.yaml", "not: [an app\n")
         self.write("site/large", "x" * 3_000_000)
         self.write("site/.git/HEAD", "")
+        self.write("site/.env", "A=1")
         (self.project / "site").chmod(0o755)
         (self.project / "site/link").symlink_to("/etc/group")
         self.define(
@@ -95,11 +96,13 @@ class FilesTest(MarathonTest):
              "writable": True},
             {"containerPath": "/run/secrets/key", "secret": "key",
              "mode": "0400", "uid": 1234, "gid": 50},
+            {"containerPath": "/site/.env", "source": "site/.env"},
             secrets={"key": {"source": "key"}},
             healthChecks=[{"protocol": "COMMAND", "delaySeconds": 0,
                            "intervalSeconds": 1,
                            "command": {"argv": ["/site/run"]}}])
-        self.deploy_project()
+        self.assertIn("site/.env is uploaded unencrypted",
+                      self.deploy_project())
         self.assertEqual(self.inside(
             "cd /site; ./run; cat größe*; wc -c <large; readlink link; "
             "test -e .git || touch new 2>&1; echo b >>/notes; cat /notes; "
