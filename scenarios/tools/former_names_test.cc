@@ -72,6 +72,14 @@ TEST(MutationNamesTest, TheTableUsesCurrentScenarioNames) {
   }
 }
 
+TEST(MutationNamesTest, TheSwarmsDrawTheKnobsOfTheTable) {
+  for (const Mutation& mutation : Mutations()) {
+    uint64_t seed = 1;
+    while (seed < 200 && !HasKnobs(mutation, seed)) ++seed;
+    EXPECT_LT(seed, 200) << mutation.name;
+  }
+}
+
 TEST(MutationNamesTest, BothSpellingsOfTheFlagAreAccepted) {
   EXPECT_EQ(ParseMutationFlag("--mutation=a name"), "a name");
   EXPECT_EQ(ParseMutationFlag("--plant=a name"), "a name");

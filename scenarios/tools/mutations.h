@@ -4,6 +4,7 @@
 #ifndef QUORATE_SCENARIOS_TOOLS_MUTATIONS_H_
 #define QUORATE_SCENARIOS_TOOLS_MUTATIONS_H_
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,11 +16,14 @@
 namespace quorate::scenarios {
 
 struct Mutation {
+  using Knobs = std::array<const char*, 2>;  // Unused entries are null.
+
   Bug bug;
   const char* name;
   const char* story;  // The scenario that detects the mutation soonest.
   const char* sees;   // A substring of the expected failure.
   const char* former_name = nullptr;  // Also accepted by --mutation.
+  Knobs knobs = {};  // The knobs of a swarm that expose the mutation.
 };
 
 const std::vector<Mutation>& Mutations();
@@ -28,6 +32,9 @@ const Mutation* FindMutation(absl::string_view name);
 
 // Returns NAME if `argument` is --mutation=NAME or the deprecated --plant=NAME.
 std::optional<std::string> ParseMutationFlag(absl::string_view argument);
+
+// Whether the plan that `seed` draws enables all of the mutation's knobs.
+bool HasKnobs(const Mutation& mutation, uint64_t seed);
 
 struct Verdict {
   // The first seed that detected the mutation; nullopt if it survived.
@@ -38,7 +45,8 @@ struct Verdict {
 
 // Runs the mutation's scenario with the mutation enabled, from seed 1 on. A
 // failure other than the expected one does not count. A seed that also fails
-// without the mutation ends the search unsuccessfully.
+// without the mutation ends the search unsuccessfully. Seeds without the
+// mutation's knobs are not run, but count towards `max_seeds`.
 Verdict Hunt(const Mutation& mutation, uint64_t max_seeds);
 
 }  // namespace quorate::scenarios
