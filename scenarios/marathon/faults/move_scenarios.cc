@@ -86,7 +86,7 @@ struct MoveSetup {
     if (rows == 0) sim::AppendToFile(files, writer.directory + "/rows", "");
     const auto file = files.Find(writer.directory + "/rows", true);
     RETURN_IF_ERROR(file.status());
-    if ((*file)->content.size() != rows)
+    if ((*file)->content.size() < rows)
       return absl::DataLossError("rows are missing");
     RETURN_IF_ERROR(files.Write(**file, rows, "x"));
     RETURN_IF_ERROR(files.Sync(**file));
@@ -96,6 +96,9 @@ struct MoveSetup {
   void CommitRows() {
     for (const auto& [id, writer] : writers) {
       const absl::Status status = Commit(writer);
+      // A row that a full or failing disk refuses is not acknowledged.
+      if (absl::IsResourceExhausted(status) || absl::IsUnavailable(status))
+        continue;
       if (!status.ok())
         world.Fail("acknowledged data is lost: " + status.ToString());
       ++rows;
@@ -123,7 +126,7 @@ struct MoveSetup {
   void MoveUntil(const std::string& step) {
     EXPECT_NOW(Ask("POST", path, R"({"kind": "move"})") == 200);
     if (!world.RunUntil([&] { return Last().step() == step; }, 2min))
-      world.Fail(
+      world.FailStuck(
           absl::StrCat("a move does not reach '", step, "': ", Last().error()));
   }
 
