@@ -19,8 +19,9 @@ CONTENT = b"Apache Mesos"
 def dpkg(root, *arguments):
     (root / "var/lib/dpkg").mkdir(parents=True, exist_ok=True)
     subprocess.run(["dpkg", f"--root={root}", f"--log={root}/log",
-                    "--force-not-root", "--force-bad-path", *arguments],
-                   check=True)
+                    "--force-not-root", "--force-bad-path",
+                    # The root has no shell. The preinst honours DPKG_ROOT.
+                    "--force-script-chrootless", *arguments], check=True)
 
 
 class LibmesosTest(unittest.TestCase):
