@@ -193,7 +193,7 @@ const Mutation kMutations[] = {
      "is never deleted"},
     {Bug::kLaunchStepsNotRecovered,
      "a restarted agent releases nothing of earlier containers",
-     "Containers.AgentCrashesAtEveryLaunchStep", " leaks the "},
+     "Containers.OrphansAreDestroyedAndReleased", " leaks the "},
     {Bug::kFirstLeaderForEver, "an agent stays with its first leader",
      "Failover.ATaskSurvivesTheDeathOfTheLeadingMaster",
      "all agents are registered"},
