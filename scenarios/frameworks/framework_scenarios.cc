@@ -140,8 +140,11 @@ SCENARIO(Frameworks, ATaskIdIsUsedAgain) {
   EXPECT_NOW(world.faults().of(Fault::kTaskIdReused) == 1);
   EXPECT_NOW(framework.ReuseId());
   EXPECT_SOON(framework.Ended("twin"), 60s);
-  EXPECT_NOW(framework.States("twin").back() == "TASK_DROPPED");
-  for (int run = 2; run <= 6; ++run) {
+  // This launch races with the removal of the first executor.
+  const bool dropped = framework.States("twin").back() == "TASK_DROPPED";
+  EXPECT_NOW(dropped || framework.States("twin").back() == "TASK_FINISHED");
+  const int started = dropped ? 1 : 2;
+  for (int run = started + 1; run <= started + 5; ++run) {
     world.RunFor(3s);
     EXPECT_NOW(framework.ReuseId());
     EXPECT_SOON(framework.Ended("twin"), 60s);
