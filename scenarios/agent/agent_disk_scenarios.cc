@@ -195,7 +195,9 @@ SCENARIO(FullDisk, TheClusterRecoversAfterAllDisksWereFull) {
   set_full(false);
   c.AwaitService();
   c.AwaitSettled();
-  EXPECT_NOW(world.faults().of(Fault::kDiskFull) > 1);
+  // An agent that sees the shortage refuses the launch before a write fails.
+  EXPECT_NOW(world.faults().of(Fault::kDiskFull) > 1 ||
+             c.framework().Reached("during0", "TASK_DROPPED"));
   EXPECT_NOW(Undisturbed(c.framework().States("steady")));
   EXPECT_NOW(c.Leader() != nullptr);
   EXPECT_NOW(c.Leader()->role()->registry().quotas().count("eng") == 1);
