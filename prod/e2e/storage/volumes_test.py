@@ -81,7 +81,7 @@ class Commands(unittest.TestCase):
         self.addCleanup(AGENT.destroy, volume)
         AGENT.output("echo rows >data/file", volume=volume)
         subprocess.run(["umount", "-nl", root], check=True)
-        AGENT.restart_agent()
+        AGENT.restart_agent(*AGENT.flags)
         (record,) = AGENT.work.glob("meta/resources/mounted*")
         error = "no longer mounted; mount it, or remove %s" % record
         self.assertIn(error, AGENT.refusal("true", volume=volume))
