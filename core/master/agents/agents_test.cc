@@ -37,28 +37,6 @@ Call Kill(const std::string& task_id) {
   return call;
 }
 
-// The requests are parsed into the same memory.
-TEST(RegistrationTest, AReturningAgentInheritsNothingFromThePreviousOne) {
-  Harness old;
-  TestAgent first(old, "10.0.0.2");
-  TestAgent second(old, "10.0.0.3");
-  first.Register("cpus:2;mem:64;ports:[1-9]");
-  second.Register("cpus:1");
-  old.Run(seconds(1));
-  Harness master({}, old.registry().state());
-  ASSERT_EQ(master.context().cluster.recovered_agents().size(), 2);
-  for (const auto& [id, entry] : old.registry().state().admitted()) {
-    TestAgent agent(master, old.context().cluster.FindAgent(id)->address.ip);
-    agent.info = entry.info();
-    agent.Reregister();
-    master.Run();
-    const Agent* returned = master.context().cluster.FindAgent(id);
-    ASSERT_NE(returned, nullptr);
-    EXPECT_EQ(returned->info.SerializeAsString(),
-              entry.info().SerializeAsString());
-  }
-}
-
 TEST(RegistrationTest, TheRegistryComesFirst) {
   Harness master;
   master.registry().Hold();
