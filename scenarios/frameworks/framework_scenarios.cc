@@ -151,7 +151,7 @@ SCENARIO(Frameworks, ATaskIdIsUsedAgain) {
     EXPECT_NOW(framework.States("twin").back() == "TASK_FINISHED");
     EXPECT_NOW(c.checks().task_truth().started() == run);
   }
-  EXPECT_NOW(world.faults().of(Fault::kTaskIdReused) == 6);
+  EXPECT_NOW(world.faults().of(Fault::kTaskIdReused) == started + 5);
   c.AwaitSettled();
 }
 
