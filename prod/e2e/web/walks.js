@@ -202,10 +202,21 @@ const walks = {
           { containerPort: 53, protocol: "udp" },
           { containerPort: 80, name: "web", labels: { c: "d" } },
         ],
-        volumes: [{ containerPath: "/d", mode: "RW", external: { name: "d", shared: true } }],
+        volumes: [
+          { containerPath: "/d", mode: "RW", external: { name: "d", shared: true } },
+          {
+            containerPath: "/key",
+            mode: "RO",
+            external: { provider: "files", name: "secret:key" },
+          },
+        ],
       },
-      env: { LINES: "one\ntwo", PASS: { secret: "db" } },
-      secrets: { db: { source: "forms/db" }, unused: { source: "forms/unused" } },
+      env: { LINES: "one\ntwo", PASS: { secret: "db" }, TOKEN: { secret: "key" } },
+      secrets: {
+        db: { source: "forms/db" },
+        key: { source: "forms/key" },
+        unused: { source: "forms/unused" },
+      },
       labels: { HAPROXY_0_ENABLED: "false", HAPROXY_1_VHOST: "a.test" },
       healthChecks: [{ protocol: "HTTP", portIndex: 1, gracePeriodSeconds: 7 }],
       taskKillGracePeriodSeconds: 42,
@@ -223,6 +234,10 @@ const walks = {
     await see("A check uses this port");
     await press("Remove row 1", group("Ports"));
     await fill("Mounts: Volume name 1", "e");
+    await page.getByLabel("Environment variables: Value 1").press("Control+End");
+    await page.keyboard.type("!");
+    await press("Remove row 2", group("Secret variables"));
+    assert.equal(await page.getByLabel("Mounts: Secret 2").inputValue(), "forms/key");
     await addRow("Labels", 2, { Name: "team", Value: "shop" });
     await addRow("Environment variables", 2, { Name: "PASSIVE", Value: "1" });
     await press("Deploy");
@@ -231,6 +246,8 @@ const walks = {
     expected.container.volumes[0].external.name = "e";
     expected.healthChecks[0].portIndex = 0;
     expected.labels = { HAPROXY_0_VHOST: "a.test", team: "shop" };
+    delete expected.env.TOKEN;
+    expected.env.LINES += "!";
     expected.env.PASSIVE = "1";
     assert.deepEqual(await storedApp(marathon, "forms/old"), expected);
     await confirm("Destroy");
@@ -262,6 +279,23 @@ const walks = {
     await fill("Filter events", "/night");
     await follow("Output", crashes);
     await seeOutput(markup);
+  },
+
+  async manyLogs({ marathon }) {
+    await newApp(marathon, "many", "echo needle | tr e E; exec sleep 600");
+    await fill("Instances", "21");
+    await fill("CPUs", "0.01");
+    await fill("Memory (MiB)", "8");
+    await press("Create");
+    await see("21 of 21 instances running");
+    await press("Logs");
+    await fill("Search the output", "needle");
+    await main
+      .locator("mark")
+      .getByText(/^nEEdlE$/)
+      .nth(20)
+      .waitFor();
+    await confirm("Destroy");
   },
 
   async residentApp({ marathon }) {

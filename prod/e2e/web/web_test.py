@@ -35,6 +35,9 @@ class WebTest(fixture.BrowserTest):
     def test_an_app_has_a_timeline_searchable_logs_and_past_usage(self):
         self.walk("lastNight", marathon=self.marathon, markup=MARKUP)
 
+    def test_the_search_covers_the_logs_of_all_instances(self):
+        self.walk("manyLogs", marathon=self.marathon)
+
     def test_a_volume_is_listed_and_wiped(self):
         self.walk("residentApp", marathon=self.marathon)
 

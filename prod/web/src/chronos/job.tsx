@@ -33,7 +33,12 @@ function askToKill(name: string): void {
 function askToDelete(name: string): void {
   ask({
     title: `Delete ${name}?`,
-    body: <p>Its tasks are killed and its history is deleted. This cannot be undone.</p>,
+    body: (
+      <p>
+        Its tasks are killed and its list of runs is deleted. Its events stay. This cannot be
+        undone.
+      </p>
+    ),
     verb: "Delete",
     danger: true,
     done: `Deleted ${name}`,

@@ -73,7 +73,7 @@ export class Tail {
     const end = this.state.value.pieces?.at(-1)?.end;
     // The file may also have been truncated.
     const restart = end === undefined || end > last || last - end > KEPT_BYTES;
-    if (!this.following) return this.update(extent);
+    if (!this.following && end !== undefined) return this.update(extent);
     if (restart) return this.update({ ...extent, pieces: [await this.readBefore(last, first)] });
     for (let at = end; at < last && !this.stopped; ) {
       const piece = await this.read(at, Math.min(last, at + READ_BYTES));

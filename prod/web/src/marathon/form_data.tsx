@@ -11,7 +11,7 @@ export interface Volume {
   containerPath?: string;
   mode?: string;
   hostPath?: string;
-  external?: { name?: string };
+  external?: { name?: string; provider?: string };
   persistent?: { size?: number | string };
   secret?: string;
 }
@@ -21,8 +21,14 @@ const ACCESS: [string, string][] = [
   ["RO", "Read only"],
 ];
 
+/** Configuration files are stored as volumes, whose name is a digest or has this prefix. */
+const SECRET_FILE = "secret:";
+const fileOf = ({ external }: Volume) =>
+  external?.provider === "files" ? external.name : undefined;
+
 const refersTo = (app: App, key: string) =>
-  JSON.stringify(app).includes(`"secret":${JSON.stringify(key)}`);
+  JSON.stringify(app).includes(`"secret":${JSON.stringify(key)}`) ||
+  app.container?.volumes?.some((volume) => fileOf(volume) === SECRET_FILE + key);
 const keyIn = (value: unknown) => (value as { secret?: string } | null)?.secret;
 const sourceOf = (app: App, key = "") => app.secrets?.[key]?.source;
 
@@ -108,9 +114,26 @@ export function Volumes({ draft }: Props) {
     });
     const path = cell("Container path", volume.containerPath, (text) => ({ containerPath: text }));
     const access = { ...cell("Access", volume.mode, (mode) => ({ mode })), options: ACCESS };
+    const file = fileOf(volume);
+    if (typeof file === "string" && file.startsWith(SECRET_FILE)) {
+      const onChange = (source: string) =>
+        change((declare) =>
+          replaceAt(volumes, index, {
+            external: { ...external, name: SECRET_FILE + declare(source) },
+          }),
+        );
+      return [
+        path,
+        { name: "Secret", value: sourceOf(app, file.slice(SECRET_FILE.length)), onChange },
+      ];
+    }
     if (external) {
       const rename = (name: string) => ({ external: { ...external, name } });
-      return [path, cell("Volume name", external.name, rename), access];
+      return [
+        path,
+        cell(file === undefined ? "Volume name" : "Uploaded files", external.name, rename),
+        access,
+      ];
     }
     if (persistent) {
       const resize = (text: string) => ({ persistent: { ...persistent, size: wholeNumber(text) } });

@@ -8,13 +8,15 @@ import { Pending } from "../ui/parts";
 import { Kind, Summary } from "./api";
 import { useTasks } from "./tasks";
 
-/** Each task that is shown makes requests of its own. */
-const MAX_TOGETHER = 20;
+const ALL = "all";
+/** Each task that is shown makes requests of its own, so a larger app opens with a group. */
+const MAX_UNASKED = 200;
+const GROUP_SIZE = 20;
 
 export function Logs({ app, kind }: { app: Summary; kind: Kind }) {
   const { data: tasks, error } = useTasks(kind, app.id);
   const history = useHistory(app.id, true).data?.events ?? [];
-  const [chosen, setChosen] = useParam("task", "0");
+  const [asked, setChosen] = useParam("task");
   if (!tasks) return <Pending error={error} />;
   const current = tasks.map(({ task, name, address }) => ({ task, label: `${name} ${address}` }));
   const ended = [...history].reverse().map((event) => ({
@@ -22,22 +24,23 @@ export function Logs({ app, kind }: { app: Summary; kind: Kind }) {
     label: `${format.shortId(event.taskId ?? "")} ${kindText(event)}, ${format.date(event.last)}`,
   }));
   // A group of tasks is chosen by the index of its first one.
-  const groups = Array.from({ length: Math.ceil(tasks.length / MAX_TOGETHER) || 1 }, (_, i) => {
-    const first = i * MAX_TOGETHER;
-    const range = `Instances ${first + 1} to ${Math.min(first + MAX_TOGETHER, tasks.length)}`;
-    return { task: String(first), label: tasks.length > MAX_TOGETHER ? range : "All instances" };
-  });
-  const choices = [...groups, ...current, ...ended];
+  const length = tasks.length > GROUP_SIZE ? Math.ceil(tasks.length / GROUP_SIZE) : 0;
+  const groups = Array.from({ length }, (_, i) => ({
+    task: String(i * GROUP_SIZE),
+    label: `Instances ${i * GROUP_SIZE + 1} to ${Math.min((i + 1) * GROUP_SIZE, tasks.length)}`,
+  }));
+  const chosen = asked || (tasks.length > MAX_UNASKED ? "0" : ALL);
+  const choices = [{ task: ALL, label: "All instances" }, ...groups, ...current, ...ended];
   if (!choices.some(({ task }) => task === chosen)) {
     choices.push({ task: chosen, label: "An instance that has ended" });
   }
   // An app that keeps crashing has no instance most of the time.
   const all = current.length > 0 ? current : ended.slice(0, 1);
-  const sources = /^\d+$/.test(chosen)
-    ? all.slice(Number(chosen), Number(chosen) + MAX_TOGETHER)
+  const some = /^\d+$/.test(chosen)
+    ? all.slice(Number(chosen), Number(chosen) + GROUP_SIZE)
     : [{ task: chosen, label: "" }];
   return (
-    <MergedOutput key={chosen} sources={sources}>
+    <MergedOutput key={chosen} sources={chosen === ALL ? all : some}>
       <select
         class="instance"
         aria-label="Instance"

@@ -22,6 +22,8 @@ export interface PastEvent {
   taskId?: string;
 }
 
+const MAX_ENDED_TASKS = 300;
+
 const TONES: [Tone, string][] = [
   ["bad", "failed lost not-deployed out-of-memory unhealthy"],
   ["warn", "check-failed missed rolled-back suspended unreachable"],
@@ -37,7 +39,7 @@ export const kindText = ({ kind }: PastEvent) => kind.replaceAll("-", " ");
 /** The events are oldest first. With `tasks`, each one is the end of one task. */
 export function useHistory(name?: string, tasks?: true) {
   return useLive<{ events: PastEvent[]; omitted: number }>(
-    withQuery("quorate/history", { name, tasks }),
+    withQuery("quorate/history", { name, tasks, limit: tasks && MAX_ENDED_TASKS }),
     { gap: 1000, every: 10_000 },
   );
 }

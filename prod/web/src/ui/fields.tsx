@@ -112,6 +112,7 @@ export function Tuples(
   props: Labelled & { parts: string[]; initial: string[][]; onChange: (rows: string[][]) => void },
 ) {
   const [rows, setRows] = useState(props.initial);
+  const [multiline] = useState(new Set<string>());
   const change = (next: string[][]) => {
     setRows(next);
     props.onChange(next.filter((row) => row.some(Boolean)));
@@ -125,16 +126,24 @@ export function Tuples(
       <legend>{props.label}</legend>
       {rows.map((row, index) => (
         <div>
-          {props.parts.map((name, part) => (
-            <input
-              class="mono"
-              aria-label={`${props.label}: ${name} ${index + 1}`}
-              aria-invalid={!!props.error}
-              placeholder={name}
-              value={row[part] ?? ""}
-              onInput={(event) => edit(index, part, event.currentTarget.value)}
-            />
-          ))}
+          {props.parts.map((name, part) => {
+            const shared = {
+              class: "mono",
+              "aria-label": `${props.label}: ${name} ${index + 1}`,
+              "aria-invalid": !!props.error,
+              placeholder: name,
+              value: row[part] ?? "",
+              onInput: (event: { currentTarget: { value: string } }) =>
+                edit(index, part, event.currentTarget.value),
+            };
+            // An input would remove the line breaks at the first keystroke.
+            if (shared.value.includes("\n")) multiline.add(shared["aria-label"]);
+            return multiline.has(shared["aria-label"]) ? (
+              <textarea {...shared} rows={3} />
+            ) : (
+              <input {...shared} />
+            );
+          })}
           <button
             type="button"
             class="button"

@@ -35,6 +35,8 @@ const PAGE_LINES = 2000;
 /** The output of this many tasks stays in the view after they have ended. */
 const MAX_ENDED = 5;
 const POLL_MS_PER_TASK = 250;
+/** Spreads the requests of a large app, because the server limits those that wait. */
+const START_MS_PER_FILE = 20;
 const RENDER_MS = 300;
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
@@ -43,11 +45,13 @@ function useFiles(sources: Source[]): File[] {
   const open = useRef<File[]>([]);
   const [files, setFiles] = useState<File[]>([]);
   useEffect(() => {
+    let started = 0;
     for (const source of sources) {
       if (open.current.some(({ task }) => task === source.task)) continue;
       for (const stream of STREAMS) {
         const tail = new Tail(withQuery(taskUrl(source.task, stream), { rotated: true }));
-        void tail.run(Math.max(1000, POLL_MS_PER_TASK * sources.length));
+        const pollMs = Math.max(1000, POLL_MS_PER_TASK * sources.length);
+        setTimeout(() => void tail.run(pollMs), START_MS_PER_FILE * started++);
         open.current.push({ ...source, stream, tail });
       }
     }
@@ -136,6 +140,7 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
     if (element.scrollHeight - element.scrollTop > element.clientHeight + 8) setFollowing(false);
   };
   const partial = files.filter(hasEarlier);
+  const unread = files.filter(({ tail }) => !tail.state.value.pieces && !tail.state.value.error);
   const loadEarlier = () => {
     setFollowing(false);
     setLimit(limit + PAGE_LINES);
@@ -161,6 +166,9 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
   return (
     <Card tools={tools}>
       <Errors files={files} />
+      {search && unread.length > 0 && (
+        <p class="padded muted">Still reading {format.plural(unread.length, "file")}.</p>
+      )}
       {search && partial.length > 0 && (
         <p class="padded muted">Earlier output is not searched until you load it.</p>
       )}
@@ -170,7 +178,7 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
             <Row line={line} pattern={pattern} />
           ))}
         </div>
-      ) : files.length === 0 && sources.length > 0 ? (
+      ) : (files.length === 0 || unread.length > 0) && sources.length > 0 ? (
         <Pending />
       ) : (
         <Empty title={search ? "No line matches" : "No output"}>
