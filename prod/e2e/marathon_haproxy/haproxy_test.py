@@ -57,7 +57,10 @@ class HaproxyTest(BridgeTest):
         self.put("next", self.ports[1], "2", PORT=str(self.ports[0]), **labels)
         self.await_deployments()
         self.assertEqual(post_on_each(), {("1", "/v/x")})
+        replaced = "Proxy web_%d stopped" % self.ports[0]
+        earlier = self.bridge.count_in_log(replaced)
         self.call("DELETE", "/v2/apps/web?force=true")
+        self.bridge.await_log(replaced, earlier + 1)
         await_true("the route has changed", lambda: all(
             '"revision": "2"' in fetch(self.ports[0]).text for _ in range(10)))
         self.assertEqual(post_on_each(), {("2", "/v/x")})
