@@ -11,6 +11,7 @@
 #include "core/history/history.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
+#include "sim/provisioning/steps.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -88,9 +89,15 @@ http::Response OutputOf(MarathonCluster& c, const std::string& task_id,
 }
 
 SCENARIO(History, TheFirstCrashOfALoopIsReadUnderANewAgentId) {
-  MarathonCluster c(world, 1);
+  marathon::MarathonOptions options;
+  options.rules.mesos_role = "apps";
+  sim::Remote remote;
+  MarathonCluster c(world, 1, options);
   sim::AgentNode& agent = *c.cluster.agents()[0];
-  agent.ChangeFlags([](auto& flags) { flags.gc_delay = 24h; });
+  agent.ChangeFlags([&](auto& flags) {
+    flags.gc_delay = 24h;
+    sim::AddProvisioningSteps(agent, remote, {}, &flags);
+  });
   RestartEverything(world, c);
   c.Put("/web",
         "'cmd': 'printenv MESOS_TASK_ID; exit 7', 'backoffFactor': 1, "
@@ -98,11 +105,13 @@ SCENARIO(History, TheFirstCrashOfALoopIsReadUnderANewAgentId) {
   c.Call(
       "POST", "/v2/pods",
       "{'id': '/db', 'labels': {'QUORATE_MAX_FAILURES': '3'}, "
+      "'scheduling': {'unreachableStrategy': 'disabled', 'upgrade': "
+      "{'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}}, "
       "'volumes': [{'name': 'data', 'persistent': {'size': 8}}], "
       "'containers': [{'name': 'main', 'resources': {'cpus': 0.1, 'mem': 32}, "
       "'volumeMounts': [{'name': 'data', 'mountPath': 'data'}], "
       "'exec': {'command': {'shell': 'printenv MESOS_TASK_ID; exit 7'}}}]}");
-  world.RunFor(10min);
+  world.RunFor(4min);
   const std::string former = agent.id();
   REQUIRE_NOW(agent.role() != nullptr);
   agent.process()->Run([&] { agent.role()->ShutDown(); });
