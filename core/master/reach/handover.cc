@@ -14,6 +14,7 @@ constexpr char kReachPath[] = "/quorum/reach";
 constexpr char kReachKey[] = "reaches_most_agents";
 constexpr io::Duration kReachInterval = std::chrono::seconds(5);
 constexpr size_t kMaxWaitingQuestions = 64;
+constexpr int kConfirmingRounds = 3;
 
 http::Response ReachResponse(bool reaches_most) {
   return http::Response::Json(absl::StrCat(
@@ -36,6 +37,8 @@ void Handover::Start() {
   if (Mutated(NamedBug("master.never_suspects_itself"))) return;
   timer_ = context_.clock().RunAfter(kReachInterval, [this] {
     questions_.clear();
+    earlier_rounds_ =
+        std::exchange(standby_did_better_, false) ? earlier_rounds_ + 1 : 0;
     if (HasLostMostAgents()) AskStandbys();
     Start();
   });
@@ -48,6 +51,15 @@ bool Handover::HasLostMostAgents() const {
     lost += !agent->connected() || agent->missed_pings > 0 || agent->suspected;
   }
   return 2 * lost > all;
+}
+
+// An agent that comes and goes can tip one comparison. Each handover restarts
+// the wait for the agents that are missing since the last one, so their tasks
+// would never be replaced, and roles with a quota would get no offers.
+bool Handover::NeedsMoreEvidence() const {
+  return earlier_rounds_ < kConfirmingRounds &&
+         !context_.cluster.recovered_agents().empty() &&
+         !context_.cluster.agents().empty();
 }
 
 // A standby that fails to answer is no candidate. It is asked again in the next
@@ -77,6 +89,8 @@ void Handover::AskStandbys() {
 void Handover::OnStandbyReaches(const std::string& address) {
   survey_.Run([this, address](bool reaches_most) {
     if (reaches_most || !HasLostMostAgents()) return;
+    standby_did_better_ = true;
+    if (NeedsMoreEvidence()) return;
     leadership_.HandOver(
         address, absl::StrCat("giving up leadership: this master cannot reach "
                               "most agents, but the one at ",

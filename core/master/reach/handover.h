@@ -31,6 +31,7 @@ class Handover {
 
  private:
   bool HasLostMostAgents() const;
+  bool NeedsMoreEvidence() const;
   void AskStandbys();
   void OnStandbyReaches(const std::string& address);
   void Answer(http::Responder responder);
@@ -39,6 +40,10 @@ class Handover {
   Leadership& leadership_;
   AgentSurvey survey_;
   std::vector<std::unique_ptr<http::ClientConnection>> questions_;
+  // Whether a standby has done better in this round, and in how many
+  // consecutive rounds before it.
+  bool standby_did_better_ = false;
+  int earlier_rounds_ = 0;
   io::Timer timer_;
 };
 
