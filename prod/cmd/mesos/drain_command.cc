@@ -1,6 +1,5 @@
 #include "prod/cmd/mesos/drain_command.h"
 
-#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -132,33 +131,16 @@ client::AgentDrain AskAboutDrain(Session& session, const std::string& name) {
   return *agent;
 }
 
-// The masters also list a framework that is down.
-bool MastersKnowMarathon(Session& session) {
-  const auto list = session.Check(session.AskMaster<client::FrameworkList>(
-      {.method = "POST",
-       .target = "/api/v1",
-       .headers = {{"Content-Type", "application/json"},
-                   {"Accept", "application/json"}},
-       .body = R"({"type":"GET_FRAMEWORKS"})"}));
-  return std::ranges::any_of(list.frameworks, [](const auto& framework) {
-    return client::IsNameOf(framework.name, "marathon");
-  });
-}
-
 // Empty in a cluster without a Marathon that lists volumes.
 std::vector<client::VolumeRecord> RecordedVolumes(Session& session,
                                                   const std::string& agent_id) {
-  if (session.FindMarathon() == nullptr) {
-    if (!MastersKnowMarathon(session)) return {};
-    session.Fail(
-        "cannot ask Marathon for the agent's volumes; name it with --marathon, "
-        "or skip that with --leave_volumes");
-  }
+  if (session.FindMarathon() == nullptr) return {};
   auto volumes = VolumesOnAgent(session, agent_id);
   if (volumes.ok()) return *std::move(volumes);
   if (absl::IsNotFound(volumes.status())) return {};
-  if (client::NobodyListens(volumes.status()) &&
-      !MastersKnowMarathon(session)) {
+  // Retiring an agent needs only the masters, and deletes nothing on its disk.
+  if (client::NobodyListens(volumes.status()) ||
+      client::IsDenied(volumes.status())) {
     session.Note(absl::StrCat(
         "Marathon does not list the agent's volumes, so look into its "
         "WORK_DIR/volumes before you give up the disk: ",

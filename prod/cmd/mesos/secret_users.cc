@@ -28,20 +28,16 @@ class SecretUserSearch {
   }
 
  private:
-  // The result is empty if there is nothing that the user may read.
+  // The result is empty after an error: revoking a secret needs only the
+  // masters.
   template <typename T>
   client::Answer<T> Get(Session::Client& framework, const std::string& target) {
     auto answer =
         client::Decode<T>(session_.Send(framework, {.target = target}));
     if (answer.ok()) return *std::move(answer);
     const absl::Status& error = answer.status();
-    if (client::IsDenied(error) || absl::IsNotFound(error)) {
+    if (!client::NobodyListens(error) || !session_.guesses())
       doubt_.Update(error);
-    } else if (!client::NobodyListens(error) || !session_.guesses()) {
-      session_.Fail(absl::StrCat("cannot tell whether ", name_,
-                                 " is in use: ", error.message(),
-                                 "\nTry again, or add --force."));
-    }
     return {};
   }
 

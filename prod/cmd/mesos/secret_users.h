@@ -10,7 +10,7 @@ namespace quorate::prod {
 
 // The apps, pods and jobs that name the stored secret, in their current version
 // or in one that still has instances. Finds only what the user may read, and
-// ends the command if a framework exists and fails to answer.
+// warns if a framework exists and fails to answer.
 std::set<std::string> FindUsersOfSecret(Session& session,
                                         const std::string& name);
 

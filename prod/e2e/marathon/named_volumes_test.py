@@ -134,10 +134,7 @@ class NamedVolumesTest(MarathonTest):
         db = self.app("db", "echo app >> /db/rows", mount("late"))
         self.deploy_file(db)
         self.await_rows("/shop/late", "image", "app")
-        (task,) = self.get("/v2/apps/shop/db/tasks")["tasks"]
         marathon.stop(5)
-        self.assertIn("cannot ask Marathon", self.command(
-            "drain", task["slaveId"], "--mark_gone", "--now", status=ERROR))
         tool("restore", "--force")
         self.cluster.up()
         self.deploy_file(db)

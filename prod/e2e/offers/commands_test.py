@@ -81,7 +81,7 @@ class Commands(unittest.TestCase):
         self.assertEqual(0, drain.returncode)
         self.assertIn("is active", self.mesos("drain", AGENT, "--reactivate"))
 
-    def test_an_agent_is_retired_in_a_cluster_without_marathon(self):
+    def test_an_agent_is_retired_while_marathon_is_down(self):
         self.start()
         closed = self.enterContext(socket.socket())
         closed.bind((HOST, 0))

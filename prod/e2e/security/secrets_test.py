@@ -230,8 +230,10 @@ class SecretsTest(SecuredClusterTest):
                 "name": "in-pod", "resources": {"cpus": 1000, "mem": 32},
                 "exec": {"command": {"shell": "true"}}}]})
         self.assertIn(users, self.mesos(*delete, status=1))
-        self.assertIn("cannot tell whether", self.mesos(
-            *delete, f"--chronos=127.0.0.1:{free_base_port(1)}", status=1))
+        output = self.mesos(
+            *delete, f"--chronos=127.0.0.1:{free_base_port(1)}", status=1)
+        self.assertIn("not all apps and jobs were searched", output)
+        self.assertIn("is used by /shop/pod, /shop/web, whose", output)
 
     def test_secrets(self):
         self.check_commands()
