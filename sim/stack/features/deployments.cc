@@ -48,7 +48,10 @@ class Deployments final : public Feature {
   void Repair() override {
     const Exit exit = Deploy(stack_.shop.file, {.force = true, .verify = true});
     ExpectSuccess(exit);
-    if (exit.held()) ExpectSuccess(Promote(/*force=*/false));
+    if (!exit.held()) return;
+    ExpectSuccess(Promote(/*force=*/false));
+    // This waits for the deployments that have waited for the promoted one.
+    ExpectSuccess(Deploy(stack_.shop.file, {.verify = true}));
   }
 
  private:
