@@ -257,11 +257,14 @@ SCENARIO(Proxy, AFrameworkThatOnlyReachesAFollower) {
     c.network().Cut(framework.host().ip(), master->ip());
     c.network().Cut(master->ip(), framework.host().ip());
   }
+  // This framework does not retry, so the follower must know the leader.
+  world.RunFor(2s);
   framework.Subscribe(follower, "sleep 120");
   EXPECT_SOON(framework.Reached("TASK_RUNNING"), 60s);
   leader.Kill();
   EXPECT_SOON(!framework.connected(), 30s);
   c.AwaitRegistered(c.AwaitLeaderOtherThan(leader, 60s), 90s);
+  world.RunFor(2s);
   // The follower itself may lead now.
   framework.Subscribe(follower, "");
   EXPECT_SOON(framework.Reached("TASK_FINISHED"), 200s);
