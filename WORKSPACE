@@ -23,6 +23,27 @@ load("//third_party:system.bzl", "system_libraries")
 # for each, in third_party/debian-packages.txt.
 system_libraries(
     name = "sys",
+    # Nearly every file uses abseil, glog and protobuf, so their versions are in
+    # the key of every action instead. gmock has gtest's source package.
+    packages = {
+        "archive": "libarchive-dev",
+        "benchmark": "libbenchmark-dev",
+        "boost": "libboost-dev",
+        "curl": "libcurl4-openssl-dev",
+        "gmock": "libgtest-dev",
+        "gtest": "libgtest-dev",
+        "gtest_main": "libgtest-dev",
+        "isal": "libisal-dev",
+        "leveldb": "libleveldb-dev",
+        "openssl": "libssl-dev",
+        "rapidjson": "rapidjson-dev",
+        "re2": "libre2-dev",
+        "tcmalloc": "libgoogle-perftools-dev",
+        "xxhash": "libxxhash-dev",
+        "yaml": "libyaml-dev",
+        "zlib": "zlib1g-dev",
+        "zookeeper": "libzookeeper-st-dev",
+    },
     pkg_config = {
         "absl_base": "absl_base absl_core_headers",
         "absl_btree": "absl_btree",
