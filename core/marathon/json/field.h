@@ -48,6 +48,8 @@ class Field {
   const std::string& path() const { return path_; }
 
   void Fail(absl::string_view error) const { problems_->Add(path_, error); }
+  // Reports a value that is valid, but is discarded.
+  void Warn(absl::string_view text) const { problems_->Warn(path_, text); }
 
   // Reports the field if it is absent.
   const Field& Required() const;

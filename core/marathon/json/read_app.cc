@@ -158,10 +158,16 @@ HealthCheckSpec ReadHealthCheck(const Field& field) {
   }
   ReadCheckTiming(field, check);
   // Old releases wrote these two into every check that they exported.
-  if (check.protocol != Protocol::kHttp && check.protocol != Protocol::kHttps) {
-    check.ignore_http_1xx = false;
+  if (check.protocol != Protocol::kHttp && check.protocol != Protocol::kHttps &&
+      std::exchange(check.ignore_http_1xx, false)) {
+    field["ignoreHttp1xx"].Warn(
+        "is ignored unless the protocol is HTTP or HTTPS; remove it");
   }
-  if (check.protocol == Protocol::kCommand) check.port_index.reset();
+  if (check.protocol == Protocol::kCommand &&
+      std::exchange(check.port_index, std::nullopt).value_or(0) != 0) {
+    field["portIndex"].Warn(
+        "is ignored with the protocol COMMAND; name the port in the command");
+  }
   return check;
 }
 

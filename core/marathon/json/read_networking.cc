@@ -117,6 +117,36 @@ std::optional<std::vector<PortMapping>> ReadMappings(const Field& app,
   return discovered;
 }
 
+void WarnOfMappings(const Field& app) {
+  for (const Field& list : {app["container"]["portMappings"],
+                            app["container"]["docker"]["portMappings"],
+                            app["ipAddress"]["discovery"]["ports"]}) {
+    if (list.Items().empty()) continue;
+    list.Warn(
+        "is ignored on the host's network; add 'networks: [{mode: "
+        "container/bridge}]', or use portDefinitions");
+  }
+}
+
+// Marathon 1.4 and earlier repeated the mappings as port definitions.
+void WarnOfPorts(const Field& app, const std::vector<PortDefinition>& ports,
+                 const std::vector<PortMapping>& mappings) {
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const PortDefinition& port = ports[i];
+    const PortMapping& kept = mappings[i];
+    if ((port.port == 0 || port.port == kept.service_port) &&
+        (port.name.empty() || port.name == kDefaultPortName ||
+         port.name == kept.name) &&
+        (port.protocol == "tcp" || port.protocol == kept.protocol) &&
+        (port.labels.empty() || port.labels == kept.labels))
+      continue;
+    return app[app["portDefinitions"].present() ? "portDefinitions" : "ports"]
+        .Warn(
+            "is ignored outside the host's network; use "
+            "container.portMappings, with the port as servicePort");
+  }
+}
+
 }  // namespace
 
 void ReadAppNetworking(const Field& field, RunSpec& spec) {
@@ -134,14 +164,19 @@ void ReadAppNetworking(const Field& field, RunSpec& spec) {
   if (spec.network_mode() == Mode::kHost) {
     if (!ports) ports.emplace(1).front().name = kDefaultPortName;
     app.port_definitions = *std::move(ports);
-    return;
+    return WarnOfMappings(field);
   }
-  app.require_ports = false;
+  if (std::exchange(app.require_ports, false)) {
+    field["requirePorts"].Warn(
+        "is ignored outside the host's network; set hostPort in "
+        "container.portMappings");
+  }
   if (!app.container) app.container.emplace().type = AppContainer::Type::kMesos;
   if (!mappings) mappings.emplace(1).front().name = kDefaultPortName;
   if (ports && ports->size() > mappings->size()) {
     mappings->resize(ports->size());
   }
+  if (ports) WarnOfPorts(field, *ports, *mappings);
   if (spec.network_mode() == Mode::kBridge) {
     for (PortMapping& mapping : *mappings) {
       mapping.host_port = mapping.host_port.value_or(0);

@@ -30,14 +30,22 @@ void Problems::Add(absl::string_view path, absl::string_view error) {
 
 absl::Status Problems::ToStatus(absl::string_view message) const {
   if (list_.empty()) return absl::OkStatus();
+  return AttachTo(absl::InvalidArgumentError(message));
+}
+
+absl::Status Problems::AttachTo(absl::Status error) const {
   std::string payload;
   for (const Problem& problem : list_) {
     absl::StrAppend(&payload, absl::Utf8SafeCEscape(problem.path), "\n",
                     absl::Utf8SafeCEscape(problem.error), "\n");
   }
-  absl::Status status = absl::InvalidArgumentError(message);
-  status.SetPayload(kPayloadType, absl::Cord(payload));
-  return status;
+  error.SetPayload(kPayloadType, absl::Cord(payload));
+  return error;
+}
+
+void Problems::Warn(absl::string_view path, absl::string_view text) {
+  if (warnings_.size() < kMax)
+    warnings_.push_back({std::string(path), std::string(text)});
 }
 
 absl::Status InvalidField(absl::string_view path, absl::string_view error) {

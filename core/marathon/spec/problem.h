@@ -31,9 +31,16 @@ class Problems {
   // ProblemsOf recovers the list.
   absl::Status ToStatus(
       absl::string_view message = "Object is not valid") const;
+  // Replaces the problems of `error`, which may have any code, with these.
+  absl::Status AttachTo(absl::Status error) const;
+
+  // A warning does not make a request invalid, and is in no status.
+  void Warn(absl::string_view path, absl::string_view text);
+  const std::vector<Problem>& warnings() const { return warnings_; }
 
  private:
   std::vector<Problem> list_;
+  std::vector<Problem> warnings_;
 };
 
 // An InvalidArgument status with a single problem.

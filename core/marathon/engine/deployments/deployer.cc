@@ -1,0 +1,571 @@
+#include "core/marathon/engine/deployments/deployer.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/mutation.h"
+#include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/marathon/engine/deployments/preconditions.h"
+#include "core/marathon/engine/deployments/takeover.h"
+#include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/planner/every_agent.h"
+#include "core/marathon/planner/plan.h"
+#include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/residency.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+using Type = Event::Type;
+
+// A new leader needs time to confirm instances before it judges a deadline.
+constexpr io::Duration kTimeAfterFailover = std::chrono::seconds(30);
+constexpr io::Duration kBarrierPollInterval = std::chrono::milliseconds(100);
+
+absl::Status NoSuchDeployment(const std::string& id) {
+  return absl::NotFoundError(
+      absl::StrCat("DeploymentPlan ", id, " does not exist"));
+}
+
+// The ids in `change` whose volumes may hold data and would be destroyed by a
+// rollback.
+std::vector<std::string> IdsWithNewData(const State& state,
+                                        const Change& change) {
+  std::vector<std::string> ids;
+  for (const auto& [id, spec] : change.specs) {
+    if (!spec.after || !HasPersistentVolumes(*spec.after)) continue;
+    const bool existed =
+        spec.before && HasPersistentVolumes(*spec.before) &&
+        VolumeLayout(*spec.before) == VolumeLayout(*spec.after);
+    if (!existed &&
+        std::ranges::any_of(state.ReservationsOf(id), &Reservation::has_data)) {
+      ids.push_back(id);
+    }
+  }
+  return ids;
+}
+
+// True if `step` scales or upgrades, or did so before a takeover emptied it.
+bool LaunchesInstances(const Step& step) {
+  return step.empty() || step.front().type == Action::Type::kScale ||
+         step.front().type == Action::Type::kRestart;
+}
+
+// A deployment that `plan` awaits and that has failed or been undone, or null.
+const DeploymentOutcome* FailedAwaited(const State& state,
+                                       const DeploymentPlan& plan) {
+  if (!plan.rollback_of.empty()) return nullptr;
+  for (const std::string& id : plan.awaited) {
+    const DeploymentOutcome* outcome = state.FindOutcome(id);
+    if (outcome != nullptr &&
+        (outcome->result == DeploymentOutcome::Result::kFailed ||
+         !outcome->rollback_id.empty())) {
+      return outcome;
+    }
+  }
+  return nullptr;
+}
+
+bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
+  return std::ranges::any_of(plan.awaited, [&](const std::string& id) {
+    return state.deployments.contains(id);
+  });
+}
+
+bool IsComplete(const Workload& workload, const SpecChange& change,
+                io::WallTime now) {
+  const InstanceSet& instances = workload.instances;
+  if (!change.after) return instances.all().empty();
+  if (RunsOnce(*change.after)) {
+    return instances.all().empty() &&
+           (workload.Wanted() == 0 || workload.suspended);
+  }
+  if (RunsOnEveryAgent(*change.after) && change.after->instances > 0)
+    return CoversEveryAgent(workload, now);
+  if (workload.replacing) {
+    return HasConverged(instances, *workload.Target(), Mode::kReplace);
+  }
+  // Scaling down does not wait for the remaining instances to be healthy.
+  if (change.after->instances < change.before->instances) {
+    return instances.Live() <= change.after->instances &&
+           instances.Count(Availability::kStopping) == 0;
+  }
+  return HasConverged(instances, *workload.Target(), Mode::kMaintain);
+}
+
+// The removals that `plan` has left for after its other steps, and not begun.
+Change PendingRemovals(const State& state, const DeploymentPlan& plan) {
+  Change pending;
+  const auto& specs = plan.change->specs;
+  if (!plan.rollback_of.empty() ||
+      std::ranges::none_of(
+          specs, [](const auto& each) { return each.second.after != nullptr; }))
+    return pending;
+  for (const auto& [id, entry] : specs) {
+    const Workload* workload = state.FindWorkload(id);
+    if (entry.after || workload == nullptr || !workload->active) continue;
+    pending.specs[id] = entry;
+    for (const auto& [group, change] : plan.change->groups) {
+      if (!change.after && IsWithin(id, group)) pending.groups[group] = change;
+    }
+  }
+  return pending;
+}
+
+bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
+
+bool RollsBack(const RunSpec& spec) {
+  return FailurePolicyOf(spec).on_failure ==
+         FailurePolicy::OnFailure::kRollback;
+}
+
+}  // namespace
+
+Deployer::Deployer(Context& context)
+    : context_(context),
+      canaries_(context,
+                [this](const Workload& workload) {
+                  StartDeadlines(
+                      context_.state.deployments.at(workload.deployment_id),
+                      io::Duration::zero());
+                }),
+      name_servers_(context.clock) {}
+
+void Deployer::Recover() {
+  MeasureDefinitions(context_.state);
+  for (const DeploymentOutcome& outcome : context_.state.outcomes) {
+    last_version_ = std::max(last_version_, outcome.version);
+  }
+  for (auto& [id, deployment] : context_.state.deployments) {
+    LOG(INFO) << "resuming deployment " << id << " at step "
+              << deployment.step + 1;
+    Track(deployment, kTimeAfterFailover);
+    if (!Mutated(Bug::kMarathonDeploymentNotResumed)) StartStep(deployment);
+  }
+  // A release without canaries ends a deployment and leaves their phase behind.
+  for (auto& [id, workload] : context_.state.workloads) {
+    if (workload.canary && !workload.canary->stable) canaries_.End(workload);
+  }
+}
+
+Version Deployer::NextVersion() const {
+  return marathon::NextVersion(
+      std::max(context_.state.catalog.version(), last_version_),
+      context_.clock.WallNow());
+}
+
+absl::StatusOr<Submitted> Deployer::Submit(const Edit& edit, bool force,
+                                           bool verify) {
+  State& state = context_.state;
+  absl::StatusOr<Change> change = edit(state.catalog, NextVersion());
+  const size_t limit = context_.options.max_running_deployments;
+  const absl::Status status =
+      change.ok() ? CheckPreconditions(state, *change, force, limit)
+                  : change.status();
+  if (absl::IsResourceExhausted(status) && state.deployments.size() >= limit)
+    ++counters_.dismissed;
+  RETURN_IF_ERROR(status);
+  const std::set<std::string> locks = LocksOf(state, *change);
+  const std::string id = context_.random.Uuid();
+  const auto stored = std::make_shared<const Change>(*std::move(change));
+  const DeploymentPlan draft{.id = id, .change = stored, .verify = verify};
+  return locks.empty() ? Start(stored, draft)
+                       : StartForced(stored, draft, locks);
+}
+
+Submitted Deployer::StartForced(const ChangePtr& change, DeploymentPlan draft,
+                                const std::set<std::string>& locks) {
+  State& state = context_.state;
+  Takeover takeover = PlanTakeover(state, *change, draft.verify);
+  std::vector<Deployment> remainders;
+  std::map<std::string, std::set<std::string>> successors;
+  for (const std::string& lock : locks) {
+    std::string reason =
+        absl::StrCat("The forced deployment ", draft.id, " has superseded it.");
+    successors[lock] = {draft.id};
+    if (const auto rest = RemainderOf(state, state.deployments.at(lock), draft,
+                                      context_.random.Uuid())) {
+      for (const auto& [id, entry] : rest->plan->change->specs)
+        state.WorkloadFor(id).deployment_id = rest->plan->id;
+      absl::StrAppend(&reason, " Deployment ", rest->plan->id,
+                      " continues with its other apps and pods.");
+      successors[lock].insert(rest->plan->id);
+      remainders.push_back(*rest);
+    }
+    End(lock, Result::kCancelled, reason);
+  }
+  for (const auto& [id, canary] : takeover.promoted)
+    state.WorkloadFor(id).canary = canary;
+  ChangePtr unapplied = change;
+  if (!takeover.abandoned.specs.empty()) {
+    ApplyChange(context_, change);
+    const absl::StatusOr<Change> undo =
+        Revert(state.catalog, takeover.abandoned, NextVersion());
+    LOG_IF(WARNING, !undo.ok()) << "deployment " << draft.id
+                                << " cannot restore the stable definitions: "
+                                << undo.status().message();
+    unapplied = std::make_shared<const Change>(undo.value_or(Change()));
+    for (const auto& [id, entry] : unapplied->specs)
+      takeover.change.specs.at(id).after = entry.after;
+  }
+  draft.change = std::make_shared<const Change>(std::move(takeover.change));
+  draft.verify = takeover.verify;
+  Start(unapplied, draft);
+  for (const Deployment& rest : remainders)
+    state.deployments[rest.plan->id] = rest;
+  for (const auto& [lock, ids] : successors) ReplaceAwaited(lock, ids);
+  for (const Deployment& rest : remainders) {
+    Deployment& deployment = state.deployments.at(rest.plan->id);
+    context_.journal.Save(*deployment.plan);
+    Track(deployment, kTimeAfterFailover);
+    RunSteps(deployment);
+  }
+  return {.deployment_id = draft.id, .change = change};
+}
+
+void Deployer::ReplaceAwaited(const std::string& id,
+                              const std::set<std::string>& successors) {
+  for (auto& [own_id, deployment] : context_.state.deployments) {
+    if (!deployment.plan->awaited.contains(id)) continue;
+    DeploymentPlan plan = *deployment.plan;
+    plan.awaited.erase(id);
+    plan.awaited.insert(successors.begin(), successors.end());
+    context_.journal.Save(plan);
+    deployment.plan = std::make_shared<const DeploymentPlan>(std::move(plan));
+    StartDeadlines(deployment, io::Duration::zero());
+  }
+}
+
+absl::Status Deployer::Cancel(const std::string& id) {
+  if (!progress_.contains(id)) return NoSuchDeployment(id);
+  Abandon(id, Result::kCancelled, "It was cancelled by a request.");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id) {
+  if (!progress_.contains(id)) return NoSuchDeployment(id);
+  return Reverse(id, Result::kCancelled, "It was rolled back by a request.");
+}
+
+Submitted Deployer::Start(const ChangePtr& change, DeploymentPlan draft) {
+  draft.steps = Plan(context_.state.catalog, *draft.change,
+                     draft.rollback_of.empty() ? Stops::kLast : Stops::kFirst);
+  const auto plan = std::make_shared<const DeploymentPlan>(std::move(draft));
+  const std::string& id = plan->id;
+  LOG(INFO) << "starting deployment " << id << " of "
+            << plan->change->specs.size() << " apps and pods in "
+            << plan->steps.size() << " steps";
+  ++counters_.started;
+  last_version_ = std::max(last_version_, plan->change->version);
+  PinReplacedImages(*plan->change, context_.state);
+  ApplyChange(context_, change);
+  context_.journal.Save(*plan);
+  context_.Emit({.type = Type::kGroupChangeSuccess, .plan = plan});
+  Deployment& deployment = context_.state.deployments[id];
+  deployment.plan = plan;
+  Track(deployment, io::Duration::zero());
+  RunSteps(deployment);
+  return {.deployment_id = id, .change = change};
+}
+
+void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
+  const DeploymentPlan& plan = *deployment.plan;
+  for (const auto& [id, change] : plan.change->specs) {
+    context_.state.WorkloadFor(id).deployment_id = plan.id;
+  }
+  if (HoldsPorts()) context_.state.catalog.HoldPorts(*plan.change);
+  canaries_.Begin(plan);
+  StartDeadlines(deployment, least_time);
+}
+
+void Deployer::StartDeadlines(const Deployment& deployment,
+                              io::Duration least_time) {
+  const DeploymentPlan& plan = *deployment.plan;
+  Progress& progress = progress_[plan.id];
+  progress.deadlines.clear();
+  if (!plan.rollback_of.empty() || AwaitsAnother(context_.state, plan)) return;
+  io::WallTime start = plan.change->version;
+  for (const std::string& id : plan.awaited) {
+    if (const DeploymentOutcome* outcome = context_.state.FindOutcome(id))
+      start = std::max(start, outcome->finished_at);
+  }
+  for (const auto& [id, change] : plan.change->specs) {
+    const std::optional<Canary>& canary = context_.state.WorkloadFor(id).canary;
+    if (!canary) continue;
+    if (canary->phase == Canary::Phase::kHeld) return;
+    start = std::max(start, canary->promoted_at);
+  }
+  const io::Duration elapsed = context_.clock.WallNow() - start;
+  for (size_t step = deployment.step; step < plan.steps.size(); ++step) {
+    for (const Action& action : plan.steps[step]) {
+      const RunSpecPtr& spec = plan.change->specs.at(action.id).after;
+      const std::optional<io::Duration> deadline =
+          spec ? FailurePolicyOf(*spec).deploy_deadline : std::nullopt;
+      const bool finished = step == deployment.step && progress.started &&
+                            !progress.unfinished.contains(action.id);
+      if (!deadline || finished) continue;
+      progress.deadlines[action.id].Start(
+          context_.clock,
+          std::min(*deadline, std::max(*deadline - elapsed, least_time)),
+          [this, id = plan.id, spec] { OnDeadline(id, *spec); });
+    }
+  }
+}
+
+void Deployer::RunSteps(Deployment& deployment) {
+  const DeploymentPlanPtr plan = deployment.plan;
+  while (deployment.step < plan->steps.size()) {
+    StartStep(deployment);
+    if (!MayCompleteStep(deployment)) {
+      return context_.journal.SaveStep(deployment);
+    }
+    CompleteStep(deployment);
+  }
+  End(plan->id, Result::kSucceeded, "");
+}
+
+void Deployer::StartStep(const Deployment& deployment) {
+  const DeploymentPlanPtr& plan = deployment.plan;
+  context_.Emit(
+      {.type = Type::kDeploymentInfo, .plan = plan, .step = deployment.step});
+  progress_.at(plan->id).started = true;
+  for (const Action& action : plan->steps[deployment.step]) {
+    // A new definition gets its instances from a later kScale.
+    if (action.type == Action::Type::kStart) continue;
+    const SpecChange& change = plan->change->specs.at(action.id);
+    Workload& workload = context_.state.WorkloadFor(action.id);
+    Activate(context_, workload, change.after);
+    workload.deploying = true;
+    // A new definition may find the instances of a removed one with its id.
+    workload.replacing = !change.before || change.Restarts();
+    workload.verifying = change.after && (plan->verify || workload.canary);
+    if (!plan->rollback_of.empty() && IsUnfinishedOneShot(workload)) {
+      workload.suspended = true;  // A rollback runs no one-shot app.
+      context_.Save(workload);
+    }
+    progress_.at(plan->id).unfinished.insert(action.id);
+    context_.Touch(workload);
+  }
+}
+
+void Deployer::CompleteStep(Deployment& deployment) {
+  context_.Emit({.type = Type::kDeploymentStepSuccess,
+                 .plan = deployment.plan,
+                 .step = deployment.step});
+  ++deployment.step;
+}
+
+bool Deployer::MayCompleteStep(const Deployment& deployment) {
+  const DeploymentPlan& plan = *deployment.plan;
+  Progress& progress = progress_.at(plan.id);
+  if (!progress.unfinished.empty()) return false;
+  const size_t next = deployment.step + 1;
+  if (next == plan.steps.size()) return true;
+  if (AwaitsAnother(context_.state, plan)) return false;
+  if (!LaunchesInstances(plan.steps[deployment.step]) ||
+      !LaunchesInstances(plan.steps[next]))
+    return true;
+  if (!progress.barrier) progress.barrier = name_servers_.Raise();
+  if (name_servers_.HavePassed(*progress.barrier)) {
+    progress.barrier.reset();
+    return true;
+  }
+  progress.barrier_poll = context_.clock.RunAfter(
+      kBarrierPollInterval,
+      [this, id = plan.id] { Advance(context_.state.deployments.at(id)); });
+  return false;
+}
+
+void Deployer::Advance(Deployment& deployment) {
+  if (!MayCompleteStep(deployment)) return;
+  CompleteStep(deployment);
+  RunSteps(deployment);
+}
+
+void Deployer::OnEvaluated(Workload& workload) {
+  Deployment& deployment =
+      context_.state.deployments.at(workload.deployment_id);
+  const DeploymentPlanPtr plan = deployment.plan;
+  if (!workload.rejection.empty()) {
+    return Fail(plan->id, absl::StrCat(workload.id, ": ", workload.rejection),
+                RollsBack(*workload.active));
+  }
+  if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
+    return Fail(
+        plan->id,
+        absl::StrCat("deployment ", failed->id,
+                     ", which took over one of its steps, did not succeed"),
+        /*roll_back=*/true);
+  }
+  if (!workload.deploying) {
+    if (progress_.at(plan->id).started) Advance(deployment);
+    return;
+  }
+  const SpecChange& change = plan->change->specs.at(workload.id);
+  const bool is_one_shot = IsUnfinishedOneShot(workload);
+  if (workload.suspended && (!is_one_shot || plan->rollback_of.empty())) {
+    // A user who sets just QUORATE_MAX_FAILURES expects to find the app
+    // suspended, and not rolled back.
+    const RunSpec& spec = *workload.active;
+    const bool asked = workload.verifying ||
+                       spec.labels.contains(kDeployOnFailureLabel) ||
+                       spec.labels.contains(kDeployDeadlineLabel);
+    return Fail(plan->id,
+                absl::StrCat(workload.id, ": ", workload.last_failure->message),
+                asked && RollsBack(spec) && plan->rollback_of.empty());
+  }
+  if (workload.AwaitsPromotion()) return canaries_.OnEvaluated(workload);
+  if (!IsComplete(workload, change, context_.clock.WallNow())) return;
+  if (change.after && RunsOnEveryAgent(*change.after)) {
+    workload.completed_config = change.after->last_config_change_at;
+    context_.Save(workload);
+  }
+  if (!change.after) {
+    context_.Emit({.type = Type::kAppTerminated, .spec = change.before});
+  }
+  workload.deploying = workload.replacing = false;
+  Progress& progress = progress_.at(plan->id);
+  progress.deadlines.erase(workload.id);
+  progress.unfinished.erase(workload.id);
+  Advance(deployment);
+}
+
+void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
+  const std::string reason = absl::StrCat(
+      spec.id, " was not deployed within ",
+      spec.labels.at(kDeployDeadlineLabel), " s (", kDeployDeadlineLabel, "): ",
+      WaitReason(context_.state, context_.state.WorkloadFor(spec.id),
+                 context_.clock.Now()));
+  Fail(std::string(id), reason, RollsBack(spec));
+}
+
+void Deployer::Fail(const std::string& id, const std::string& reason,
+                    bool roll_back) {
+  ++counters_.failed;
+  if (!roll_back && !HasUnfinishedStep(context_.state,
+                                       *context_.state.deployments.at(id).plan))
+    return Abandon(id, Result::kFailed, reason);
+  const ChangePtr change = context_.state.deployments.at(id).plan->change;
+  const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
+  std::string text = reason;
+  if (!kept.empty()) {
+    absl::StrAppend(&text,
+                    "; these have data in new persistent volumes, and "
+                    "stay until they are deployed again or deleted: ",
+                    absl::StrJoin(kept, ", "));
+  }
+  if (kept.size() == change->specs.size())
+    return End(id, Result::kFailed, text);
+  const absl::Status reversed = Reverse(id, Result::kFailed, text).status();
+  if (reversed.ok()) return;
+  Abandon(id, Result::kFailed,
+          absl::StrCat(text, "; later changes prevent a rollback: ",
+                       reversed.message()));
+}
+
+absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
+                                            Result result,
+                                            const std::string& reason) {
+  const DeploymentPlanPtr plan = context_.state.deployments.at(id).plan;
+  Change undone = *plan->change;
+  // Only a request may destroy data.
+  if (result == Result::kFailed) {
+    for (const std::string& kept : IdsWithNewData(context_.state, undone))
+      undone.specs.erase(kept);
+  }
+  absl::StatusOr<Change> change =
+      Revert(context_.state.catalog, undone, NextVersion());
+  std::string text = reason;
+  // Without a rollback, the definitions of the later steps would take effect.
+  if (!change.ok() && result == Result::kFailed) {
+    const RevertiblePart part =
+        FindRevertiblePart(context_.state.catalog, undone, NextVersion());
+    absl::StrAppend(&text, "; later changes keep the rollback from restoring ",
+                    absl::StrJoin(part.lost, " and "), ": ",
+                    change.status().message());
+    change = Revert(context_.state.catalog, part.change, NextVersion());
+  }
+  if (!change.ok()) return change.status();
+  const std::string rollback_id = context_.random.Uuid();
+  End(plan->id, result, text, rollback_id);
+  const auto stored = std::make_shared<const Change>(*std::move(change));
+  return Start(stored,
+               {.id = rollback_id, .change = stored, .rollback_of = plan->id});
+}
+
+void Deployer::Abandon(const std::string& id, Result result,
+                       std::string reason) {
+  State& state = context_.state;
+  const Change pending = PendingRemovals(state, *state.deployments.at(id).plan);
+  if (!pending.specs.empty()) {
+    const absl::StatusOr<Change> undo =
+        Revert(state.catalog, pending, NextVersion());
+    if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
+    absl::StrAppend(&reason, " (the apps and pods that it omits ",
+                    undo.ok() ? "are kept" : "cannot be kept: ",
+                    undo.status().message(), ")");
+  }
+  End(id, result, reason);
+}
+
+void Deployer::End(const std::string& id, Result result,
+                   const std::string& reason, const std::string& rollback_id) {
+  State& state = context_.state;
+  const auto [plan, step] = state.deployments.at(id);
+  const TaskFailure run = UnsuccessfulRunOf(state, *plan);
+  for (const auto& [spec_id, change] : plan->change->specs) {
+    Workload& workload = state.WorkloadFor(spec_id);
+    if (workload.deployment_id != plan->id) continue;  // A remainder has it.
+    workload.deployment_id.clear();
+    workload.deploying = workload.replacing = workload.verifying = false;
+    workload.rejection.clear();
+    canaries_.End(workload);
+    context_.Touch(workload);
+  }
+  if (result == Result::kSucceeded) {
+    LOG(INFO) << "deployment " << plan->id << " has succeeded";
+    context_.Emit({.type = Type::kDeploymentSuccess, .plan = plan});
+  } else {
+    LOG(WARNING) << "deployment " << plan->id << " has ended: " << reason;
+    context_.Emit(
+        {.type = Type::kDeploymentStepFailure, .plan = plan, .step = step});
+    context_.Emit(
+        {.type = Type::kDeploymentFailed, .plan = plan, .text = reason});
+  }
+  state.outcomes.push_back({.id = plan->id,
+                            .version = plan->change->version,
+                            .result = result,
+                            .reason = reason,
+                            .rollback_id = rollback_id,
+                            .finished_at = context_.clock.WallNow(),
+                            .task_id = run.task_id,
+                            .agent_id = run.agent_id});
+  context_.journal.Save(state.outcomes.back());
+  while (state.outcomes.size() > State::kMaxOutcomes) {
+    context_.journal.Delete(state.outcomes.front());
+    state.outcomes.pop_front();
+  }
+  context_.journal.Delete(*plan);
+  state.deployments.erase(plan->id);
+  progress_.erase(plan->id);
+  if (HoldsPorts()) state.catalog.ReleasePorts(*plan->change);
+  for (const auto& [other_id, other] : state.deployments) {
+    if (!other.plan->awaited.contains(plan->id)) continue;
+    StartDeadlines(other, io::Duration::zero());
+    context_.Touch(state.WorkloadFor(other.plan->change->specs.begin()->first));
+  }
+}
+
+}  // namespace quorate::marathon
