@@ -1,32 +1,28 @@
-// The commands that show what the masters know.
+// The public names of core/cli/commands/cluster_commands.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_CLUSTER_COMMANDS_H_
 #define QUORATE_PROD_CMD_MESOS_CLUSTER_COMMANDS_H_
 
-#include <vector>
-
-#include "absl/status/statusor.h"
-#include "core/cli/survey.h"
-#include "core/cli/views.h"
+#include "core/cli/commands/cluster_commands.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-void ShowQuorum(Session& session);
-void ShowMasters(Session& session);
-void ShowAgents(Session& session);
-void ShowTasks(Session& session);
-void ShowFrameworks(Session& session);
-void ShowRoles(Session& session);
-void ShowReplicatedLog(Session& session);
-
-// Asks every master for its view, or only enough of them to find the leader.
-// Unavailable if none answers.
-absl::StatusOr<std::vector<cli::StatusReport>> SurveyMasters(
-    Session& session, bool until_leader = false);
-
-// The leader's answer to GET_STATE.
-absl::StatusOr<cli::State> FetchState(Session& session);
+inline void ShowQuorum(Session& session) { cli::commands::ShowQuorum(session); }
+inline void ShowMasters(Session& session) {
+  cli::commands::ShowMasters(session);
+}
+inline void ShowAgents(Session& session) { cli::commands::ShowAgents(session); }
+inline void ShowTasks(Session& session) { cli::commands::ShowTasks(session); }
+inline void ShowFrameworks(Session& session) {
+  cli::commands::ShowFrameworks(session);
+}
+inline void ShowRoles(Session& session) { cli::commands::ShowRoles(session); }
+inline void ShowReplicatedLog(Session& session) {
+  cli::commands::ShowReplicatedLog(session);
+}
+using cli::commands::FetchState;
+using cli::commands::SurveyMasters;
 
 }  // namespace quorate::prod
 

@@ -3,18 +3,26 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/version.h"
+#include "core/cli/commands/change_commands.h"
+#include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/deploy_command.h"
+#include "core/cli/commands/drain_command.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/commands/promote_command.h"
+#include "core/cli/commands/rebalance_command.h"
+#include "core/cli/commands/secret_command.h"
+#include "core/cli/commands/status_commands.h"
+#include "core/cli/commands/view_commands.h"
+#include "core/cli/commands/volume_command.h"
 #include "core/flags/flags.h"
 #include "core/flags/text.h"
-#include "prod/cmd/mesos/change_commands.h"
-#include "prod/cmd/mesos/cluster_commands.h"
-#include "prod/cmd/mesos/deploy_command.h"
-#include "prod/cmd/mesos/drain_command.h"
 #include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
@@ -27,50 +35,45 @@
 #include "prod/cmd/mesos/logs_command.h"
 #include "prod/cmd/mesos/migrate/export_command.h"
 #include "prod/cmd/mesos/migrate/migrate_command.h"
-#include "prod/cmd/mesos/names.h"
-#include "prod/cmd/mesos/promote_command.h"
-#include "prod/cmd/mesos/rebalance_command.h"
-#include "prod/cmd/mesos/secret_command.h"
 #include "prod/cmd/mesos/session.h"
 #include "prod/cmd/mesos/simulate_command.h"
-#include "prod/cmd/mesos/status_commands.h"
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
-#include "prod/cmd/mesos/view_commands.h"
-#include "prod/cmd/mesos/volume_command.h"
 
 namespace quorate::prod {
 namespace {
+
+namespace commands = cli::commands;
 
 // A row without `run` is a heading of the help.
 struct Command {
   const char* name;
   const char* summary = "";
-  void (*run)(Session&) = nullptr;
+  std::function<void(Session&)> run = nullptr;
 };
 
 // clang-format off
-constexpr Command kCommands[] = {
+const Command kCommands[] = {
     {"apps and jobs"},
-    {"deploy", "creates or changes apps, pods, groups and jobs", Deploy},
-    {"apps", "lists the apps and pods", ShowApps},
-    {"jobs", "lists the jobs, or the runs of one", ShowJobs},
-    {"show", "the state, definition and tasks of one app or job", ShowWorkload},
-    {"why", "why an app, a job, a task or a framework is waiting", Why},
+    {"deploy", "creates or changes apps, pods, groups and jobs", commands::Deploy},
+    {"apps", "lists the apps and pods", commands::ShowApps},
+    {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
+    {"show", "the state, definition and tasks of one app or job", commands::ShowWorkload},
+    {"why", "why an app, a job, a task or a framework is waiting", commands::Why},
     {"events", "what has happened to apps, jobs and hosts", ShowEvents},
     {"logs", "the output of an app, a job or a task", ShowLogs},
     {"exec", "runs a command inside a task", Exec},
-    {"scale", "sets the number of instances", Scale},
-    {"restart", "replaces all instances", Restart},
-    {"stop", "scales an app to 0, or ends the runs of a job", Stop},
-    {"delete", "deletes an app, a pod or a job", Delete},
-    {"history", "the versions of an app, or the runs of a job", ShowHistory},
-    {"rollback", "returns to the previous version", Rollback},
-    {"promote", "continues an upgrade that is held at its canaries", Promote},
-    {"run", "runs a job now", RunJob},
-    {"names", "the names of all apps and jobs, for completion", ListNames},
-    {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommand},
-    {"secret", "sets, lists and deletes the secrets of tasks", RunSecretCommand},
+    {"scale", "sets the number of instances", commands::Scale},
+    {"restart", "replaces all instances", commands::Restart},
+    {"stop", "scales an app to 0, or ends the runs of a job", commands::Stop},
+    {"delete", "deletes an app, a pod or a job", commands::Delete},
+    {"history", "the versions of an app, or the runs of a job", commands::ShowHistory},
+    {"rollback", "returns to the previous version", commands::Rollback},
+    {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
+    {"run", "runs a job now", commands::RunJob},
+    {"names", "the names of all apps and jobs, for completion", commands::ListNames},
+    {"volume", "lists volumes, and restores or purges kept ones", commands::RunVolumeCommand},
+    {"secret", "sets, lists and deletes the secrets of tasks", commands::RunSecretCommand},
     {"https", "the public certificates of apps, and their source", RunHttpsCommand},
 
     {"the cluster"},
@@ -80,18 +83,18 @@ constexpr Command kCommands[] = {
     {"backup", "saves the masters, Marathon and Chronos in one file", BackUpCluster},
     {"restore", "makes a new first master from that file", RestoreCluster},
     {"login", "gives this machine a profile for a secured cluster", LogIn},
-    {"status", "all servers and their problems on one screen", ShowStatus},
-    {"quorum", "the health of each master, with advice", ShowQuorum},
-    {"masters", "the masters that answer, and the leader", ShowMasters},
+    {"status", "all servers and their problems on one screen", commands::ShowStatus},
+    {"quorum", "the health of each master, with advice", commands::ShowQuorum},
+    {"masters", "the masters that answer, and the leader", commands::ShowMasters},
     {"hosts", "the hosts that have joined, and join tokens", RunHostsCommand},
-    {"agents", "the agents of the cluster", ShowAgents},
-    {"tasks", "the running tasks", ShowTasks},
-    {"frameworks", "the frameworks", ShowFrameworks},
-    {"roles", "each role with its weight, resources and quota", ShowRoles},
-    {"drain", "moves services away and empties an agent", Drain},
-    {"maintain", "schedules the downtime of hosts", Maintain},
-    {"rebalance", "spreads instances over hosts and zones", Rebalance},
-    {"log", "the masters' replicated log", ShowReplicatedLog},
+    {"agents", "the agents of the cluster", commands::ShowAgents},
+    {"tasks", "the running tasks", commands::ShowTasks},
+    {"frameworks", "the frameworks", commands::ShowFrameworks},
+    {"roles", "each role with its weight, resources and quota", commands::ShowRoles},
+    {"drain", "moves services away and empties an agent", commands::Drain},
+    {"maintain", "schedules the downtime of hosts", commands::Maintain},
+    {"rebalance", "spreads instances over hosts and zones", commands::Rebalance},
+    {"log", "the masters' replicated log", commands::ShowReplicatedLog},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
     {"export", "writes the cluster to a file", ExportCluster},

@@ -1,48 +1,18 @@
-// Submits changes to Marathon, and reports how their deployments end.
+// The public names of core/cli/commands/deployments.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_DEPLOYMENTS_H_
 #define QUORATE_PROD_CMD_MESOS_DEPLOYMENTS_H_
 
-#include <string>
-
-#include "core/cli/deploy/deployer.h"
-#include "core/json/value.h"
+#include "core/cli/commands/deployments.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-// The flags of each command that starts a deployment.
-class ChangeFlags {
- public:
-  // This object outlives session.Parse().
-  explicit ChangeFlags(Session& session);
-
-  // Valid after session.Parse(). Fails for flags that make no sense.
-  const cli::DeployOptions& options() const;
-
-  // Appends the lines about these flags to the help of a command.
-  static std::string Usage(const char* usage);
-
- private:
-  Session& session_;
-  cli::DeployOptions options_ = {.verify = true};
-};
-
-// Prints progress until the deployment ends. Fails if the change is refused.
-cli::DeployResult RunDeployment(Session& session,
-                                const cli::DefinitionFile& change,
-                                const cli::DeployOptions& options);
-
-// Prints the last line, which goes to standard error for a failure, and returns
-// the result for --json.
-json::Value ReportResult(Session& session, const cli::DeployResult& result);
-
-// Reports `result`, and exits with 0 or kFailed.
-[[noreturn]] void ExitWith(Session& session, const cli::DeployResult& result);
-
-// Follows a deployment that has started to its end, and exits like ExitWith.
-[[noreturn]] void FollowDeployment(Session& session, const std::string& id,
-                                   cli::DeployOptions options = {});
+using cli::commands::ChangeFlags;
+using cli::commands::ExitWith;
+using cli::commands::FollowDeployment;
+using cli::commands::ReportResult;
+using cli::commands::RunDeployment;
 
 }  // namespace quorate::prod
 

@@ -1,22 +1,16 @@
-// `mesos drain`.
+// The public names of core/cli/commands/drain_command.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_DRAIN_COMMAND_H_
 #define QUORATE_PROD_CMD_MESOS_DRAIN_COMMAND_H_
 
-#include <optional>
-#include <string>
-
+#include "core/cli/commands/drain_command.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-void Drain(Session& session);
-
-// Fails if the agent has a volume.
-void RequireNoVolumes(Session& session, const std::string& agent_id);
-// Does what `mesos drain AGENT --wait=TIME` does.
-void EmptyAgent(Session& session, const std::string& agent_id,
-                std::optional<io::Duration> wait);
+inline void Drain(Session& session) { cli::commands::Drain(session); }
+using cli::commands::EmptyAgent;
+using cli::commands::RequireNoVolumes;
 
 }  // namespace quorate::prod
 

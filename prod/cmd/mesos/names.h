@@ -1,52 +1,22 @@
-// Asks Marathon and Chronos what a name stands for.
+// The public names of core/cli/commands/names.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_NAMES_H_
 #define QUORATE_PROD_CMD_MESOS_NAMES_H_
 
-#include <string>
-#include <vector>
-
-#include "absl/status/statusor.h"
-#include "core/cli/views.h"
-#include "core/cli/workloads/names.h"
-#include "core/cli/workloads/task_selection.h"
-#include "core/client/jobs.h"
+#include "core/cli/commands/names.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-// Has the errors of cli::FindWorkload, and those of a framework that might know
-// the name and does not answer.
-absl::StatusOr<cli::Workload> FindWorkload(Session& session,
-                                           const std::string& word);
-
-// The id of the Compose service that `word` names, or else `word`. Fails if it
-// also names another app or a job.
-std::string ExpandServiceName(Session& session, const std::string& word);
-
-// These fail unless there is such an app or pod, or such a job.
-cli::Workload FindApp(Session& session, const std::string& word);
-cli::Workload FindJob(Session& session, const std::string& word);
-
-absl::StatusOr<client::Answer<client::RunList>> FetchRuns(
-    Session& session, const cli::Workload& job);
-// The checked answer to an app's /tasks, a pod's ::status or a job's /runs.
-absl::StatusOr<json::Value> FetchTasks(Session& session,
-                                       const cli::Workload& workload);
-
-// `mesos names`.
-void ListNames(Session& session);
-
-// SelectTasks on the leader's state. An app or a job that has no task precedes
-// a task whose id only begins with its name: that is NotFound.
-absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
-                                               const cli::State& state,
-                                               const cli::TaskQuery& query);
-
-// The tasks that Marathon or Chronos list for the name of an app, a pod or a
-// job. For a task's id, only that task, or none.
-absl::StatusOr<cli::Selection> SelectAtFrameworks(Session& session,
-                                                  const std::string& name);
+inline void ListNames(Session& session) { cli::commands::ListNames(session); }
+using cli::commands::ExpandServiceName;
+using cli::commands::FetchRuns;
+using cli::commands::FetchTasks;
+using cli::commands::FindApp;
+using cli::commands::FindJob;
+using cli::commands::FindWorkload;
+using cli::commands::SelectAtFrameworks;
+using cli::commands::SelectAtMasters;
 
 }  // namespace quorate::prod
 

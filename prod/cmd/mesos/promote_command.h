@@ -1,13 +1,14 @@
-// `mesos promote`.
+// The public names of core/cli/commands/promote_command.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_PROMOTE_COMMAND_H_
 #define QUORATE_PROD_CMD_MESOS_PROMOTE_COMMAND_H_
 
+#include "core/cli/commands/promote_command.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-void Promote(Session& session);
+inline void Promote(Session& session) { cli::commands::Promote(session); }
 
 }  // namespace quorate::prod
 

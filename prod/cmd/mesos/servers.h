@@ -9,28 +9,11 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/cli/commands/shell.h"
 
 namespace quorate::prod {
 
-// Each is empty if nothing names the server.
-struct Servers {
-  std::string master;
-  std::string marathon;
-  std::string chronos;
-  // Whether a flag or a profile chose the cluster. This host's own ports are
-  // then no fallback.
-  bool chosen = false;
-  // True if no flag or profile names any server. One that is not named is then
-  // looked for at its default port first.
-  bool prefers_defaults = false;
-  // Where to look for a Marathon that the masters do not list, as during its
-  // failover, unless the cluster is `chosen`.
-  std::string fallback_marathon = "127.0.0.1";
-
-  bool empty() const {
-    return master.empty() && marathon.empty() && chronos.empty();
-  }
-};
+using Servers = cli::commands::Servers;
 
 // The file of the profile with this name, which may also be a path.
 std::string ProfilePath(const std::string& name);

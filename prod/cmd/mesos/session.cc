@@ -4,27 +4,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "core/base/version.h"
-#include "core/cli/setup/arguments.h"
-#include "core/cli/setup/settings.h"
-#include "core/cli/zookeeper_masters.h"
-#include "core/client/channel.h"
-#include "core/client/cluster.h"
-#include "core/hosts/endpoints.h"
-#include "core/http/client.h"
-#include "core/http/url.h"
-#include "core/json/copy.h"
-#include "core/json/writer.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/environment.h"
 #include "prod/options/common.h"
 #include "prod/program.h"
@@ -32,344 +16,14 @@
 #include "prod/tls/flags.h"
 
 namespace quorate::prod {
-namespace {
 
-constexpr char kDefaultMaster[] = "127.0.0.1:5050";
-
-// A profile's own list, NAME.masters, follows the members of the log.
-absl::Status UpdateProfileMasters(const std::string& path,
-                                  const cli::StatusReport* leader) {
-  if (!path.starts_with('/') || !path.ends_with(".masters") ||
-      leader == nullptr)
-    return absl::OkStatus();
-  // The address that has answered may be the only one that this machine
-  // reaches.
-  std::set<io::Endpoint> masters = {leader->master};
-  for (const client::QuorumMember& member : leader->Decoded().members) {
-    const auto address = io::ParseEndpoint(member.address);
-    if (member.votes && address.ok()) masters.insert(*address);
-  }
-  const std::string text =
-      hosts::EndpointsText({masters.begin(), masters.end()}) + "\n";
-  return ReadSecretFile(path).value_or("") == text ? absl::OkStatus()
-                                                   : ReplaceFile(path, text);
-}
-
-}  // namespace
-
-Session::Session(std::string command, std::vector<std::string> arguments)
-    : command_(std::move(command)),
-      arguments_(std::move(arguments)),
-      flags_({.name = "mesos " + command_,
-              .version = kVersion,
-              .environment_prefix = ""}) {
-  AddFlag(&servers_.master, "master");
-  AddFlag(&servers_.marathon, "marathon");
-  AddFlag(&servers_.chronos, "chronos");
-  AddFlag(&profile_, "profile");
-  AddFlag(&credential_, "credential");
-  AddFlag(&timeout_, "timeout");
-  AddFlag(&json_, "json");
-}
-
-void Session::AddListFlag(std::vector<std::string>* values,
-                          const std::string& name) {
-  lists_["--" + name] = values;
-  lists_["--" + absl::StrReplaceAll(name, {{"_", "-"}})] = values;
-  with_value_.insert(name);
-}
-
-std::vector<std::string> Session::Parse(const Syntax& syntax) {
-  absl::StatusOr<cli::Arguments> split =
-      cli::SplitArguments(arguments_, with_value_, syntax.flags_first);
-  if (!split.ok()) FailUsage(split.status().message());
-  LoadFlags(std::move(split->flags), syntax);
-  const std::vector<std::string>& words = split->words;
-  const absl::string_view usage = syntax.usage;
-  const absl::string_view synopsis = usage.substr(0, usage.find("\n\n"));
-  if (words.size() < syntax.min_words) {
-    FailUsage(absl::StrCat("an argument is missing\n", synopsis));
-  }
-  if (words.size() > syntax.max_words) {
-    FailUsage(absl::StrCat("unexpected argument '",
-                           flags::Printable(words[syntax.max_words]), "'\n",
-                           synopsis));
-  }
-  if (!words.empty() && words.front().empty()) {
-    FailUsage(absl::StrCat("an argument is empty\n", synopsis));
-  }
+void ProcessShell::StartLogging() {
   InitLogging("mesos", {.logging_level = "ERROR"});
-  if (syntax.connects) Connect();
-  return words;
 }
 
-void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
-  std::erase_if(flags, [this](const std::string& flag) {
-    const std::pair<std::string, std::string> parts =
-        absl::StrSplit(flag, absl::MaxSplits('=', 1));
-    // An unset variable in a script must not select another cluster.
-    if (parts.second.empty() &&
-        (parts.first == "--master" || parts.first == "--marathon" ||
-         parts.first == "--chronos" || parts.first == "--profile" ||
-         parts.first == "--project")) {
-      FailUsage(absl::StrCat(parts.first, " needs a value"));
-    }
-    const auto list = lists_.find(parts.first);
-    if (list != lists_.end()) list->second->push_back(parts.second);
-    return list != lists_.end();
-  });
-  const absl::Status loaded = flags_.Load({.arguments = std::move(flags)});
-  if (!loaded.ok()) FailUsage(loaded.message());
-  if (flags_.help_requested()) {
-    Print(absl::StrCat(syntax.usage,
-                       "\n'mesos --help' lists the flags that every command "
-                       "takes, such as --json."));
-    Exit(kOk);
-  }
-  if (flags_.version_requested()) {
-    Write(STDOUT_FILENO, flags_.VersionText());
-    Exit(kOk);
-  }
-  if (timeout() <= io::Duration::zero()) {
-    FailUsage("--timeout must be more than 0");
-  }
-}
+void ProcessShell::Exit(int code) { std::_Exit(code); }
 
-void Session::Connect() {
-  const absl::Status found = FindServers(profile_, servers_);
-  if (!found.ok()) Fail(found.message());
-  const absl::StatusOr<std::string> authorization =
-      ClientAuthorization(credential_);
-  if (!authorization.ok()) FailUsage(authorization.status().message());
-  authorization_ = *authorization;
-  environment_ = NewEnvironment(absl::StrContains(servers_.master, "https://"));
-}
-
-std::unique_ptr<io::Environment> Session::NewEnvironment(bool force_tls) {
-  absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
-  if (!tls.ok()) FailUsage(tls.status().message());
-  tls->enabled |= force_tls;
-  return std::make_unique<Environment>(&loop_, EnvironmentOptions{.tls = *tls});
-}
-
-absl::StatusOr<election::MasterLocation> Session::LocateMasters() {
-  const absl::StatusOr<election::MasterLocation> location =
-      options::ResolveMasters(servers_.master.empty()
-                                  ? kDefaultMaster
-                                  : cli::NormalizeMasters(servers_.master),
-                              timeout());
-  if (location.ok()) return location;
-  const std::string text =
-      absl::StrCat("--master: ", location.status().message());
-  if (!absl::IsNotFound(location.status())) FailUsage(text);
-  return absl::UnavailableError(text);
-}
-
-absl::StatusOr<std::vector<io::Endpoint>> Session::MasterEndpoints() {
-  const absl::StatusOr<election::MasterLocation> location = LocateMasters();
-  if (!location.ok()) return location.status();
-  if (!location->zookeeper) return location->masters;
-  std::optional<cli::ZooKeeperMasters> lookup;
-  return Await<absl::StatusOr<std::vector<io::Endpoint>>>([&](auto done) {
-    lookup.emplace(*environment_, *location->zookeeper, timeout(), done);
-  });
-}
-
-absl::Status Session::WithMasterHint(const absl::Status& error) const {
-  if (!servers_.master.empty() || !absl::IsUnavailable(error)) return error;
-  return absl::UnavailableError(
-      absl::StrCat(error.message(), "\n", kDefaultMaster,
-                   " is only the default; name the masters with --master=HOST, "
-                   "MESOS_MASTER or a profile"));
-}
-
-cli::LeaderClient& Session::leader() {
-  if (!leader_) {
-    leader_.emplace(*environment_,
-                    cli::LeaderClient::Options{Check(LocateMasters()),
-                                               timeout(), authorization_});
-  }
-  return *leader_;
-}
-
-absl::StatusOr<std::string> Session::Master(const http::Request& request) {
-  const bool is_first = !leader_;
-  if (is_first) {
-    const absl::Status located = LocateMasters().status();
-    if (!located.ok()) return located;
-  }
-  absl::StatusOr<std::string> body = Await<absl::StatusOr<std::string>>(
-      [&](auto done) { leader().Send(request, done); });
-  if (is_first) {
-    const absl::Status stored = UpdateProfileMasters(
-        servers_.master, cli::LeaderOf(leader_->reports()));
-    if (!stored.ok())
-      Note(absl::StrCat("the masters have changed; ", stored.message()));
-  }
-  if (!body.ok()) return WithMasterHint(body.status());
-  return body;
-}
-
-absl::StatusOr<json::Value> Session::MasterJson(const http::Request& request) {
-  const absl::StatusOr<std::string> body = Master(request);
-  if (!body.ok()) return body.status();
-  absl::StatusOr<json::Value> value = json::Parse(*body);
-  if (!value.ok()) return absl::UnknownError("the master's answer is not JSON");
-  return value;
-}
-
-// Instances whose names do not resolve are skipped while any other does.
-absl::Status Session::Open(Framework& framework, const std::string& addresses) {
-  const client::Service& service = framework.service;
-  // Existing command lines rely on Chronos' port even with a scheme.
-  const absl::StatusOr<std::vector<client::Origin>> origins =
-      client::ParseOrigins(addresses, {.port = service.port},
-                           /*scheme_sets_port=*/&framework != &chronos_);
-  if (!origins.ok()) return origins.status();
-  std::vector<io::Endpoint> endpoints;
-  absl::Status error;
-  for (const client::Origin& origin : *origins) {
-    const absl::StatusOr<std::string> ip = options::ResolveIp(origin.host);
-    if (ip.ok()) endpoints.push_back({*ip, origin.port});
-    error.Update(ip.status());
-  }
-  if (endpoints.empty()) {
-    if (!error.ok()) return error;
-    return absl::InvalidArgumentError(
-        "expected host:port,... or http://host:port, without a path or "
-        "credentials");
-  }
-  framework.uses_https = absl::StrContains(addresses, "https://");
-  if (framework.uses_https && !https_environment_) {
-    https_environment_ = NewEnvironment(/*force_tls=*/true);
-  }
-  framework.client = std::make_unique<Client>(
-      loop_,
-      (framework.uses_https ? https_environment_ : environment_)->network(),
-      std::move(endpoints), framework_timeout(), authorization_, service);
-  return absl::OkStatus();
-}
-
-// Sends no credential, because any program may have the port.
-bool Session::AnswersByDefault(uint16_t port, const char* target) {
-  if (!servers_.prefers_defaults) return false;
-  http::ClientConnection connection(
-      loop_, environment_->network(), {"127.0.0.1", port},
-      {.connect_timeout = timeout(), .response_timeout = timeout()});
-  const auto response = Await<absl::StatusOr<http::Response>>(
-      [&](auto done) { connection.Send({.target = target}, done); });
-  return response.ok() && response->status != 404;
-}
-
-bool Session::HasMaster() {
-  if (!has_master_) {
-    has_master_ = !servers_.master.empty() || guesses() ||
-                  AnswersByDefault(5050, "/health");
-  }
-  return *has_master_;
-}
-
-Session::Client* Session::Find(Framework& framework, const std::string& named) {
-  if (std::exchange(framework.searched, true)) return framework.client.get();
-  const std::string flag = absl::AsciiStrToLower(framework.service.name);
-  if (!named.empty() || guesses() ||
-      AnswersByDefault(framework.service.port, "/ping")) {
-    const absl::Status opened =
-        Open(framework, named.empty() ? "127.0.0.1" : named);
-    const std::string text = absl::StrCat("--", flag, ": ", opened.message());
-    if (absl::IsInvalidArgument(opened)) FailUsage(text);
-    if (!opened.ok()) Fail(text);
-  } else if (HasMaster()) {
-    FindAtMasters(framework);
-  }
-  return framework.client.get();
-}
-
-void Session::FindAtMasters(Framework& framework) {
-  if (!frameworks_) {
-    const auto list = AskMaster<client::FrameworkList>(
-        {.method = "POST",
-         .target = "/api/v1",
-         .headers = {{"Content-Type", "application/json"},
-                     {"Accept", "application/json"}},
-         .body = R"({"type":"GET_FRAMEWORKS"})"});
-    frameworks_ = list.ok() ? list->source : json::Value();
-    search_error_ = list.status();
-  }
-  const char* name = framework.service.name;
-  const absl::StatusOr<std::string> url = cli::TrustedFrameworkUrl(
-      *frameworks_, absl::AsciiStrToLower(name), !authorization_.empty());
-  if (!url.ok()) return Note(url.status().message());
-  if (url->empty()) return;
-  const absl::Status opened = Open(framework, *url);
-  if (opened.ok()) return;
-  search_error_ = absl::FailedPreconditionError(
-      absl::StrCat("the address that they have for ", name,
-                   " is of no use: ", opened.message()));
-}
-
-Session::Client& Session::Require(Framework& framework,
-                                  const std::string& named) {
-  if (Find(framework, named) != nullptr) return *framework.client;
-  if (!servers_.chosen &&
-      Open(framework,
-           &framework == &marathon_ ? servers_.fallback_marathon : "127.0.0.1")
-          .ok()) {
-    return *framework.client;
-  }
-  const char* name = framework.service.name;
-  Fail(absl::StrCat(
-      "the address of ", name, " is not known; name it with --",
-      absl::AsciiStrToLower(name), "=HOST:PORT or MESOS_",
-      absl::AsciiStrToUpper(name),
-      !search_error_.ok()
-          ? absl::StrCat(". The masters could not be asked for it: ",
-                         search_error_.message())
-          : ""));
-}
-
-Session::Client* Session::FindMarathon() {
-  return Find(marathon_, servers_.marathon);
-}
-Session::Client* Session::FindChronos() {
-  return Find(chronos_, servers_.chronos);
-}
-Session::Client& Session::marathon() {
-  return Require(marathon_, servers_.marathon);
-}
-Session::Client& Session::chronos() {
-  return Require(chronos_, servers_.chronos);
-}
-
-io::Environment& Session::EnvironmentOf(const Client& client) {
-  const Framework& framework =
-      &client == marathon_.client.get() ? marathon_ : chronos_;
-  return framework.uses_https ? *https_environment_ : *environment_;
-}
-
-absl::StatusOr<json::Value> Session::Send(Client& client,
-                                          const http::Request& request) {
-  return Await<absl::StatusOr<json::Value>>([&](auto done) {
-    request.method == "GET" ? client.Read(request, done)
-                            : client.Write(request, done);
-  });
-}
-
-absl::StatusOr<json::Value> Session::Marathon(const http::Request& request) {
-  return Send(marathon(), request);
-}
-
-absl::StatusOr<json::Value> Session::Chronos(const http::Request& request) {
-  return Send(chronos(), request);
-}
-
-void Session::Sleep(io::Duration time) {
-  io::Timer timer;
-  Await<bool>(
-      [&](auto done) { timer = loop_.RunAfter(time, [done] { done(true); }); });
-}
-
-void Session::Write(int fd, absl::string_view bytes) {
+absl::Status ProcessShell::Write(int fd, absl::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t count = write(fd, bytes.data(), bytes.size());
     if (count >= 0) {
@@ -379,57 +33,67 @@ void Session::Write(int fd, absl::string_view bytes) {
       pollfd wanted = {.fd = fd, .events = POLLOUT};
       poll(&wanted, 1, -1);
     } else if (errno == EPIPE) {
-      Exit(128 + SIGPIPE);  // The reader, such as `head`, has seen enough.
+      return absl::CancelledError();
     } else if (errno != EINTR) {
-      std::fprintf(stderr, "mesos: cannot write to standard %s: %s\n",
-                   fd == STDOUT_FILENO ? "output" : "error",
-                   std::strerror(errno));
-      Exit(error_code_);
+      return absl::UnknownError(std::strerror(errno));
     }
   }
+  return absl::OkStatus();
 }
 
-void Session::Print(absl::string_view line) {
-  Write(STDOUT_FILENO, absl::StrCat(line, "\n"));
+std::optional<std::string> ProcessShell::PromptForSecret() {
+  if (isatty(STDIN_FILENO) != 1) return std::nullopt;
+  return ReadHiddenLine();
 }
 
-void Session::Print(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) Print(line);
+absl::StatusOr<cli::compose::LoadOptions> ProcessShell::LoadOptions() {
+  return ProcessLoadOptions();
 }
 
-void Session::Progress(absl::string_view line) {
-  Write(json_ ? STDERR_FILENO : STDOUT_FILENO, absl::StrCat(line, "\n"));
+std::string ProcessShell::HostName() {
+  char host[256] = {};
+  gethostname(host, sizeof(host) - 1);
+  return host;
 }
 
-void Session::Note(absl::string_view line) {
-  std::fprintf(stderr, "mesos: %s\n", std::string(line).c_str());
+absl::StatusOr<std::string> ProcessShell::BuildAndPush(
+    const std::string& builder, const std::string& repository,
+    const cli::compose::Build& build) {
+  return prod::BuildAndPush(loop_, builder, repository, build);
 }
 
-void Session::Show(const json::Value& answer,
-                   const std::vector<std::string>& lines) {
-  json_ ? Print(json::ToText(answer)) : Print(lines);
+absl::Status ProcessShell::FindServers(
+    const std::optional<std::string>& profile, Servers& servers) {
+  return prod::FindServers(profile, servers);
 }
 
-void Session::Exit(int code) {
-  cleanup_();
-  std::_Exit(code);
+absl::Status ProcessShell::StoreMasters(const std::string& path,
+                                        const std::string& text) {
+  return ReadSecretFile(path).value_or("") == text ? absl::OkStatus()
+                                                   : ReplaceFile(path, text);
 }
 
-void Session::Fail(absl::string_view message, int code) {
-  cleanup_();
-  Note(message);
-  if (json_) {
-    std::string text;
-    json::JsonWriter writer(&text);
-    writer.StartObject().Key("error").String(message).EndObject();
-    Print(text);
-  }
-  Exit(code == kError ? error_code_ : code);
+absl::StatusOr<std::string> ProcessShell::Authorization(
+    const std::optional<std::string>& credential) {
+  return ClientAuthorization(credential);
 }
 
-void Session::FailUsage(absl::string_view message) {
-  Note(absl::StrCat(message, "\nTry 'mesos ", command_, " --help'."));
-  Exit(kUsageError);
+absl::StatusOr<io::Environment*> ProcessShell::NewEnvironment(bool force_tls) {
+  absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
+  RETURN_IF_ERROR(tls.status());
+  tls->enabled |= force_tls;
+  environments_.push_back(
+      std::make_unique<Environment>(&loop_, EnvironmentOptions{.tls = *tls}));
+  return environments_.back().get();
+}
+
+absl::StatusOr<std::string> ProcessShell::ResolveIp(const std::string& host) {
+  return options::ResolveIp(host);
+}
+
+absl::StatusOr<election::MasterLocation> ProcessShell::ResolveMasters(
+    const std::string& masters, io::Duration timeout) {
+  return options::ResolveMasters(masters, timeout);
 }
 
 }  // namespace quorate::prod

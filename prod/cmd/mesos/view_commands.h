@@ -1,22 +1,23 @@
-// The commands that show apps, pods and jobs.
+// The public names of core/cli/commands/view_commands.h.
 
 #ifndef QUORATE_PROD_CMD_MESOS_VIEW_COMMANDS_H_
 #define QUORATE_PROD_CMD_MESOS_VIEW_COMMANDS_H_
 
-#include "core/cli/workloads/names.h"
-#include "core/json/value.h"
+#include "core/cli/commands/view_commands.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
-void ShowApps(Session& session);
-void ShowJobs(Session& session);
-void ShowWorkload(Session& session);
-void ShowHistory(Session& session);
-void Why(Session& session);
-
-// The stored definitions of an app or a pod, newest first.
-json::Value::Array FetchVersions(Session& session, const cli::Workload& app);
+inline void ShowApps(Session& session) { cli::commands::ShowApps(session); }
+inline void ShowJobs(Session& session) { cli::commands::ShowJobs(session); }
+inline void ShowWorkload(Session& session) {
+  cli::commands::ShowWorkload(session);
+}
+inline void ShowHistory(Session& session) {
+  cli::commands::ShowHistory(session);
+}
+inline void Why(Session& session) { cli::commands::Why(session); }
+using cli::commands::FetchVersions;
 
 }  // namespace quorate::prod
 

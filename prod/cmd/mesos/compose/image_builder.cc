@@ -2,7 +2,9 @@
 
 #include <unistd.h>
 
+#include <iostream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,7 +19,7 @@ namespace quorate::prod {
 namespace {
 
 // The builder has the user's variables, and so their logins and their daemon.
-absl::StatusOr<std::string> RunBuilder(Session& session,
+absl::StatusOr<std::string> RunBuilder(EventLoop& loop,
                                        std::vector<std::string> arguments,
                                        const std::string& input = "") {
   // An attestation has the time, so that each build would have a new digest.
@@ -27,18 +29,19 @@ absl::StatusOr<std::string> RunBuilder(Session& session,
                    .directory = "."};
   for (char** entry = environ; *entry != nullptr; ++entry)
     call.environment.emplace_back(*entry);
-  ToolRunner runner(&session.loop());
-  std::unique_ptr<io::Job> job;
-  const auto result = session.Await<ToolResult>(
-      [&](auto done) { job = runner.Run(call, done); });
-  if (result.status.ok()) return result.output;
-  session.Write(STDERR_FILENO, result.output + result.errors);
-  return result.status;
+  ToolRunner runner(&loop);
+  std::optional<ToolResult> result;
+  const std::unique_ptr<io::Job> job =
+      runner.Run(call, [&](ToolResult ended) { result = std::move(ended); });
+  while (!result) loop.RunOnce();
+  if (result->status.ok()) return result->output;
+  std::cerr << result->output << result->errors;
+  return result->status;
 }
 
 }  // namespace
 
-absl::StatusOr<std::string> BuildAndPush(Session& session,
+absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
                                          const std::string& builder,
                                          const std::string& repository,
                                          const cli::compose::Build& build) {
@@ -63,9 +66,9 @@ absl::StatusOr<std::string> BuildAndPush(Session& session,
   }
   command.insert(command.end(), build.flags.begin(), build.flags.end());
   command.insert(command.end(), {"--", build.context});
-  RETURN_IF_ERROR(RunBuilder(session, command, build.input).status());
+  RETURN_IF_ERROR(RunBuilder(loop, command, build.input).status());
   push.push_back(repository);
-  const auto output = RunBuilder(session, push);
+  const auto output = RunBuilder(loop, push);
   RETURN_IF_ERROR(output.status());
   constexpr size_t kDigestBytes = 71;
   const size_t at = output->rfind("sha256:");

@@ -7,13 +7,13 @@
 
 #include "absl/status/statusor.h"
 #include "core/cli/compose/translate.h"
-#include "prod/cmd/mesos/session.h"
+#include "prod/event_loop.h"
 
 namespace quorate::prod {
 
 // Returns "REPOSITORY@sha256:...". `builder` is a program's name or path; if it
 // is empty, buildah is used, or else docker.
-absl::StatusOr<std::string> BuildAndPush(Session& session,
+absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
                                          const std::string& builder,
                                          const std::string& repository,
                                          const cli::compose::Build& build);

@@ -3,20 +3,99 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
-#include "absl/strings/strip.h"
+#include "absl/strings/str_cat.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/setup/encoding.h"
+#include "io/status_macros.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 
 namespace compose = cli::compose;
 namespace fs = std::filesystem;
+
+namespace {
+
+class SourceReader {
+ public:
+  absl::StatusOr<volumes::Archive> Read(const fs::path& path) && {
+    RETURN_IF_ERROR(Add(path, ""));
+    return std::move(archive_);
+  }
+
+ private:
+  using Type = volumes::FileEntry::Type;
+
+  static absl::Status Error(const fs::path& path, absl::string_view cause) {
+    return absl::InvalidArgumentError(absl::StrCat(path.string(), ": ", cause));
+  }
+
+  absl::Status Add(const fs::path& path, const std::string& name) {
+    std::error_code error;
+    const fs::file_status status = name.empty()
+                                       ? fs::status(path, error)
+                                       : fs::symlink_status(path, error);
+    const size_t size =
+        fs::is_regular_file(status) ? fs::file_size(path, error) : 0;
+    const std::string target =
+        fs::is_symlink(status) ? fs::read_symlink(path, error).string() : "";
+    if (error) return Error(path, error.message());
+    if (!cli::DecodeUtf8(absl::StrCat("./", name, "/", target)).ok())
+      return Error(path, "the name is not in UTF-8; rename it");
+    bytes_ += size;
+    if (bytes_ > volumes::kMaxFileBytes ||
+        archive_.size() == volumes::kMaxFileEntries) {
+      return Error(path,
+                   "a source may have at most 8 MiB in 4,096 files and "
+                   "directories; put more into the image, or use 'fetch'");
+    }
+    volumes::FileEntry& entry = archive_[name];
+    // Checkouts with the umasks 002 and 022 must give the same digest.
+    entry.mode = static_cast<uint32_t>(status.permissions()) & 0755;
+    if (fs::is_symlink(status)) {
+      entry = {.type = Type::kLink, .data = target};
+      return absl::OkStatus();
+    }
+    if (fs::is_directory(status)) {
+      entry.type = Type::kDirectory;
+      return AddChildren(path, name);
+    }
+    if (!fs::is_regular_file(status))
+      return Error(path, "only files, directories and links can be uploaded");
+    std::ifstream file(path, std::ios::binary);
+    if (!file) return Error(path, std::strerror(errno));
+    entry.data.resize(size);
+    if (!file.read(entry.data.data(), static_cast<std::streamsize>(size)) ||
+        file.peek() != EOF)
+      return Error(path, "it has changed or failed while it was read");
+    return absl::OkStatus();
+  }
+
+  absl::Status AddChildren(const fs::path& path, const fs::path& name) {
+    std::error_code error;
+    for (fs::directory_iterator child(path, error), end; !error && child != end;
+         child.increment(error)) {
+      const fs::path own = child->path().filename();
+      if (own != ".git")
+        RETURN_IF_ERROR(Add(child->path(), (name / own).string()));
+    }
+    return error ? Error(path, error.message()) : absl::OkStatus();
+  }
+
+  volumes::Archive archive_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace
 
 // What cannot be examined counts as content, so that reading it reports why.
 LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
@@ -34,23 +113,61 @@ LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
 }
 
 absl::StatusOr<std::string> LocalFiles::Read(const std::string& path) const {
+  return ReadUpTo(path, compose::kMaxComposeFileBytes + 1);
+}
+
+absl::StatusOr<std::string> LocalFiles::ReadUpTo(
+    const std::optional<std::string>& path, size_t limit) const {
   const auto failure = [] {
     return absl::Status(errno == ENOENT ? absl::StatusCode::kNotFound
                                         : absl::StatusCode::kUnknown,
                         std::strerror(errno));
   };
-  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const UniqueFd file(path ? open(path->c_str(), O_RDONLY | O_CLOEXEC)
+                           : dup(STDIN_FILENO));
   if (!file) return failure();
   std::string bytes;
   char buffer[1 << 16];
-  while (bytes.size() <= compose::kMaxComposeFileBytes) {
+  while (bytes.size() < limit) {
+    const size_t wanted = std::min(sizeof(buffer), limit - bytes.size());
     const ssize_t size =
-        Retry([&] { return read(file.get(), buffer, sizeof(buffer)); });
+        Retry([&] { return read(file.get(), buffer, wanted); });
     if (size < 0) return failure();
     if (size == 0) break;
     bytes.append(buffer, size);
   }
   return bytes;
+}
+
+bool LocalFiles::IsRegularFile(const std::string& path) const {
+  std::error_code error;
+  return fs::is_regular_file(path, error);
+}
+
+absl::StatusOr<std::vector<std::string>> LocalFiles::List(
+    const std::string& directory) const {
+  std::error_code error;
+  std::vector<std::string> paths;
+  for (fs::recursive_directory_iterator entry(directory, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry->path().filename().string().starts_with(".")) {
+      entry.disable_recursion_pending();
+    } else {
+      paths.push_back(entry->path().string());
+    }
+  }
+  if (error) return ErrnoStatus(error.value(), directory);
+  return paths;
+}
+
+absl::StatusOr<volumes::Archive> LocalFiles::Pack(
+    const std::string& path) const {
+  return SourceReader().Read(path);
+}
+
+std::string LocalFiles::RealPrefix(const std::string& path) const {
+  std::error_code error;
+  return (fs::canonical(path, error) / "").string();
 }
 
 absl::StatusOr<compose::LoadOptions> ProcessLoadOptions() {
@@ -67,30 +184,6 @@ absl::StatusOr<compose::LoadOptions> ProcessLoadOptions() {
     options.working_directory = compose::AbsolutePath("/", logical);
   logical = options.working_directory;
   return options;
-}
-
-std::string IdOfService(const std::string& word) {
-  if (absl::StrContains(word, '/')) {
-    const auto [project, service] =
-        compose::Cut(absl::StripPrefix(word, "/"), "/");
-    const std::string id = compose::AppId(project, service);
-    return service.empty() || absl::StrContains(service, '/') ||
-                   id.ends_with(word)
-               ? ""
-               : id;
-  }
-  const LocalFiles files;
-  auto options = ProcessLoadOptions();
-  if (!options.ok()) return "";
-  options->files = compose::DefaultFiles(options->working_directory, files);
-  if (options->files.empty()) return "";
-  // A variable that only a deployment needs may be missing.
-  compose::Report report;
-  const compose::Project project =
-      compose::LoadProject(*options, files, report);
-  return project.root["services"].members.contains(word)
-             ? compose::AppId(project.name, word)
-             : "";
 }
 
 }  // namespace quorate::prod

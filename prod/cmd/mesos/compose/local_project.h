@@ -3,25 +3,30 @@
 #ifndef QUORATE_PROD_CMD_MESOS_COMPOSE_LOCAL_PROJECT_H_
 #define QUORATE_PROD_CMD_MESOS_COMPOSE_LOCAL_PROJECT_H_
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/cli/compose/project.h"
+#include "core/cli/commands/shell.h"
 
 namespace quorate::prod {
 
-class LocalFiles : public cli::compose::Files {
+class LocalFiles : public cli::commands::UserFiles {
  public:
   Kind KindOf(const std::string& path) const override;
   absl::StatusOr<std::string> Read(const std::string& path) const override;
+  absl::StatusOr<std::string> ReadUpTo(const std::optional<std::string>& path,
+                                       size_t limit) const override;
+  bool IsRegularFile(const std::string& path) const override;
+  absl::StatusOr<std::vector<std::string>> List(
+      const std::string& directory) const override;
+  absl::StatusOr<volumes::Archive> Pack(const std::string& path) const override;
+  std::string RealPrefix(const std::string& path) const override;
 };
 
 // Has this process' variables and working directory, and no files yet.
 absl::StatusOr<cli::compose::LoadOptions> ProcessLoadOptions();
-
-// The id that the service `word` would have: PROJECT/SERVICE, or a service of
-// the project in the working directory. Empty if it can be neither.
-std::string IdOfService(const std::string& word);
 
 }  // namespace quorate::prod
 

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/secret_users.h"
+#include "core/cli/commands/secret_users.h"
 
 #include <utility>
 
@@ -8,7 +8,7 @@
 #include "core/client/refusal.h"
 #include "core/client/secret_references.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 class SecretUserSearch {
@@ -109,4 +109,4 @@ std::set<std::string> FindUsersOfSecret(Session& session,
   return SecretUserSearch(session, name).Run();
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

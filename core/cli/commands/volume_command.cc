@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/volume_command.h"
+#include "core/cli/commands/volume_command.h"
 
 #include <algorithm>
 #include <chrono>
@@ -11,15 +11,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/deployments.h"
+#include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
 #include "core/client/maintenance.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
-#include "prod/cmd/mesos/deployments.h"
-#include "prod/cmd/mesos/transfer_commands.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kVolumeUsage[] =
@@ -71,7 +71,7 @@ std::string VolumesPath(const std::string& id) {
 }
 
 std::string VolumeState(const client::VolumeRecord& volume) {
-  return cli::Printable(
+  return Printable(
       absl::StrCat(volume.state, volume.expires_at.empty() ? "" : " until ",
                    volume.expires_at,
                    volume.agent_gone ? " (its agent is marked as gone)" : ""));
@@ -114,16 +114,15 @@ std::string AppsOfVolume(const client::VolumeRecord& volume) {
 }
 
 std::vector<std::string> VolumeTable(const client::VolumeList& list) {
-  cli::Table table({{"APP"},
-                    {"VOLUME"},
-                    {"HOST"},
-                    {"USED", cli::Table::Align::kRight},
-                    {"MIB", cli::Table::Align::kRight},
-                    {"STATE"}});
+  Table table({{"APP"},
+               {"VOLUME"},
+               {"HOST"},
+               {"USED", Table::Align::kRight},
+               {"MIB", Table::Align::kRight},
+               {"STATE"}});
   for (const client::VolumeRecord& volume : list.volumes) {
-    table.Add({cli::Printable(AppsOfVolume(volume)),
-               cli::Printable(volume.name), cli::Printable(volume.host),
-               DescribeUse(volume),
+    table.Add({Printable(AppsOfVolume(volume)), Printable(volume.name),
+               Printable(volume.host), DescribeUse(volume),
                volume.kind == "named" ? "-" : absl::StrCat(volume.size_mib),
                VolumeState(volume)});
   }
@@ -165,13 +164,13 @@ std::string VolumeAdvice(const client::VolumeRecord& volume) {
 void ShowVolumes(Session& session, const std::string& id) {
   const auto answer = AskForVolumes(session, id);
   if (answer.volumes.empty()) {
-    session.Fail(cli::Printable(id) +
+    session.Fail(Printable(id) +
                  " has no volumes, and is none; see 'mesos volume list' and "
                  "'mesos volume create'");
   }
   if (session.json()) return session.Show(answer.source, {});
   const auto print = [&](const auto&... parts) {
-    session.Print(cli::Printable(absl::StrCat(parts...)));
+    session.Print(Printable(absl::StrCat(parts...)));
   };
   for (const client::VolumeRecord& volume : answer.volumes) {
     const bool named = volume.kind == "named";
@@ -203,14 +202,14 @@ bool MeansNamedVolume(Session& session, const std::string& id,
       std::ranges::count(all, id, &client::VolumeRecord::name) > 0;
   if (named && std::ranges::count(all, id, &client::VolumeRecord::app_id) > 0) {
     session.FailUsage(
-        cli::Printable(id) +
+        Printable(id) +
         " is a named volume, and also an app with persistent ones; add --kind");
   }
   return named;
 }
 
 void PurgeVolumes(Session& session, const std::string& id,
-                  const VolumeFlags& flags, const cli::DeployOptions& options) {
+                  const VolumeFlags& flags, const DeployOptions& options) {
   const bool named = MeansNamedVolume(session, id, flags);
   if (flags.kind && *flags.kind != (named ? "named" : "persistent"))
     session.FailUsage("--kind is named or, without --copy, persistent");
@@ -229,7 +228,7 @@ void PurgeVolumes(Session& session, const std::string& id,
   std::vector<std::string> lines;
   lines.reserve(answer.volumes.size());
   for (const client::VolumeRecord& volume : answer.volumes) {
-    lines.push_back(cli::Printable(absl::StrCat(
+    lines.push_back(Printable(absl::StrCat(
         options.dry_run ? "would destroy " : "destroying ",
         named ? volume.name : volume.persistence_id, " on ", volume.host)));
   }
@@ -239,8 +238,8 @@ void PurgeVolumes(Session& session, const std::string& id,
 // Marathon gives up on a volume that its agent does not create in time.
 void CreateVolume(Session& session, const std::string& name,
                   const std::string& host) {
-  const client::AgentDrain agent = session.Check(
-      cli::DecodeAgentReport(session.Master(cli::ReportRequest(host))));
+  const client::AgentDrain agent =
+      session.Check(DecodeAgentReport(session.Master(ReportRequest(host))));
   if (!agent.connected) session.Fail("that agent is not connected; start it");
   session.Check(session.Marathon(
       {.method = "POST",
@@ -252,11 +251,11 @@ void CreateVolume(Session& session, const std::string& name,
     const auto volume =
         std::ranges::find(answer.volumes, name, &client::VolumeRecord::name);
     if (volume == answer.volumes.end()) break;
-    if (!volume->reason.empty()) session.Fail(cli::Printable(volume->reason));
+    if (!volume->reason.empty()) session.Fail(Printable(volume->reason));
     if (volume->state != "creating")
-      return session.Show(answer.source,
-                          {cli::Printable(absl::StrCat("created ", name, " on ",
-                                                       volume->host))});
+      return session.Show(
+          answer.source,
+          {Printable(absl::StrCat("created ", name, " on ", volume->host))});
     session.Sleep(kVolumePollPause);
   }
   session.Fail(
@@ -297,15 +296,15 @@ void RunVolumeCommand(Session& session) {
   session.AddFlag(&flags.host, "host");
   const std::vector<std::string> words =
       session.Parse({ChangeFlags::Usage(kVolumeUsage).c_str(), 1, 2});
-  const cli::DeployOptions& options = change.options();
+  const DeployOptions& options = change.options();
   const std::string& verb = words.front();
   const bool restores = verb == "restore";
   const bool deletes = verb == "delete";
   if (((flags.instance || flags.copy || flags.kind) && !deletes) ||
       ((!options.verify || options.detach || options.wait) && !restores) ||
       ((options.dry_run || options.force) && !restores && !deletes)) {
-    session.FailUsage(absl::StrCat("one of the flags does not apply to ",
-                                   cli::Printable(verb)));
+    session.FailUsage(
+        absl::StrCat("one of the flags does not apply to ", Printable(verb)));
   }
   if (flags.host.has_value() != (verb == "create"))
     session.FailUsage("create, and only create, needs --host");
@@ -320,11 +319,11 @@ void RunVolumeCommand(Session& session) {
   if (verb == "show") return ShowVolumes(session, id);
   if (flags.host) return CreateVolume(session, id, *flags.host);
   if (deletes) return PurgeVolumes(session, id, flags, options);
-  if (!restores) session.FailUsage("there is no verb " + cli::Printable(verb));
+  if (!restores) session.FailUsage("there is no verb " + Printable(verb));
   ExitWith(
       session,
       RunDeployment(session, {VolumesPath(id) + "::restore?", "", {id}, "POST"},
                     options));
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

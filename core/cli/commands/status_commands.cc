@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/status_commands.h"
+#include "core/cli/commands/status_commands.h"
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/transfer_commands.h"
 #include "core/cli/status/full_disks.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/network.h"
@@ -20,10 +22,8 @@
 #include "core/client/quorum.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
-#include "prod/cmd/mesos/cluster_commands.h"
-#include "prod/cmd/mesos/transfer_commands.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kStatusUsage[] = R"(usage: mesos status [flags]
@@ -49,24 +49,24 @@ Without HOST, shows the schedule.
 
 // Returns whether the framework can answer further requests.
 bool AddFramework(Session& session, const char* name,
-                  Session::Client* framework, const cli::State& state,
-                  std::vector<cli::Part>& parts) {
+                  Session::Client* framework, const State& state,
+                  std::vector<Part>& parts) {
   const bool is_registered = std::ranges::any_of(
       state.get_frameworks().frameworks(),
       [&](const auto& each) { return each.framework_info().name() == name; });
   if (framework == nullptr) {
     if (!is_registered) return false;
-    parts.push_back({name, cli::Health::kDegraded,
+    parts.push_back({name, Health::kDegraded,
                      absl::StrCat("its address is not known; pass --", name)});
     return false;
   }
   const auto replicas = client::Decode<client::ReplicaList>(
       session.Send(*framework, {.target = "/quorate/replicas"}));
   if (absl::IsNotFound(replicas.status())) {
-    parts.push_back({name, cli::Health::kHealthy,
+    parts.push_back({name, Health::kHealthy,
                      "answers, but its release does not report replicas"});
   } else if (replicas.ok()) {
-    parts.push_back(cli::FrameworkPart(name, *replicas));
+    parts.push_back(FrameworkPart(name, *replicas));
   } else {
     // Any other program may have a default port.
     const int http_status = client::HttpStatusOf(replicas.status());
@@ -74,15 +74,14 @@ bool AddFramework(Session& session, const char* name,
         (client::NobodyListens(replicas.status()) || http_status == 200 ||
          http_status == 404))
       return false;
-    parts.push_back(cli::UnavailablePart(name, replicas.status()));
+    parts.push_back(UnavailablePart(name, replicas.status()));
     return false;
   }
-  cli::CheckSubscription(state, parts.back());
-  return parts.back().health != cli::Health::kUnavailable;
+  CheckSubscription(state, parts.back());
+  return parts.back().health != Health::kUnavailable;
 }
 
-cli::State AddMastersAndAgents(Session& session,
-                               std::vector<cli::Part>& parts) {
+State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
   const auto reports = SurveyMasters(session);
   // A login that only Marathon and Chronos know says nothing about the masters.
   if (client::IsDenied(reports.status())) {
@@ -94,25 +93,24 @@ cli::State AddMastersAndAgents(Session& session,
     session.Note("the masters and agents are not shown: " + denial);
     return {};
   }
-  parts.push_back(reports.ok()
-                      ? cli::MastersPart(*reports)
-                      : cli::UnavailablePart("masters", reports.status()));
-  if (parts.back().health == cli::Health::kUnavailable) return {};
-  absl::StatusOr<cli::State> state = FetchState(session);
+  parts.push_back(reports.ok() ? MastersPart(*reports)
+                               : UnavailablePart("masters", reports.status()));
+  if (parts.back().health == Health::kUnavailable) return {};
+  absl::StatusOr<State> state = FetchState(session);
   if (!state.ok()) {
-    parts.push_back(cli::UnavailablePart("agents", state.status()));
+    parts.push_back(UnavailablePart("agents", state.status()));
     return {};
   }
   const auto metrics =
       session.AskMaster<client::MasterMetrics>({.target = "/metrics/snapshot"});
-  parts.push_back(cli::AgentsPart(
+  parts.push_back(AgentsPart(
       *state, metrics.value_or(client::Answer<client::MasterMetrics>()),
       metrics.status()));
-  cli::AddFullDisks(
+  AddFullDisks(
       session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"}),
       parts.back());
-  cli::AddNetwork(
-      session.AskMaster<client::NetworkReport>({.target = "/network"}), parts);
+  AddNetwork(session.AskMaster<client::NetworkReport>({.target = "/network"}),
+             parts);
   return *std::move(state);
 }
 
@@ -120,14 +118,14 @@ cli::State AddMastersAndAgents(Session& session,
 template <typename T>
 std::optional<T> AskForPart(Session& session, Session::Client& framework,
                             const char* target, const char* subject,
-                            std::vector<cli::Part>& parts) {
+                            std::vector<Part>& parts) {
   const auto answer =
       client::Decode<T>(session.Send(framework, {.target = target}));
   if (answer.ok()) return *answer;
   // A user may lack the right to a list, and an earlier release its route.
   if (!client::IsDenied(answer.status()) &&
       !absl::IsNotFound(answer.status())) {
-    parts.back().health = std::max(parts.back().health, cli::Health::kDegraded);
+    parts.back().health = std::max(parts.back().health, Health::kDegraded);
   }
   parts.back().details.push_back(
       absl::StrCat(subject, " are not shown: ", answer.status().message()));
@@ -155,37 +153,36 @@ void ShowSchedule(Session& session) {
           .source;
   session.Show(json::Value(json::Value::Object{{"schedule", schedule},
                                                {"status", status}}),
-               cli::ScheduleLines(schedule, status));
+               ScheduleLines(schedule, status));
 }
 
 }  // namespace
 
 void ShowStatus(Session& session) {
   session.Parse({kStatusUsage});
-  std::vector<cli::Part> parts;
-  const cli::State state =
-      session.HasMaster() ? AddMastersAndAgents(session, parts) : cli::State();
+  std::vector<Part> parts;
+  const State state =
+      session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
     const auto jobs = AskForPart<client::JobSummaryList>(
         session, session.chronos(), "/v1/scheduler/jobs/summary", "jobs",
         parts);
-    if (jobs) cli::AddJobs(*jobs, parts.back());
+    if (jobs) AddJobs(*jobs, parts.back());
   }
   if (AddFramework(session, "marathon", session.FindMarathon(), state, parts)) {
     const auto apps = AskForPart<client::AppList>(
         session, session.marathon(), "/v2/quorate/apps", "apps", parts);
-    if (apps) cli::AddApps(*apps, parts.back());
+    if (apps) AddApps(*apps, parts.back());
     const auto balancers = AskForPart<client::BalancerList>(
         session, session.marathon(), "/v2/quorate/balancers", "load balancers",
         parts);
-    if (balancers) parts.push_back(cli::BalancersPart(*balancers));
+    if (balancers) parts.push_back(BalancersPart(*balancers));
     AddBackupsPart(session, session.marathon(), parts);
   }
-  session.Print(session.json() ? cli::Lines{cli::StatusJson(parts)}
-                               : cli::StatusLines(parts));
-  const cli::Health health = cli::WorstHealth(parts);
-  if (health == cli::Health::kDegraded) session.Exit(Session::kFailed);
-  if (health == cli::Health::kUnavailable) session.Exit(Session::kDown);
+  session.Print(session.json() ? Lines{StatusJson(parts)} : StatusLines(parts));
+  const Health health = WorstHealth(parts);
+  if (health == Health::kDegraded) session.Exit(Session::kFailed);
+  if (health == Health::kUnavailable) session.Exit(Session::kDown);
 }
 
 void Maintain(Session& session) {
@@ -221,8 +218,8 @@ void Maintain(Session& session) {
                                    .source;
   json::Value::Array machines;
   for (const std::string& host : hosts) {
-    machines.push_back(session.Check(cli::FindMachine(host, schedule, agents)));
-    if (!down || force || !cli::IsInUse(machines.back(), agents)) continue;
+    machines.push_back(session.Check(FindMachine(host, schedule, agents)));
+    if (!down || force || !IsInUse(machines.back(), agents)) continue;
     session.Fail(host +
                  " still has tasks, which 'mesos tasks' shows; wait until "
                  "they have moved, or kill them with --force");
@@ -232,12 +229,12 @@ void Maintain(Session& session) {
                  json::Value(machines));
   } else {
     const io::WallTime start =
-        session.loop().WallNow() + delay.value_or(io::Duration());
+        session.clock().WallNow() + delay.value_or(io::Duration());
     PostToMaster(session, "/maintenance/schedule",
-                 cancel ? cli::Unscheduled(schedule, machines)
-                        : cli::Scheduled(schedule, machines, start, duration));
+                 cancel ? Unscheduled(schedule, machines)
+                        : Scheduled(schedule, machines, start, duration));
   }
   ShowSchedule(session);
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

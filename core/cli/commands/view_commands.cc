@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/view_commands.h"
+#include "core/cli/commands/view_commands.h"
 
 #include <algorithm>
 #include <functional>
@@ -8,6 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/commands/volume_command.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/job_views.h"
 #include "core/cli/why/why_view.h"
@@ -19,11 +22,8 @@
 #include "core/client/framework_client.h"
 #include "core/client/jobs.h"
 #include "core/client/offers.h"
-#include "prod/cmd/mesos/cluster_commands.h"
-#include "prod/cmd/mesos/names.h"
-#include "prod/cmd/mesos/volume_command.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kAppsUsage[] = R"(usage: mesos apps [flags] [APP]
@@ -64,7 +64,7 @@ void AppendBlock(const std::vector<std::string>& block,
   lines.insert(lines.end(), block.begin(), block.end());
 }
 
-json::Value FetchDefinition(Session& session, const cli::Workload& workload) {
+json::Value FetchDefinition(Session& session, const Workload& workload) {
   const http::Request request = {.target = workload.Path()};
   if (workload.is_job())
     return session.Check(session.AskChronos<client::Job>(request)).source;
@@ -75,9 +75,9 @@ json::Value FetchDefinition(Session& session, const cli::Workload& workload) {
       .source;
 }
 
-void ExplainWorkload(Session& session, const cli::Workload& workload) {
+void ExplainWorkload(Session& session, const Workload& workload) {
   if (!workload.is_job()) {
-    return session.Show(workload.summary, cli::WhyAppLines(workload));
+    return session.Show(workload.summary, WhyAppLines(workload));
   }
   const auto runs = session.Check(FetchRuns(session, workload));
   json::Value::Object answer = workload.summary.members();
@@ -85,17 +85,17 @@ void ExplainWorkload(Session& session, const cli::Workload& workload) {
       runs.runs.empty() ? json::Value() : runs.runs.front().source;
   session.Show(
       json::Value(answer),
-      cli::WhyJobLines(
-          workload, client::As<client::Job>(FetchDefinition(session, workload)),
-          runs));
+      WhyJobLines(workload,
+                  client::As<client::Job>(FetchDefinition(session, workload)),
+                  runs));
 }
 
 // Returns false if `word` names no single task.
 bool ExplainTask(Session& session, const std::string& word) {
   const auto selection =
-      cli::SelectTasks(session.Check(FetchState(session)), {word});
+      SelectTasks(session.Check(FetchState(session)), {word});
   if (!selection.ok() || !selection->owner.empty()) return false;
-  const cli::TaskSummary& task = selection->tasks.front();
+  const TaskSummary& task = selection->tasks.front();
   session.Show(json::Value(json::Value::Object{
                    {"task", json::Value(task.id)},
                    {"host", json::Value(task.host)},
@@ -107,7 +107,7 @@ bool ExplainTask(Session& session, const std::string& word) {
 
 }  // namespace
 
-json::Value::Array FetchVersions(Session& session, const cli::Workload& app) {
+json::Value::Array FetchVersions(Session& session, const Workload& app) {
   const std::string path =
       app.Path() + (app.is_pod() ? "::versions" : "/versions");
   std::vector<std::string> times =
@@ -131,7 +131,7 @@ void ShowApps(Session& session) {
   const auto apps = session.Check(session.AskMarathon<client::AppList>(
       {.target = "/v2/quorate/apps" +
                  (words.empty() ? "" : client::IdPath(words[0]))}));
-  session.Show(apps.source, cli::AppsLines(apps));
+  session.Show(apps.source, AppsLines(apps));
 }
 
 void ShowJobs(Session& session) {
@@ -139,30 +139,29 @@ void ShowJobs(Session& session) {
   if (words.empty()) {
     const auto jobs = session.Check(session.AskChronos<client::JobSummaryList>(
         {.target = "/v1/scheduler/jobs/summary"}));
-    return session.Show(jobs.source, cli::JobLines(jobs));
+    return session.Show(jobs.source, JobLines(jobs));
   }
   const auto runs = session.Check(FetchRuns(
-      session, {cli::Workload::Kind::kJob,
-                std::string(absl::StripPrefix(words[0], cli::kJobPrefix))}));
-  session.Show(runs.source, cli::RunLines(runs));
+      session, {Workload::Kind::kJob,
+                std::string(absl::StripPrefix(words[0], kJobPrefix))}));
+  session.Show(runs.source, RunLines(runs));
 }
 
 void ShowWorkload(Session& session) {
-  const cli::Workload workload = session.Check(
+  const Workload workload = session.Check(
       FindWorkload(session, session.Parse({kShowUsage, 1, 1})[0]));
   const json::Value definition = FetchDefinition(session, workload);
   const json::Value tasks = session.Check(FetchTasks(session, workload));
   const auto runs = client::As<client::RunList>(tasks);
   std::vector<std::string> lines =
       workload.is_job()
-          ? cli::WhyJobLines(workload, client::As<client::Job>(definition),
-                             runs)
-          : cli::WhyAppLines(workload);
-  AppendBlock(cli::DefinitionLines(definition), lines);
+          ? WhyJobLines(workload, client::As<client::Job>(definition), runs)
+          : WhyAppLines(workload);
+  AppendBlock(DefinitionLines(definition), lines);
   AppendBlock(
       workload.is_job()
-          ? cli::RunLines(runs)
-          : cli::InstanceLines(
+          ? RunLines(runs)
+          : InstanceLines(
                 tasks,
                 workload.app().canary.value_or(client::Canary()).task_ids),
       lines);
@@ -175,16 +174,16 @@ void ShowWorkload(Session& session) {
 }
 
 void ShowHistory(Session& session) {
-  const cli::Workload workload = session.Check(
+  const Workload workload = session.Check(
       FindWorkload(session, session.Parse({kHistoryUsage, 1, 1})[0]));
   if (workload.is_job()) {
     const auto runs = session.Check(FetchRuns(session, workload));
-    return session.Show(runs.source, cli::RunLines(runs));
+    return session.Show(runs.source, RunLines(runs));
   }
   const json::Value::Array versions = FetchVersions(session, workload);
   session.Show(
       json::Value(json::Value::Object{{"versions", json::Value(versions)}}),
-      cli::HistoryLines(versions));
+      HistoryLines(versions));
 }
 
 // A framework precedes an app of the same name, which is also called /NAME.
@@ -194,8 +193,7 @@ void Why(Session& session) {
   const std::string word = session.Parse({kWhyUsage, 1, 1})[0];
   absl::StatusOr<json::Value> report = absl::NotFoundError("");
   const bool asks_master =
-      role ||
-      (session.HasMaster() && cli::MayBeApp(word) && !word.starts_with("/"));
+      role || (session.HasMaster() && MayBeApp(word) && !word.starts_with("/"));
   if (asks_master) {
     report = session.MasterJson(
         {.target = absl::StrCat("/why?framework=", http::PercentEncode(word),
@@ -205,9 +203,9 @@ void Why(Session& session) {
   if (report.ok() || role) {
     const auto offers =
         session.Check(client::Decode<client::OfferReport>(report));
-    return session.Show(offers.source, cli::WhyLines(offers));
+    return session.Show(offers.source, WhyLines(offers));
   }
-  const absl::StatusOr<cli::Workload> workload = FindWorkload(session, word);
+  const absl::StatusOr<Workload> workload = FindWorkload(session, word);
   if (workload.ok()) return ExplainWorkload(session, *workload);
   if (!asks_master) session.Fail(workload.status().message());
   if (absl::IsNotFound(report.status()) && ExplainTask(session, word)) return;
@@ -215,4 +213,4 @@ void Why(Session& session) {
                             report.status().message()));
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/deployments.h"
+#include "core/cli/commands/deployments.h"
 
 #include <optional>
 
@@ -9,10 +9,7 @@
 #include "core/marathon/json/object.h"
 #include "core/marathon/json/text.h"
 
-namespace quorate::prod {
-
-using cli::DeployOptions;
-using cli::DeployResult;
+namespace quorate::cli::commands {
 
 namespace {
 
@@ -20,29 +17,29 @@ namespace {
 // which more users may see, only names the task.
 void ShowFailedRun(Session& session, const DeployResult& result) {
   constexpr uint64_t kLines = 40;
-  session.Progress(absl::StrCat("the last output of task ",
-                                cli::Printable(result.task_id), ":"));
+  session.Progress(
+      absl::StrCat("the last output of task ", Printable(result.task_id), ":"));
   const auto print = [&](const std::vector<std::string>& lines) {
     for (const std::string& line : lines)
-      session.Progress("  " + cli::Printable(line));
+      session.Progress("  " + Printable(line));
   };
   Session::Client& relay = session.marathon();
-  cli::LineSplitter lines[2];  // Of stdout and stderr.
-  std::optional<cli::LogReader> reader;
+  LineSplitter lines[2];  // Of stdout and stderr.
+  std::optional<LogReader> reader;
   const absl::Status read = session.Await<absl::Status>([&](auto done) {
     reader.emplace(
         session.EnvironmentOf(relay),
-        cli::LogReader::Relay{relay.server(), result.task_id, result.agent_id},
-        cli::LogReader::Options{.tail = kLines,
-                                .timeout = session.timeout(),
-                                .authorization = session.authorization()},
-        cli::LogReader::Callbacks{
+        LogReader::Relay{relay.server(), result.task_id, result.agent_id},
+        LogReader::Options{.tail = kLines,
+                           .timeout = session.timeout(),
+                           .authorization = session.authorization()},
+        LogReader::Callbacks{
             [&](io::Stdio::Stream stream, absl::string_view bytes) {
               print(lines[stream == io::Stdio::Stream::kErr].Feed(bytes));
             },
             done});
   });
-  for (cli::LineSplitter& rest : lines) print(rest.Flush());
+  for (LineSplitter& rest : lines) print(rest.Flush());
   if (!read.ok())
     print({absl::StrCat("(it cannot be read: ", read.message(), ")")});
 }
@@ -76,13 +73,13 @@ std::string ChangeFlags::Usage(const char* usage) {
 )");
 }
 
-DeployResult RunDeployment(Session& session, const cli::DefinitionFile& change,
+DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
-  std::optional<cli::Deployer> deployer;
+  std::optional<Deployer> deployer;
   DeployResult result = session.Await<DeployResult>([&](auto done) {
     deployer.emplace(
-        session.loop(), client, change, options,
+        session.clock(), client, change, options,
         [&](const std::string& line) { session.Progress(line); }, done);
   });
   if (result.kind == DeployResult::Kind::kError) session.Fail(result.message);
@@ -119,4 +116,4 @@ void FollowDeployment(Session& session, const std::string& id,
   ExitWith(session, RunDeployment(session, {}, options));
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

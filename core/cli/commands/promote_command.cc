@@ -1,16 +1,16 @@
-#include "prod/cmd/mesos/promote_command.h"
+#include "core/cli/commands/promote_command.h"
 
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/deployments.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/table.h"
 #include "core/client/deployments.h"
 #include "core/client/framework_client.h"
-#include "prod/cmd/mesos/deployments.h"
-#include "prod/cmd/mesos/names.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kPromoteUsage[] = R"(usage: mesos promote [flags] APP
@@ -36,10 +36,10 @@ void Promote(Session& session) {
       {.method = "POST",
        .target = absl::StrCat("/v2/quorate/promote", client::IdPath(id),
                               force ? "?force=true" : "")}));
-  const std::string line = cli::Printable(absl::StrCat(id, " is promoted"));
+  const std::string line = Printable(absl::StrCat(id, " is promoted"));
   if (detach) return session.Show(answer.source, {line});
   session.Progress(line);
   FollowDeployment(session, answer.deployment_id);
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

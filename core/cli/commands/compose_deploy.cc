@@ -1,9 +1,6 @@
-#include "prod/cmd/mesos/compose/compose_deploy.h"
-
-#include <unistd.h>
+#include "core/cli/commands/compose_deploy.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -15,11 +12,8 @@
 #include "core/client/credentials.h"
 #include "core/client/volumes.h"
 #include "core/json/copy.h"
-#include "prod/cmd/mesos/compose/image_builder.h"
 
-namespace quorate::prod {
-
-namespace compose = cli::compose;
+namespace quorate::cli::commands {
 
 const char ComposeDeploy::kUsage[] = R"(
 Compose files are merged in their order. A directory with a compose.yaml stands
@@ -53,7 +47,7 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
 }
 
 bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
-  const auto process = ProcessLoadOptions();
+  const auto process = session_.shell().LoadOptions();
   const std::string directory = process.ok() ? process->working_directory : "/";
   bool has_compose_file = false;
   for (const std::string& word : paths) {
@@ -61,9 +55,8 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
     std::vector<std::string> found = compose::DefaultFiles(path, files_);
     if (found.empty()) found = {path};
     // A pipe can be read only once.
-    std::error_code error;
     has_compose_file |=
-        std::filesystem::is_regular_file(found[0], error) &&
+        files_.IsRegularFile(found[0]) &&
         compose::IsComposeFile(found[0], files_.Read(found[0]).value_or(""));
     load_.files.insert(load_.files.end(), found.begin(), found.end());
   }
@@ -138,7 +131,7 @@ void ComposeDeploy::InspectMaster() {
     cluster.secrets->insert(secret.name);
 }
 
-std::vector<cli::Definition> ComposeDeploy::Translate(bool strict) {
+std::vector<Definition> ComposeDeploy::Translate(bool strict) {
   project_ = compose::LoadProject(load_, files_, report_);
   FailOnErrors();
   const auto usual = compose::DefaultFiles(project_.directory, files_);
@@ -146,11 +139,10 @@ std::vector<cli::Definition> ComposeDeploy::Translate(bool strict) {
     report_.Warn(project_.root,
                  compose::BaseName(usual[1]) +
                      " is not read; name it too, or deploy the directory");
-  char host[256] = {};
-  gethostname(host, sizeof(host) - 1);
-  options_.origin = cli::Printable(absl::StrCat(host, ":", project_.directory));
+  options_.origin = Printable(
+      absl::StrCat(session_.shell().HostName(), ":", project_.directory));
   if (!print_) InspectCluster();
-  std::vector<cli::Definition> definitions = Definitions();
+  std::vector<Definition> definitions = Definitions();
   definitions.front().ignored = report_.warnings();
   if (!print_) return definitions;
   for (const std::string& line : report_.warnings())
@@ -159,30 +151,29 @@ std::vector<cli::Definition> ComposeDeploy::Translate(bool strict) {
     session_.Fail("--strict refuses files with warnings");
   std::vector<std::string> lines;
   lines.reserve(definitions.size());
-  for (const cli::Definition& app : definitions)
+  for (const Definition& app : definitions)
     lines.push_back(json::ToText(app.value));
   session_.Print(absl::StrCat("[", absl::StrJoin(lines, ",\n "), "]"));
   session_.Exit(Session::kOk);
 }
 
-std::vector<cli::Definition> ComposeDeploy::Definitions() {
+std::vector<Definition> ComposeDeploy::Definitions() {
   translation_ = compose::Translate(project_, files_, options_, report_);
   FailOnErrors();
-  const auto define = [&](cli::Definition::Kind kind,
-                          const json::Value& value) {
-    return cli::Definition{kind, std::string(value["id"].AsString()),
-                           load_.files.front(), value};
+  const auto define = [&](Definition::Kind kind, const json::Value& value) {
+    return Definition{kind, std::string(value["id"].AsString()),
+                      load_.files.front(), value};
   };
   if (!translation_.group.is_null())
-    return {define(cli::Definition::Kind::kGroup, translation_.group)};
-  std::vector<cli::Definition> apps;
+    return {define(Definition::Kind::kGroup, translation_.group)};
+  std::vector<Definition> apps;
   apps.reserve(translation_.apps.size());
   for (const json::Value& app : translation_.apps)
-    apps.push_back(define(cli::Definition::Kind::kApp, app));
+    apps.push_back(define(Definition::Kind::kApp, app));
   return apps;
 }
 
-std::vector<cli::Definition> ComposeDeploy::Build(bool dry_run) {
+std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
   for (const auto& [repository, build] : translation_.builds) {
     session_.Progress((dry_run ? "would build and push " : "build and push ") +
                       repository);
@@ -191,7 +182,8 @@ std::vector<cli::Definition> ComposeDeploy::Build(bool dry_run) {
         options_.built[repository] = app.image;
     }
     if (dry_run) continue;
-    const auto image = BuildAndPush(session_, builder_, repository, build);
+    const auto image =
+        session_.shell().BuildAndPush(builder_, repository, build);
     if (!image.ok())
       session_.Fail(absl::StrCat("cannot build ", repository, ": ",
                                  image.status().message()));
@@ -212,4 +204,4 @@ void ComposeDeploy::StoreSecrets() {
   }
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,29 +1,22 @@
-#include "prod/cmd/mesos/secret_command.h"
-
-#include <unistd.h>
+#include "core/cli/commands/secret_command.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/cli/commands/secret_users.h"
 #include "core/cli/table.h"
 #include "core/client/credentials.h"
-#include "prod/cmd/mesos/secret_users.h"
-#include "prod/runtime/posix.h"
-#include "prod/security/secret_files.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kSecretUsage[] =
@@ -49,18 +42,16 @@ flags of delete
 )";
 
 // Reads at most one byte more than a secret may have.
-absl::StatusOr<std::string> ReadValue(const std::optional<std::string>& path) {
-  if (!path && isatty(STDIN_FILENO) == 1) return ReadHiddenLine();
-  const std::string what = "cannot read " + path.value_or("standard input");
-  std::FILE* file = path ? std::fopen(path->c_str(), "rbe") : stdin;
-  if (file == nullptr) return ErrnoStatus(errno, what);
-  const absl::Cleanup close = [&] {
-    if (path) std::fclose(file);
-  };
-  std::string value(auth::kMaxStoredSecretBytes + 1, '\0');
-  value.resize(std::fread(value.data(), 1, value.size(), file));
-  if (std::ferror(file) != 0) return ErrnoStatus(errno, what);
-  return value;
+std::string ReadValue(Session& session,
+                      const std::optional<std::string>& path) {
+  if (!path) {
+    if (auto typed = session.shell().PromptForSecret()) return *typed;
+  }
+  const auto value =
+      session.shell().files().ReadUpTo(path, auth::kMaxStoredSecretBytes + 1);
+  if (value.ok()) return *value;
+  session.Fail(absl::StrCat("cannot read ", path.value_or("standard input"),
+                            ": ", value.status().message()));
 }
 
 std::string CheckedName(Session& session, absl::string_view word) {
@@ -72,7 +63,7 @@ std::string CheckedName(Session& session, absl::string_view word) {
 
 void SetSecret(Session& session, const std::string& name,
                const std::optional<std::string>& path) {
-  const std::string value = session.Check(ReadValue(path));
+  const std::string value = ReadValue(session, path);
   const json::Value answer = session.Check(session.MasterJson(
       {.method = "PUT", .target = "/secrets/" + name, .body = value}));
   session.Show(answer, {absl::StrCat("stored ", name,
@@ -89,16 +80,15 @@ void ListSecrets(Session& session, absl::string_view scope) {
   const auto all = session.Check(
       session.AskMaster<client::SecretList>({.target = "/secrets"}));
   json::Value::Array shown;
-  cli::Table table({{"NAME"}, {"UPDATED"}, {"BY"}, {"KEY"}});
+  Table table({{"NAME"}, {"UPDATED"}, {"BY"}, {"KEY"}});
   for (const client::Secret& secret : all.secrets) {
     const absl::string_view name = secret.name;
     if (!scope.empty() && !auth::ScopeIncludes(scope, name)) continue;
     shown.push_back(secret.source);
     table.Add(
-        {cli::Printable(name), cli::Printable(secret.updated),
-         cli::Printable(secret.updater),
+        {Printable(name), Printable(secret.updated), Printable(secret.updater),
          absl::StrCat(
-             cli::Printable(secret.key),
+             Printable(secret.key),
              secret.readable ? "" : " (not in the leader's --secrets_key)")});
   }
   session.Show(json::Value(json::Value::Object{
@@ -115,7 +105,7 @@ void FailIfSecretIsUsed(Session& session, const std::string& name) {
   const std::set<std::string> users = FindUsersOfSecret(session, name);
   if (users.empty()) return;
   session.Fail(absl::StrCat(name, " is used by ",
-                            cli::Printable(absl::StrJoin(users, ", ")),
+                            Printable(absl::StrJoin(users, ", ")),
                             ", whose next start would fail; remove it from "
                             "there first, or add --force"));
 }
@@ -126,7 +116,7 @@ void Rekey(Session& session) {
   constexpr char kAdvice[] =
       "keep the old key until `mesos secret rekey` succeeds";
   int64_t rekeyed = 0;
-  io::Instant deadline = session.loop().Now();
+  io::Instant deadline = session.clock().Now();
   while (true) {
     const auto step = session.AskMaster<client::Rekeying>(
         {.method = "POST", .target = "/secrets?step=true"});
@@ -136,9 +126,9 @@ void Rekey(Session& session) {
       if (step->remaining == 0) break;
       session.Progress(
           absl::StrCat("secrets with an old key: ", step->remaining));
-      deadline = session.loop().Now() + kPatience;
+      deadline = session.clock().Now() + kPatience;
     } else if (absl::IsUnavailable(step.status()) &&
-               session.loop().Now() < deadline) {
+               session.clock().Now() < deadline) {
       session.Sleep(std::chrono::seconds(1));
     } else {
       session.Fail(
@@ -190,4 +180,4 @@ void RunSecretCommand(Session& session) {
       "expected set SCOPE/SECRET, list, delete SCOPE/SECRET or rekey");
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/cluster_commands.h"
+#include "core/cli/commands/cluster_commands.h"
 
 #include <algorithm>
 #include <memory>
@@ -16,12 +16,11 @@
 #include "core/client/maintenance.h"
 #include "core/json/writer.h"
 #include "core/log/tool/status.h"
-#include "prod/security/secret_files.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
-using StatusReports = std::vector<cli::StatusReport>;
+using StatusReports = std::vector<StatusReport>;
 
 constexpr char kQuorumUsage[] = R"(usage: mesos quorum [flags]
 
@@ -90,24 +89,24 @@ ClusterFlags ParseClusterFlags(Session& session, const char* usage) {
 // Warns if the masters disagree, because the output covers only one leader.
 void WarnAboutMasters(Session& session) {
   const StatusReports& reports = session.leader().reports();
-  const cli::StatusReport* leader = cli::LeaderOf(reports);
+  const StatusReport* leader = LeaderOf(reports);
   if (leader == nullptr) return;
-  const std::vector<cli::Problem> disagreements = cli::DisagreementsOf(reports);
-  for (const cli::Problem& problem : disagreements) {
-    for (const std::string& line : cli::LinesOf(problem)) session.Note(line);
+  const std::vector<Problem> disagreements = DisagreementsOf(reports);
+  for (const Problem& problem : disagreements) {
+    for (const std::string& line : LinesOf(problem)) session.Note(line);
   }
   if (!disagreements.empty()) {
     session.Note(absl::StrCat("this is what ", leader->master.ToString(),
                               " says; it leads cluster ",
                               leader->Decoded().cluster_id));
   }
-  for (const std::string& line : cli::AgentProblemLines(*leader)) {
+  for (const std::string& line : AgentProblemLines(*leader)) {
     session.Note(line);
   }
 }
 
-cli::State StateToShow(Session& session) {
-  cli::State state = session.Check(FetchState(session));
+State StateToShow(Session& session) {
+  State state = session.Check(FetchState(session));
   WarnAboutMasters(session);
   return state;
 }
@@ -118,20 +117,20 @@ absl::StatusOr<StatusReports> SurveyMasters(Session& session,
                                             bool until_leader) {
   const auto masters = session.MasterEndpoints();
   if (!masters.ok()) return masters.status();
-  std::optional<cli::Survey> survey;
+  std::optional<Survey> survey;
   StatusReports reports = session.Await<StatusReports>([&](auto done) {
-    survey.emplace(session.loop(), session.environment().network(),
-                   cli::Survey::Options{*masters, session.timeout(),
-                                        until_leader, session.authorization()},
+    survey.emplace(session.clock(), session.environment().network(),
+                   Survey::Options{*masters, session.timeout(), until_leader,
+                                   session.authorization()},
                    done);
   });
   if (std::ranges::any_of(reports, [](auto& r) { return r.status.ok(); })) {
     return reports;
   }
-  return session.WithMasterHint(cli::NoLeader(reports));
+  return session.WithMasterHint(NoLeader(reports));
 }
 
-absl::StatusOr<cli::State> FetchState(Session& session) {
+absl::StatusOr<State> FetchState(Session& session) {
   const absl::StatusOr<std::string> body =
       session.Master({.method = "POST",
                       .target = "/api/v1",
@@ -154,20 +153,20 @@ absl::StatusOr<cli::State> FetchState(Session& session) {
 void ShowQuorum(Session& session) {
   ParseClusterFlags(session, kQuorumUsage);
   const StatusReports reports = session.Check(SurveyMasters(session));
-  session.Print(session.json() ? cli::Lines{cli::SurveyJson(reports)}
-                               : cli::QuorumLines(reports));
-  const cli::Health health = cli::HealthOf(reports);
-  if (health == cli::Health::kDegraded) session.Exit(Session::kFailed);
-  if (health == cli::Health::kUnavailable) session.Exit(Session::kDown);
+  session.Print(session.json() ? Lines{SurveyJson(reports)}
+                               : QuorumLines(reports));
+  const Health health = HealthOf(reports);
+  if (health == Health::kDegraded) session.Exit(Session::kFailed);
+  if (health == Health::kUnavailable) session.Exit(Session::kDown);
 }
 
 void ShowMasters(Session& session) {
   ParseClusterFlags(session, kMastersUsage);
   const StatusReports reports = session.Check(SurveyMasters(session));
-  session.Print(session.json() ? cli::Lines{cli::SurveyJson(reports)}
-                               : cli::MastersLines(reports));
-  const std::vector<cli::Problem> disagreements = cli::DisagreementsOf(reports);
-  if (cli::IsCritical(disagreements)) session.Exit(Session::kDown);
+  session.Print(session.json() ? Lines{SurveyJson(reports)}
+                               : MastersLines(reports));
+  const std::vector<Problem> disagreements = DisagreementsOf(reports);
+  if (IsCritical(disagreements)) session.Exit(Session::kDown);
   if (!disagreements.empty() ||
       std::ranges::any_of(reports, [](auto& r) { return !r.status.ok(); })) {
     session.Exit(Session::kFailed);
@@ -176,8 +175,8 @@ void ShowMasters(Session& session) {
 
 void ShowAgents(Session& session) {
   ParseClusterFlags(session, kAgentsUsage);
-  const cli::State state = StateToShow(session);
-  if (session.json()) return session.Print(cli::AgentsJson(state));
+  const State state = StateToShow(session);
+  if (session.json()) return session.Print(AgentsJson(state));
   const auto maintenance = session.AskMaster<client::MaintenanceStatus>(
       {.target = "/maintenance/status"});
   if (!maintenance.ok()) {
@@ -185,26 +184,26 @@ void ShowAgents(Session& session) {
                               maintenance.status().message()));
   }
   session.Print(
-      cli::AgentsLines(state, session.loop().WallNow(),
-                       maintenance.ok() ? maintenance->source : json::Value()));
-  session.Print(cli::FullDiskLines(session.AskMaster<client::DrainReport>(
+      AgentsLines(state, session.clock().WallNow(),
+                  maintenance.ok() ? maintenance->source : json::Value()));
+  session.Print(FullDiskLines(session.AskMaster<client::DrainReport>(
       {.target = "/maintenance/drains"})));
 }
 
 void ShowTasks(Session& session) {
   const bool all = ParseClusterFlags(session, kTasksUsage).all;
-  const cli::State state = StateToShow(session);
+  const State state = StateToShow(session);
   session.Print(session.json()
-                    ? cli::Lines{cli::TasksJson(state)}
-                    : cli::TasksLines(state, all, session.loop().WallNow()));
+                    ? Lines{TasksJson(state)}
+                    : TasksLines(state, all, session.clock().WallNow()));
 }
 
 void ShowFrameworks(Session& session) {
   const bool all = ParseClusterFlags(session, kFrameworksUsage).all;
-  const cli::State state = StateToShow(session);
-  session.Print(session.json() ? cli::Lines{cli::FrameworksJson(state)}
-                               : cli::FrameworksLines(
-                                     state, all, session.loop().WallNow()));
+  const State state = StateToShow(session);
+  session.Print(session.json()
+                    ? Lines{FrameworksJson(state)}
+                    : FrameworksLines(state, all, session.clock().WallNow()));
 }
 
 void ShowRoles(Session& session) {
@@ -212,7 +211,7 @@ void ShowRoles(Session& session) {
   const auto roles =
       session.Check(session.AskMaster<client::RoleList>({.target = "/roles"}));
   WarnAboutMasters(session);
-  session.Show(roles.source, cli::RolesLines(roles));
+  session.Show(roles.source, RolesLines(roles));
 }
 
 void ShowReplicatedLog(Session& session) {
@@ -220,8 +219,11 @@ void ShowReplicatedLog(Session& session) {
   std::optional<auth::Security> security;
   if (flags.replica_credential) {
     auto config = std::make_shared<auth::Config>();
-    config->replica_credential =
-        auth::Source{session.Check(ReadSecretFile(*flags.replica_credential))};
+    const auto text = session.shell().files().Read(*flags.replica_credential);
+    if (!text.ok())
+      session.Fail(absl::StrCat("cannot read ", *flags.replica_credential, ": ",
+                                text.status().message()));
+    config->replica_credential = auth::Source{*text};
     security.emplace(session.environment(), config, "");
     const absl::Status started = security->Start();
     if (!started.ok()) session.Fail(started.message());
@@ -241,8 +243,7 @@ void ShowReplicatedLog(Session& session) {
   writer.StartObject();
   log_tool::WriteStatus(*status, writer);
   writer.EndObject();
-  session.Print(session.json() ? cli::Lines{text}
-                               : log_tool::StatusLines(*status));
+  session.Print(session.json() ? Lines{text} : log_tool::StatusLines(*status));
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/rebalance_command.h"
+#include "core/cli/commands/rebalance_command.h"
 
 #include <algorithm>
 #include <optional>
@@ -15,7 +15,7 @@
 #include "core/client/framework_client.h"
 #include "core/client/maintenance.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 constexpr char kRebalanceUsage[] = R"(usage: mesos rebalance [flags] [APP]
@@ -33,12 +33,11 @@ spread of a constraint stays uneven.
 // Repeats a read through a failover. `send` returns a StatusOr.
 template <typename Send>
 auto ThroughFailover(Session& session, Send send) {
-  const io::Instant deadline =
-      session.loop().Now() + cli::DrainClient::kMaxOutage;
+  const io::Instant deadline = session.clock().Now() + DrainClient::kMaxOutage;
   auto answer = send();
   while (absl::IsUnavailable(answer.status()) &&
-         session.loop().Now() < deadline) {
-    session.Sleep(cli::DrainClient::kPollInterval);
+         session.clock().Now() < deadline) {
+    session.Sleep(DrainClient::kPollInterval);
     answer = send();
   }
   return session.Check(std::move(answer));
@@ -56,31 +55,31 @@ absl::StatusOr<client::Answer<client::RebalancePlan>> RequestMoves(
       {.method = "POST",
        .target = absl::StrCat("/v2/quorate/rebalance", path,
                               dry_run ? "?dryRun=true" : ""),
-       .body = cli::RebalanceBody(*agents, *drains)});
+       .body = RebalanceBody(*agents, *drains)});
 }
 
 void AwaitMoves(Session& session, const std::string& path,
                 const client::RebalancePlan& plan,
                 std::optional<io::Duration> wait) {
-  const io::Instant start = session.loop().Now();
+  const io::Instant start = session.clock().Now();
   for (std::vector<std::string> shown;;) {
     std::vector<std::string> lines =
-        cli::UnfinishedMoves(plan, ThroughFailover(session, [&] {
-                               return session.AskMarathon<client::AppList>(
-                                   {.target = "/v2/quorate/apps" + path});
-                             }));
+        UnfinishedMoves(plan, ThroughFailover(session, [&] {
+                          return session.AskMarathon<client::AppList>(
+                              {.target = "/v2/quorate/apps" + path});
+                        }));
     if (lines.empty()) return;
     for (const std::string& line : lines) {
       if (std::ranges::count(shown, line) == 0) session.Progress(line);
     }
     shown = std::move(lines);
-    if (wait && session.loop().Now() - start >= *wait) {
+    if (wait && session.clock().Now() - start >= *wait) {
       session.Fail(
           "the moves have not ended within --wait; they go on, unless 'mesos "
           "rebalance --cancel' ends them",
           Session::kFailed);
     }
-    session.Sleep(cli::DrainClient::kPollInterval);
+    session.Sleep(DrainClient::kPollInterval);
   }
 }
 
@@ -106,19 +105,18 @@ void Rebalance(Session& session) {
   }
   const auto plan = session.Check(RequestMoves(session, path, dry_run));
   if (dry_run || plan.apps.empty())
-    return session.Show(plan.source, cli::RebalanceLines(plan));
-  for (const std::string& line : cli::RebalanceLines(plan))
-    session.Progress(line);
+    return session.Show(plan.source, RebalanceLines(plan));
+  for (const std::string& line : RebalanceLines(plan)) session.Progress(line);
   AwaitMoves(session, path, plan, wait);
   // A replacement goes elsewhere if its destination makes no fitting offer.
   const auto rest = ThroughFailover(
       session, [&] { return RequestMoves(session, path, /*dry_run=*/true); });
   if (!rest.apps.empty()) {
     session.Fail(absl::StrCat("not every spread is even; what remains is:\n  ",
-                              absl::StrJoin(cli::RebalanceLines(rest), "\n  ")),
+                              absl::StrJoin(RebalanceLines(rest), "\n  ")),
                  Session::kFailed);
   }
   session.Show(plan.source, {"The instances are spread evenly."});
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,12 +1,12 @@
-#ifndef QUORATE_PROD_CMD_MESOS_SECRET_USERS_H_
-#define QUORATE_PROD_CMD_MESOS_SECRET_USERS_H_
+#ifndef QUORATE_CORE_CLI_COMMANDS_SECRET_USERS_H_
+#define QUORATE_CORE_CLI_COMMANDS_SECRET_USERS_H_
 
 #include <set>
 #include <string>
 
-#include "prod/cmd/mesos/session.h"
+#include "core/cli/commands/session.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 
 // The apps, pods and jobs that name the stored secret, in their current version
 // or in one that still has instances. Finds only what the user may read, and
@@ -14,6 +14,6 @@ namespace quorate::prod {
 std::set<std::string> FindUsersOfSecret(Session& session,
                                         const std::string& name);
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands
 
-#endif  // QUORATE_PROD_CMD_MESOS_SECRET_USERS_H_
+#endif  // QUORATE_CORE_CLI_COMMANDS_SECRET_USERS_H_

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/drain_command.h"
+#include "core/cli/commands/drain_command.h"
 
 #include <optional>
 #include <set>
@@ -8,19 +8,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/cli/table.h"
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
 #include "core/client/refusal.h"
-#include "prod/cmd/mesos/transfer_commands.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
-
-using cli::DrainClient;
-using cli::ServiceMover;
 
 constexpr char kDrainUsage[] = R"(usage: mesos drain [flags] [AGENT]
 
@@ -56,7 +53,7 @@ std::string ChangeAgent(Session& session, const DrainClient::Options& options) {
   std::optional<DrainClient> client;
   const auto report =
       session.Await<absl::StatusOr<std::string>>([&](auto done) {
-        client.emplace(session.loop(), session.leader(), options,
+        client.emplace(session.clock(), session.leader(), options,
                        DrainClient::Callbacks{[&](const std::string& line) {
                                                 session.Progress(line);
                                               },
@@ -71,7 +68,7 @@ ServiceMover::Outcome RunMover(Session& session, Session::Client* marathon,
   std::optional<ServiceMover> mover;
   const auto outcome =
       session.Await<absl::StatusOr<ServiceMover::Outcome>>([&](auto done) {
-        mover.emplace(session.loop(), session.leader(), marathon, options,
+        mover.emplace(session.clock(), session.leader(), marathon, options,
                       ServiceMover::Callbacks{[&](const std::string& line) {
                                                 session.Progress(line);
                                               },
@@ -106,16 +103,15 @@ void MoveServices(Session& session, ServiceMover::Options options) {
 
 // The agent is active even if this fails, and a move causes no outage.
 void CancelMoves(Session& session, const std::string& report) {
-  const client::AgentDrain agent =
-      session.Check(cli::DecodeAgentReport(report));
-  if (!cli::MayRunServices(agent)) return;
+  const client::AgentDrain agent = session.Check(DecodeAgentReport(report));
+  if (!MayRunServices(agent)) return;
   Session::Client* const marathon = session.FindMarathon();
   const absl::Status status =
       marathon == nullptr
           ? absl::NotFoundError("name Marathon with --marathon")
           : session
-                .Send(*marathon, {.method = "DELETE",
-                                  .target = cli::DrainTarget(agent.id)})
+                .Send(*marathon,
+                      {.method = "DELETE", .target = DrainTarget(agent.id)})
                 .status();
   if (status.ok()) return;
   session.Note(
@@ -125,8 +121,7 @@ void CancelMoves(Session& session, const std::string& report) {
 }
 
 client::AgentDrain AskAboutDrain(Session& session, const std::string& name) {
-  const auto agent =
-      cli::DecodeAgentReport(session.Master(cli::ReportRequest(name)));
+  const auto agent = DecodeAgentReport(session.Master(ReportRequest(name)));
   FailUnlessOk(session, agent.status());
   return *agent;
 }
@@ -192,7 +187,7 @@ void RequireNoVolumes(Session& session, const std::string& agent_id) {
     }
   }
   if (left.empty()) return;
-  session.Fail(cli::Printable(absl::StrCat(
+  session.Fail(Printable(absl::StrCat(
       host, " still has the ", *left.begin(),
       left.size() > 1 ? absl::StrCat(" and ", left.size() - 1, " more") : "",
       ", so nothing was changed; see 'mesos volume list'. 'mesos drain "
@@ -238,7 +233,7 @@ void Drain(Session& session) {
       session.FailUsage("AGENT is missing");
     const auto drains = session.Check(session.AskMaster<client::DrainReport>(
         {.target = "/maintenance/drains"}));
-    return session.Show(drains.source, cli::DrainsLines(drains));
+    return session.Show(drains.source, DrainsLines(drains));
   }
   options.agent = words.front();
   options.wait = !detach;
@@ -260,4 +255,4 @@ void Drain(Session& session) {
   if (session.json()) session.Print(report);
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,17 +1,17 @@
 // The verbs of `mesos volume` that move, back up and restore data.
 
-#ifndef QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
-#define QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
+#ifndef QUORATE_CORE_CLI_COMMANDS_TRANSFER_COMMANDS_H_
+#define QUORATE_CORE_CLI_COMMANDS_TRANSFER_COMMANDS_H_
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/cli/commands/session.h"
 #include "core/cli/status/status_view.h"
 #include "core/client/volumes.h"
-#include "prod/cmd/mesos/session.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 
 // True if the arguments of `mesos volume` are for RunTransferCommand.
 bool IsTransferCommand(const std::vector<std::string>& arguments);
@@ -29,8 +29,8 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
 
 // Adds a part to `mesos status` if any backups are scheduled.
 void AddBackupsPart(Session& session, Session::Client& marathon,
-                    std::vector<cli::Part>& parts);
+                    std::vector<Part>& parts);
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands
 
-#endif  // QUORATE_PROD_CMD_MESOS_TRANSFER_COMMANDS_H_
+#endif  // QUORATE_CORE_CLI_COMMANDS_TRANSFER_COMMANDS_H_

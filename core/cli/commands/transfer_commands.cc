@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/transfer_commands.h"
+#include "core/cli/commands/transfer_commands.h"
 
 #include <algorithm>
 #include <chrono>
@@ -14,7 +14,7 @@
 #include "core/marathon/json/object.h"
 #include "core/marathon/spec/id.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
 
 using TransferAnswer = client::Answer<client::TransferList>;
@@ -183,7 +183,7 @@ std::string TransferOutcome(const client::Transfer& t) {
     absl::StrAppend(&text, " is unchanged; the ", t.kind, " failed while ",
                     t.step, ": ", t.error);
   }
-  return cli::Printable(text);
+  return Printable(text);
 }
 
 // Prints progress, and returns the list in which `transfer` has ended.
@@ -214,7 +214,7 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
     if (!is_due || line == TransferProgress(transfer)) continue;
     line = TransferProgress(transfer);
     printed = heard;
-    session.Progress(cli::Printable(transfer.volume + ": " + line));
+    session.Progress(Printable(transfer.volume + ": " + line));
   }
 }
 
@@ -254,7 +254,7 @@ std::optional<io::Instant> TransferDeadline(Session& session,
 
 std::vector<std::string> TransferLines(const client::TransferList& list) {
   if (list.transfers.empty()) return {"There are no transfers."};
-  cli::Table table({{"ID"}, {"KIND"}, {"VOLUME"}, {"FROM"}, {"TO"}, {"STATE"}});
+  Table table({{"ID"}, {"KIND"}, {"VOLUME"}, {"FROM"}, {"TO"}, {"STATE"}});
   for (const client::Transfer& t : list.transfers) {
     std::vector<std::string> row = {
         t.id,
@@ -264,7 +264,7 @@ std::vector<std::string> TransferLines(const client::TransferList& list) {
         t.to,
         t.ended() ? absl::StrCat(t.state, t.error.empty() ? "" : ": ", t.error)
                   : TransferProgress(t)};
-    for (std::string& cell : row) cell = cli::Printable(cell);
+    for (std::string& cell : row) cell = Printable(cell);
     table.Add(std::move(row));
   }
   return table.Lines();
@@ -285,7 +285,7 @@ std::vector<std::string> VolumeBackupLines(const client::TransferList& list) {
   if (list.backups.empty()) return {"No backups are known."};
   std::vector<std::string> lines;
   const auto add = [&](const char* label, const std::string& text) {
-    if (!text.empty()) lines.push_back(cli::Printable(label + text));
+    if (!text.empty()) lines.push_back(Printable(label + text));
   };
   for (const client::VolumeBackups& each : list.backups) {
     add("", each.volume);
@@ -406,15 +406,15 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
 }
 
 void AddBackupsPart(Session& session, Session::Client& marathon,
-                    std::vector<cli::Part>& parts) {
+                    std::vector<Part>& parts) {
   const auto list = client::Decode<client::TransferList>(
       session.Send(marathon, {.target = "/v2/quorate/transfers"}));
   // An earlier release has no backups, and a user may lack the right to them.
   if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
     return;
   if (!list.ok())
-    return parts.push_back({"backups", cli::Health::kDegraded,
-                            std::string(list.status().message())});
+    return parts.push_back(
+        {"backups", Health::kDegraded, std::string(list.status().message())});
   int scheduled = 0, overdue = 0;
   std::vector<std::string> details;
   for (const client::VolumeBackups& each : list->backups) {
@@ -422,7 +422,7 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
     ++scheduled;
     overdue += each.overdue;
     if (!each.overdue && each.last_error.empty()) continue;
-    details.push_back(cli::Printable(absl::StrCat(
+    details.push_back(Printable(absl::StrCat(
         "the backup of ", each.volume,
         each.overdue ? " is overdue" : " has failed", " (last: ",
         each.last_success.empty() ? "never" : each.last_success, "): ",
@@ -431,8 +431,8 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
   }
   if (scheduled == 0) return;
   parts.push_back(
-      {"backups", overdue > 0 ? cli::Health::kDegraded : cli::Health::kHealthy,
+      {"backups", overdue > 0 ? Health::kDegraded : Health::kHealthy,
        absl::StrCat(scheduled, " scheduled, ", overdue, " overdue"), details});
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

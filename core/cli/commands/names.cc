@@ -1,15 +1,43 @@
-#include "prod/cmd/mesos/names.h"
+#include "core/cli/commands/names.h"
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/cli/compose/names.h"
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
-#include "prod/cmd/mesos/compose/local_project.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
+
+// The id that the service `word` would have: PROJECT/SERVICE, or a service of
+// the project in the working directory. Empty if it can be neither.
+std::string IdOfService(Shell& shell, const std::string& word) {
+  if (absl::StrContains(word, '/')) {
+    const auto [project, service] =
+        compose::Cut(absl::StripPrefix(word, "/"), "/");
+    const std::string id = compose::AppId(project, service);
+    return service.empty() || absl::StrContains(service, '/') ||
+                   id.ends_with(word)
+               ? ""
+               : id;
+  }
+  const UserFiles& files = shell.files();
+  auto options = shell.LoadOptions();
+  if (!options.ok()) return "";
+  options->files = compose::DefaultFiles(options->working_directory, files);
+  if (options->files.empty()) return "";
+  // A variable that only a deployment needs may be missing.
+  compose::Report report;
+  const compose::Project project =
+      compose::LoadProject(*options, files, report);
+  return project.root["services"].members.contains(word)
+             ? compose::AppId(project.name, word)
+             : "";
+}
 
 constexpr char kAppsTarget[] = "/v2/quorate/apps";
 constexpr char kJobsTarget[] = "/v1/scheduler/jobs/summary";
@@ -50,12 +78,12 @@ bool HidesNames(const absl::Status& error) {
 }
 
 // Like cli::FindWorkload, and also knows the names of Compose services.
-absl::StatusOr<cli::Workload> FindAmong(const std::string& word,
-                                        const std::vector<cli::Workload>& all) {
-  absl::StatusOr<cli::Workload> found = cli::FindWorkload(word, all);
-  const std::string id = IdOfService(word);
-  if (id.empty() || (found.ok() && !cli::MayBeJob(word))) return found;
-  absl::StatusOr<cli::Workload> service = cli::FindWorkload(id, all);
+absl::StatusOr<Workload> FindAmong(Session& session, const std::string& word,
+                                   const std::vector<Workload>& all) {
+  absl::StatusOr<Workload> found = cli::FindWorkload(word, all);
+  const std::string id = IdOfService(session.shell(), word);
+  if (id.empty() || (found.ok() && !MayBeJob(word))) return found;
+  absl::StatusOr<Workload> service = cli::FindWorkload(id, all);
   if (!service.ok()) return found;
   if (absl::IsNotFound(found.status())) return service;
   if (!found.ok()) return found;
@@ -66,10 +94,10 @@ absl::StatusOr<cli::Workload> FindAmong(const std::string& word,
 
 }  // namespace
 
-absl::StatusOr<cli::Workload> FindWorkload(Session& session,
-                                           const std::string& word) {
-  const bool may_be_app = cli::MayBeApp(word);
-  const bool may_be_job = cli::MayBeJob(word);
+absl::StatusOr<Workload> FindWorkload(Session& session,
+                                      const std::string& word) {
+  const bool may_be_app = MayBeApp(word);
+  const bool may_be_job = MayBeJob(word);
   absl::StatusOr<json::Value> apps = json::Value();
   absl::StatusOr<json::Value> jobs = json::Value();
   if (may_be_app)
@@ -86,9 +114,10 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
         list->status().message(), "\nTo ask only one framework, write /", word,
         " for an app or job:", word, " for a job."));
   }
-  absl::StatusOr<cli::Workload> found =
-      FindAmong(word, cli::ListWorkloads(apps.value_or(json::Value()),
-                                         jobs.value_or(json::Value())));
+  absl::StatusOr<Workload> found =
+      FindAmong(session, word,
+                ListWorkloads(apps.value_or(json::Value()),
+                              jobs.value_or(json::Value())));
   for (const auto* list : {&apps, &jobs}) {
     // The framework that the user has named stays usable without the masters.
     if (found.ok() && absl::IsFailedPrecondition(list->status())) {
@@ -109,7 +138,7 @@ absl::StatusOr<cli::Workload> FindWorkload(Session& session,
 }
 
 std::string ExpandServiceName(Session& session, const std::string& word) {
-  const std::string id = IdOfService(word);
+  const std::string id = IdOfService(session.shell(), word);
   if (id.empty()) return word;
   const auto found = FindWorkload(session, word);
   if (absl::IsInvalidArgument(found.status()))
@@ -117,8 +146,8 @@ std::string ExpandServiceName(Session& session, const std::string& word) {
   return found.ok() && found->id == id ? id : word;
 }
 
-cli::Workload FindApp(Session& session, const std::string& word) {
-  if (!cli::MayBeApp(word)) {
+Workload FindApp(Session& session, const std::string& word) {
+  if (!MayBeApp(word)) {
     session.Fail(
         "this command takes an app or a pod; a job has 'mesos run', "
         "'stop', 'delete' and 'deploy'");
@@ -127,25 +156,25 @@ cli::Workload FindApp(Session& session, const std::string& word) {
       session
           .Check(session.AskMarathon<client::AppList>({.target = kAppsTarget}))
           .source;
-  return session.Check(FindAmong(word, cli::ListWorkloads(apps, {})));
+  return session.Check(FindAmong(session, word, ListWorkloads(apps, {})));
 }
 
-cli::Workload FindJob(Session& session, const std::string& word) {
+Workload FindJob(Session& session, const std::string& word) {
   const json::Value jobs =
       session
           .Check(session.AskChronos<client::JobSummaryList>(
               {.target = kJobsTarget}))
           .source;
-  return session.Check(cli::FindWorkload(word, cli::ListWorkloads({}, jobs)));
+  return session.Check(cli::FindWorkload(word, ListWorkloads({}, jobs)));
 }
 
-absl::StatusOr<client::Answer<client::RunList>> FetchRuns(
-    Session& session, const cli::Workload& job) {
+absl::StatusOr<client::Answer<client::RunList>> FetchRuns(Session& session,
+                                                          const Workload& job) {
   return session.AskChronos<client::RunList>({.target = job.Path() + "/runs"});
 }
 
 absl::StatusOr<json::Value> FetchTasks(Session& session,
-                                       const cli::Workload& workload) {
+                                       const Workload& workload) {
   if (workload.is_job()) return SourceOf(FetchRuns(session, workload));
   if (workload.is_pod()) {
     return SourceOf(session.AskMarathon<client::PodStatus>(
@@ -155,12 +184,11 @@ absl::StatusOr<json::Value> FetchTasks(Session& session,
       {.target = workload.Path() + "/tasks"}));
 }
 
-absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
-                                               const cli::State& state,
-                                               const cli::TaskQuery& query) {
-  cli::TaskQuery named = query;
+absl::StatusOr<Selection> SelectAtMasters(Session& session, const State& state,
+                                          const TaskQuery& query) {
+  TaskQuery named = query;
   named.task = ExpandServiceName(session, query.task);
-  absl::StatusOr<cli::Selection> selection = cli::SelectTasks(state, named);
+  absl::StatusOr<Selection> selection = SelectTasks(state, named);
   if (!selection.ok() || !selection->owner.empty() ||
       selection->tasks.front().id == query.task || !query.framework.empty()) {
     return selection;
@@ -177,18 +205,17 @@ absl::StatusOr<cli::Selection> SelectAtMasters(Session& session,
                                           workload->FullName(), "' tells why"));
 }
 
-absl::StatusOr<cli::Selection> SelectAtFrameworks(Session& session,
-                                                  const std::string& name) {
-  const std::string owner = cli::OriginOf(name).owner;
+absl::StatusOr<Selection> SelectAtFrameworks(Session& session,
+                                             const std::string& name) {
+  const std::string owner = OriginOf(name).owner;
   const auto workload = FindWorkload(session, owner.empty() ? name : owner);
   if (!workload.ok()) return workload.status();
   const absl::StatusOr<json::Value> answer = FetchTasks(session, *workload);
   if (!answer.ok()) return answer.status();
-  std::vector<cli::TaskSummary> tasks =
-      cli::TasksInAnswer(*answer, workload->summary);
-  if (owner.empty()) return cli::Selection{workload->FullName(), tasks};
+  std::vector<TaskSummary> tasks = TasksInAnswer(*answer, workload->summary);
+  if (owner.empty()) return Selection{workload->FullName(), tasks};
   std::erase_if(tasks, [&name](const auto& task) { return task.id != name; });
-  return cli::Selection{"", tasks};
+  return Selection{"", tasks};
 }
 
 void ListNames(Session& session) {
@@ -199,8 +226,8 @@ void ListNames(Session& session) {
       session, session.FindChronos(), kJobsTarget);
   std::vector<std::string> names;
   json::Value::Array items;
-  for (const cli::Workload& each : cli::ListWorkloads(
-           apps.value_or(json::Value()), jobs.value_or(json::Value()))) {
+  for (const Workload& each : ListWorkloads(apps.value_or(json::Value()),
+                                            jobs.value_or(json::Value()))) {
     names.push_back(each.id);
     items.emplace_back(each.id);
   }
@@ -214,4 +241,4 @@ void ListNames(Session& session) {
   if (!error.ok()) session.Fail(error.message());
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,20 +1,18 @@
-#include "prod/cmd/mesos/deploy_command.h"
+#include "core/cli/commands/deploy_command.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
-#include <cstdio>
-#include <cstring>
-#include <filesystem>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/compose_deploy.h"
+#include "core/cli/commands/deployments.h"
+#include "core/cli/commands/local_files.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
@@ -22,15 +20,9 @@
 #include "core/client/jobs.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
-#include "prod/cmd/mesos/compose/compose_deploy.h"
-#include "prod/cmd/mesos/deployments.h"
-#include "prod/cmd/mesos/local_files.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
-
-using cli::DeployOptions;
-using cli::DeployResult;
 
 constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] FILE...
 
@@ -49,42 +41,29 @@ old ones are kept, and it exits with 3.
   --replace-root    lets the group "/" delete the apps that it does not list
 )";
 
-absl::StatusOr<std::string> ReadDefinitionBytes(const std::string& path) {
+absl::StatusOr<std::string> ReadDefinitionBytes(Session& session,
+                                                const std::string& path) {
   // Marathon's own limit on the body of a request.
   constexpr size_t kMaxFileBytes = 64 << 20;
-  std::FILE* file = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
-  if (file == nullptr) return absl::NotFoundError(std::strerror(errno));
-  std::string text;
-  char buffer[1 << 16];
-  while (text.size() <= kMaxFileBytes) {
-    const size_t size = std::fread(buffer, 1, sizeof(buffer), file);
-    if (size == 0) break;
-    text.append(buffer, size);
-  }
-  const int error = std::ferror(file) != 0 ? errno : 0;
-  if (file != stdin) std::fclose(file);
-  if (error != 0) return absl::DataLossError(std::strerror(error));
-  if (text.size() <= kMaxFileBytes) return text;
+  auto text = session.shell().files().ReadUpTo(
+      path == "-" ? std::nullopt : std::optional(path), kMaxFileBytes + 1);
+  if (!text.ok() || text->size() <= kMaxFileBytes) return text;
   return absl::InvalidArgumentError("a file may have at most 64 MiB");
 }
 
 // Skips hidden files and directories, such as .git and the locks of editors.
 std::vector<std::string> FilesAt(Session& session, const std::string& path) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  if (path == "-" || !fs::is_directory(path, error)) return {path};
-  std::vector<std::string> files;
-  for (fs::recursive_directory_iterator entry(path, error), end;
-       !error && entry != end; entry.increment(error)) {
-    const std::string type =
-        absl::AsciiStrToLower(entry->path().extension().string());
-    if (entry->path().filename().string().starts_with(".")) {
-      entry.disable_recursion_pending();
-    } else if (type == ".json" || type == ".yaml" || type == ".yml") {
-      files.push_back(entry->path().string());
-    }
-  }
-  if (error) session.Fail(absl::StrCat(path, ": ", error.message()));
+  const UserFiles& local = session.shell().files();
+  const UserFiles::Kind kind = local.KindOf(path);
+  if (path == "-" || kind == UserFiles::Kind::kFile ||
+      kind == UserFiles::Kind::kMissing)
+    return {path};
+  std::vector<std::string> files = session.Check(local.List(path));
+  std::erase_if(files, [](const std::string& file) {
+    const std::string name = absl::AsciiStrToLower(file);
+    return !name.ends_with(".json") && !name.ends_with(".yaml") &&
+           !name.ends_with(".yml");
+  });
   if (files.empty()) session.Fail(path + " has no .json, .yaml or .yml file");
   std::ranges::sort(files);
   return files;
@@ -94,47 +73,49 @@ std::vector<std::string> FilesAt(Session& session, const std::string& path) {
 // files that cannot be read stay in the list, and are reported later.
 std::vector<std::string> DefinitionFilesAt(Session& session,
                                            const std::string& path,
-                                           cli::TemplateVariables variables) {
+                                           TemplateVariables variables) {
   const std::vector<std::string> all = FilesAt(session, path);
   std::vector<std::string> files = all;
   if (all.size() == 1) return files;
   for (const std::string& file : all) {
-    const std::string bytes = ReadDefinitionBytes(file).value_or("");
+    const std::string bytes = ReadDefinitionBytes(session, file).value_or("");
     if (!absl::StrContains(bytes, "source")) continue;
-    auto definitions = cli::ReadDefinitions(file, bytes, variables);
-    if (definitions.ok()) RemoveUploadedPaths(*std::move(definitions), files);
+    auto definitions = ReadDefinitions(file, bytes, variables);
+    if (definitions.ok())
+      RemoveUploadedPaths(session.shell().files(), *std::move(definitions),
+                          files);
   }
   return files;
 }
 
-cli::TemplateVariables ParseVariables(Session& session,
-                                      const std::vector<std::string>& flags) {
-  cli::TemplateVariables variables;
+TemplateVariables ParseVariables(Session& session,
+                                 const std::vector<std::string>& flags) {
+  TemplateVariables variables;
   for (const std::string& flag : flags) {
     const size_t equals = flag.find('=');
     if (equals == 0 || equals == flag.npos) {
       session.FailUsage("--var takes NAME=VALUE");
     }
-    if (!cli::DecodeUtf8(flag).ok())
-      session.FailUsage("--var must be in UTF-8");
+    if (!DecodeUtf8(flag).ok()) session.FailUsage("--var must be in UTF-8");
     variables.values[flag.substr(0, equals)] = flag.substr(equals + 1);
   }
   return variables;
 }
 
-std::vector<cli::Definition> LoadDefinitions(
-    Session& session, const std::vector<std::string>& paths,
-    cli::TemplateVariables variables) {
-  std::vector<cli::Definition> all;
+std::vector<Definition> LoadDefinitions(Session& session,
+                                        const std::vector<std::string>& paths,
+                                        TemplateVariables variables) {
+  std::vector<Definition> all;
   for (const std::string& path : paths) {
     for (const std::string& file :
          DefinitionFilesAt(session, path, variables)) {
-      const absl::StatusOr<std::string> bytes = ReadDefinitionBytes(file);
-      const auto definitions =
-          bytes.ok() ? cli::ReadDefinitions(file, *bytes, variables)
-                     : bytes.status();
+      const absl::StatusOr<std::string> bytes =
+          ReadDefinitionBytes(session, file);
+      const auto definitions = bytes.ok()
+                                   ? ReadDefinitions(file, *bytes, variables)
+                                   : bytes.status();
       if (!definitions.ok()) {
-        session.Fail(absl::StrCat(cli::Printable(file), ": ",
+        session.Fail(absl::StrCat(Printable(file), ": ",
                                   definitions.status().message()));
       }
       all.insert(all.end(), definitions->begin(), definitions->end());
@@ -157,7 +138,7 @@ bool IsUnknownJob(const absl::Status& error) {
           absl::EndsWith(error.message(), " not found"));
 }
 
-std::string PreviewReplacement(Session& session, const cli::Definition& job) {
+std::string PreviewReplacement(Session& session, const Definition& job) {
   const auto change =
       session.AskChronos<client::JobChange>({.method = "POST",
                                              .target = "/v1/scheduler/dry-run",
@@ -172,12 +153,11 @@ std::string PreviewReplacement(Session& session, const cli::Definition& job) {
   }
   if (change->fields.empty()) return "job " + job.name + " is unchanged";
   for (const client::FieldChange& field : change->fields)
-    absl::StrAppend(&text, "\n", cli::FieldChangeLine(field));
+    absl::StrAppend(&text, "\n", FieldChangeLine(field));
   return text;
 }
 
-DeployResult DeployJob(Session& session, const cli::Definition& job,
-                       bool dry_run) {
+DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
   const auto before = session.AskChronos<client::Job>({.target = path});
   if (!before.ok() && !IsUnknownJob(before.status())) {
@@ -209,9 +189,8 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
     session.Note(
         absl::StrCat("the next run is not shown: ", times.status().message()));
   }
-  const std::string due = times.ok() && !times->next.empty()
-                              ? cli::Printable(times->next.front())
-                              : "";
+  const std::string due =
+      times.ok() && !times->next.empty() ? Printable(times->next.front()) : "";
   result.message =
       absl::StrCat("job ", job.name, before.ok() ? " replaced" : " created",
                    due.empty() ? "" : "; next run at ", due);
@@ -220,14 +199,14 @@ DeployResult DeployJob(Session& session, const cli::Definition& job,
 
 // Keeps a definition that Marathon refuses, or a missing Chronos, from leaving
 // the work half done.
-void CheckAllParts(Session& session, const cli::DeployPlan& plan,
+void CheckAllParts(Session& session, const DeployPlan& plan,
                    bool replace_root) {
-  for (const cli::DefinitionFile& file : plan.deployments) {
+  for (const DefinitionFile& file : plan.deployments) {
     Session::Client& client = session.marathon();
-    std::optional<cli::Deployer> preview;
+    std::optional<Deployer> preview;
     const DeployResult result = session.Await<DeployResult>([&](auto done) {
       preview.emplace(
-          session.loop(), client, file,
+          session.clock(), client, file,
           DeployOptions{.dry_run = true, .replace_root = replace_root},
           [](const std::string&) {}, done);
     });
@@ -242,7 +221,7 @@ void CheckAllParts(Session& session, const cli::DeployPlan& plan,
 }
 
 // Stops at the first part that fails.
-[[noreturn]] void DeployAll(Session& session, const cli::DeployPlan& plan,
+[[noreturn]] void DeployAll(Session& session, const DeployPlan& plan,
                             const DeployOptions& options,
                             const std::vector<std::string>& warnings) {
   const size_t parts = plan.deployments.size() + plan.jobs.size();
@@ -299,12 +278,12 @@ void Deploy(Session& session) {
     session.FailUsage(
         "Compose files take their variables from the shell and .env, and not "
         "from --var");
-  std::vector<cli::Definition> definitions =
+  std::vector<Definition> definitions =
       is_compose
           ? compose.Translate(strict)
           : LoadDefinitions(session, paths, ParseVariables(session, variables));
   std::vector<std::string> warnings;
-  for (const cli::Definition& definition : definitions) {
+  for (const Definition& definition : definitions) {
     for (const std::string& sentence : definition.ignored) {
       warnings.push_back("warning: " + sentence);
       session.Progress(warnings.back());
@@ -316,8 +295,8 @@ void Deploy(Session& session) {
   if (is_compose) definitions = compose.Build(options.dry_run);
   options.uploads = PackLocalFiles(session, definitions);
   if (is_compose && !options.dry_run) compose.StoreSecrets();
-  DeployAll(session, session.Check(cli::PlanDeploy(std::move(definitions))),
-            options, warnings);
+  DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
+            warnings);
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,4 +1,4 @@
-#include "prod/cmd/mesos/change_commands.h"
+#include "core/cli/commands/change_commands.h"
 
 #include <chrono>
 #include <cstdint>
@@ -10,6 +10,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/deployments.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/commands/view_commands.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
@@ -19,14 +22,9 @@
 #include "core/json/copy.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/version.h"
-#include "prod/cmd/mesos/deployments.h"
-#include "prod/cmd/mesos/names.h"
-#include "prod/cmd/mesos/view_commands.h"
 
-namespace quorate::prod {
+namespace quorate::cli::commands {
 namespace {
-
-using cli::DeployOptions;
 
 constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] APP INSTANCES
 
@@ -76,7 +74,7 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
   --detach          returns as soon as the run is queued
 )";
 
-[[noreturn]] void SubmitChange(Session& session, const cli::Workload& app,
+[[noreturn]] void SubmitChange(Session& session, const Workload& app,
                                const char* method, const std::string& target,
                                const std::string& body,
                                const DeployOptions& options) {
@@ -85,7 +83,7 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
                          options));
 }
 
-[[noreturn]] void ReplaceDefinition(Session& session, const cli::Workload& app,
+[[noreturn]] void ReplaceDefinition(Session& session, const Workload& app,
                                     const json::Value& definition,
                                     const DeployOptions& options,
                                     const std::string& query = "") {
@@ -94,18 +92,18 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
                json::ToText(definition), options);
 }
 
-json::Value StoredPod(Session& session, const cli::Workload& pod) {
+json::Value StoredPod(Session& session, const Workload& pod) {
   return session
       .Check(session.AskMarathon<client::Definition>({.target = pod.Path()}))
       .source;
 }
 
-[[noreturn]] void SetInstances(Session& session, const cli::Workload& app,
+[[noreturn]] void SetInstances(Session& session, const Workload& app,
                                int64_t instances,
                                const DeployOptions& options) {
   if (app.is_pod()) {
     ReplaceDefinition(session, app,
-                      cli::WithInstances(StoredPod(session, app), instances),
+                      WithInstances(StoredPod(session, app), instances),
                       options);
   }
   SubmitChange(session, app, "PATCH", "?",
@@ -140,9 +138,9 @@ void CheckUndo(Session& session, const std::string& id, bool force) {
   for (const client::Step& step : deployment.steps) {
     for (const client::StepAction& action : step.actions) {
       if (!absl::StartsWith(action.name, "Start")) continue;
-      const cli::Workload created = {
-          action.is_pod ? cli::Workload::Kind::kPod : cli::Workload::Kind::kApp,
-          cli::Printable(action.id)};
+      const Workload created = {
+          action.is_pod ? Workload::Kind::kPod : Workload::Kind::kApp,
+          Printable(action.id)};
       const auto removal = session.Check(session.AskMarathon<client::DryRun>(
           {.method = "DELETE", .target = created.Path() + "?dryRun=true"}));
       for (const client::Change& change : removal.changes) {
@@ -150,7 +148,7 @@ void CheckUndo(Session& session, const std::string& id, bool force) {
           residents.push_back(created.id);
           continue;
         }
-        for (const std::string& line : cli::WarningLines(change))
+        for (const std::string& line : WarningLines(change))
           session.Progress(line);
       }
     }
@@ -175,19 +173,18 @@ client::Run ManualRunAfter(Session& session, const client::RunList& history,
   return *found;
 }
 
-client::Run AwaitRun(Session& session, const cli::Workload& job,
-                     uint64_t previous) {
-  io::Instant last_answer = session.loop().Now();
+client::Run AwaitRun(Session& session, const Workload& job, uint64_t previous) {
+  io::Instant last_answer = session.clock().Now();
   std::string last_line;
-  for (;; session.Sleep(cli::Deployer::kPollInterval)) {
+  for (;; session.Sleep(Deployer::kPollInterval)) {
     const auto answer = FetchRuns(session, job);
     if (absl::IsUnavailable(answer.status()) &&
-        session.loop().Now() - last_answer < cli::Deployer::kMaxOutage) {
+        session.clock().Now() - last_answer < Deployer::kMaxOutage) {
       continue;
     }
-    last_answer = session.loop().Now();
+    last_answer = session.clock().Now();
     client::Run run = ManualRunAfter(session, session.Check(answer), previous);
-    const std::string line = cli::Printable(absl::StrCat(
+    const std::string line = Printable(absl::StrCat(
         "job ", job.id, ": ", run.outcome,
         run.attempts.empty() ? "" : " on " + run.attempts.back().host,
         run.reason.empty() ? "" : ": ", run.reason));
@@ -206,9 +203,8 @@ void Scale(Session& session) {
   // "+1" would be taken for one more instance.
   if (words[1].find_first_not_of("0123456789") != std::string::npos ||
       !absl::SimpleAtoi(words[1], &instances)) {
-    session.FailUsage(
-        absl::StrCat("'", cli::Printable(words[1]),
-                     "' is not a number of instances, such as 3"));
+    session.FailUsage(absl::StrCat(
+        "'", Printable(words[1]), "' is not a number of instances, such as 3"));
   }
   SetInstances(session, FindApp(session, words[0]), instances, flags.options());
 }
@@ -217,14 +213,14 @@ void Restart(Session& session) {
   ChangeFlags flags(session);
   const auto words =
       session.Parse({ChangeFlags::Usage(kRestartUsage).c_str(), 1, 1});
-  const cli::Workload app = FindApp(session, words[0]);
+  const Workload app = FindApp(session, words[0]);
   if (!app.is_pod()) {
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
   ReplaceDefinition(
       session, app,
-      cli::WithLabel(StoredPod(session, app), "QUORATE_RESTARTED_AT",
-                     marathon::FormatTimestamp(session.loop().WallNow())),
+      WithLabel(StoredPod(session, app), "QUORATE_RESTARTED_AT",
+                marathon::FormatTimestamp(session.clock().WallNow())),
       flags.options());
 }
 
@@ -232,7 +228,7 @@ void Stop(Session& session) {
   ChangeFlags flags(session);
   const auto words =
       session.Parse({ChangeFlags::Usage(kStopUsage).c_str(), 1, 1});
-  const cli::Workload workload = session.Check(FindWorkload(session, words[0]));
+  const Workload workload = session.Check(FindWorkload(session, words[0]));
   if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
   DeleteAtChronos(session,
                   "/v1/scheduler/task/kill/" + http::PercentEncode(workload.id),
@@ -257,7 +253,7 @@ void Delete(Session& session) {
                  {"/v2/groups" + client::IdPath(id) + "?", "", {id}, "DELETE"},
                  flags.options()));
   }
-  const cli::Workload workload = session.Check(FindWorkload(session, words[0]));
+  const Workload workload = session.Check(FindWorkload(session, words[0]));
   if (!workload.is_job()) {
     SubmitChange(session, workload, "DELETE", "?", "", flags.options());
   }
@@ -272,10 +268,10 @@ void Rollback(Session& session) {
   ChangeFlags flags(session);
   const auto words =
       session.Parse({ChangeFlags::Usage(kRollbackUsage).c_str(), 1, 2});
-  const cli::Workload app = FindApp(session, words[0]);
-  const std::string running = cli::Printable(app.app().deployment_id);
+  const Workload app = FindApp(session, words[0]);
+  const std::string running = Printable(app.app().deployment_id);
   if (running.empty() || words.size() > 1) {
-    const json::Value target = session.Check(cli::RollbackTarget(
+    const json::Value target = session.Check(RollbackTarget(
         FetchVersions(session, app), words.size() > 1 ? words[1] : ""));
     const std::string version =
         http::PercentEncode(client::As<client::Definition>(target).version);
@@ -293,7 +289,7 @@ void Rollback(Session& session) {
   const auto answer = session.Check(session.AskMarathon<client::AcceptedChange>(
       {.method = "DELETE",
        .target = "/v2/deployments/" + http::PercentEncode(running)}));
-  const std::string id = cli::Printable(answer.deployment_id);
+  const std::string id = Printable(answer.deployment_id);
   if (id.empty()) session.Fail("Marathon's answer names no deployment");
   if (!flags.options().detach) FollowDeployment(session, id, flags.options());
   ExitWith(session,
@@ -305,8 +301,7 @@ void RunJob(Session& session) {
   bool detach = false;
   session.AddFlag(&arguments, "arguments");
   session.AddFlag(&detach, "detach");
-  const cli::Workload job =
-      FindJob(session, session.Parse({kRunUsage, 1, 1})[0]);
+  const Workload job = FindJob(session, session.Parse({kRunUsage, 1, 1})[0]);
   const auto before = session.Check(FetchRuns(session, job));
   const uint64_t previous =
       before.runs.empty() ? 0 : before.runs.front().number;
@@ -328,4 +323,4 @@ void RunJob(Session& session) {
   session.Exit(Session::kFailed);
 }
 
-}  // namespace quorate::prod
+}  // namespace quorate::cli::commands

@@ -1,0 +1,19 @@
+// The commands that change one app, pod or job.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_CHANGE_COMMANDS_H_
+#define QUORATE_CORE_CLI_COMMANDS_CHANGE_COMMANDS_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void Scale(Session& session);
+void Restart(Session& session);
+void Stop(Session& session);
+void Delete(Session& session);
+void Rollback(Session& session);
+void RunJob(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_CHANGE_COMMANDS_H_

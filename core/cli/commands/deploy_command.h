@@ -1,0 +1,14 @@
+// `mesos deploy`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_DEPLOY_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_DEPLOY_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void Deploy(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_DEPLOY_COMMAND_H_

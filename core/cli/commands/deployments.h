@@ -1,0 +1,48 @@
+// Submits changes to Marathon, and reports how their deployments end.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_DEPLOYMENTS_H_
+#define QUORATE_CORE_CLI_COMMANDS_DEPLOYMENTS_H_
+
+#include <string>
+
+#include "core/cli/commands/session.h"
+#include "core/cli/deploy/deployer.h"
+#include "core/json/value.h"
+
+namespace quorate::cli::commands {
+
+// The flags of each command that starts a deployment.
+class ChangeFlags {
+ public:
+  // This object outlives session.Parse().
+  explicit ChangeFlags(Session& session);
+
+  // Valid after session.Parse(). Fails for flags that make no sense.
+  const DeployOptions& options() const;
+
+  // Appends the lines about these flags to the help of a command.
+  static std::string Usage(const char* usage);
+
+ private:
+  Session& session_;
+  DeployOptions options_ = {.verify = true};
+};
+
+// Prints progress until the deployment ends. Fails if the change is refused.
+DeployResult RunDeployment(Session& session, const DefinitionFile& change,
+                           const DeployOptions& options);
+
+// Prints the last line, which goes to standard error for a failure, and returns
+// the result for --json.
+json::Value ReportResult(Session& session, const DeployResult& result);
+
+// Reports `result`, and exits with 0 or kFailed.
+[[noreturn]] void ExitWith(Session& session, const DeployResult& result);
+
+// Follows a deployment that has started to its end, and exits like ExitWith.
+[[noreturn]] void FollowDeployment(Session& session, const std::string& id,
+                                   DeployOptions options = {});
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_DEPLOYMENTS_H_

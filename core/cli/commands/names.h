@@ -1,0 +1,52 @@
+// Asks Marathon and Chronos what a name stands for.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_NAMES_H_
+#define QUORATE_CORE_CLI_COMMANDS_NAMES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/cli/commands/session.h"
+#include "core/cli/views.h"
+#include "core/cli/workloads/names.h"
+#include "core/cli/workloads/task_selection.h"
+#include "core/client/jobs.h"
+
+namespace quorate::cli::commands {
+
+// Has the errors of cli::FindWorkload, and those of a framework that might know
+// the name and does not answer.
+absl::StatusOr<Workload> FindWorkload(Session& session,
+                                      const std::string& word);
+
+// The id of the Compose service that `word` names, or else `word`. Fails if it
+// also names another app or a job.
+std::string ExpandServiceName(Session& session, const std::string& word);
+
+// These fail unless there is such an app or pod, or such a job.
+Workload FindApp(Session& session, const std::string& word);
+Workload FindJob(Session& session, const std::string& word);
+
+absl::StatusOr<client::Answer<client::RunList>> FetchRuns(Session& session,
+                                                          const Workload& job);
+// The checked answer to an app's /tasks, a pod's ::status or a job's /runs.
+absl::StatusOr<json::Value> FetchTasks(Session& session,
+                                       const Workload& workload);
+
+// `mesos names`.
+void ListNames(Session& session);
+
+// SelectTasks on the leader's state. An app or a job that has no task precedes
+// a task whose id only begins with its name: that is NotFound.
+absl::StatusOr<Selection> SelectAtMasters(Session& session, const State& state,
+                                          const TaskQuery& query);
+
+// The tasks that Marathon or Chronos list for the name of an app, a pod or a
+// job. For a task's id, only that task, or none.
+absl::StatusOr<Selection> SelectAtFrameworks(Session& session,
+                                             const std::string& name);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_NAMES_H_

@@ -1,0 +1,241 @@
+// One run of a `mesos` command: its command line, its connections and its
+// output. A command is sequential code, whose requests run the event loop until
+// they are answered.
+//
+//   void Promote(Session& session) {
+//     bool force = false;
+//     session.AddFlag(&force, "force");
+//     const auto words = session.Parse({kUsage, 1, 1});
+//     const json::Value answer = session.Check(session.Marathon({...}));
+//     session.Show(answer, {"promoted"});
+//   }
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_SESSION_H_
+#define QUORATE_CORE_CLI_COMMANDS_SESSION_H_
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/commands/shell.h"
+#include "core/cli/leader/leader_client.h"
+#include "core/cli/survey.h"
+#include "core/client/decode.h"
+#include "core/client/framework_client.h"
+#include "core/flags/flags.h"
+#include "core/http/message.h"
+#include "core/json/value.h"
+#include "io/environment.h"
+
+namespace quorate::cli::commands {
+
+class Session {
+ public:
+  enum ExitCode {
+    kOk = 0,
+    kError = 1,
+    kUsageError = 2,
+    kFailed = 3,  // The cluster is degraded, or a change did not succeed.
+    kDown = 4,
+  };
+
+  struct Syntax {
+    const char* usage;  // The text of --help.
+    size_t min_words = 0;
+    size_t max_words = 0;
+    bool flags_first = false;  // What follows the first word is no flag.
+    // False: no profile is read, and the command makes its own connections.
+    bool connects = true;
+  };
+
+  using Client = client::FrameworkClient;
+
+  // `arguments` are the command line without the word `command`.
+  Session(Shell& shell, std::string command,
+          std::vector<std::string> arguments);
+
+  // ---- The command line ----
+
+  // Declares a flag beside those that every command has. `value` has a type
+  // that flags::FlagSet takes.
+  template <typename T>
+  void AddFlag(T* value, const std::string& name) {
+    flags_.Add(value, name, "");
+    if (!std::is_same_v<T, bool>) with_value_.insert(name);
+  }
+  // Declares a flag that may be repeated.
+  void AddListFlag(std::vector<std::string>* values, const std::string& name);
+
+  // Sets the flags, finds the servers and returns the words. Ends the process
+  // for --help and for a wrong command line. Precedes everything below.
+  std::vector<std::string> Parse(const Syntax& syntax);
+
+  const std::vector<std::string>& arguments() const { return arguments_; }
+  const Servers& servers() const { return servers_; }
+  const std::optional<std::string>& profile() const { return profile_; }
+  bool json() const { return json_; }
+  // For one request to a master or an agent.
+  io::Duration timeout() const {
+    return timeout_.value_or(std::chrono::seconds(5));
+  }
+  // For one request to Marathon or Chronos, whose standby may hold it for 10 s
+  // during an election.
+  io::Duration framework_timeout() const {
+    return timeout_.value_or(std::chrono::seconds(30));
+  }
+  const std::string& authorization() const { return authorization_; }
+
+  // ---- Requests ----
+
+  // These have the results of LeaderClient and of Client. A request other
+  // than GET is sent to Marathon or Chronos only once.
+  absl::StatusOr<std::string> Master(const http::Request& request);
+  absl::StatusOr<json::Value> Marathon(const http::Request& request);
+  absl::StatusOr<json::Value> Chronos(const http::Request& request);
+  absl::StatusOr<json::Value> Send(Client& client,
+                                   const http::Request& request);
+  // Parses the answer of Master().
+  absl::StatusOr<json::Value> MasterJson(const http::Request& request);
+
+  // These decode the answer as one of the structs of core/client.
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskMaster(const http::Request& request) {
+    return client::DecodeText<T>(Master(request));
+  }
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskMarathon(const http::Request& request) {
+    return client::Decode<T>(Marathon(request));
+  }
+  template <typename T>
+  absl::StatusOr<client::Answer<T>> AskChronos(const http::Request& request) {
+    return client::Decode<T>(Chronos(request));
+  }
+
+  // The masters that are named, or those that ZooKeeper lists.
+  absl::StatusOr<std::vector<io::Endpoint>> MasterEndpoints();
+  // Adds how to name the masters to an error that says that none answers.
+  absl::Status WithMasterHint(const absl::Status& error) const;
+
+  // These fail if there is no such server.
+  LeaderClient& leader();
+  Client& marathon();
+  Client& chronos();
+
+  // For a command that can do without. They are false or null if other servers
+  // are named, and this one is not named, at its default port or known to the
+  // masters.
+  bool HasMaster();
+  Client* FindMarathon();
+  Client* FindChronos();
+  // If one of these is null although the framework may exist, says why.
+  const absl::Status& search_error() const { return search_error_; }
+  // True if no server is named, so that this host's default ports are tried.
+  bool guesses() const { return servers_.empty(); }
+
+  // ---- The event loop ----
+
+  io::Environment& environment() { return *environment_; }
+  // Has TLS if the address of `client` asks for it.
+  io::Environment& EnvironmentOf(const Client& client);
+  io::Clock& clock() { return shell_.clock(); }
+  Shell& shell() { return shell_; }
+
+  // Calls `start(done)`, and runs the loop until `done` receives a T.
+  template <typename T, typename Start>
+  T Await(Start start) {
+    std::optional<T> result;
+    start([&result](T value) { result.emplace(std::move(value)); });
+    while (!result) shell_.RunLoopOnce();
+    return *std::move(result);
+  }
+  void Sleep(io::Duration time);
+
+  // ---- Output and exit ----
+
+  // Writes to standard output or error. Ends the process if that fails.
+  void Write(int fd, absl::string_view bytes);
+  void Print(absl::string_view line);
+  void Print(const std::vector<std::string>& lines);
+  // Goes to standard error with --json, and otherwise to standard output.
+  void Progress(absl::string_view line);
+  // "mesos: LINE" on standard error.
+  void Note(absl::string_view line);
+  // Prints `answer` with --json, and otherwise `lines`.
+  void Show(const json::Value& answer, const std::vector<std::string>& lines);
+
+  // Replaces kError, for a command whose exit status is that of another.
+  void set_error_code(int code) { error_code_ = code; }
+  // `cleanup` runs before an error is printed, and before the process ends.
+  void set_cleanup(std::function<void()> cleanup) {
+    cleanup_ = std::move(cleanup);
+  }
+
+  [[noreturn]] void Exit(int code);
+  // With --json, also prints {"error": message}.
+  [[noreturn]] void Fail(absl::string_view message, int code = kError);
+  [[noreturn]] void FailUsage(absl::string_view message);
+
+  // Returns the value, or fails with the error.
+  template <typename T>
+  T Check(absl::StatusOr<T> result) {
+    if (!result.ok()) Fail(result.status().message());
+    return *std::move(result);
+  }
+
+ private:
+  struct Framework {
+    client::Service service;
+    std::unique_ptr<Client> client = {};
+    bool uses_https = false;
+    bool searched = false;
+  };
+
+  void LoadFlags(std::vector<std::string> flags, const Syntax& syntax);
+  void Connect();
+  io::Environment* NewEnvironment(bool force_tls);
+  absl::StatusOr<election::MasterLocation> LocateMasters();
+  bool AnswersByDefault(uint16_t port, const char* target);
+  Client* Find(Framework& framework, const std::string& named);
+  void FindAtMasters(Framework& framework);
+  Client& Require(Framework& framework, const std::string& named);
+  absl::Status Open(Framework& framework, const std::string& addresses);
+
+  Shell& shell_;
+  const std::string command_;
+  const std::vector<std::string> arguments_;
+  flags::FlagSet flags_;
+  std::set<std::string> with_value_;
+  std::map<std::string, std::vector<std::string>*> lists_;
+  Servers servers_;
+  std::optional<std::string> profile_;
+  std::optional<std::string> credential_;
+  std::optional<flags::Duration> timeout_;
+  bool json_ = false;
+  std::string authorization_;
+  int error_code_ = kError;
+  std::function<void()> cleanup_ = [] {};
+
+  io::Environment* environment_ = nullptr;
+  io::Environment* https_environment_ = nullptr;
+  std::optional<bool> has_master_;
+  std::optional<LeaderClient> leader_;
+  std::optional<json::Value> frameworks_;
+  absl::Status search_error_;
+  Framework marathon_{client::kMarathon};
+  Framework chronos_{client::kChronos};
+};
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_SESSION_H_

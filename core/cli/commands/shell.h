@@ -1,0 +1,117 @@
+// What a `mesos` command needs from the machine that it runs on. The program
+// implements it with its own process, and the simulator with a simulated one.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_SHELL_H_
+#define QUORATE_CORE_CLI_COMMANDS_SHELL_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/cli/compose/project.h"
+#include "core/election/election.h"
+#include "core/volume_protocol/files/archive.h"
+#include "io/environment.h"
+
+namespace quorate::cli::compose {
+struct Build;
+}  // namespace quorate::cli::compose
+
+namespace quorate::cli::commands {
+
+// Each is empty if nothing names the server.
+struct Servers {
+  std::string master;
+  std::string marathon;
+  std::string chronos;
+  // Whether a flag or a profile chose the cluster. This host's own ports are
+  // then no fallback.
+  bool chosen = false;
+  // True if no flag or profile names any server. One that is not named is then
+  // looked for at its default port first.
+  bool prefers_defaults = false;
+  // Where to look for a Marathon that the masters do not list, as during its
+  // failover, unless the cluster is `chosen`.
+  std::string fallback_marathon = "127.0.0.1";
+
+  bool empty() const {
+    return master.empty() && marathon.empty() && chronos.empty();
+  }
+};
+
+// Here a path may also be relative to the working directory.
+class UserFiles : public compose::Files {
+ public:
+  // Reads standard input if there is no path. Stops after `limit` bytes.
+  virtual absl::StatusOr<std::string> ReadUpTo(
+      const std::optional<std::string>& path, size_t limit) const = 0;
+  // False for a directory or a pipe.
+  virtual bool IsRegularFile(const std::string& path) const = 0;
+  // The paths below `directory` that are not hidden, in any order.
+  virtual absl::StatusOr<std::vector<std::string>> List(
+      const std::string& directory) const = 0;
+  // Follows `path` if it is a link. Links below it stay links.
+  virtual absl::StatusOr<volumes::Archive> Pack(
+      const std::string& path) const = 0;
+  // Resolves links and appends a slash. Empty if the path does not exist.
+  virtual std::string RealPrefix(const std::string& path) const = 0;
+};
+
+class Shell {
+ public:
+  static constexpr int kStdout = 1;
+  static constexpr int kStderr = 2;
+
+  virtual ~Shell() = default;
+
+  // ---- The process ----
+
+  // Called once the command line has been accepted.
+  virtual void StartLogging() {}
+  virtual io::Clock& clock() = 0;
+  // The simulator ends a command by unwinding its stack from one of these two,
+  // so neither a callback nor a destructor may call them.
+  virtual void RunLoopOnce() = 0;
+  // Does not return.
+  virtual void Exit(int code) = 0;
+
+  // ---- The terminal and the user's files ----
+
+  // Returns Cancelled if the reader has gone.
+  virtual absl::Status Write(int fd, absl::string_view bytes) = 0;
+  // Reads a line without showing it, if standard input is a terminal.
+  virtual std::optional<std::string> PromptForSecret() = 0;
+  virtual const UserFiles& files() = 0;
+  // Returns the variables and the working directory, and no files yet.
+  virtual absl::StatusOr<compose::LoadOptions> LoadOptions() = 0;
+  virtual std::string HostName() = 0;
+  // Returns "REPOSITORY@sha256:...". An empty `builder` is buildah or docker.
+  virtual absl::StatusOr<std::string> BuildAndPush(
+      const std::string& builder, const std::string& repository,
+      const compose::Build& build) = 0;
+
+  // ---- The way to the cluster ----
+
+  // Completes `servers`, which holds the values of the flags.
+  virtual absl::Status FindServers(const std::optional<std::string>& profile,
+                                   Servers& servers) = 0;
+  // Replaces the file in which a profile lists the masters.
+  virtual absl::Status StoreMasters(const std::string& path,
+                                    const std::string& text) = 0;
+  // Returns the Authorization header for --credential, which may be empty.
+  virtual absl::StatusOr<std::string> Authorization(
+      const std::optional<std::string>& credential) = 0;
+  // The result lives as long as this object.
+  virtual absl::StatusOr<io::Environment*> NewEnvironment(bool force_tls) = 0;
+  virtual absl::StatusOr<std::string> ResolveIp(const std::string& host) = 0;
+  // Returns NotFound if no name resolves.
+  virtual absl::StatusOr<election::MasterLocation> ResolveMasters(
+      const std::string& masters, io::Duration timeout) = 0;
+};
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_SHELL_H_
