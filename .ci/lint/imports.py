@@ -12,8 +12,8 @@ CORE_ORDER = (
     "api client files metrics web",
     "discovery hosts launch_spec monitoring overlay resources "
     "volume_protocol wire",
-    "allocator dns election haproxy log",
-    "auth registry store",
+    "allocator election haproxy log",
+    "auth dns registry store",
     "backup rights scheduler v0",
     "executor framework_host history",
     "agent chronos marathon master",

@@ -14,6 +14,9 @@
 namespace quorate::discovery {
 struct Service;
 }
+namespace quorate::haproxy {
+using discovery::Service;  // Its name in 3.0.
+}
 
 namespace quorate::marathon {
 

@@ -13,14 +13,11 @@
 #include <memory>
 #include <string>
 
+#include "core/framework_host/framework.h"  // IWYU pragma: export
 #include "core/http/server.h"
 #include "core/marathon/spec/rules.h"
 #include "core/marathon/views/metrics.h"
 #include "io/clock.h"
-
-namespace quorate::framework_host {
-class FrameworkHost;
-}
 
 namespace quorate::marathon {
 
