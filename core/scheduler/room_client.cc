@@ -64,10 +64,15 @@ bool RoomClient::OnEvent(const mesos::v1::scheduler::Event& event) {
     LOG(WARNING) << "the master has sent malformed advice about room";
     return true;
   }
+  OnAdvice(advice);
+  return true;
+}
+
+void RoomClient::OnAdvice(const wire::RoomAdvice& advice) {
   framework_.OnAdvice(advice);
   bool replies = advice.wants_preemptible();
   if (replies) lists_preemptible_until_ = clock_.Now() + wire::kRoomLease;
-  if (!replies && advice.answers().empty()) return true;
+  if (!replies && advice.answers().empty()) return;
   std::map<std::string, const wire::RoomAdvice::Answer*> answers;
   for (const auto& answer : advice.answers()) {
     answers[answer.id()] = &answer;
@@ -85,7 +90,6 @@ bool RoomClient::OnEvent(const mesos::v1::scheduler::Event& event) {
     }
   }
   if (replies) Send(std::move(report));
-  return true;
 }
 
 void RoomClient::Send(wire::RoomReport report) {

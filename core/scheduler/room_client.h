@@ -40,6 +40,7 @@ class RoomClient {
   void Watch();
   // Returns false if the event is about something else.
   bool OnEvent(const mesos::v1::scheduler::Event& event);
+  void OnAdvice(const wire::RoomAdvice& advice);
 
  private:
   struct Sighting {

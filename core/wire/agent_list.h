@@ -1,4 +1,4 @@
-// Two extensions of the scheduler API for tasks that run on every agent.
+// Two extensions of the scheduler API about agents.
 
 #ifndef QUORATE_CORE_WIRE_AGENT_LIST_H_
 #define QUORATE_CORE_WIRE_AGENT_LIST_H_
@@ -6,10 +6,10 @@
 namespace quorate::wire {
 
 // The master answers a MESSAGE call with this executor id and an empty agent id
-// by a MESSAGE event with the same ids. Its data is a partial Event.Offers,
-// with an offer without resources for each connected agent that is not
-// suspected. A deactivated agent has an unavailability without an end.
+// by a MESSAGE event with the same ids. Its data is an AgentList.
 inline constexpr char kAgentList[] = "quorate/agent-list";
+// The data of a call that asks for a detailed list.
+inline constexpr char kDetailedAgentList[] = "detailed";
 
 // A drain kills a task with this label after all tasks without it have ended.
 inline constexpr char kDrainLastLabel[] = "quorate/drain-last";

@@ -3,40 +3,48 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/agent_addresses.h"
-#include "core/marathon/engine/agent_coverage.h"
+#include "core/marathon/engine/agents/agent_addresses.h"
+#include "core/marathon/engine/agents/agent_coverage.h"
+#include "core/marathon/engine/agents/agent_watch.h"
+#include "core/marathon/engine/agents/maintenance.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
-#include "core/marathon/engine/deployer.h"
-#include "core/marathon/engine/early_pulls.h"
-#include "core/marathon/engine/early_stops.h"
-#include "core/marathon/engine/failures.h"
-#include "core/marathon/engine/file_sender.h"
-#include "core/marathon/engine/killer.h"
-#include "core/marathon/engine/launcher.h"
-#include "core/marathon/engine/maintenance.h"
-#include "core/marathon/engine/named_volumes.h"
-#include "core/marathon/engine/offer_demand.h"
-#include "core/marathon/engine/reconciler.h"
+#include "core/marathon/engine/deployments/deployer.h"
+#include "core/marathon/engine/deployments/early_pulls.h"
+#include "core/marathon/engine/deployments/early_stops.h"
+#include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/instances/killer.h"
+#include "core/marathon/engine/instances/reconciler.h"
+#include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/placement/launcher.h"
+#include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/placement/room_requests.h"
+#include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/recorder.h"
-#include "core/marathon/engine/reservations.h"
-#include "core/marathon/engine/room_requests.h"
-#include "core/marathon/engine/stranded.h"
 #include "core/marathon/engine/supervisor.h"
-#include "core/marathon/engine/tracker.h"
 #include "core/marathon/engine/transfers/transfers.h"
-#include "core/marathon/engine/volume_survey.h"
+#include "core/marathon/engine/volumes/file_sender.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/reservations.h"
+#include "core/marathon/engine/volumes/stranded.h"
+#include "core/marathon/engine/volumes/volume_survey.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"
 #include "core/marathon/storage/load.h"
 #include "core/overlay/names.h"
 #include "core/scheduler/scheduler.h"
+#include "core/volume_protocol/channel.h"
+#include "core/volume_protocol/files/file_options.h"
+#include "core/volume_protocol/inquiry/channel.h"
+#include "core/wire/agent_list.h"
+#include "core/wire/room/room.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
 #include "io/status_macros.h"
@@ -57,7 +65,8 @@ mesos::v1::FrameworkInfo InfoToSubscribeWith(const EngineOptions& options,
 }  // namespace
 
 // Wires the parts together and passes the master's events to them.
-class Engine::Core final : public scheduler::Scheduler {
+class Engine::Core final : public scheduler::Scheduler,
+                           private AgentWatch::Listener {
  public:
   using Abdicate = std::function<void(const std::string& reason)>;
 
@@ -91,6 +100,7 @@ class Engine::Core final : public scheduler::Scheduler {
         supervisor(context, tracker, reservations, launcher, deployer) {}
 
   void Start() {
+    RouteMessages();
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
@@ -116,9 +126,15 @@ class Engine::Core final : public scheduler::Scheduler {
   }
 
  private:
-  // A new master does not report the tasks of a late agent unless it is asked.
-  void OnAgentReturned() { reconciler.OnSubscribed(); }
-
+  void RouteMessages();
+  void OnStatus(const mesos::v1::TaskStatus& status);
+  void OnAgentsChanged() override { coverage.OnAgentsChanged(); }
+  void OnSuspectsChanged(bool any_returned) override {
+    tracker.suspicions().ReassessSoon();
+    // A new master does not report the tasks of a late agent unless it is
+    // asked.
+    if (any_returned) reconciler.OnSubscribed();
+  }
   void OnEndOfTurn() {
     supervisor.Settle();
     early_stops.Watch();
@@ -146,6 +162,8 @@ class Engine::Core final : public scheduler::Scheduler {
   Recorder recorder{context};
   scheduler::Driver driver;
   CallQueue calls;
+  MessageDispatcher messages;
+  AgentWatch agent_watch{context, calls, *this};
   Killer killer;
   Reconciler reconciler;
   OfferDemand demand;
@@ -160,13 +178,39 @@ class Engine::Core final : public scheduler::Scheduler {
   Launcher launcher;
   Deployer deployer;
   NetworkPublisher network{context, calls};
-  AgentCoverage coverage{context, calls, demand};
+  AgentCoverage coverage{context, agent_watch, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
   EarlyPulls early_pulls{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
   RoomRequests room{context, calls, launcher};
 };
+
+void Engine::Core::RouteMessages() {
+  using std::bind_front;
+  messages.FromMaster<wire::AgentList>(
+      wire::kAgentList, bind_front(&AgentWatch::OnList, &agent_watch));
+  messages.FromMaster<std::string>(
+      wire::kSuspectedAgents,
+      bind_front(&AgentWatch::OnSuspects, &agent_watch));
+  messages.FromMaster<wire::RoomAdvice>(
+      wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
+  messages.FromMaster<std::string>(
+      overlay::kPublicationId,
+      [this](const std::string&) { network.PublishAll(/*asked=*/true); });
+  messages.FromMaster<volumes::Report>(
+      volumes::kChannel, bind_front(&VolumeSurvey::OnAgents, &volume_survey));
+  messages.FromAgent<volumes::Report>(
+      volumes::kChannel, bind_front(&VolumeSurvey::OnReport, &volume_survey));
+  messages.FromAgent<volumes::FileRequest>(
+      volumes::kFilesChannel, bind_front(&FileSender::OnRequest, &file_sender));
+  messages.FromAgent<volumes::Answer>(
+      volumes::kInquiryChannel,
+      [this](const std::string& agent_id, const volumes::Answer& answer) {
+        early_pulls.OnAnswer(agent_id, answer);
+        transfers.OnAnswer(agent_id, answer);
+      });
+}
 
 void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
                                 const mesos::v1::MasterInfo& info) {
@@ -184,7 +228,8 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
                 .id = id.value(),
                 .text = master});
   launcher.SetHomeRegion(info.domain().fault_domain().region().name());
-  coverage.OnSubscribed(info.domain().fault_domain().region().name());
+  coverage.SetHomeRegion(info.domain().fault_domain().region().name());
+  agent_watch.OnSubscribed();
   demand.OnSubscribed();
   reconciler.OnSubscribed();
   killer.OnSubscribed();
@@ -194,16 +239,9 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
 }
 
 void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
-  if (early_pulls.OnEvent(event) || file_sender.OnEvent(event)) return;
-  if (transfers.OnEvent(event) || volume_survey.OnEvent(event)) return;
-  if (coverage.OnEvent(event)) return;
+  transfers.AdvanceSoon();
   if (event.has_offers()) {
-    bool returned = false;
-    for (const mesos::v1::Offer& offer : event.offers().offers()) {
-      returned |= tracker.suspicions().OnOffer(offer.agent_id().value());
-      recorder.RememberHost(offer.agent_id().value(), offer.hostname());
-    }
-    if (returned) OnAgentReturned();
+    agent_watch.OnOffers(event.offers());
     stranded.OnOffers(event.offers());
     supervisor.Settle();
     launcher.OnOffers(event.offers());
@@ -212,19 +250,9 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   } else if (event.has_failure() && !event.failure().has_executor_id()) {
     recorder.OnAgentRemoved(event.failure().agent_id().value());
   } else if (event.has_update()) {
-    ++status_updates;
-    reservations.OnStatus(event.update().status());
-    tracker.OnStatus(event.update().status());
-    stranded.OnStatus(event.update().status());
+    OnStatus(event.update().status());
     calls.Acknowledge(event.update().status());
-  } else if (event.message().executor_id().value() == wire::kSuspectedAgents &&
-             event.message().agent_id().value().empty()) {
-    if (tracker.suspicions().OnSuspectedAgents(event.message().data()))
-      OnAgentReturned();
-  } else if (event.message().executor_id().value() == overlay::kPublicationId &&
-             event.message().agent_id().value().empty()) {
-    network.PublishAll(/*asked=*/true);
-  } else if (event.has_message() && !room.OnEvent(event)) {
+  } else if (event.has_message() && !messages.Dispatch(event.message())) {
     context.Emit({.type = Event::Type::kFrameworkMessage,
                   .id = event.message().executor_id().value(),
                   .agent_id = event.message().agent_id().value(),
@@ -232,10 +260,18 @@ void Engine::Core::OnEvent(const mesos::v1::scheduler::Event& event) {
   }
 }
 
+void Engine::Core::OnStatus(const mesos::v1::TaskStatus& status) {
+  if (transfers.OnStatus(status)) return;
+  ++status_updates;
+  reservations.OnStatus(status);
+  tracker.OnStatus(status);
+  stranded.OnStatus(status);
+}
+
 void Engine::Core::OnDisconnected() {
   master.clear();
   reconciler.OnDisconnected();
-  coverage.OnDisconnected();
+  agent_watch.OnDisconnected();
   tracker.OnDisconnected();
   context.Emit({.type = Event::Type::kSchedulerDisconnected});
 }
@@ -300,7 +336,7 @@ std::string Engine::Isolation() const {
 }
 
 const std::vector<std::string>& Engine::GetAgentAddresses() {
-  return core_->agent_addresses.Get(core_->master_endpoint);
+  return core_->agent_addresses.Get(core_->master_endpoint, state().agents);
 }
 
 std::map<std::string, std::string> Engine::ServerAddresses() const {
@@ -445,6 +481,7 @@ std::string Engine::WaitReason(const Workload& workload) const {
 
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
 
+AgentWatch& Engine::agent_watch() { return core_->agent_watch; }
 Recorder& Engine::recorder() { return core_->recorder; }
 
 FileStore& Engine::files() { return core_->files; }

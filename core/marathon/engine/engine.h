@@ -40,6 +40,7 @@ class Store;
 namespace quorate::marathon {
 
 struct Adoption;
+class AgentWatch;
 class FileStore;
 class NameServers;
 class NamedVolumes;
@@ -148,6 +149,7 @@ class Engine {
 
   // The name servers report their progress to this.
   NameServers& name_servers();
+  AgentWatch& agent_watch();
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();
@@ -160,6 +162,10 @@ class Engine {
   // Marathon's metric names, such as "marathon.apps.active.gauge". Each ends in
   // ".gauge" or ".counter".
   std::map<std::string, double> Metrics() const;
+
+  // Returns Internal, with the first broken rule, if the state contradicts
+  // itself. It takes linear time, and checks nothing in the middle of a turn.
+  absl::Status CheckInvariants() const;
 
  private:
   class Core;

@@ -50,7 +50,7 @@ std::string DescribeUpgrade(const RunSpec& before, const RunSpec& after) {
 history::Event EventOfChange(const std::string& id, const SpecChange& change) {
   const auto& [before, after] = change;
   if (!after) return {id, happened::kDeleted, "the definition is removed"};
-  if (before && !change.Restarts()) {
+  if (before && !change.Restarts() && !ConfigDiffers(*before, *after)) {
     return {id, happened::kScaled,
             absl::StrCat("instances ", before->instances, " to ",
                          after->instances)};
@@ -179,7 +179,6 @@ void Recorder::OnEvent(const Event& event, const Instance& instance) {
 void Recorder::OnStatus(const mesos::v1::TaskStatus& status,
                         const Instance& instance, const Task& task,
                         Condition before) {
-  RememberHost(instance.agent->id, instance.agent->hostname);
   if (task.condition == before) return;
   if (IsTerminal(task.condition)) {
     AddEnd(status, instance, task, KindOfEnd(status, instance, task),
@@ -222,15 +221,14 @@ void Recorder::OnReachability(const Instance& instance, bool reachable) {
   const char* message =
       reachable ? "the host answers again" : "the host does not answer";
   const Agent& agent = *instance.agent;
-  RememberHost(agent.id, agent.hostname);
+  if (absent_.size() >= AgentTable::kMaxAgents) absent_.clear();
   if (reachable ? absent_.erase(agent.id) > 0 : absent_.insert(agent.id).second)
     AddOfHost(agent.hostname, kind, message);
   Add(instance, kind, message);
 }
 
 void Recorder::OnAgentRemoved(const std::string& agent_id) {
-  const auto host = hosts_.find(agent_id);
-  AddOfHost(host == hosts_.end() ? agent_id : host->second, happened::kLost,
+  AddOfHost(context_.state.agents.NameOf(agent_id), happened::kLost,
             "the master has removed its agent");
 }
 
@@ -240,15 +238,6 @@ void Recorder::AddOfHost(const std::string& host, const char* kind,
        .kind = kind,
        .message = std::move(message),
        .host = host});
-}
-
-void Recorder::RememberHost(const std::string& agent_id,
-                            const std::string& host) {
-  if (hosts_.size() >= kMaxAgents) {
-    hosts_.clear();
-    absent_.clear();
-  }
-  hosts_.try_emplace(agent_id, host);
 }
 
 void Recorder::Flush() {

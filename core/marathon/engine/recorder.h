@@ -4,7 +4,6 @@
 #define QUORATE_CORE_MARATHON_ENGINE_RECORDER_H_
 
 #include <cstddef>
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -40,16 +39,12 @@ class Recorder {
                 const Task& task, Condition before);
   void OnReachability(const Instance& instance, bool reachable);
   void OnExpunged(const Instance& instance);
-  // The master names a removed agent only by its id.
-  void RememberHost(const std::string& agent_id, const std::string& host);
   void OnAgentRemoved(const std::string& agent_id);
 
   // Hands the writes of this turn to the journal.
   void Flush();
 
  private:
-  static constexpr size_t kMaxAgents = 100000;
-
   void OnDeploymentEnded(const Event& event);
   void AddEnd(const mesos::v1::TaskStatus& status, const Instance& instance,
               const Task& task, const char* kind, std::string message);
@@ -59,7 +54,6 @@ class Recorder {
   Context& context_;
   history::History history_;
   std::string actor_;
-  std::map<std::string, std::string> hosts_;  // By agent id.
   // The agents that this term has recorded as unreachable.
   std::set<std::string> absent_;
 };

@@ -5,11 +5,11 @@
 #include <memory>
 #include <vector>
 
-#include "core/marathon/engine/agent_coverage.h"
-#include "core/marathon/engine/definitions.h"
-#include "core/marathon/engine/early_pulls.h"
-#include "core/marathon/engine/one_shots.h"
-#include "core/marathon/engine/start_order.h"
+#include "core/marathon/engine/agents/agent_coverage.h"
+#include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/early_pulls.h"
+#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/state/suspects.h"

@@ -8,12 +8,12 @@
 #include <map>
 #include <string>
 
+#include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/context.h"
-#include "core/marathon/engine/deployer.h"
-#include "core/marathon/engine/launcher.h"
-#include "core/marathon/engine/network_publisher.h"
-#include "core/marathon/engine/reservations.h"
-#include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/deployments/deployer.h"
+#include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/placement/launcher.h"
+#include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/planner/rollout.h"
 #include "io/clock.h"
 

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/marathon/engine/agent_coverage.h"
-#include "core/marathon/engine/one_shots.h"
-#include "core/marathon/engine/start_order.h"
-#include "core/marathon/engine/volume_placement.h"
+#include "core/marathon/engine/agents/agent_coverage.h"
+#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/start_order.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 
 namespace quorate::marathon {
@@ -123,6 +123,32 @@ std::string VolumeReason(const State& state, const Workload& workload,
                 " --reactivate' if it is drained");
 }
 
+// Names a kept volume on an agent that lacks disk space for `queue`, if any.
+// The apps of other roles may belong to other teams, and are not named.
+std::string KeptVolumeReason(const State& state, const QueueEntry& queue) {
+  std::string reason;
+  for (const auto& [id, kept] : state.reservations) {
+    if (!kept.retained()) continue;
+    const auto unused = queue.offers.last_unused.find(kept.agent->id);
+    if (unused == queue.offers.last_unused.end() ||
+        !unused->second
+             .reasons[static_cast<size_t>(Rejection::kInsufficientDisk)]) {
+      continue;
+    }
+    reason = StrCat(kept.agent->hostname, " keeps the volumes of ");
+    if (kept.role != queue.spec->role) {
+      reason +=
+          "a deleted app; see 'mesos volume list' and 'mesos volume delete'";
+      continue;
+    }
+    const bool deleted = kept.copy == Reservation::Copy::kCurrent;
+    return StrCat(reason, deleted ? "the deleted " : "an unused copy of ",
+                  kept.spec_id, ", which 'mesos volume delete ", kept.spec_id,
+                  deleted ? "" : " --instance=" + id, "' destroys");
+  }
+  return reason;
+}
+
 // `instance` stands for the others of its bucket.
 std::string ProblemOf(const Instance& instance) {
   const Condition condition = instance.condition();
@@ -206,8 +232,9 @@ std::string WaitReason(const State& state, const Workload& workload,
   if (!workload.image_wait.empty()) parts.push_back(workload.image_wait);
   if (workload.queue && workload.active) {
     parts.push_back(QueueReason(state, workload, now));
-    std::string volumes = VolumeReason(state, workload, now);
-    if (!volumes.empty()) parts.push_back(std::move(volumes));
+    parts.push_back(VolumeReason(state, workload, now));
+    parts.push_back(KeptVolumeReason(state, *workload.queue));
+    std::erase(parts, "");
   }
   for (const Config config : {Config::kCurrent, Config::kOutdated}) {
     if (config == Config::kOutdated && workload.replacing) continue;

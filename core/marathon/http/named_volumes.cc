@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/named_volumes.h"
 #include "core/marathon/engine/transfers/transfers.h"
-#include "core/marathon/engine/volume_placement.h"
-#include "core/marathon/engine/volume_survey.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/marathon/engine/volumes/volume_survey.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/named_mounts.h"

@@ -6,7 +6,7 @@
 
 #include "core/api/json.h"
 #include "core/api/mesos.pb.h"
-#include "core/marathon/engine/adoption.h"
+#include "core/marathon/engine/volumes/adoption.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/framework_host/framework_host.h"
 #include "core/marathon/certificates/issuer.h"
-#include "core/marathon/engine/name_servers.h"
+#include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"

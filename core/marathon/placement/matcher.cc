@@ -130,15 +130,18 @@ bool Matcher::SharesWithOutdated(const OpenOffer& offer,
       *offer.agent(), instances.spread(), instances.outdated_spread());
 }
 
+bool Matcher::Allows(const Agent& agent, const Spread& spread,
+                     const MatchContext& context) const {
+  return (IsInRegion(agent, context.home_region) &&
+          constraints_.Allow(agent, spread,
+                             {spec_->instances, context.outdated})) ||
+         Mutated(Bug::kMarathonIgnoresConstraints);
+}
+
 Rejections Matcher::CheckAgent(const OpenOffer& offer, const Spread& spread,
                                const MatchContext& context) const {
-  const Agent& agent = *offer.agent();
-  const bool allowed =
-      (IsInRegion(agent, context.home_region) &&
-       constraints_.Allow(agent, spread,
-                          {spec_->instances, context.outdated})) ||
-      Mutated(Bug::kMarathonIgnoresConstraints);
-  return If(!allowed, Rejection::kUnfulfilledConstraint) |
+  return If(!Allows(*offer.agent(), spread, context),
+            Rejection::kUnfulfilledConstraint) |
          If(offer.offer()->has_unavailability() &&
                 IsInMaintenance(offer.offer()->unavailability(), context.now,
                                 settings_.draining_time),

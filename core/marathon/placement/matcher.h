@@ -62,6 +62,9 @@ class Matcher {
   // All reasons why an instance does not fit what is left of `offer`.
   Rejections Check(const OpenOffer& offer, const Spread& spread,
                    const MatchContext& context) const;
+  // True if the region and the constraints allow an instance on `agent`.
+  bool Allows(const Agent& agent, const Spread& spread,
+              const MatchContext& context) const;
   // Requires that Check found no reason.
   Allocation Take(OpenOffer& offer) const;
   // True if UNIQUE or MAX_PER would refuse the offer's agent if the outdated

@@ -16,38 +16,6 @@ using mesos::v1::Value;
 
 constexpr uint64_t kMaxPort = 65535;
 
-std::string AttributeText(const mesos::v1::Attribute& attribute) {
-  switch (attribute.type()) {
-    case Value::SCALAR:
-      return ScalarToText(attribute.scalar().value());
-    case Value::RANGES: {
-      const auto format = [](std::string* out, const Value::Range& range) {
-        absl::StrAppend(out, range.begin(), "-", range.end());
-      };
-      return absl::StrCat(
-          "[", absl::StrJoin(attribute.ranges().range(), ",", format), "]");
-    }
-    case Value::SET:
-      return absl::StrCat("{", absl::StrJoin(attribute.set().item(), ","), "}");
-    default:
-      return attribute.text().value();
-  }
-}
-
-AgentPtr AgentOf(const mesos::v1::Offer& offer) {
-  const auto& domain = offer.domain().fault_domain();
-  Agent agent{.id = offer.agent_id().value(),
-              .hostname = offer.hostname(),
-              .ip = offer.url().address().ip(),
-              .region = domain.region().name(),
-              .zone = domain.zone().name(),
-              .port = offer.url().address().port()};
-  for (const mesos::v1::Attribute& attribute : offer.attributes()) {
-    agent.attributes.emplace(attribute.name(), AttributeText(attribute));
-  }
-  return std::make_shared<const Agent>(std::move(agent));
-}
-
 bool IsUsable(const Resource& resource) {
   return !resource.has_disk() && !resource.has_revocable() &&
          !resource.has_shared() && !resource.reservation().has_labels();
@@ -100,6 +68,24 @@ Resource& AddLike(const Resource& like, ResourceList* list) {
 }
 
 }  // namespace
+
+std::string AttributeText(const mesos::v1::Attribute& attribute) {
+  switch (attribute.type()) {
+    case Value::SCALAR:
+      return ScalarToText(attribute.scalar().value());
+    case Value::RANGES: {
+      const auto format = [](std::string* out, const Value::Range& range) {
+        absl::StrAppend(out, range.begin(), "-", range.end());
+      };
+      return absl::StrCat(
+          "[", absl::StrJoin(attribute.ranges().range(), ",", format), "]");
+    }
+    case Value::SET:
+      return absl::StrCat("{", absl::StrJoin(attribute.set().item(), ","), "}");
+    default:
+      return attribute.text().value();
+  }
+}
 
 absl::string_view ReservationLabel(const Resource& resource,
                                    absl::string_view key) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -28,6 +29,24 @@ inline constexpr char kInstanceIdLabel[] = "marathon_task_id";
 // Empty if the resource's reservation has no such label.
 absl::string_view ReservationLabel(const mesos::v1::Resource& resource,
                                    absl::string_view key);
+
+// The value of `attribute`, as constraints see it.
+std::string AttributeText(const mesos::v1::Attribute& attribute);
+
+// `offer` is an Offer, or an entry of a wire::AgentList.
+AgentPtr AgentOf(const auto& offer) {
+  const auto& domain = offer.domain().fault_domain();
+  Agent agent{.id = offer.agent_id().value(),
+              .hostname = offer.hostname(),
+              .ip = offer.url().address().ip(),
+              .region = domain.region().name(),
+              .zone = domain.zone().name(),
+              .port = offer.url().address().port()};
+  for (const mesos::v1::Attribute& attribute : offer.attributes()) {
+    agent.attributes.emplace(attribute.name(), AttributeText(attribute));
+  }
+  return std::make_shared<const Agent>(std::move(agent));
+}
 
 // The methods for scalars and ports leave out what an ordinary task must not
 // use: volumes, whole disks, revocable resources, and reservations that a

@@ -10,7 +10,7 @@
 namespace quorate::marathon {
 namespace {
 
-std::vector<const Reservation*> FindReservations(const State& state,
+std::vector<const Reservation*> FindReservations(const VolumeRecords& state,
                                                  absl::string_view id,
                                                  bool retained) {
   std::vector<const Reservation*> found;
@@ -50,7 +50,7 @@ Instance* State::FindByTask(const std::string& task_id) {
   return it == by_task_.end() ? nullptr : it->second;
 }
 
-const DeploymentOutcome* State::FindOutcome(
+const DeploymentOutcome* DeploymentRecords::FindOutcome(
     absl::string_view deployment_id) const {
   const auto it = std::ranges::find_if(outcomes, [&](const auto& outcome) {
     return outcome.id == deployment_id;
@@ -58,23 +58,25 @@ const DeploymentOutcome* State::FindOutcome(
   return it == outcomes.end() ? nullptr : &*it;
 }
 
-std::vector<const Reservation*> State::ReservationsOf(
+std::vector<const Reservation*> VolumeRecords::ReservationsOf(
     absl::string_view id) const {
   return FindReservations(*this, id, /*retained=*/false);
 }
 
-std::vector<const Reservation*> State::RetainedOf(absl::string_view id) const {
+std::vector<const Reservation*> VolumeRecords::RetainedOf(
+    absl::string_view id) const {
   return FindReservations(*this, id, /*retained=*/true);
 }
 
-const VolumeCopy* State::FindVolume(absl::string_view name) const {
+const VolumeCopy* VolumeRecords::FindVolume(absl::string_view name) const {
   for (const VolumeCopy* copy : CopiesOf(name)) {
     if (copy->goal == VolumeCopy::Goal::kCurrent) return copy;
   }
   return nullptr;
 }
 
-std::vector<const VolumeCopy*> State::CopiesOf(absl::string_view name) const {
+std::vector<const VolumeCopy*> VolumeRecords::CopiesOf(
+    absl::string_view name) const {
   std::vector<const VolumeCopy*> copies;
   for (const auto& [id, copy] : volume_copies) {
     if (copy.name == name && copy.goal != VolumeCopy::Goal::kDestroy)

@@ -1,4 +1,5 @@
-// The state of the leading Marathon. Only the engine changes it.
+// The state of the leading Marathon. Everyone may read it, but each base
+// struct names the one part of the engine that changes its members.
 
 #ifndef QUORATE_CORE_MARATHON_STATE_STATE_H_
 #define QUORATE_CORE_MARATHON_STATE_STATE_H_
@@ -13,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/state/agent_table.h"
 #include "core/marathon/state/definition_sizes.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/reservation.h"
@@ -21,16 +23,25 @@
 
 namespace quorate::marathon {
 
-class State {
- public:
+// Owned by engine/deployments.
+struct DeploymentRecords {
   static constexpr size_t kMaxOutcomes = 1000;
 
-  // All return null if there is none.
-  const Workload* FindWorkload(absl::string_view id) const;
-  Workload* FindWorkload(absl::string_view id);
-  const Instance* FindByTask(const std::string& task_id) const;
-  Instance* FindByTask(const std::string& task_id);
+  // Returns null if there is none.
   const DeploymentOutcome* FindOutcome(absl::string_view deployment_id) const;
+
+  Catalog catalog;
+  // The running deployments, by id.
+  std::map<std::string, Deployment, std::less<>> deployments;
+  std::deque<DeploymentOutcome> outcomes;  // Oldest first.
+  std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
+  DefinitionSizes sizes;
+  // The sizes of the `changes` that this leader has made, by version.
+  std::map<Version, size_t> change_sizes;
+};
+
+// Owned by engine/volumes.
+struct VolumeRecords {
   // The reservations of an app that are neither retained nor being released,
   // oldest first.
   std::vector<const Reservation*> ReservationsOf(absl::string_view id) const;
@@ -40,6 +51,20 @@ class State {
   const VolumeCopy* FindVolume(absl::string_view name) const;
   // Its current and spare copies.
   std::vector<const VolumeCopy*> CopiesOf(absl::string_view name) const;
+
+  // By id. One that is retained or being released may outlive its workload.
+  std::map<std::string, Reservation, std::less<>> reservations;
+  std::map<std::string, VolumeCopy, std::less<>> volume_copies;  // By id.
+  UnrecordedVolumes unrecorded;
+};
+
+class State : public DeploymentRecords, public VolumeRecords {
+ public:
+  // All return null if there is none.
+  const Workload* FindWorkload(absl::string_view id) const;
+  Workload* FindWorkload(absl::string_view id);
+  const Instance* FindByTask(const std::string& task_id) const;
+  Instance* FindByTask(const std::string& task_id);
 
   // Creates the workload if it does not exist.
   Workload& WorkloadFor(const std::string& id);
@@ -51,22 +76,11 @@ class State {
   size_t task_count() const { return by_task_.size(); }
 
   std::string framework_id;  // Empty before the first subscription.
-  Catalog catalog;
   // Every id of catalog.specs() has one.
   std::map<std::string, Workload, std::less<>> workloads;
-  std::map<std::string, Deployment, std::less<>>
-      deployments;  // Running, by id.
-  // By id. One that is retained or being released may outlive its workload.
-  std::map<std::string, Reservation, std::less<>> reservations;
-  std::deque<DeploymentOutcome> outcomes;  // Oldest first.
-  std::deque<ChangePtr> changes;  // The latest --zk_max_versions, oldest first.
   // The roles that the master refuses Marathon, with its reasons. Not stored.
   std::map<std::string, std::string> refused_roles;
-  std::map<std::string, VolumeCopy, std::less<>> volume_copies;  // By id.
-  UnrecordedVolumes unrecorded;
-  DefinitionSizes sizes;
-  // The sizes of the `changes` that this leader has made, by version.
-  std::map<Version, size_t> change_sizes;
+  AgentTable agents;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/marathon/engine/canaries.h"
+#include "core/marathon/engine/deployments/canaries.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/planner/plan.h"

@@ -50,26 +50,6 @@ volumes::Report AgentsWithDisks(const Context& context) {
   return report;
 }
 
-// See wire::kAgentList.
-std::string EncodeAgentList(const Cluster& cluster) {
-  mesos::v1::scheduler::Event::Offers list;
-  for (const auto& [id, agent] : cluster.agents()) {
-    if (!agent->connected() || agent->suspected) continue;
-    mesos::v1::Offer& entry = *list.add_offers();
-    entry.mutable_agent_id()->set_value(id);
-    entry.set_hostname(agent->info.hostname());
-    *entry.mutable_attributes() = agent->info.attributes();
-    if (agent->info.has_domain())
-      *entry.mutable_domain() = agent->info.domain();
-    if (agent->deactivated) {
-      entry.mutable_unavailability()->mutable_start()->set_nanoseconds(0);
-    } else if (agent->unavailability) {
-      *entry.mutable_unavailability() = *agent->unavailability;
-    }
-  }
-  return list.SerializePartialAsString();
-}
-
 }  // namespace
 
 SchedulerApi::SchedulerApi(Context& context, Offers& offers, Tasks& tasks,
@@ -273,8 +253,7 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   }
   if (call.agent_id().value().empty() &&
       call.executor_id().value() == wire::kAgentList) {
-    return SendMessage(framework, "", wire::kAgentList,
-                       EncodeAgentList(context_.cluster));
+    return agent_lists_.Answer(framework, call.data());
   }
   const bool about_volumes = call.executor_id().value() == volumes::kChannel;
   if (about_volumes && call.agent_id().value().empty()) {

@@ -13,6 +13,7 @@
 #include "core/api/scheduler.pb.h"
 #include "core/http/server.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/http/agent_lists.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
@@ -41,6 +42,7 @@ class SchedulerApi {
   void AddMessage(const std::string& executor_id, MessageHandler handler) {
     messages_[executor_id] = std::move(handler);
   }
+  AgentListener& agent_listener() { return agent_lists_; }
   void SetGate(Gate* gate) { gate_ = gate; }
   // Calls are counted in `metrics`, unless it is null.
   void SetFrameworkMetrics(FrameworkMetrics* metrics) { metrics_ = metrics; }
@@ -72,6 +74,7 @@ class SchedulerApi {
   Offers& offers_;
   Tasks& tasks_;
   Frameworks& frameworks_;
+  AgentLists agent_lists_{context_};
   Gate* gate_ = nullptr;
   FrameworkMetrics* metrics_ = nullptr;
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;

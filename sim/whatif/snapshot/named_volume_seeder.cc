@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/storage/codec.h"
 #include "core/marathon/storage/keys.h"

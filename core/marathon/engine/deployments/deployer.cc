@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/one_shots.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/preconditions.h"
@@ -40,12 +41,15 @@ absl::Status NoSuchDeployment(const std::string& id) {
 }
 
 // The ids in `change` whose volumes may hold data and would be destroyed by a
-// rollback.
+// rollback. A definition that has yet to take effect has written none.
 std::vector<std::string> IdsWithNewData(const State& state,
                                         const Change& change) {
   std::vector<std::string> ids;
   for (const auto& [id, spec] : change.specs) {
-    if (!spec.after || !HasPersistentVolumes(*spec.after)) continue;
+    const RunSpecPtr& active = state.FindWorkload(id)->active;
+    if (!spec.after || !HasPersistentVolumes(*spec.after) || !active ||
+        SpecChange{active, spec.after}.Restarts())
+      continue;
     const bool existed =
         spec.before && HasPersistentVolumes(*spec.before) &&
         VolumeLayout(*spec.before) == VolumeLayout(*spec.after);
@@ -419,9 +423,10 @@ void Deployer::OnEvaluated(Workload& workload) {
     // A user who sets just QUORATE_MAX_FAILURES expects to find the app
     // suspended, and not rolled back.
     const RunSpec& spec = *workload.active;
-    const bool asked = workload.verifying ||
-                       spec.labels.contains(kDeployOnFailureLabel) ||
-                       spec.labels.contains(kDeployDeadlineLabel);
+    const UpgradePolicy policy = UpgradePolicyOf(spec);
+    const bool asked =
+        workload.verifying || policy.deadline_seconds ||
+        policy.on_failure != UpgradePolicy::OnFailure::kUnspecified;
     return Fail(plan->id,
                 absl::StrCat(workload.id, ": ", workload.last_failure->message),
                 asked && RollsBack(spec) && plan->rollback_of.empty());
@@ -445,7 +450,8 @@ void Deployer::OnEvaluated(Workload& workload) {
 void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
   const std::string reason = absl::StrCat(
       spec.id, " was not deployed within ",
-      spec.labels.at(kDeployDeadlineLabel), " s (", kDeployDeadlineLabel, "): ",
+      UpgradePolicyOf(spec).deadline_seconds.value_or(0), " s (",
+      kDeployDeadlineLabel, "): ",
       WaitReason(context_.state, context_.state.WorkloadFor(spec.id),
                  context_.clock.Now()));
   Fail(std::string(id), reason, RollsBack(spec));
@@ -454,8 +460,9 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
 void Deployer::Fail(const std::string& id, const std::string& reason,
                     bool roll_back) {
   ++counters_.failed;
-  if (!roll_back && !HasUnfinishedStep(context_.state,
-                                       *context_.state.deployments.at(id).plan))
+  if (!roll_back && PendingMigrationsOf(context_.state,
+                                        *context_.state.deployments.at(id).plan)
+                        .empty())
     return Abandon(id, Result::kFailed, reason);
   const ChangePtr change = context_.state.deployments.at(id).plan->change;
   const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
@@ -505,9 +512,36 @@ absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
                {.id = rollback_id, .change = stored, .rollback_of = plan->id});
 }
 
+std::string Deployer::WithdrawWaiting(const std::string& id) {
+  const State& state = context_.state;
+  const auto depends = [&](const auto& other) {
+    return other.second.plan->awaited.contains(id) &&
+           !WaitingDefinitions(state, *other.second.plan).specs.empty();
+  };
+  while (true) {
+    const auto other = std::ranges::find_if(state.deployments, depends);
+    if (other == state.deployments.end()) break;
+    Abandon(
+        std::string(other->first), Result::kCancelled,
+        absl::StrCat("It waited for deployment ", id, ", which was ended."));
+  }
+  const Change waiting =
+      WaitingDefinitions(state, *state.deployments.at(id).plan);
+  if (waiting.specs.empty()) return "";
+  const RevertiblePart part =
+      FindRevertiblePart(state.catalog, waiting, NextVersion());
+  const absl::StatusOr<Change> undo =
+      Revert(state.catalog, part.change, NextVersion());
+  if (undo.ok()) ApplyChange(context_, std::make_shared<const Change>(*undo));
+  return absl::StrCat(" (the definitions that waited for a one-shot app ",
+                      undo.ok() ? "are withdrawn" : "cannot be withdrawn: ",
+                      undo.status().message(), ")");
+}
+
 void Deployer::Abandon(const std::string& id, Result result,
                        std::string reason) {
   State& state = context_.state;
+  absl::StrAppend(&reason, WithdrawWaiting(id));
   const Change pending = PendingRemovals(state, *state.deployments.at(id).plan);
   if (!pending.specs.empty()) {
     const absl::StatusOr<Change> undo =
@@ -553,6 +587,7 @@ void Deployer::End(const std::string& id, Result result,
                             .task_id = run.task_id,
                             .agent_id = run.agent_id});
   context_.journal.Save(state.outcomes.back());
+  if (on_end_) on_end_(*plan, result);
   while (state.outcomes.size() > State::kMaxOutcomes) {
     context_.journal.Delete(state.outcomes.front());
     state.outcomes.pop_front();

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/modes.h"

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/private_messages.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
@@ -29,14 +30,8 @@ absl::Status Inquiry::Poll() {
   }
   if (now < next_question_) return absl::OkStatus();
   next_question_ = now + kInterval;
-  mesos::v1::scheduler::Call call;
-  call.set_type(call.MESSAGE);
-  auto& message = *call.mutable_message();
-  message.mutable_agent_id()->set_value(agent_->id);
-  message.mutable_executor_id()->set_value(
-      std::string(volumes::kInquiryChannel));
-  message.set_data(question_.SerializeAsString());
-  context_.calls.Send(std::move(call));
+  context_.calls.Send(PrivateMessage(agent_->id, volumes::kInquiryChannel,
+                                     question_.SerializeAsString()));
   return absl::OkStatus();
 }
 

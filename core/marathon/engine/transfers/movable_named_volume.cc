@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "core/marathon/engine/failures.h"
-#include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
-#include "core/marathon/engine/volume_placement.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {

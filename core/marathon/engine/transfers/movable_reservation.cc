@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/failures.h"
-#include "core/marathon/engine/reservations.h"
-#include "core/marathon/engine/tracker.h"
+#include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
+#include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/tasks/ids.h"
 #include "io/status_macros.h"
 

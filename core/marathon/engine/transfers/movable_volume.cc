@@ -1,6 +1,6 @@
 #include "core/marathon/engine/transfers/movable_volume.h"
 
-#include "core/marathon/engine/named_volumes.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
 
 namespace quorate::marathon {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/marathon/engine/offer_pool.h"
+#include "core/marathon/engine/placement/offer_pool.h"
 #include "core/marathon/engine/transfers/transfer_context.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"

@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/http/message.h"
-#include "core/marathon/engine/offer_demand.h"
+#include "core/marathon/engine/placement/offer_demand.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {

@@ -13,7 +13,6 @@
 #include "absl/strings/str_replace.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/scheduler/call_queue.h"
-#include "core/volume_protocol/inquiry/channel.h"
 
 namespace quorate::marathon {
 namespace {
@@ -92,23 +91,20 @@ void Transfers::OnOffer(OfferSlot& slot, const MatchContext& match) {
     transfer->OnOffer(slot, match);
 }
 
-bool Transfers::OnEvent(const mesos::v1::scheduler::Event& event) {
-  if (!running_.empty()) AdvanceAfter(io::Duration::zero());
-  if (event.has_update()) {
-    const mesos::v1::TaskStatus& status = event.update().status();
-    const bool own = std::ranges::any_of(running_, [&](const auto& each) {
-      return each.second->OnStatus(status);
-    });
-    if (own) context_.calls.Acknowledge(status);
-    return own;
-  }
-  volumes::Answer answer;
-  if (event.message().executor_id().value() != volumes::kInquiryChannel ||
-      !answer.ParseFromString(event.message().data()))
-    return false;
+bool Transfers::OnStatus(const mesos::v1::TaskStatus& status) {
+  return std::ranges::any_of(running_, [&](const auto& each) {
+    return each.second->OnStatus(status);
+  });
+}
+
+void Transfers::OnAnswer(const std::string& agent_id,
+                         const volumes::Answer& answer) {
   for (const auto& [number, transfer] : running_)
-    transfer->OnAnswer(event.message().agent_id().value(), answer);
-  return true;
+    transfer->OnAnswer(agent_id, answer);
+}
+
+void Transfers::AdvanceSoon() {
+  if (!running_.empty()) AdvanceAfter(io::Duration::zero());
 }
 
 void Transfers::AdvanceAfter(io::Duration delay) {

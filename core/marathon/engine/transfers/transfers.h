@@ -39,8 +39,11 @@ class Transfers {
   void Cancel(const records::Transfer& record);
 
   void OnOffer(OfferSlot& slot, const MatchContext& match);
-  // True if the event is meant only for a transfer.
-  bool OnEvent(const mesos::v1::scheduler::Event& event);
+  // Returns true if the task belongs to a transfer.
+  bool OnStatus(const mesos::v1::TaskStatus& status);
+  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  // Call this for each event of the master, which a step may be waiting for.
+  void AdvanceSoon();
 
  private:
   void AdvanceAfter(io::Duration delay);

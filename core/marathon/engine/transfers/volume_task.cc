@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
-#include "core/marathon/engine/status.h"
+#include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/transfers/volume_script.h"
 #include "core/marathon/tasks/containers.h"
 #include "core/scheduler/killer.h"

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/api/mesos.pb.h"
-#include "core/marathon/engine/offer_pool.h"
+#include "core/marathon/engine/placement/offer_pool.h"
 #include "core/marathon/engine/transfers/inquiry.h"
 #include "core/marathon/engine/transfers/transfer.pb.h"
 

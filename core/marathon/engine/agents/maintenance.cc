@@ -1,0 +1,99 @@
+#include "core/marathon/engine/agents/maintenance.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "core/marathon/placement/matcher.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+
+namespace quorate::marathon {
+namespace {
+
+// Applying scans all instances, so one scan serves many inverse offers.
+constexpr io::Duration kApplyDelay = std::chrono::milliseconds(500);
+
+template <typename Answer>
+void Add(const mesos::v1::InverseOffer& offer, Answer* answer) {
+  *answer->add_inverse_offer_ids() = offer.id();
+  answer->mutable_filters()->set_refuse_seconds(
+      std::chrono::duration<double>(Maintenance::kRepeat).count());
+}
+
+}  // namespace
+
+void Maintenance::OnInverseOffers(
+    const mesos::v1::scheduler::Event::InverseOffers& offers) {
+  const std::set<std::string> pinned = AgentsWithResidents();
+  Call accept;
+  Call decline;
+  for (const mesos::v1::InverseOffer& offer : offers.inverse_offers()) {
+    const std::string& agent_id = offer.agent_id().value();
+    if (pinned.contains(agent_id)) {
+      Add(offer, decline.mutable_decline_inverse_offers());
+    } else {
+      Add(offer, accept.mutable_accept_inverse_offers());
+    }
+    if (!IsInMaintenance(offer.unavailability(), context_.clock.WallNow(),
+                         context_.options.draining_time)) {
+      if (evacuated_.erase(agent_id) > 0) ApplySoon();
+      continue;
+    }
+    LOG_IF(INFO, !evacuated_.contains(agent_id))
+        << "moving instances off agent " << agent_id << " for its maintenance";
+    evacuated_[agent_id] = context_.clock.RunAfter(kExpiry, [this, agent_id] {
+      ApplySoon();
+      evacuated_.erase(evacuated_.find(agent_id));
+    });
+    ApplySoon();
+  }
+  accept.set_type(Call::ACCEPT_INVERSE_OFFERS);
+  if (accept.has_accept_inverse_offers()) calls_.Send(std::move(accept));
+  decline.set_type(Call::DECLINE_INVERSE_OFFERS);
+  if (decline.has_decline_inverse_offers()) calls_.Send(std::move(decline));
+}
+
+void Maintenance::SetMoveRequested(Instance& instance, bool requested) {
+  if (instance.move_requested == requested) return;
+  LOG(INFO) << (requested ? "moving " : "no longer moving ") << instance.id
+            << " off " << instance.agent->hostname;
+  tracker_.SetMoveRequested(instance, requested);
+  Apply(instance);
+}
+
+void Maintenance::ApplySoon() {
+  if (std::exchange(apply_pending_, true)) return;
+  apply_ = context_.clock.RunAfter(kApplyDelay, [this] { Apply(); });
+}
+
+void Maintenance::Apply() {
+  apply_pending_ = false;
+  for (auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      Apply(*workload.instances.Find(instance_id));
+    }
+  }
+}
+
+void Maintenance::Apply(Instance& instance) {
+  const bool evacuating =
+      (instance.move_requested || evacuated_.contains(instance.agent->id)) &&
+      !HasLocalData(*instance.spec) && IsReplicated(*instance.spec);
+  if (evacuating != instance.evacuating)
+    tracker_.SetEvacuating(instance, evacuating);
+}
+
+std::set<std::string> Maintenance::AgentsWithResidents() const {
+  std::set<std::string> agents;
+  for (const auto& [id, reservation] : context_.state.reservations) {
+    if (reservation.goal == Reservation::Goal::kRun)
+      agents.insert(reservation.agent->id);
+  }
+  for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.report && copy.report->users > 0) agents.insert(copy.agent->id);
+  }
+  return agents;
+}
+
+}  // namespace quorate::marathon

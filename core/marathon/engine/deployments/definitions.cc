@@ -1,0 +1,211 @@
+#include "core/marathon/engine/deployments/definitions.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/spec/modes.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The apps and pods of the teams that exceed their part of a history that is
+// too large.
+std::set<std::string> IdsWithFullHistory(const Context& context) {
+  const State& state = context.state;
+  const size_t limit = 2 * context.options.max_definition_bytes;
+  if (state.sizes.history() <= limit || !context.options.party_of) return {};
+  struct History {
+    std::set<std::string> ids;
+    size_t bytes = 0;
+  };
+  std::map<budget::Party, History> teams;
+  for (const auto& [id, workload] : state.workloads) {
+    const budget::Party party = context.options.party_of(id);
+    if (party.kind == budget::Party::Kind::kEveryone) return {};
+    if (party.kind != budget::Party::Kind::kTeam) continue;
+    History& history = teams[party];
+    history.ids.insert(id);
+    history.bytes += workload.versions.size() * state.sizes.OfSpec(id);
+  }
+  std::set<std::string> ids;
+  for (auto& [party, history] : teams) {
+    if (history.bytes > limit / party.teams) ids.merge(history.ids);
+  }
+  return ids;
+}
+
+// A full history stops growing but does not shrink: the newest version takes
+// the room of the oldest ones. The version that a rollback needs always stays.
+size_t VersionsInSameRoom(const Workload& workload) {
+  constexpr size_t kSmallEditBytes = 256;
+  const size_t needed = SizeOf(*workload.versions.rbegin()->second);
+  size_t kept = workload.versions.size();
+  size_t freed = kSmallEditBytes;
+  for (auto it = workload.versions.begin(); kept > 2 && freed < needed; ++it) {
+    freed += SizeOf(*it->second);
+    --kept;
+  }
+  return kept;
+}
+
+// The changes also hold the definitions that were deleted.
+void RecordChange(Context& context, const ChangePtr& change, size_t size) {
+  State& state = context.state;
+  state.changes.push_back(change);
+  state.change_sizes[change->version] = size;
+  context.journal.Save(*change);
+  size_t earlier = 0;
+  for (const auto& [version, bytes] : state.change_sizes) earlier += bytes;
+  earlier -= size;
+  while (state.changes.size() > context.options.max_versions ||
+         earlier > context.options.max_definition_bytes / 2) {
+    const Change& oldest = *state.changes.front();
+    if (const auto known = state.change_sizes.extract(oldest.version))
+      earlier -= std::min(earlier, known.mapped());
+    context.journal.Delete(oldest);
+    state.changes.pop_front();
+  }
+}
+
+void DropOldVersions(Context& context, Workload& workload, bool is_full) {
+  size_t kept = context.options.max_versions;
+  if (is_full) kept = std::min(kept, VersionsInSameRoom(workload));
+  if (workload.versions.size() <= kept) return;
+  std::set<Version> in_use;
+  if (workload.active) in_use.insert(workload.active->version);
+  for (const auto& [id, instance] : workload.instances.all()) {
+    in_use.insert(instance.spec->version);
+  }
+  auto it = workload.versions.begin();
+  for (size_t old = workload.versions.size() - kept; old > 0; --old) {
+    if (in_use.contains(it->first)) {
+      ++it;
+      continue;
+    }
+    context.journal.Delete(*it->second);
+    it = workload.versions.erase(it);
+  }
+  context.state.sizes.SetVersions(workload.id, workload.versions);
+}
+
+void EmitHealthChecks(Context& context, Event::Type type,
+                      const RunSpecPtr& spec) {
+  if (!spec || !spec->app()) return;
+  for (size_t i = 0; i < spec->app()->health_checks.size(); ++i) {
+    context.Emit({.type = type, .spec = spec, .check = i});
+  }
+}
+
+bool IsRollingBack(const State& state, const Workload& workload) {
+  const auto running = state.deployments.find(workload.deployment_id);
+  return running != state.deployments.end() &&
+         !running->second.plan->rollback_of.empty();
+}
+
+// Records how the active configuration's instances stand when `next`, which may
+// be null, replaces it.
+void SwitchFinishedRuns(const State& state, Workload& workload,
+                        const RunSpecPtr& next) {
+  using enum Availability;
+  const int earlier =
+      next && next->last_config_change_at == workload.finished_config
+          ? std::exchange(workload.finished_config_runs, 0)
+          : 0;
+  if (workload.finished_runs > 0 && workload.active &&
+      !RunsOnce(*workload.active)) {
+    workload.finished_config = workload.active->last_config_change_at;
+    workload.finished_config_runs = workload.finished_runs;
+  }
+  workload.finished_runs = IsRollingBack(state, workload) ? earlier : 0;
+  const InstanceSet& instances = workload.instances;
+  const int working = instances.Count(kAvailable) +
+                      instances.Count(kUnconfirmed) + instances.Count(kLeaving);
+  workload.replaces_working =
+      next && RestartsOnlyOnFailure(*next) && working > 0;
+}
+
+// Gives the active definition's policies and routes to the instances that it
+// does not replace.
+void ReconfigureInstances(Context& context, Workload& workload) {
+  InstanceSet& instances = workload.instances;
+  for (const auto& [id, stored] : instances.all()) {
+    if (!instances.IsCurrent(stored) ||
+        !ConfigDiffers(*stored.spec, *workload.active))
+      continue;
+    Instance& instance = *instances.Find(id);
+    instances.Update(instance, [&] {
+      instance.spec = workload.active;
+      instance.predates_spec = true;
+    });
+    context.journal.Save(instance);
+    context.Emit({.type = Event::Type::kInstanceChanged}, instance);
+  }
+  if (IsReplicated(*workload.active) &&
+      !RestartsOnlyOnFailure(*workload.active))
+    workload.finished_runs = 0;
+}
+
+}  // namespace
+
+void MeasureDefinitions(State& state) {
+  for (const auto& [id, workload] : state.workloads) {
+    state.sizes.SetVersions(id, workload.versions);
+  }
+  for (const auto& [id, group] : state.catalog.groups()) {
+    state.sizes.SetGroup(id, SizeOf(group));
+  }
+}
+
+void ApplyChange(Context& context, const ChangePtr& change) {
+  if (change->specs.empty() && change->groups.empty()) return;
+  State& state = context.state;
+  state.catalog.Apply(*change);
+  const std::set<std::string> full = IdsWithFullHistory(context);
+  size_t size = 0;
+  for (const auto& [id, group] : change->groups) {
+    state.sizes.SetGroup(id, group.after ? SizeOf(*group.after) : 0);
+    if (group.before) size += SizeOf(*group.before);
+    if (group.after) {
+      context.journal.Save(*group.after);
+    } else if (group.before) {
+      context.journal.Delete(*group.before);
+    }
+  }
+  for (const auto& [id, spec] : change->specs) {
+    Workload& workload = state.WorkloadFor(id);
+    size += state.sizes.OfSpec(id);
+    if (spec.after) {
+      workload.versions[spec.after->version] = spec.after;
+      context.journal.Save(*spec.after);
+      state.sizes.SetVersions(id, workload.versions);
+      DropOldVersions(context, workload, full.contains(id));
+    }
+    context.Save(workload);
+  }
+  RecordChange(context, change, size);
+}
+
+void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
+  const RunSpecPtr old = workload.active;
+  if (old == spec || (old && spec && old->version == spec->version)) return;
+  if (!old || !spec ||
+      old->last_config_change_at != spec->last_config_change_at) {
+    EmitHealthChecks(context, Event::Type::kRemoveHealthCheck, old);
+    EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
+    workload.queue.reset();
+    workload.shares_from.reset();
+    workload.agents.reset();
+    SwitchFinishedRuns(context.state, workload, spec);
+  }
+  if (spec)
+    workload.finished_runs = std::min(workload.finished_runs, spec->instances);
+  workload.active = spec;
+  workload.instances.SetCurrent(spec);
+  if (spec && IsComposeService(*spec)) ReconfigureInstances(context, workload);
+  Resume(context, workload);
+}
+
+}  // namespace quorate::marathon

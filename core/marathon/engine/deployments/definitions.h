@@ -1,0 +1,26 @@
+// Changes the stored definitions: the catalog, its history, and the definition
+// that a workload runs.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEFINITIONS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEFINITIONS_H_
+
+#include "core/marathon/engine/context.h"
+#include "core/marathon/state/deployment.h"
+#include "core/marathon/state/workload.h"
+
+namespace quorate::marathon {
+
+// Fills State::sizes after the state was loaded.
+void MeasureDefinitions(State& state);
+
+// Applies `change` to the catalog and drops the versions beyond max_versions.
+// What runs is not affected until Activate.
+void ApplyChange(Context& context, const ChangePtr& change);
+
+// Makes `spec`, which may be null, the definition that `workload` runs. A new
+// version resets the back-off and ends a suspension.
+void Activate(Context& context, Workload& workload, const RunSpecPtr& spec);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEFINITIONS_H_

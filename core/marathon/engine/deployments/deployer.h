@@ -1,0 +1,123 @@
+// Runs deployments: locks their apps and pods, starts each step when the one
+// before it is complete, and ends a deployment that fails.
+//
+// A step only activates definitions. The Supervisor launches and kills the
+// instances, and reports back through OnEvaluated.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEPLOYER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEPLOYER_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/http/timeout.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/deployments/canaries.h"
+#include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/engine/engine.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class Deployer {
+ public:
+  explicit Deployer(Context& context);
+
+  // Resumes the deployments that were loaded from the store.
+  void Recover();
+
+  // See Engine.
+  absl::StatusOr<Submitted> Submit(const Edit& edit, bool force,
+                                   bool verify = false);
+  Version NextVersion() const;
+  absl::Status Cancel(const std::string& id);
+  absl::StatusOr<Submitted> RollBack(const std::string& id);
+  absl::Status Promote(Workload& workload, bool force) {
+    return canaries_.Promote(workload, force);
+  }
+
+  // Completes or fails the action that acts on `workload`, if it is time to.
+  void OnEvaluated(Workload& workload);
+
+  using OnEnd =
+      std::function<void(const DeploymentPlan&, DeploymentOutcome::Result)>;
+  void set_on_end(OnEnd on_end) { on_end_ = std::move(on_end); }
+
+  NameServers& name_servers() { return name_servers_; }
+
+  struct Counters {
+    int64_t started = 0;
+    int64_t dismissed = 0;  // Refused at max_running_deployments.
+    int64_t failed = 0;
+  };
+  const Counters& counters() const { return counters_; }
+
+ private:
+  using Result = DeploymentOutcome::Result;
+
+  // The part of a deployment that is derived again after a failover.
+  struct Progress {
+    std::set<std::string> unfinished;  // The ids in the running step.
+    std::map<std::string, http::Timeout> deadlines;  // By the id that has one.
+    bool started = false;  // Whether `unfinished` has been filled in.
+    // Set while the next step waits for the name servers.
+    std::optional<NameServers::Barrier> barrier;
+    io::Timer barrier_poll;
+  };
+
+  // Applies `change` to the catalog and carries out `draft`, whose steps it
+  // fills in.
+  Submitted Start(const ChangePtr& change, DeploymentPlan draft);
+  // Like Start, for a change of ids that the deployments `locks` hold.
+  Submitted StartForced(const ChangePtr& change, DeploymentPlan draft,
+                        const std::set<std::string>& locks);
+  // Makes the deployments that await `id` await `successors` instead.
+  void ReplaceAwaited(const std::string& id,
+                      const std::set<std::string>& successors);
+  // Locks the workloads and starts the deadlines.
+  void Track(const Deployment& deployment, io::Duration least_time);
+  // Deadlines pause while canaries are held or another deployment is awaited,
+  // and then start again.
+  void StartDeadlines(const Deployment& deployment, io::Duration least_time);
+  // Starts the deployment's step, and the next ones while they need no waiting.
+  void RunSteps(Deployment& deployment);
+  void StartStep(const Deployment& deployment);
+  void CompleteStep(Deployment& deployment);
+  bool MayCompleteStep(const Deployment& deployment);
+  // Goes on to the next steps if the running one may complete.
+  void Advance(Deployment& deployment);
+
+  void OnDeadline(const std::string& id, const RunSpec& spec);
+  // Ends a deployment without a rollback, and without the stops that it has not
+  // begun.
+  void Abandon(const std::string& id, Result result, std::string reason);
+  // Reverts the definitions that wait for a migration of the deployment `id`,
+  // and returns a remark on that, which may be empty.
+  std::string WithdrawWaiting(const std::string& id);
+  void Fail(const std::string& id, const std::string& reason, bool roll_back);
+  absl::StatusOr<Submitted> Reverse(const std::string& id, Result result,
+                                    const std::string& reason);
+  // Unlocks the workloads and records the outcome.
+  void End(const std::string& id, Result result, const std::string& reason,
+           const std::string& rollback_id = "");
+
+  Context& context_;
+  Canaries canaries_;
+  NameServers name_servers_;
+  std::map<std::string, Progress> progress_;  // By deployment id.
+  // That of the latest deployment. The catalog's is older if it changed
+  // nothing.
+  Version last_version_;
+  Counters counters_;
+  OnEnd on_end_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEPLOYER_H_

@@ -1,0 +1,241 @@
+#include "core/marathon/engine/deployments/early_pulls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/base/mutation.h"
+#include "core/marathon/engine/private_messages.h"
+#include "core/marathon/spec/image_check.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/volume_protocol/inquiry/channel.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The id of a question is this, the id of the workload, a blank and a UUID.
+constexpr char kPullQuestion[] = "pull ";
+// For each hundred agents.
+constexpr io::Duration kPullPollInterval = std::chrono::milliseconds(250);
+constexpr io::Duration kWaitForFirstPullAnswer = std::chrono::seconds(10);
+constexpr io::Duration kPullPatience = std::chrono::seconds(30);
+constexpr size_t kMaxPullMessageBytes = 1024;
+
+// One for each task; null if it has no image.
+std::vector<const ImageSpec*> ImagesOfTasks(const RunSpec& spec) {
+  if (const App* app = spec.app())
+    return {app->container && app->container->image ? &*app->container->image
+                                                    : nullptr};
+  std::vector<const ImageSpec*> images;
+  images.reserve(spec.pod()->containers.size());
+  for (const PodContainer& container : spec.pod()->containers)
+    images.push_back(container.image ? &*container.image : nullptr);
+  return images;
+}
+
+// Names the images of `spec` that the agent of `old` may lack.
+volumes::Question QuestionForImages(const RunSpec& spec, const Instance& old) {
+  const std::vector<const ImageSpec*> wanted = ImagesOfTasks(spec);
+  const std::vector<const ImageSpec*> present = ImagesOfTasks(*old.spec);
+  volumes::Question question;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const size_t task = std::min(i, present.size() - 1);
+    if (wanted[i] == nullptr ||
+        (present[task] != nullptr && present[task]->name == wanted[i]->name &&
+         !wanted[i]->force_pull &&
+         HasImageCheck(spec) == HasImageCheck(*old.spec))) {
+      continue;
+    }
+    volumes::Question::Image& image = *question.add_images();
+    image.set_name(wanted[i]->name);
+    image.set_force_pull(wanted[i]->force_pull);
+    image.set_uses_health(HasImageCheck(spec));
+    image.set_task_id(old.tasks[task].id);
+  }
+  return question;
+}
+
+bool MayHaveRegistryLogin(const RunSpec& spec) {
+  const App* app = spec.app();
+  return (app && app->container &&
+          app->container->type == AppContainer::Type::kDocker &&
+          !app->fetch.empty()) ||
+         std::ranges::any_of(ImagesOfTasks(spec), [](const ImageSpec* image) {
+           return image != nullptr && !image->pull_secret.empty();
+         });
+}
+
+// No login would have helped. The first two phrases are the agent's advice.
+bool RegistryIsUnusable(const std::string& error) {
+  return absl::StrContains(error, "cannot reach the registry") ||
+         absl::StrContains(error, "has no trusted certificate") ||
+         absl::StrContains(error, "unexpected HTTP status: 5");
+}
+
+// The pull has used the agent and the credentials of the old instance, which a
+// new one need not have.
+bool LaunchWouldFailToo(const RunSpec& spec, const RunSpec& old,
+                        const std::string& error) {
+  return absl::StrContains(error, "manifest unknown") ||
+         (spec.constraints == old.constraints &&
+          (RegistryIsUnusable(error) ||
+           (!MayHaveRegistryLogin(spec) && !MayHaveRegistryLogin(old))));
+}
+
+bool IsOldAndWorking(const Instance& instance, const RunSpec& spec) {
+  return instance.spec->last_config_change_at != spec.last_config_change_at &&
+         !instance.decommissioned &&
+         instance.condition() == Condition::kRunning && instance.PassesChecks();
+}
+
+bool LeavesTooFew(const Workload& workload,
+                  const std::vector<Instance*>& victims) {
+  return !victims.empty() &&
+         workload.instances.Count(Availability::kAvailable) -
+                 std::ranges::count(victims, Availability::kAvailable,
+                                    &Instance::availability) <
+             workload.active->instances;
+}
+
+}  // namespace
+
+void EarlyPulls::HoldBack(Workload& workload, std::vector<Instance*>& victims) {
+  workload.image_wait.clear();
+  const RunSpecPtr& spec = workload.active;
+  // A rollback to pinned images must not depend on their tags.
+  if (!workload.replacing || !spec ||
+      (workload.pinned_images &&
+       workload.pinned_images->config == spec->last_config_change_at) ||
+      Mutated(NamedBug("marathon.stops_before_pull"))) {
+    upgrades_.erase(workload.id);
+    return;
+  }
+  if (!LeavesTooFew(workload, victims)) return;
+  if (!Serves(workload) ||
+      upgrades_.at(workload.id).config != spec->last_config_change_at)
+    Begin(workload, upgrades_[workload.id]);
+  const Upgrade& upgrade = upgrades_.at(workload.id);
+  std::erase_if(victims, [&](const Instance* victim) {
+    return MustWait(workload, upgrade, *victim);
+  });
+}
+
+// All agents pull at once, so the later instances need not wait.
+void EarlyPulls::Begin(const Workload& workload, Upgrade& upgrade) {
+  const RunSpec& spec = *workload.active;
+  upgrade = {.config = spec.last_config_change_at};
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (!IsOldAndWorking(instance, spec)) continue;
+    Pull pull{.question = QuestionForImages(spec, instance), .instance_id = id};
+    if (pull.question.images().empty()) continue;
+    Restart(workload.id, pull);
+    upgrade.pulls.emplace(instance.agent->id, std::move(pull));
+  }
+  if (!upgrade.pulls.empty()) Poll(workload.id);
+}
+
+void EarlyPulls::Restart(const std::string& id, Pull& pull) {
+  pull.phase = Pull::Phase::kPulling;
+  pull.question.set_id(
+      absl::StrCat(kPullQuestion, id, " ", context_.random.Uuid()));
+  pull.deadline = context_.clock.Now() + kWaitForFirstPullAnswer;
+}
+
+void EarlyPulls::Poll(const std::string& id) {
+  Workload& workload = context_.state.workloads.at(id);
+  Upgrade& upgrade = upgrades_.at(id);
+  const io::Instant now = context_.clock.Now();
+  bool waits = false;
+  for (auto& [agent_id, pull] : upgrade.pulls) {
+    if (pull.phase == Pull::Phase::kPulled ||
+        pull.phase == Pull::Phase::kSkipped)
+      continue;
+    waits = true;
+    if (pull.phase == Pull::Phase::kFailed) {
+      if (now < pull.deadline) continue;
+      Restart(id, pull);
+    }
+    const Instance* old = workload.instances.Find(pull.instance_id);
+    // Without a master, the agent's silence means nothing.
+    if (old != nullptr && !old->confirmed) {
+      pull.deadline = now + kPullPatience;
+    } else if (old == nullptr || now >= pull.deadline) {
+      pull.phase = Pull::Phase::kSkipped;
+    } else {
+      calls_.Send(PrivateMessage(agent_id, volumes::kInquiryChannel,
+                                 pull.question.SerializeAsString()));
+    }
+  }
+  context_.Touch(workload);
+  if (!waits) return;
+  upgrade.poll = context_.clock.RunAfter(
+      kPullPollInterval * (1 + std::ssize(upgrade.pulls) / 100),
+      [this, id] { Poll(id); });
+}
+
+void EarlyPulls::OnAnswer(const std::string& agent_id,
+                          const volumes::Answer& answer) {
+  absl::string_view id = answer.id();
+  if (!absl::ConsumePrefix(&id, kPullQuestion)) return;
+  const auto upgrade = upgrades_.find(std::string(id.substr(0, id.find(' '))));
+  if (upgrade == upgrades_.end()) return;
+  const auto found = upgrade->second.pulls.find(agent_id);
+  if (found == upgrade->second.pulls.end()) return;
+  Pull& pull = found->second;
+  if (pull.question.id() != answer.id() || pull.phase != Pull::Phase::kPulling)
+    return;
+  pull.deadline = context_.clock.Now() + kPullPatience;
+  pull.message =
+      (answer.error() + answer.output()).substr(0, kMaxPullMessageBytes);
+  if (answer.has_error()) {
+    pull.phase = Pull::Phase::kFailed;
+  } else if (!answer.has_pulled()) {
+    pull.phase = Pull::Phase::kSkipped;
+  } else if (answer.pulled()) {
+    pull.phase = Pull::Phase::kPulled;
+  }
+}
+
+bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
+                          const Instance& victim) {
+  const RunSpec& spec = *workload.active;
+  const auto found = upgrade.pulls.find(victim.agent->id);
+  if (found == upgrade.pulls.end() || !IsOldAndWorking(victim, spec))
+    return false;
+  const Pull& pull = found->second;
+  const bool can_move = !HasLocalData(spec);
+  const auto any_is = [&upgrade](Pull::Phase phase) {
+    return std::ranges::any_of(upgrade.pulls, [phase](const auto& each) {
+      return each.second.phase == phase;
+    });
+  };
+  switch (pull.phase) {
+    case Pull::Phase::kSkipped:
+      return false;
+    case Pull::Phase::kPulled:
+      // The replacement prefers the agent that has the image.
+      if (can_move && !victim.evacuating &&
+          spec.constraints == victim.spec->constraints)
+        workload.destinations.push_back(victim.agent->id);
+      return false;
+    case Pull::Phase::kFailed:
+      if (!LaunchWouldFailToo(spec, *victim.spec, pull.message) ||
+          (can_move && any_is(Pull::Phase::kPulled)))
+        return false;
+      if (workload.verifying && !any_is(Pull::Phase::kPulling))
+        workload.rejection =
+            absl::StrCat("on ", victim.agent->hostname, ": ", pull.message);
+      break;
+    case Pull::Phase::kPulling:
+      break;
+  }
+  workload.image_wait =
+      absl::StrCat("an old instance runs until ", victim.agent->hostname,
+                   " has the new image: ", pull.message);
+  return true;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,68 @@
+// Keeps an upgrade from stopping a working instance before that instance's
+// agent has the new image. An instance whose replacement already serves does
+// not wait.
+//
+// Nothing is stored: a new leader asks the agents again. An agent that cannot
+// pull in advance, or is silent, does not block the upgrade.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_EARLY_PULLS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_EARLY_PULLS_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/context.h"
+#include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class EarlyPulls {
+ public:
+  EarlyPulls(Context& context, CallQueue& calls)
+      : context_(context), calls_(calls) {}
+
+  // Removes the instances that must wait from `victims`. Sets the workload's
+  // `image_wait`, and its `rejection` if a verified upgrade cannot get its
+  // image.
+  void HoldBack(Workload& workload, std::vector<Instance*>& victims);
+  // True until the end of an upgrade that has pulled in advance.
+  bool Serves(const Workload& workload) const {
+    return upgrades_.contains(workload.id);
+  }
+
+  // Ignores an answer that is not about a pull.
+  void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+
+ private:
+  struct Pull {
+    enum class Phase { kPulling, kPulled, kFailed, kSkipped };
+    Phase phase = Phase::kPulling;
+    volumes::Question question;
+    std::string instance_id;  // An old instance on the agent.
+    std::string message = "asking the agent";
+    // When a silent agent is skipped, or a failed pull is tried again.
+    io::Instant deadline;
+  };
+  struct Upgrade {
+    Version config;
+    std::map<std::string, Pull> pulls;  // By agent.
+    io::Timer poll;
+  };
+
+  void Begin(const Workload& workload, Upgrade& upgrade);
+  void Restart(const std::string& id, Pull& pull);
+  void Poll(const std::string& id);
+  bool MustWait(Workload& workload, const Upgrade& upgrade,
+                const Instance& victim);
+
+  Context& context_;
+  CallQueue& calls_;
+  std::map<std::string, Upgrade> upgrades_;  // By workload.
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_EARLY_PULLS_H_

@@ -1,0 +1,191 @@
+#include "core/marathon/engine/deployments/migrations.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/problem.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The dependencies of `spec` and of the groups above it, after `change`.
+std::vector<std::string> PrerequisitesOf(const Catalog& catalog,
+                                         const Change& change,
+                                         const RunSpec& spec) {
+  std::vector<std::string> ids = spec.dependencies;
+  for (absl::string_view id = spec.id; id != kRootId;) {
+    id = ParentId(id);
+    const auto changed = change.groups.find(std::string(id));
+    const GroupSpec* group =
+        changed != change.groups.end() && changed->second.after
+            ? &*changed->second.after
+            : catalog.FindGroup(id);
+    if (group == nullptr) continue;
+    ids.insert(ids.end(), group->dependencies.begin(),
+               group->dependencies.end());
+  }
+  return ids;
+}
+
+bool IsDueToRun(const Workload& workload, const RunSpecPtr& spec) {
+  return spec && RunsOnce(*spec) && spec->instances > 0 &&
+         spec->last_config_change_at > workload.completed_config;
+}
+
+// True if activating `spec` starts a configuration that does not run now.
+// Both arguments may be null.
+bool StartsConfiguration(const Workload* workload, const RunSpecPtr& spec) {
+  return spec && spec->instances > 0 &&
+         (workload == nullptr || !workload->active ||
+          workload->active->instances == 0 ||
+          SpecChange{workload->active, spec}.Restarts());
+}
+
+std::vector<const Workload*> MigrationsWithin(const State& state,
+                                              const std::string& id) {
+  std::vector<const Workload*> found;
+  for (auto it = state.workloads.lower_bound(id);
+       it != state.workloads.end() && it->first.starts_with(id); ++it) {
+    const RunSpecPtr spec = state.catalog.FindSpec(it->first);
+    if (spec && RunsOnce(*spec) && IsWithin(spec->id, id))
+      found.push_back(&it->second);
+  }
+  return found;
+}
+
+// A configuration needs the migration as it was defined at its own time, or a
+// later one. Stopping the migration or rolling it back does not waive that.
+bool IsOwed(const Workload& migration, const Change& change, Version config) {
+  if (const auto it = change.specs.find(migration.id);
+      it != change.specs.end()) {
+    const SpecChange& entry = it->second;
+    if (!entry.after || IsDueToRun(migration, entry.after) ||
+        (entry.Restarts() && config == change.version))
+      return false;
+  }
+  const auto later = migration.versions.upper_bound(config);
+  if (later == migration.versions.begin()) return false;
+  const Version needed = std::prev(later)->second->last_config_change_at;
+  return std::ranges::any_of(migration.versions, [&](const auto& each) {
+    return each.second->last_config_change_at == needed &&
+           IsDueToRun(migration, each.second);
+  });
+}
+
+absl::Status SkipsMigration(const std::string& id, const Workload& migration) {
+  return InvalidField(
+      "/dependencies",
+      absl::StrCat(id, " depends on the one-shot app ", migration.id,
+                   ", which has not succeeded; ",
+                   migration.suspended
+                       ? "correct it, or run it with 'mesos restart'"
+                   : migration.deployment_id.empty() && migration.Wanted() == 0
+                       ? "deploy the two together"
+                       : "wait for it, or roll its deployment back"));
+}
+
+absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
+  std::map<std::string, std::vector<const Workload*>> within;
+  for (const auto& [id, entry] : change.specs) {
+    if (!StartsConfiguration(state.FindWorkload(id), entry.after)) continue;
+    for (const std::string& needed :
+         PrerequisitesOf(state.catalog, change, *entry.after)) {
+      if (!within.contains(needed))
+        within[needed] = MigrationsWithin(state, needed);
+      for (const Workload* migration : within[needed]) {
+        if (IsOwed(*migration, change, entry.after->last_config_change_at))
+          return SkipsMigration(id, *migration);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+// True if `change` would let `waiting` go on without `migration`.
+bool PartsFromMigration(const Change& change, const Workload& waiting,
+                        const Workload& migration) {
+  const auto run = change.specs.find(migration.id);
+  const bool ends_run = run != change.specs.end();
+  if (ends_run && IsDueToRun(migration, run->second.after)) return false;
+  if (!change.specs.contains(waiting.id)) return ends_run;
+  const auto& [before, after] = change.specs.at(waiting.id);
+  if (!after || before->dependencies != after->dependencies) return false;
+  if (ends_run) return after->instances > 0 && !ConfigDiffers(*before, *after);
+  // PlanTakeover withdraws an upgrade that is stopped.
+  return after->instances > 0 || !waiting.active;
+}
+
+}  // namespace
+
+PendingMigrations PendingMigrationsOf(const State& state,
+                                      const DeploymentPlan& plan) {
+  PendingMigrations pending;
+  const auto add = [&](const DeploymentPlan& owner) {
+    for (const auto& [id, entry] : owner.change->specs) {
+      if (IsDueToRun(*state.FindWorkload(id), entry.after)) pending[id];
+    }
+  };
+  if (!plan.rollback_of.empty()) return pending;
+  add(plan);
+  for (const std::string& id : plan.awaited) {
+    if (state.deployments.contains(id)) add(*state.deployments.at(id).plan);
+  }
+  std::vector<std::string> unstarted;
+  for (const auto& [id, entry] : plan.change->specs) {
+    if (StartsConfiguration(state.FindWorkload(id), entry.after))
+      unstarted.push_back(id);
+  }
+  for (auto& [id, waiting] : pending)
+    waiting = DependantsAmong(state.catalog, unstarted, id);
+  return pending;
+}
+
+PendingMigrations PendingMigrationsNear(const State& state,
+                                        const Change& change) {
+  std::set<std::string> locks;
+  for (const auto& [id, entry] : change.specs) {
+    const Workload* workload = state.FindWorkload(id);
+    if (workload != nullptr && !workload->deployment_id.empty())
+      locks.insert(workload->deployment_id);
+  }
+  PendingMigrations all;
+  if (locks.empty()) return all;
+  const auto is_lock = [&](const auto& id) { return locks.contains(id); };
+  for (const auto& [id, running] : state.deployments) {
+    if (!is_lock(id) && std::ranges::none_of(running.plan->awaited, is_lock))
+      continue;
+    for (const auto& [migration, ids] :
+         PendingMigrationsOf(state, *running.plan))
+      std::ranges::copy(ids, std::back_inserter(all[migration]));
+  }
+  return all;
+}
+
+Change WaitingDefinitions(const State& state, const DeploymentPlan& plan) {
+  Change waiting;
+  for (const auto& [migration, ids] : PendingMigrationsOf(state, plan)) {
+    for (const std::string& id : ids)
+      waiting.specs[id] = plan.change->specs.at(id);
+  }
+  return waiting;
+}
+
+absl::Status CheckStepsHaveRun(const State& state, const Change& change) {
+  RETURN_IF_ERROR(CheckStartedDefinitions(state, change));
+  for (const auto& [step, ids] : PendingMigrationsNear(state, change)) {
+    const Workload& migration = *state.FindWorkload(step);
+    for (const std::string& id : ids) {
+      if (PartsFromMigration(change, *state.FindWorkload(id), migration))
+        return SkipsMigration(id, migration);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,18 @@
+// A definition shares a step of its deployment with the dependencies that need
+// only have started, and waits for them within that step.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_START_ORDER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_START_ORDER_H_
+
+#include <string>
+
+#include "core/marathon/state/state.h"
+
+namespace quorate::marathon {
+
+// The id whose start keeps `workload` from launching and killing, or empty.
+std::string UnstartedDependency(const State& state, const Workload& workload);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_START_ORDER_H_

@@ -1,0 +1,241 @@
+#include "core/marathon/engine/instances/failures.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/marathon/engine/deployments/port_rivals.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/state/durations.h"
+
+namespace quorate::marathon {
+namespace {
+
+// A series of failures ends with a task that has worked for this long, and with
+// a pause of this plus the longest launch delay.
+constexpr io::Duration kQuietPeriod = std::chrono::minutes(10);
+
+bool HasWorked(const Instance& instance, const Task& task, io::WallTime now,
+               io::Duration least) {
+  const auto was_alive = [](const HealthResult& result) {
+    return result.first_success.has_value();
+  };
+  return task.started_at && now - *task.started_at > least &&
+         (!HasHealthChecks(*instance.spec) ||
+          std::ranges::any_of(task.health, was_alive));
+}
+
+void Delay(Context& context, Workload& workload, const Instance& ended) {
+  const BackoffStrategy& strategy = workload.active->backoff;
+  const io::WallTime now = context.clock.WallNow();
+  // The second test is for a clock that was set back.
+  if (ended.staged_at < workload.backoff_grew_at &&
+      workload.backoff_grew_at <= now) {
+    return workload.backoff.Repeat(strategy, context.clock.Now());
+  }
+  workload.backoff_grew_at = now;
+  workload.backoff.Increase(strategy, context.clock.Now());
+}
+
+// Only a task that has never worked says something about its agent.
+void RateAgent(Context& context, const Instance& instance, const Task& task,
+               Ending ending) {
+  if (ending == Ending::kLost) return;
+  const scheduler::LaunchFailures::Launch launch{
+      instance.agent->id, instance.spec->id,
+      instance.spec->last_config_change_at};
+  const io::WallTime now = context.clock.WallNow();
+  if (ending == Ending::kFinished ||
+      HasWorked(instance, task, now, scheduler::LaunchFailures::kEarly)) {
+    return context.launch_failures.RecordSuccess(launch);
+  }
+  context.launch_failures.RecordFailure(launch, task.started_at.has_value(),
+                                        now);
+}
+
+void CountFailure(Context& context, Workload& workload) {
+  const std::optional<int> limit =
+      RestartPolicyOf(*workload.active).max_failures;
+  if (!limit || workload.suspended || ++workload.failures < *limit) return;
+  workload.suspended = true;
+  std::string& message = workload.last_failure->message;
+  message = absl::StrCat("Suspended after ", workload.failures,
+                         " consecutive failures (", kMaxFailuresLabel,
+                         "). The last one: ", message);
+  LOG(WARNING) << "suspending " << workload.id << " after " << workload.failures
+               << " consecutive failures";
+  context.Emit({.type = Event::Type::kSuspended,
+                .spec = workload.active,
+                .text = message});
+}
+
+// True if `ending` shows that the instances of a deployment do not stay up. The
+// loss of an agent says nothing about them.
+bool FailsVerification(const Workload& workload, const Instance& instance,
+                       Ending ending) {
+  // Scaling up does not answer for the instances that ran before it.
+  if (!workload.verifying ||
+      (!workload.replacing &&
+       (instance.predates_spec ||
+        instance.spec->version != workload.active->version))) {
+    return false;
+  }
+  if (ending == Ending::kFinished) return instance.awaits_readiness;
+  // A limit on failures allows further attempts to start. It does not excuse an
+  // instance that has counted as available, since an old one may have gone for
+  // it.
+  const bool may_retry = instance.awaits_readiness &&
+                         RestartPolicyOf(*workload.active).max_failures;
+  return (ending == Ending::kCrashed || ending == Ending::kUnhealthy) &&
+         !may_retry;
+}
+
+// Spreading sends an instance to every agent, so one that cannot start tasks
+// would fail every verified deployment. A failure on a second agent, or of the
+// replacement, shows that the definition is at fault.
+bool MayBlameAgent(const Workload& workload, const Instance& instance,
+                   const Task& task, Condition condition) {
+  if (task.started_at || condition != Condition::kFailed) return false;
+  if (const TaskFailure* excused = ExcusedFailure(workload)) {
+    return excused->agent_id == instance.agent->id &&
+           instance.staged_at < excused->time;
+  }
+  const auto& shares = workload.instances.shares();
+  return instance.spec->version == workload.active->version &&
+         shares.size() > shares.count(instance.agent->id);
+}
+
+std::string RejectionOf(const Instance& instance, const Task& task,
+                        Condition condition, const std::string& message) {
+  return absl::StrCat(
+      "the new task ", task.id, " on ", instance.agent->hostname,
+      " ended with ", TaskStateName(condition),
+      condition == Condition::kFinished ? " right after its start" : "",
+      message.empty() ? "" : ": ", message);
+}
+
+// True if `instance` needs no replacement after its exit with 0. One that has
+// not passed verification must not take the place of an old one that runs, or
+// that the upgrade has stopped.
+bool MayEndForGood(const Workload& workload, const Instance& instance) {
+  if (!workload.instances.IsCurrent(instance)) return false;
+  if (RunsOnce(*instance.spec)) return true;
+  const bool has_predecessor =
+      workload.instances.Live(Config::kOutdated) > 0 ||
+      (workload.replacing && workload.replaces_working);
+  return RestartsOnlyOnFailure(*instance.spec) &&
+         (!has_predecessor ||
+          !FailsVerification(workload, instance, Ending::kFinished));
+}
+
+// Counts an instance that has ended for good.
+void RecordSuccess(Context& context, Workload& workload) {
+  const RunSpec& spec = *workload.active;
+  if (++workload.finished_runs >= spec.instances && RunsOnce(spec))
+    workload.completed_config = spec.last_config_change_at;
+  Resume(context, workload);
+}
+
+// Decides on another attempt after the workload's `last_failure`. A lost run
+// gets none, because it may still be at work. A dropped one never started.
+void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
+                     Ending ending) {
+  if (Mutated(NamedBug("marathon.ignores_failed_step")))
+    return RecordSuccess(context, workload);
+  TaskFailure& failure = *workload.last_failure;
+  const int attempts = RestartPolicyOf(*run.spec).max_failures.value_or(1);
+  if (failure.condition == Condition::kDropped ||
+      (ending == Ending::kCrashed && ++workload.failures < attempts)) {
+    return Delay(context, workload, run);
+  }
+  workload.suspended = true;
+  failure.message =
+      absl::StrCat("the one-shot task ", failure.task_id, " on ", failure.host,
+                   " is ", TaskStateName(failure.condition),
+                   failure.message.empty() ? "" : ": ", failure.message);
+}
+
+}  // namespace
+
+const TaskFailure* ExcusedFailure(const Workload& workload) {
+  const std::optional<TaskFailure>& last = workload.last_failure;
+  // Any other such failure has ended the deployment.
+  const bool excused = workload.verifying && workload.active && last &&
+                       last->condition == Condition::kFailed &&
+                       last->version == workload.active->version &&
+                       !RestartPolicyOf(*workload.active).max_failures;
+  return excused ? &*last : nullptr;
+}
+
+void RecordEnding(Context& context, const Instance& instance, const Task& task,
+                  Ending ending, Condition condition,
+                  const std::string& message) {
+  Workload& workload = context.state.WorkloadOf(instance);
+  if (ending != Ending::kFinished) ++workload.total_failures;
+  RateAgent(context, instance, task, ending);
+  // A suspended workload keeps showing the failure that suspended it.
+  if (workload.suspended) return;
+  if (ending == Ending::kFinished && MayEndForGood(workload, instance))
+    return RecordSuccess(context, workload);
+  const io::WallTime now = context.clock.WallNow();
+  const bool rejects = workload.instances.IsCurrent(instance) &&
+                       FailsVerification(workload, instance, ending) &&
+                       !MayBlameAgent(workload, instance, task, condition);
+  const io::WallTime previous =
+      workload.last_failure ? workload.last_failure->time : now;
+  if (ending != Ending::kFinished) {
+    workload.last_failure = {.task_id = task.id,
+                             .agent_id = instance.agent->id,
+                             .host = instance.agent->hostname,
+                             .condition = condition,
+                             .message = message,
+                             .time = now,
+                             .version = instance.spec->version};
+  }
+  UnpinMissingImages(message, workload);
+  const bool delays = ending != Ending::kUnhealthy && ending != Ending::kLost;
+  if (IsAwaitedRun(workload, instance)) {
+    RecordFailedRun(context, workload, instance, ending);
+  } else if (workload.instances.IsCurrent(instance) &&
+             ending == Ending::kCrashed && task.started_at &&
+             BlamePortRivals(context, workload, instance)) {
+    Delay(context, workload, instance);
+  } else if (workload.instances.IsCurrent(instance)) {
+    const BackoffStrategy& strategy = workload.active->backoff;
+    const bool paused =
+        now - previous >
+        kQuietPeriod + FromSeconds(strategy.max_launch_delay_seconds);
+    if (ending == Ending::kFinished || paused ||
+        HasWorked(instance, task, now, kQuietPeriod)) {
+      workload.failures = 0;
+    }
+    if (delays) Delay(context, workload, instance);
+    if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
+      CountFailure(context, workload);
+    }
+    if (rejects) {
+      workload.rejection = RejectionOf(instance, task, condition, message);
+    }
+    RestartPortRivals(context, workload);
+  } else if (delays && workload.AwaitsPromotion()) {
+    Delay(context, workload, instance);
+  }
+  context.Save(workload);
+}
+
+void Resume(Context& context, Workload& workload) {
+  workload.backoff.Reset();
+  workload.failures = 0;
+  workload.suspended = false;
+  context.Save(workload);
+}
+
+}  // namespace quorate::marathon

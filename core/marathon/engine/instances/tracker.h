@@ -1,0 +1,92 @@
+// Follows each instance from its launch to its end: status updates, the results
+// of checks, the launch timeout and the unreachable strategy.
+//
+// Only this class changes instances. Each change is written to the journal and
+// touches the workload.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
+#define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
+
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+#include "core/api/mesos.pb.h"
+#include "core/http/timeout.h"
+#include "core/marathon/engine/context.h"
+#include "core/marathon/engine/instances/killer.h"
+#include "core/marathon/engine/instances/suspicions.h"
+#include "core/marathon/health/host_survey.h"
+#include "core/marathon/health/monitor.h"
+#include "core/marathon/health/prober.h"
+#include "io/clock.h"
+#include "io/network.h"
+
+namespace quorate::marathon {
+
+class Tracker final : private HealthMonitor::Listener {
+ public:
+  Tracker(Context& context, Killer& killer, io::Network& network);
+
+  // Takes over the instances that were loaded from the store.
+  void Recover();
+
+  const Instance& Add(Instance instance);
+  // Kills the instance's tasks. An unreachable or inactive one is expunged at
+  // once, which destroys `instance`; its tasks are killed if they return.
+  void Decommission(Instance& instance);
+
+  void SetEvacuating(Instance& instance, bool evacuating);
+  void SetMoveRequested(Instance& instance, bool requested);
+
+  // A task that belongs to no instance is killed.
+  void OnStatus(const mesos::v1::TaskStatus& status);
+  void OnSubscribed();
+  // Makes every instance unconfirmed.
+  void OnDisconnected();
+
+  Suspicions& suspicions() { return suspicions_; }
+  const HostSurvey& survey() const { return survey_; }
+
+ private:
+  void OnHealth(Instance& instance, int check,
+                const std::optional<Verdict>& verdict,
+                bool all_probed) override;
+  void OnReadiness(Instance& instance, ReadinessResult result) override;
+  void OnNoResponse() override { survey_.Refresh(); }
+  // Returns true if the verdict must not lead to a kill.
+  bool NoteSilence(Instance& instance, int limit, const Verdict& verdict);
+
+  void OnTaskStatus(const mesos::v1::TaskStatus& status, Instance& instance,
+                    size_t task);
+  void OnUnknownTask(const mesos::v1::TaskStatus& status);
+  void OnTaskEnded(const mesos::v1::TaskStatus& status,
+                   const Instance& instance, const Task& task);
+  void OnTimeout(Instance& instance);
+
+  // Applies `change` and reports a new condition or health.
+  void Update(Instance& instance, const std::function<void()>& change);
+  // Starts and stops what the instance's condition calls for. May expunge it.
+  void Follow(Instance& instance);
+  void Reassess(Instance& instance);
+  void ReassessAll();
+  void ArmTimeout(Instance& instance);
+  void KillTasks(const Instance& instance);
+  void Expunge(const Instance& instance);
+
+  Context& context_;
+  Killer& killer_;
+  Prober prober_;
+  HealthMonitor monitor_;
+  HostSurvey survey_;
+  Suspicions suspicions_;
+  std::unordered_map<std::string, http::Timeout> timeouts_;  // By instance id.
+  // The subscription is old enough that an instance which is still unconfirmed
+  // is judged by Marathon's own health checks.
+  bool probes_decide_ = false;
+  io::Timer confirmation_wait_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_

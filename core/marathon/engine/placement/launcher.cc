@@ -1,0 +1,456 @@
+#include "core/marathon/engine/placement/launcher.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/marathon/health/monitor.h"
+#include "core/marathon/planner/indexes.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/image_check.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/state/suspects.h"
+#include "core/marathon/tasks/ids.h"
+
+namespace quorate::marathon {
+namespace {
+
+// How long a launch waits for the offer of a preferred agent: one without old
+// instances in an upgrade, or a destination of a rebalancing.
+constexpr io::Duration kWaitBeforeSharing = std::chrono::seconds(3);
+
+// Offers of agents that have left are forgotten when an instance has waited for
+// them in vain, or else at this number.
+constexpr size_t kMaxLatestOffers = 50'000;
+
+constexpr Rejections Only(Rejection reason) {
+  return Rejections(1ULL << static_cast<size_t>(reason));
+}
+
+// The current and the outdated instances that constraints count.
+std::pair<int, int> Placed(const Workload& workload) {
+  const auto count = [&](Config config) {
+    return workload.instances.Live(config) +
+           workload.instances.Count(config, Availability::kStopping);
+  };
+  return {count(Config::kCurrent), count(Config::kOutdated)};
+}
+
+bool Has(const Rejections& reasons, Rejection reason) {
+  return reasons[static_cast<size_t>(reason)];
+}
+
+bool IsSecondChoice(const Workload& workload, const Matcher& matcher,
+                    const OpenOffer& offer) {
+  const std::vector<std::string>& preferred = workload.destinations;
+  if (!preferred.empty())
+    return std::ranges::count(preferred, offer.agent()->id) == 0;
+  return matcher.spec() == workload.active &&
+         matcher.SharesWithOutdated(offer, workload.instances);
+}
+
+// True if a new instance of `spec` must prove itself before it may take the
+// place of another one.
+bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
+  if (RunsOnce(spec)) return false;
+  if (workload.deploying && (workload.verifying || NeedsReadiness(spec)))
+    return true;
+  return (workload.instances.Count(Availability::kLeaving) > 0 ||
+          !workload.vacated.empty()) &&
+         (NeedsReadiness(spec) || !HasHealthChecks(spec) ||
+          HasImageCheck(spec));
+}
+
+// True if an app that runs on every agent wants no new instance on this one.
+bool IsCovered(const Workload& workload, const OpenOffer& offer) {
+  return workload.agents && !workload.vacant.contains(offer.agent()->id);
+}
+
+void AssignIndex(Context& context, const Workload& workload,
+                 Instance& instance) {
+  const RunSpec& spec = *instance.spec;
+  if (!IsIndexed(spec)) return;
+  instance.index = RunsOnce(spec) ? workload.finished_runs + 1
+                                  : NextIndex(context.state, spec, instance.id);
+  if (!HasPersistentVolumes(spec)) return;
+  Reservation& reservation = context.state.reservations.at(instance.id);
+  reservation.index = instance.index;
+  context.journal.Save(reservation);
+}
+
+}  // namespace
+
+Launcher::Launcher(Context& context, CallQueue& calls, OfferDemand& demand,
+                   Tracker& tracker, Reservations& reservations)
+    : context_(context),
+      calls_(calls),
+      demand_(demand),
+      tracker_(tracker),
+      reservations_(reservations) {}
+
+void Launcher::Want(Workload& workload) {
+  const RunSpecPtr& spec = workload.queue->spec;
+  const auto known = candidates_.find(workload.id);
+  if (known != candidates_.end() && known->second.matcher.spec() == spec) {
+    // The verdict of a constraint changes when instances come and go.
+    auto& refused_at = known->second.refused_at;
+    if (refused_at && *refused_at != Placed(workload)) {
+      refused_at.reset();
+      demand_.Revive(spec->role);
+    }
+    return;
+  }
+  Withdraw(workload);
+  const EngineOptions& options = context_.options;
+  Candidate candidate{
+      .workload = &workload,
+      .matcher = Matcher(
+          spec,
+          {.default_accepted_roles = options.default_accepted_resource_roles,
+           .reserve_gpu_agents =
+               options.gpu_resources && options.restrict_gpu_agents,
+           .draining_time = options.draining_time}),
+      .turn = next_turn_++ - (RunsOnEveryAgent(*spec) ? kHeadStart : 0)};
+  Candidate& added =
+      candidates_.emplace(workload.id, std::move(candidate)).first->second;
+  line_.emplace(added.turn, &added);
+  demand_.Add(spec->role);
+}
+
+void Launcher::Withdraw(const Workload& workload) {
+  const auto it = candidates_.find(workload.id);
+  if (it == candidates_.end()) return;
+  demand_.Remove(it->second.matcher.spec()->role);
+  line_.erase(it->second.turn);
+  candidates_.erase(it);
+}
+
+std::vector<const Workload*> Launcher::Waiting() const {
+  std::vector<const Workload*> waiting;
+  waiting.reserve(line_.size());
+  for (const auto& [turn, each] : line_) waiting.push_back(each->workload);
+  return waiting;
+}
+
+void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
+  demand_.OnOffers(offers.offers_size());
+  if (latest_.size() > kMaxLatestOffers) latest_.clear();
+  std::vector<std::shared_ptr<OfferSlot>> slots;
+  std::map<std::string, RoleOffers> by_role;
+  for (const mesos::v1::Offer& offer : offers.offers()) {
+    OfferSlot& slot = *slots.emplace_back(std::make_shared<OfferSlot>(OfferSlot{
+        .offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
+                           context_.random.Next()),
+        .arrived_at = context_.clock.Now(),
+        .position = slots.size()}));
+    latest_[offer.agent_id().value()] = slots.back();
+    reservations_.OnOffer(slot.offer, slot.operations());
+    if (transfers_)
+      transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_});
+    RoleOffers& of_role = by_role[slot.role()];
+    of_role.pool.Put(slot);
+    if (!slot.offer.reserved().empty())
+      of_role.with_reservations.push_back(&slot);
+  }
+  const uint64_t end = next_turn_;
+  for (auto next = line_.begin();
+       next != line_.end() && next->first < end && !by_role.empty();) {
+    Candidate& candidate = *(next++)->second;
+    const auto of_role = by_role.find(candidate.matcher.spec()->role);
+    if (of_role == by_role.end()) continue;
+    Serve(candidate, of_role->second);
+    if (of_role->second.pool.slots().empty()) by_role.erase(of_role);
+  }
+  Answer(slots);
+}
+
+void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
+  Workload& workload = *candidate.workload;
+  const int wanted = workload.queue->count;
+  candidate.could_share = false;
+  int launched = LaunchOnReservations(candidate, offers, wanted);
+  Spreader::Result result =
+      LaunchNew(candidate, offers.pool, wanted - launched, /*may_share=*/false);
+  launched += result.launched;
+  if (launched == wanted) {
+    workload.shares_from.reset();
+  } else if (result.held_back == 0 && candidate.could_share &&
+             HasWaitedToShare(candidate)) {
+    result = LaunchNew(candidate, offers.pool, wanted - launched,
+                       /*may_share=*/true);
+    launched += result.launched;
+  }
+  if (launched == wanted) return Withdraw(workload);
+  if (launched > 0) candidate.holds_since.reset();
+  if (RecordUnused(candidate, offers.pool) && result.held_back > 0)
+    StartHold(candidate);
+  if (launched == 0 || candidate.turn < kHeadStart) return;
+  line_.erase(candidate.turn);
+  candidate.turn = next_turn_++;
+  line_.emplace(candidate.turn, &candidate);
+}
+
+// Starts the wait if it has not begun. At its end, the declined offers return.
+bool Launcher::HasWaitedToShare(Candidate& candidate) {
+  const io::Instant now = context_.clock.Now();
+  std::optional<io::Instant>& from = candidate.workload->shares_from;
+  if (!from) from = now + kWaitBeforeSharing;
+  if (now >= *from) return true;
+  candidate.revive_to_share = context_.clock.RunAfter(
+      *from - now,
+      [this, role = candidate.matcher.spec()->role] { demand_.Revive(role); });
+  return false;
+}
+
+// Long enough for a REVIVE, whose pause grows with the number of agents.
+io::Duration Launcher::LongestHold() const {
+  return context_.options.min_revive_offers_interval + std::chrono::seconds(1) +
+         std::chrono::milliseconds(std::min<size_t>(2 * latest_.size(), 5000));
+}
+
+// When a hold has run out, this forgets the offers that did not return.
+bool Launcher::MayHold(const Candidate& candidate) {
+  if (!candidate.workload->destinations.empty() || candidate.workload->agents)
+    return false;
+  if (!candidate.holds_since || !candidate.hold_is_over) return true;
+  std::erase_if(latest_, [&](const auto& entry) {
+    return entry.second->arrived_at < *candidate.holds_since;
+  });
+  return false;
+}
+
+void Launcher::StartHold(Candidate& candidate) {
+  if (candidate.holds_since) return;
+  candidate.holds_since = context_.clock.Now();
+  candidate.hold_is_over = false;
+  demand_.Revive(candidate.matcher.spec()->role);
+  candidate.revive_after_hold =
+      context_.clock.RunAfter(LongestHold(), [this, &candidate] {
+        candidate.hold_is_over = true;
+        demand_.Revive(candidate.matcher.spec()->role);
+      });
+}
+
+int Launcher::LaunchOnReservations(Candidate& candidate, RoleOffers& offers,
+                                   int wanted) {
+  const Matcher& matcher = candidate.matcher;
+  if (!HasPersistentVolumes(*matcher.spec())) return 0;
+  int launched = 0;
+  for (OfferSlot* slot : offers.with_reservations) {
+    for (const auto& [id, resources] : slot->offer.reserved()) {
+      if (launched == wanted) return launched;
+      if (!slot->open || !reservations_.IsWaiting(*candidate.workload, id) ||
+          CheckReserved(candidate, slot->offer, id).any()) {
+        continue;
+      }
+      Launch(candidate, *slot, id,
+             reservations_.resizer().Take(id, matcher,
+                                          SettingsFor(*matcher.spec()),
+                                          slot->offer, slot->operations()));
+      offers.pool.Put(*slot);
+      ++launched;
+      if (slot->launches >= context_.options.max_instances_per_offer)
+        offers.pool.Close(*slot);
+    }
+  }
+  return launched;
+}
+
+Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
+                                     int wanted, bool may_share) {
+  const Matcher& matcher = candidate.matcher;
+  const RunSpec& spec = *matcher.spec();
+  const bool resident = HasPersistentVolumes(spec);
+  const VolumeSharers sharers(context_.state, NamedVolumesOf(spec));
+  const auto fits = [&](const OfferSlot& slot) {
+    if (CheckNew(candidate, slot.offer).any()) return false;
+    const bool waits =
+        !may_share && !resident &&
+        (IsSecondChoice(*candidate.workload, matcher, slot.offer) ||
+         !sharers.Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
+    candidate.could_share |= waits;
+    return !waits;
+  };
+  const auto launch = [&](OfferSlot& slot) {
+    const std::string id = InstanceId(spec.id, context_.random.Uuid());
+    Allocation allocation = matcher.Take(slot.offer);
+    if (resident)
+      BuildReserve(spec, id, SettingsFor(spec), allocation, slot.operations());
+    Launch(candidate, slot, id, std::move(allocation));
+  };
+  const LatestOffers* latest = MayHold(candidate) ? &latest_ : nullptr;
+  Spreader::Result all;
+  // After a launch, a constraint may admit an offer that it has refused.
+  for (bool again = true; again && all.launched < wanted;) {
+    const Spreader::Result pass =
+        Spreader::Place(context_,
+                        {*candidate.workload, spec, wanted - all.launched,
+                         latest, fits, launch},
+                        pool);
+    all = {all.launched + pass.launched, pass.held_back};
+    again = pass.launched > 0 && pass.held_back == 0;
+  }
+  return all;
+}
+
+bool Launcher::RecordUnused(Candidate& candidate, OfferPool& pool) {
+  Workload& workload = *candidate.workload;
+  bool any_fits = false;
+  for (auto next = pool.slots().begin(); next != pool.slots().end();) {
+    OfferSlot& slot = **next++;
+    if (IsCovered(workload, slot.offer)) continue;
+    Rejections reasons = CheckNew(candidate, slot.offer);
+    if (reasons.none()) {
+      any_fits = true;
+      if (!IsSecondChoice(workload, candidate.matcher, slot.offer)) continue;
+      reasons = Only(Rejection::kUnfulfilledConstraint);
+    }
+    for (const auto& [id, resources] : slot.offer.reserved()) {
+      if (!reservations_.IsWaiting(workload, id)) continue;
+      const Rejections own = CheckReserved(candidate, slot.offer, id);
+      if (own.any()) reasons = own;
+    }
+    workload.queue->offers.RecordUnused(
+        slot.offer.agent()->id,
+        {slot.offer.offer(), reasons, context_.clock.WallNow()});
+    if ((Has(reasons, Rejection::kUnfulfilledConstraint) ||
+         Has(reasons, Rejection::kNoCorrespondingReservationFound)) &&
+        !candidate.refused_at) {
+      candidate.refused_at = Placed(workload);
+    }
+    // The rest of a used offer is offered again, so it need not be tried
+    // against the whole queue now.
+    if (slot.launches > 0 && (Has(reasons, Rejection::kInsufficientCpus) ||
+                              Has(reasons, Rejection::kInsufficientMemory))) {
+      pool.Close(slot);
+    }
+  }
+  return any_fits;
+}
+
+MatchContext Launcher::ContextFor(const Candidate& candidate) const {
+  const Workload& workload = *candidate.workload;
+  const bool is_active = candidate.matcher.spec() == workload.active;
+  return {context_.clock.WallNow(), home_region_,
+          is_active ? &workload.instances.outdated_spread() : nullptr};
+}
+
+Rejections Launcher::CheckNew(const Candidate& candidate,
+                              const OpenOffer& offer) const {
+  const Workload& workload = *candidate.workload;
+  const RunSpec& spec = *candidate.matcher.spec();
+  const bool is_active = candidate.matcher.spec() == workload.active;
+  const auto check = [&](const Spread& spread) {
+    return candidate.matcher.Check(offer, spread, ContextFor(candidate));
+  };
+  if (!NamedVolumesAdmit(context_.state, spec, offer.agent()->id) ||
+      !ReservationObstacle(context_.state, spec).empty())
+    return Only(Rejection::kNoCorrespondingReservationFound);
+  if (IsCovered(workload, offer) ||
+      HasSuspectOn(workload.instances, offer.agent()->id))
+    return Only(Rejection::kUnfulfilledConstraint);
+  if (!HasPersistentVolumes(spec)) {
+    return is_active ? check(workload.instances.spread())
+                     : check(SpreadOf(workload.instances, spec));
+  }
+  // Beside canaries, an old instance waits for its volumes even if the upgrade
+  // will add instances.
+  if (is_active ||
+      std::ssize(context_.state.ReservationsOf(spec.id)) < spec.instances) {
+    if (const auto spread = reservations_.SpreadForAnother(workload))
+      return check(*spread);
+  }
+  return Only(Rejection::kNoCorrespondingReservationFound);
+}
+
+Rejections Launcher::CheckReserved(const Candidate& candidate,
+                                   const OpenOffer& offer,
+                                   const std::string& id) const {
+  return reservations_.resizer().Check(id, candidate.matcher,
+                                       ContextFor(candidate), offer);
+}
+
+void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
+                      Allocation allocation) {
+  Workload& workload = *candidate.workload;
+  const RunSpecPtr& spec = candidate.matcher.spec();
+  const AgentPtr& agent = slot.offer.agent();
+  const io::WallTime now = context_.clock.WallNow();
+  for (const std::string& name : NamedVolumesOf(*spec)) {
+    if (!context_.state.FindVolume(name)) named_volumes_->Create(name, agent);
+  }
+  const int incarnation =
+      allocation.volumes.empty() ? 1 : reservations_.OnLaunch(*spec, id, agent);
+  Instance instance =
+      NewInstance(spec, agent, allocation, std::move(id), now, incarnation);
+  if (!allocation.volumes.empty()) {
+    instance.volume_ids =
+        context_.state.reservations.at(instance.id).volume_ids;
+  }
+  AssignIndex(context_, workload, instance);
+  workload.vacant.erase(agent->id);
+  instance.awaits_readiness = AwaitsReadiness(workload, *spec);
+  std::vector<std::string>& destinations = workload.destinations;
+  if (const auto reached = std::ranges::find(destinations, agent->id);
+      reached != destinations.end()) {
+    destinations.erase(reached);
+    context_.Save(workload);
+  }
+  VLOG(1) << "launching " << instance.id << " on " << agent->hostname;
+  mesos::v1::Offer::Operation& launch = *slot.operations()->Add();
+  BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),
+              SettingsFor(*spec), &launch);
+  UsePinnedImages(workload, *spec, launch);
+  ++slot.launches;
+  workload.queue->offers.RecordUsed(agent->id, now);
+  workload.queue->lack_of_room.clear();
+  ++counters_.launches;
+}
+
+LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
+  const EngineOptions& options = context_.options;
+  const GroupSpec* group =
+      context_.state.catalog.FindGroup(TopLevelGroup(spec.id));
+  return {.framework_id = context_.state.framework_id,
+          .env_vars_prefix = options.env_vars_prefix,
+          .bridge_name = options.mesos_bridge_name,
+          .enforce_role = group && group->enforce_role,
+          .principal = options.principal};
+}
+
+void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {
+  Call decline;
+  for (const std::shared_ptr<OfferSlot>& each : slots) {
+    OfferSlot& slot = *each;
+    slot.open = false;
+    ++counters_.offers;
+    const mesos::v1::OfferID& id = slot.offer.offer()->id();
+    if (slot.operations()->empty()) {
+      *decline.mutable_decline()->add_offer_ids() = id;
+      continue;
+    }
+    ++counters_.offers_used;
+    slot.accept.set_type(Call::ACCEPT);
+    *slot.accept.mutable_accept()->add_offer_ids() = id;
+    // The master may refuse a release, which must not become a busy loop.
+    slot.accept.mutable_accept()->mutable_filters()->set_refuse_seconds(
+        slot.launches > 0 ? 0 : 1);
+    calls_.Send(std::move(slot.accept));
+  }
+  if (!decline.has_decline()) return;
+  decline.set_type(Call::DECLINE);
+  decline.mutable_decline()->mutable_filters()->set_refuse_seconds(
+      std::chrono::duration<double>(context_.options.decline_offer_duration)
+          .count());
+  calls_.Send(std::move(decline));
+}
+
+}  // namespace quorate::marathon

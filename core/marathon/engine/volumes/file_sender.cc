@@ -1,0 +1,39 @@
+#include "core/marathon/engine/volumes/file_sender.h"
+
+#include <chrono>
+#include <string>
+
+#include "core/marathon/engine/private_messages.h"
+#include "core/volume_protocol/files/file_options.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr size_t kFileChunkBytes = 256 << 10;
+// Files share the connection to the master with launches and kills. A request
+// beyond this is dropped, and its agent asks again.
+constexpr size_t kFileBytesPerSecond = 16 << 20;
+
+}  // namespace
+
+void FileSender::OnRequest(const std::string& agent_id,
+                           const volumes::FileRequest& request) {
+  if (clock_.Now() >= second_ends_) {
+    second_ends_ = clock_.Now() + std::chrono::seconds(1);
+    sent_bytes_ = 0;
+  }
+  if (sent_bytes_ >= kFileBytesPerSecond) return;
+  volumes::FileChunk chunk;
+  *chunk.mutable_request() = request;
+  const std::string* archive = files_.Find(request.name());
+  const size_t offset = request.offset();
+  if (archive != nullptr && offset < archive->size()) {
+    chunk.set_data(archive->substr(offset, kFileChunkBytes));
+    chunk.set_last(offset + kFileChunkBytes >= archive->size());
+  }
+  sent_bytes_ += chunk.ByteSizeLong();
+  calls_.Send(PrivateMessage(agent_id, volumes::kFilesChannel,
+                             chunk.SerializeAsString()));
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,119 @@
+#include "core/marathon/engine/volumes/file_store.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/storage/keys.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr Version kInUse = Version::max();
+
+// The latest configuration before the current one. A rollback restores
+// `last_config_change_at`, so versions that were rolled back do not count.
+RunSpecPtr RollbackTargetOf(const Workload& workload, const RunSpec& current) {
+  for (const auto& [version, spec] : std::views::reverse(workload.versions)) {
+    if (spec->last_config_change_at < current.last_config_change_at &&
+        ConfigDiffers(*spec, current))
+      return spec;
+  }
+  return nullptr;
+}
+
+// For each upload that is named, the latest version that names it, or kInUse.
+std::map<std::string, Version> LastUsesOfUploads(const State& state) {
+  std::map<std::string, Version> uses;
+  const auto add = [&uses](const RunSpecPtr& spec, bool in_use) {
+    if (!spec) return;
+    for (const auto& [digest, path] : UploadsOf(*spec)) {
+      Version& last = uses[UploadName(spec->id, digest)];
+      last = std::max(last, in_use ? kInUse : spec->version);
+    }
+  };
+  const auto add_change = [&add](const Change& change, bool in_use) {
+    for (const auto& [id, entry] : change.specs) {
+      add(entry.before, in_use);
+      add(entry.after, in_use);
+    }
+  };
+  for (const auto& [id, workload] : state.workloads) {
+    if (const RunSpecPtr current = state.catalog.FindSpec(id)) {
+      add(current, true);
+      if (!Mutated(NamedBug("marathon.rollback_loses_files")))
+        add(RollbackTargetOf(workload, *current), true);
+    }
+    add(workload.active, true);
+    for (const auto& [key, instance] : workload.instances.all())
+      add(instance.spec, true);
+    for (const auto& [version, spec] : workload.versions) add(spec, false);
+  }
+  for (const auto& [id, reservation] : state.reservations)
+    add(reservation.spec, true);
+  for (const auto& [id, deployment] : state.deployments)
+    add_change(*deployment.plan->change, true);
+  for (const ChangePtr& change : state.changes) add_change(*change, false);
+  return uses;
+}
+
+}  // namespace
+
+FileStore::FileStore(Context& context, const store::Store& store)
+    : context_(context), store_(store) {
+  for (const auto& [key, archive] :
+       store::WithPrefix(store.state(), keys::kFiles))
+    Index(key.substr(keys::kFiles.size()), archive.size());
+}
+
+void FileStore::Index(const std::string& name, size_t bytes) {
+  if (uploads_.empty())
+    collection_ = context_.clock.RunAfter(kUploadLease, [this] { Collect(); });
+  uploads_[name] = {.app_id = name.substr(0, name.find('@')),
+                    .bytes = bytes + kOverheadBytes,
+                    .leased_until = context_.clock.Now() + kUploadLease};
+}
+
+const std::string* FileStore::Find(const std::string& name) const {
+  const auto found = store_.state().find(absl::StrCat(keys::kFiles, name));
+  return found == store_.state().end() ? nullptr : &found->second;
+}
+
+void FileStore::Put(const std::string& name, std::string archive) {
+  const bool is_new = !uploads_.contains(name);
+  Index(name, archive.size());
+  if (is_new)
+    context_.journal.Put(absl::StrCat(keys::kFiles, name), std::move(archive));
+}
+
+void FileStore::Erase(const std::string& name) {
+  context_.journal.Erase(absl::StrCat(keys::kFiles, name));
+  uploads_.erase(name);
+}
+
+std::vector<std::string> FileStore::Expendable() const {
+  std::map<std::string, Version> uses = LastUsesOfUploads(context_.state);
+  std::vector<std::string> names;
+  for (const auto& [name, upload] : uploads_) {
+    if (uses.contains(name) ? uses.at(name) != kInUse
+                            : upload.leased_until <= context_.clock.Now())
+      names.push_back(name);
+  }
+  std::ranges::stable_sort(
+      names, {}, [&uses](const std::string& name) { return uses[name]; });
+  return names;
+}
+
+void FileStore::Collect() {
+  const std::map<std::string, Version> uses = LastUsesOfUploads(context_.state);
+  for (const std::string& name : Expendable()) {
+    if (!uses.contains(name)) Erase(name);
+  }
+  if (!uploads_.empty())
+    collection_ = context_.clock.RunAfter(kUploadLease, [this] { Collect(); });
+}
+
+}  // namespace quorate::marathon

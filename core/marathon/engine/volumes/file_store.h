@@ -1,0 +1,60 @@
+// The uploaded files of apps. Their content is only in the store, so a backup
+// has it. An upload is kept for as long as a kept definition names it.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_
+#define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/marathon/engine/context.h"
+#include "core/store/store.h"
+#include "io/clock.h"
+
+namespace quorate::marathon {
+
+class FileStore {
+ public:
+  // How long an upload waits for the definition that will name it.
+  static constexpr io::Duration kUploadLease = std::chrono::minutes(10);
+  // What an upload counts beyond its text.
+  static constexpr size_t kOverheadBytes = 1024;
+
+  struct Upload {
+    std::string app_id;
+    size_t bytes = 0;
+    io::Instant leased_until;
+  };
+
+  // Both arguments outlive this object.
+  FileStore(Context& context, const store::Store& store);
+
+  // By UploadName.
+  const std::map<std::string, Upload>& uploads() const { return uploads_; }
+  // Null unless it is durable. Valid until control returns to the event loop.
+  const std::string* Find(const std::string& name) const;
+
+  // Renews the lease of an upload that exists.
+  void Put(const std::string& name, std::string archive);
+  void Erase(const std::string& name);
+
+  // The uploads that may give way to a new one, the least recently used first:
+  // those that no instance, deployment or immediate rollback needs.
+  std::vector<std::string> Expendable() const;
+
+ private:
+  void Index(const std::string& name, size_t bytes);
+  void Collect();
+
+  Context& context_;
+  const store::Store& store_;
+  std::map<std::string, Upload> uploads_;
+  io::Timer collection_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_

@@ -1,0 +1,113 @@
+// Keeps the records of named volumes, and has the agents follow them.
+//
+//   const std::string target = volumes.AddCopy(name, agent);
+//   volumes.Hold(name, "it is being moved");
+//   // When IsQuiet(name), and the target has all files:
+//   volumes.Switch(target);
+//   volumes.Release(name);
+//
+// Each change is journaled in the caller's turn. An agent that has a higher
+// revision than the record knows better, since the store is then from a backup.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_NAMED_VOLUMES_H_
+#define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_NAMED_VOLUMES_H_
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/marathon/engine/context.h"
+#include "io/clock.h"
+
+namespace quorate::scheduler {
+class CallQueue;
+}
+namespace quorate::volumes {
+class Copy;
+class Report;
+}  // namespace quorate::volumes
+
+namespace quorate::marathon {
+
+class OfferDemand;
+class Tracker;
+
+// Only a switch makes a copy's revision as high as this.
+inline constexpr int64_t kFirstCurrentRevision = 1'000'000;
+
+// False for a copy that a move or a restore has not completed.
+inline bool WasCurrent(const VolumeCopy& copy) {
+  return copy.revision >= kFirstCurrentRevision;
+}
+
+class NamedVolumes {
+ public:
+  static constexpr io::Duration kPollInterval = std::chrono::seconds(5);
+  // A new volume goes elsewhere if its agent has not created it in this time.
+  static constexpr io::Duration kCreateTimeout = std::chrono::seconds(20);
+
+  NamedVolumes(Context& context, scheduler::CallQueue& calls,
+               OfferDemand& demand, Tracker& tracker);
+
+  // Creates the volume, which must not exist, with an empty current copy.
+  void Create(const std::string& name, const AgentPtr& agent);
+  // Adds an empty spare copy, and returns its id.
+  std::string AddCopy(const std::string& name, const AgentPtr& agent);
+
+  // Kills the instances that use the volume, and admits no task to it until
+  // Release. Both do nothing if it has no current copy.
+  void Hold(const std::string& name, const std::string& reason);
+  void Release(const std::string& name);
+  // True if the agent has confirmed the hold, and the last user has ended.
+  bool IsQuiet(const std::string& name) const;
+
+  // Makes a spare copy the current one, which takes over the hold. The former
+  // one is kept for --volume_retention_seconds. Other ids are ignored.
+  void Switch(const std::string& copy_id);
+  // Lets a spare copy expire after that time too.
+  void Keep(const std::string& copy_id);
+  // The files are deleted once no task uses them. An unknown id is ignored.
+  void Destroy(const std::string& copy_id);
+
+  void OnSubscribed();
+  void OnReport(const AgentPtr& agent, const volumes::Report& report);
+  // The ids of the copies whose agents do not answer, or do not have them, and
+  // of those whose successor is unknown.
+  std::set<std::string> Missing() const;
+  // It runs at each poll while there are any.
+  void set_on_missing(std::function<void()> callback) {
+    on_missing_ = std::move(callback);
+  }
+
+ private:
+  VolumeCopy* Current(const std::string& name);
+  int64_t NewRevision(const std::string& name) const;
+  void Change(VolumeCopy& copy);
+  void Learn(VolumeCopy& copy, const volumes::Copy& reported);
+  void OnReported(const AgentPtr& agent, const volumes::Copy& reported);
+  void StopUsers(const std::string& name);
+  void WakeUsers(const std::string& name);
+  void Ask(const std::string& agent_id);
+  void Poll();
+
+  Context& context_;
+  scheduler::CallQueue& calls_;
+  OfferDemand& demand_;
+  Tracker& tracker_;
+  const io::Instant started_;
+  std::map<std::string, int> unanswered_;        // Polls, by agent id.
+  std::map<std::string, io::Instant> creating_;  // Since when, by copy id.
+  std::set<std::string> to_ask_;                 // At the end of this turn.
+  std::function<void()> on_missing_ = [] {};
+  bool polling_ = false;
+  io::Timer poll_;
+  io::Timer ask_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_VOLUMES_NAMED_VOLUMES_H_

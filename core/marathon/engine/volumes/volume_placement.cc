@@ -1,0 +1,185 @@
+#include "core/marathon/engine/volumes/volume_placement.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/mutation.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/residency.h"
+#include "core/marathon/tasks/ids.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr int64_t kMaxCopiesInGroup = 1000;
+
+std::string SearchObstacle(const State& state) {
+  if (!state.unrecorded.searching ||
+      Mutated(NamedBug("marathon.no_search_after_restore")))
+    return "";
+  const std::vector<std::string>& awaited = state.unrecorded.awaited;
+  return absl::StrCat(
+      "Marathon was restored from a backup, and creates no empty volume until "
+      "every agent has said which volumes it has; it waits for ",
+      awaited.empty() ? "the master" : absl::StrJoin(awaited, ", "),
+      " (see 'mesos help volume')");
+}
+
+// Why no agent can have the volume now, or empty.
+std::string NamedObstacle(const State& state, const std::string& name) {
+  if (const VolumeCopy* copy = state.FindVolume(name)) {
+    if (!copy->hold.empty())
+      return absl::StrCat("the volume ", name, " is closed: ", copy->hold);
+    if (!copy->report || copy->report->error.empty()) return "";
+    return absl::StrCat("the volume ", name, " is unusable on ",
+                        copy->agent->hostname, ": ", copy->report->error);
+  }
+  if (!state.CopiesOf(name).empty()) {
+    return absl::StrCat("the volume ", name,
+                        " has no current copy (see 'mesos volume show ", name,
+                        "')");
+  }
+  const std::string search = SearchObstacle(state);
+  return search.empty() ? VolumeLimit(state, name) : search;
+}
+
+// The agent has not answered the order to create the volume.
+bool HasFailedOn(const State& state, const std::string& name,
+                 const std::string& agent_id) {
+  return std::ranges::any_of(state.volume_copies, [&](const auto& entry) {
+    const VolumeCopy& copy = entry.second;
+    return !copy.created && copy.name == name && copy.agent->id == agent_id;
+  });
+}
+
+}  // namespace
+
+std::vector<std::string> UnrecordedOf(const State& state,
+                                      const std::string& spec_id) {
+  std::vector<std::string> ids;
+  for (const auto& [id, host] : state.unrecorded.residents) {
+    const auto parts = ParseTaskId(TaskId(id, ""));
+    if (parts && parts->spec_id == spec_id && !state.reservations.contains(id))
+      ids.push_back(id);
+  }
+  return ids;
+}
+
+std::string VolumeLimit(const State& state, const std::string& name) {
+  const auto is_beside = [&](const auto& entry) {
+    return TopLevelGroup(entry.second.name) == TopLevelGroup(name);
+  };
+  if (std::ranges::count_if(state.volume_copies, is_beside) < kMaxCopiesInGroup)
+    return "";
+  return absl::StrCat("the top-level group of ", name, " has ",
+                      kMaxCopiesInGroup, " named volumes, which is the limit");
+}
+
+bool NamedVolumesAdmit(const State& state, const RunSpec& spec,
+                       const std::string& agent_id) {
+  return std::ranges::all_of(
+      NamedVolumesOf(spec), [&](const std::string& name) {
+        const VolumeCopy* copy = state.FindVolume(name);
+        return (copy ? copy->agent->id == agent_id
+                     : !HasFailedOn(state, name, agent_id)) &&
+               NamedObstacle(state, name).empty();
+      });
+}
+
+std::string ReservationObstacle(const State& state, const RunSpec& spec) {
+  if (!HasPersistentVolumes(spec)) return "";
+  const std::vector<std::string> found = UnrecordedOf(state, spec.id);
+  if (found.empty()) return SearchObstacle(state);
+  return absl::StrCat(state.unrecorded.residents.at(found.front()),
+                      " has volumes of ", found.front(),
+                      " that the restored backup lacks; they are used once "
+                      "that agent offers them, "
+                      "if the role and the volumes' names are the same (see "
+                      "'mesos help volume')");
+}
+
+std::string VolumeWaitReason(const State& state, const Workload& workload) {
+  const RunSpec& spec = *workload.queue->spec;
+  const VolumeCopy* first = nullptr;
+  for (const std::string& name : NamedVolumesOf(spec)) {
+    if (std::string obstacle = NamedObstacle(state, name); !obstacle.empty())
+      return obstacle;
+    const VolumeCopy* copy = state.FindVolume(name);
+    if (first == nullptr) first = copy;
+    if (copy == nullptr || copy->agent->id == first->agent->id) continue;
+    return absl::StrCat("the volume ", first->name, " is on ",
+                        first->agent->hostname, ", but ", name, " is on ",
+                        copy->agent->hostname,
+                        "; bring them together with 'mesos volume move'");
+  }
+  if (first == nullptr) {
+    return std::ssize(state.ReservationsOf(spec.id)) < spec.instances
+               ? ReservationObstacle(state, spec)
+               : "";
+  }
+  const std::string& host = first->agent->hostname;
+  std::string reason =
+      absl::StrCat("the volume ", first->name, " is on ", host);
+  if (!first->report && !first->created)
+    return reason + ", whose agent has not created it yet";
+  if (!first->report) return reason + ", whose agent does not answer; start it";
+  if (workload.queue->offers.last_unused.contains(first->agent->id) ||
+      workload.failures > 0)
+    return reason;
+  return absl::StrCat(reason, "; if that is drained, run 'mesos drain ", host,
+                      " --reactivate' or 'mesos volume move'");
+}
+
+VolumeSharers::VolumeSharers(const State& state,
+                             std::vector<std::string> names) {
+  if (names.empty()) return;
+  std::map<std::string, std::vector<RunSpecPtr>> users;
+  for (const auto& [id, spec] : state.catalog.specs()) {
+    for (const std::string& name : NamedVolumesOf(*spec))
+      users[name].push_back(spec);
+  }
+  std::set<std::string> seen;
+  while (!names.empty()) {
+    const std::string name = std::move(names.back());
+    names.pop_back();
+    if (const VolumeCopy* copy = state.FindVolume(name))
+      agents_.insert(copy->agent->id);
+    for (const RunSpecPtr& spec : std::exchange(users[name], {})) {
+      if (!seen.insert(spec->id).second) continue;
+      specs_.push_back(spec);
+      matchers_.emplace_back(spec, MatchSettings());
+      std::ranges::copy(NamedVolumesOf(*spec), std::back_inserter(names));
+      for (const ResourceSpec& part : ResourceParts(*spec)) {
+        cpus_ += part.cpus * spec->instances;
+        mem_ += part.mem * spec->instances;
+      }
+    }
+  }
+}
+
+bool VolumeSharers::Fit(const OpenOffer& offer,
+                        const MatchContext& context) const {
+  constexpr double kRounding = 1e-6;
+  return offer.Left("cpus") + kRounding >= cpus_ &&
+         offer.Left("mem") + kRounding >= mem_ &&
+         std::ranges::none_of(matchers_, [&](const Matcher& matcher) {
+           Spread nobody;
+           for (const Constraint& each : matcher.spec()->constraints)
+             nobody.try_emplace(each.field);
+           return matcher.Check(offer, nobody, context)
+               .test(static_cast<size_t>(Rejection::kUnfulfilledConstraint));
+         });
+}
+
+bool VolumeSharers::Prefer(const OpenOffer& offer,
+                           const MatchContext& context) const {
+  if (specs_.empty()) return true;
+  return agents_.empty() ? Fit(offer, context)
+                         : agents_.contains(offer.agent()->id);
+}
+
+}  // namespace quorate::marathon

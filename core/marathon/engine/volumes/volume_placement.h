@@ -1,0 +1,54 @@
+// Where volumes let a new instance go, and why they keep it waiting.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_PLACEMENT_H_
+#define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_PLACEMENT_H_
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/marathon/placement/matcher.h"
+#include "core/marathon/state/state.h"
+
+namespace quorate::marathon {
+
+// The instances of an app whose persistent volumes have no record.
+std::vector<std::string> UnrecordedOf(const State& state,
+                                      const std::string& spec_id);
+
+// Why the top-level group of `name` cannot have another volume, or empty.
+std::string VolumeLimit(const State& state, const std::string& name);
+
+// Whether an instance of `spec` may have its named volumes on that agent.
+bool NamedVolumesAdmit(const State& state, const RunSpec& spec,
+                       const std::string& agent_id);
+// Why `spec` may not get empty persistent volumes now, or empty.
+std::string ReservationObstacle(const State& state, const RunSpec& spec);
+
+// What the queued instances of `workload` need of their volumes, or empty.
+std::string VolumeWaitReason(const State& state, const Workload& workload);
+
+// The apps that have to run on one agent, because they share volumes.
+class VolumeSharers {
+ public:
+  // The users of `names`, the users of their other volumes, and so on.
+  VolumeSharers(const State& state, std::vector<std::string> names);
+
+  const std::vector<RunSpecPtr>& specs() const { return specs_; }
+  // True if `offer` has room for all, and suits their constraints.
+  bool Fit(const OpenOffer& offer, const MatchContext& context) const;
+  // True if one of their volumes is on that agent, or they have none and Fit.
+  bool Prefer(const OpenOffer& offer, const MatchContext& context) const;
+
+ private:
+  std::vector<RunSpecPtr> specs_;
+  std::vector<Matcher> matchers_;
+  std::set<std::string> agents_;
+  double cpus_ = 0;
+  double mem_ = 0;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_PLACEMENT_H_

@@ -1,0 +1,150 @@
+#include "core/marathon/engine/volumes/volume_survey.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/scheduler/call_queue.h"
+#include "core/volume_protocol/channel.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr io::Duration kSearchInterval = std::chrono::seconds(2);
+// An operator may have put a missing directory on any agent.
+constexpr io::Duration kAskAgainAfter = std::chrono::minutes(2);
+constexpr io::Duration kUsageLifetime = std::chrono::seconds(5);
+constexpr io::Duration kUsageAnswerTime = std::chrono::seconds(2);
+constexpr size_t kMaxAwaitedShown = 5;
+
+}  // namespace
+
+VolumeSurvey::VolumeSurvey(Context& context, scheduler::CallQueue& calls,
+                           OfferDemand& demand, NamedVolumes& named)
+    : context_(context), calls_(calls), demand_(demand), named_(named) {
+  named.set_on_missing([this] { Search(); });
+}
+
+void VolumeSurvey::OnSubscribed() {
+  named_.OnSubscribed();
+  if (context_.state.unrecorded.searching) Search();
+}
+
+void VolumeSurvey::Search() {
+  const std::set<std::string> before =
+      std::exchange(missing_, named_.Missing());
+  const io::Instant now = context_.clock.Now();
+  if (!std::ranges::includes(before, missing_) || now >= forget_heard_at_) {
+    heard_.clear();
+    forget_heard_at_ = now + kAskAgainAfter;
+  }
+  calls_.Send(volumes::CallOf("", {}));
+  if (context_.state.unrecorded.searching)
+    next_search_ =
+        context_.clock.RunAfter(kSearchInterval, [this] { Search(); });
+}
+
+void VolumeSurvey::OnReport(const std::string& id,
+                            const volumes::Report& report) {
+  if (report.agents().empty()) return;
+  const volumes::Report::Agent& self = report.agents(0);
+  const auto agent =
+      std::make_shared<const Agent>(Agent{.id = id,
+                                          .hostname = self.hostname(),
+                                          .ip = self.ip(),
+                                          .port = self.port()});
+  named_.OnReport(agent, report);
+  if (context_.state.unrecorded.searching) OnResidents(*agent, report);
+  heard_.insert(id);
+  if (awaited_.erase(id) > 0) UpdateSearch();
+  if (const auto it = measurements_.find(id); it != measurements_.end()) {
+    Measurement& measurement = it->second;
+    measurement.busy_until =
+        report.measuring() ? measurement.due : io::Instant::min();
+    measurement.bytes.clear();
+    for (const auto& usage : report.usage())
+      measurement.bytes[usage.id()] = usage.bytes();
+  }
+}
+
+void VolumeSurvey::OnAgents(const volumes::Report& report) {
+  awaited_.clear();
+  for (const volumes::Report::Agent& agent : report.agents()) {
+    if (heard_.contains(agent.id())) continue;
+    awaited_[agent.id()] = agent.hostname();
+    calls_.Send(volumes::CallOf(agent.id(), {}));
+  }
+  // A master with a new registry learns of its agents only as they register.
+  if (!report.agents().empty()) UpdateSearch();
+}
+
+void VolumeSurvey::OnResidents(const Agent& agent,
+                               const volumes::Report& report) {
+  State& state = context_.state;
+  for (const std::string& id : report.residents()) {
+    if (!state.reservations.contains(id) &&
+        state.unrecorded.residents.emplace(id, agent.hostname).second)
+      context_.journal.SaveUnrecorded(id, agent.hostname);
+  }
+}
+
+void VolumeSurvey::UpdateSearch() {
+  std::vector<std::string>& shown = context_.state.unrecorded.awaited;
+  shown.clear();
+  for (const auto& [id, host] : awaited_) {
+    if (shown.size() == kMaxAwaitedShown) break;
+    shown.push_back(host.empty() ? id : host);
+  }
+  if (awaited_.empty()) EndSearch();
+}
+
+void VolumeSurvey::EndSearch() {
+  if (!std::exchange(context_.state.unrecorded.searching, false)) return;
+  LOG(INFO)
+      << "the search for volumes that the restored backup lacks has ended";
+  context_.journal.EndSearch();
+  next_search_.Cancel();
+  ReviveAll();
+}
+
+int VolumeSurvey::Disregard(const std::string& spec_id) {
+  const std::vector<std::string> ids = UnrecordedOf(context_.state, spec_id);
+  for (const std::string& id : ids) {
+    context_.state.unrecorded.residents.erase(id);
+    context_.journal.DeleteUnrecorded(id);
+  }
+  ReviveAll();
+  return static_cast<int>(ids.size());
+}
+
+void VolumeSurvey::ReviveAll() {
+  for (const auto& [id, workload] : context_.state.workloads) {
+    if (workload.queue) demand_.Revive(workload.queue->spec->role);
+  }
+}
+
+void VolumeSurvey::Measure(const std::string& agent_id) {
+  const io::Instant now = context_.clock.Now();
+  Measurement& measurement = measurements_[agent_id];
+  if (agent_id.empty() || now < measurement.due) return;
+  measurement.due = now + kUsageLifetime;
+  measurement.busy_until = now + kUsageAnswerTime;
+  volumes::Request request;
+  request.set_measure(true);
+  calls_.Send(volumes::CallOf(agent_id, request));
+}
+
+VolumeSurvey::Usage VolumeSurvey::UsageOf(const std::string& agent_id,
+                                          const std::string& id) const {
+  const auto it = measurements_.find(agent_id);
+  if (it == measurements_.end()) return {};
+  Usage usage{.measuring = context_.clock.Now() < it->second.busy_until};
+  if (it->second.bytes.contains(id)) usage.bytes = it->second.bytes.at(id);
+  return usage;
+}
+
+}  // namespace quorate::marathon
