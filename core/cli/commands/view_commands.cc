@@ -163,7 +163,8 @@ void ShowWorkload(Session& session) {
           ? RunLines(runs)
           : InstanceLines(
                 tasks,
-                workload.app().canary.value_or(client::Canary()).task_ids),
+                workload.app().canary.value_or(client::Canary()).task_ids,
+                workload.app().suspected_task_ids),
       lines);
   if (!workload.is_job() && !session.json()) {
     const std::vector<std::string> volumes =

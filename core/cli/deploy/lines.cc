@@ -1,5 +1,6 @@
 #include "core/cli/deploy/lines.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -93,10 +94,15 @@ std::vector<std::string> ChangeLines(const client::DryRun& dry_run) {
   }
   for (const client::Change& change : dry_run.changes) {
     const std::string kind = Printable(change.kind);
-    lines.push_back(absl::StrCat(
-        kind == "restart" ? "update" : kind, " ", Printable(change.id),
-        kind == "restart" ? " (replaces all instances)" : "",
-        kind == "scale" ? " (no restart)" : ""));
+    const bool updates =
+        kind == "restart" ||
+        std::ranges::any_of(change.fields, [](const auto& field) {
+          return !field.path.ends_with("/instances");
+        });
+    lines.push_back(
+        absl::StrCat(updates ? "update" : kind, " ", Printable(change.id),
+                     kind == "restart" ? " (replaces all instances)" : "",
+                     kind == "scale" ? " (no restart)" : ""));
     for (const client::FieldChange& field : change.fields) {
       lines.push_back(FieldChangeLine(field));
     }

@@ -26,6 +26,11 @@ std::string HealthText(const client::AppTask& task) {
                                                                         : "no";
 }
 
+std::string HealthText(const client::PodTask& task) {
+  if (task.conditions.empty()) return "";
+  return task.conditions.front().value == "true" ? "yes" : "no";
+}
+
 std::string RunText(const client::Run& run) {
   const std::string reason = Printable(run.reason);
   return absl::StrCat("the run of ", Printable(run.due), ": ",
@@ -123,8 +128,22 @@ std::vector<std::string> InstanceLines(const Value& answer) {
 
 std::vector<std::string> InstanceLines(
     const Value& answer, const std::vector<std::string>& canaries) {
+  return InstanceLines(answer, canaries, {});
+}
+
+std::vector<std::string> InstanceLines(
+    const Value& answer, const std::vector<std::string>& canaries,
+    const std::vector<std::string>& suspected) {
+  const auto is_suspected = [&](const auto& task) {
+    return std::ranges::count(suspected, task.id) > 0;
+  };
+  const auto health_of = [&](const auto& task) {
+    return is_suspected(task) || task.state == "TASK_UNREACHABLE"
+               ? "unknown"
+               : HealthText(task);
+  };
   const auto state_of = [&](const auto& task) {
-    return Printable(task.state) +
+    return (is_suspected(task) ? "host is silent" : Printable(task.state)) +
            (std::ranges::count(canaries, task.id) > 0 ? " (canary)" : "");
   };
   Table table(
@@ -132,7 +151,7 @@ std::vector<std::string> InstanceLines(
   for (const client::AppTask& task :
        client::As<client::AppTaskList>(answer).tasks) {
     table.Add({Printable(task.id), Printable(task.host),
-               absl::StrJoin(task.ports, ","), state_of(task), HealthText(task),
+               absl::StrJoin(task.ports, ","), state_of(task), health_of(task),
                Printable(task.started_at)});
   }
   for (const client::PodInstance& instance :
@@ -143,10 +162,7 @@ std::vector<std::string> InstanceLines(
         if (endpoint.host_port) ports.push_back(*endpoint.host_port);
       }
       table.Add({Printable(task.id), Printable(instance.host),
-                 absl::StrJoin(ports, ","), state_of(task),
-                 task.conditions.empty()                   ? ""
-                 : task.conditions.front().value == "true" ? "yes"
-                                                           : "no",
+                 absl::StrJoin(ports, ","), state_of(task), health_of(task),
                  Printable(task.since)});
     }
   }

@@ -28,6 +28,10 @@ std::vector<std::string> InstanceLines(const json::Value& answer);
 // Also marks the tasks whose ids are in `canaries`.
 std::vector<std::string> InstanceLines(
     const json::Value& answer, const std::vector<std::string>& canaries);
+// Also says that the state of the `suspected` tasks is not known.
+std::vector<std::string> InstanceLines(
+    const json::Value& answer, const std::vector<std::string>& canaries,
+    const std::vector<std::string>& suspected);
 
 // The released forms, which take JSON.
 [[deprecated]] inline std::vector<std::string> WhyJobLines(

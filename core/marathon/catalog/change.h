@@ -30,7 +30,7 @@ struct SpecChange {
   RunSpecPtr after;   // Null if it is removed.
 
   // True if running instances must be replaced. If this is false and both
-  // sides are present, the change only scales.
+  // sides are present, the change scales, or the instances adopt it.
   bool Restarts() const {
     return before && after &&
            before->last_config_change_at != after->last_config_change_at;

@@ -10,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
+#include "core/marathon/spec/replacement.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -201,8 +203,11 @@ void Draft::SetSpecVersions() {
         entry.before &&
         (restored_.contains(id)
              ? spec.last_config_change_at == entry.before->last_config_change_at
-             : !ConfigDiffers(spec, *entry.before));
-    if (same_config) {
+             : !NeedsNewInstances(*entry.before, spec));
+    if (same_config)
+      spec.last_config_change_at = entry.before->last_config_change_at;
+    if (same_config &&
+        !(IsComposeService(spec) && ConfigDiffers(spec, *entry.before))) {
       if (spec.instances == entry.before->instances) {
         entry.after = entry.before;
         continue;

@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/health/host_probe.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
@@ -29,7 +30,7 @@ const ReadinessCheckSpec* ReadinessCheckOf(const RunSpec& spec) {
 
 bool NeedsReadiness(const RunSpec& spec) {
   return ReadinessCheckOf(spec) != nullptr ||
-         spec.labels.contains(kMinUptimeLabel) ||
+         UpgradePolicyOf(spec).min_uptime_seconds ||
          ((!HasHealthChecks(spec) || HasImageCheck(spec)) &&
           FailurePolicyOf(spec).deploy_deadline);
 }
@@ -165,7 +166,7 @@ class HealthMonitor::Checks {
     result.ready = response.ok() && std::ranges::count(check.ready_statuses,
                                                        response->status) > 0;
     result.awaits_uptime =
-        result.ready && instance_.spec->labels.contains(kMinUptimeLabel);
+        result.ready && UpgradePolicyOf(*instance_.spec).min_uptime_seconds;
     StartUptimeAfterResult();
     readiness_.probe.reset();
     // A task that does not listen yet is asked again sooner.

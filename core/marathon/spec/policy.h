@@ -1,5 +1,4 @@
-// Quorate's extensions to a definition. They are labels, because strict
-// clients reject unknown fields.
+// The policies of a definition (service.h), with their defaults applied.
 
 #ifndef QUORATE_CORE_MARATHON_SPEC_POLICY_H_
 #define QUORATE_CORE_MARATHON_SPEC_POLICY_H_

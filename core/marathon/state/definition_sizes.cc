@@ -5,6 +5,7 @@
 
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/json/write.h"
+#include "core/marathon/spec/replacement.h"
 
 namespace quorate::marathon {
 namespace {
@@ -45,9 +46,9 @@ void DefinitionSizes::SetVersions(const std::string& id,
   Entry& entry = specs_[id];
   Entry old = std::exchange(entry, {});
   for (const auto& [version, spec] : versions) {
-    size_t& size = old.configurations[spec->last_config_change_at];
+    size_t& size = old.configurations[SettingsVersionOf(*spec)];
     if (size == 0) size = SizeOf(*spec);
-    entry.configurations[spec->last_config_change_at] = size;
+    entry.configurations[SettingsVersionOf(*spec)] = size;
     entry.largest = std::max(entry.largest, size);
     entry.all += size;
   }

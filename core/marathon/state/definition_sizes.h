@@ -35,7 +35,7 @@ class DefinitionSizes {
 
  private:
   struct Entry {
-    // By last_config_change_at. Scaling does not change the size.
+    // By SettingsVersionOf. Scaling does not change the size.
     std::map<Version, size_t> configurations;
     size_t largest = 0;
     size_t all = 0;

@@ -132,8 +132,9 @@ enum class Suspicion : uint8_t {
 };
 
 struct Instance {
-  std::string id;   // "shop_db.instance-<uuid>"
-  RunSpecPtr spec;  // The definition that it was launched with.
+  std::string id;  // "shop_db.instance-<uuid>"
+  // The definition that it was launched with, or a later one that it adopted.
+  RunSpecPtr spec;
   AgentPtr agent;
   io::WallTime staged_at;
   // One for an app. One for each container of a pod, in the same order.
@@ -174,6 +175,8 @@ struct Instance {
 
   // Counts from 1, and passes to its replacement. 0 unless `spec` IsIndexed.
   int index = 0;
+  // It ran before `spec` took effect. Not stored.
+  bool predates_spec = false;
 
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/marathon/spec/lost_hosts.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -25,7 +27,11 @@ bool IsSuspect(const Instance& instance) {
 }  // namespace
 
 int CountSuspects(const InstanceSet& instances) {
-  return static_cast<int>(InactiveWhere(instances, IsSuspect).size());
+  const auto takes_capacity = [](const Instance& instance) {
+    return IsSuspect(instance) &&
+           EarlyReplacementOf(*instance.spec) != EarlyReplacement::kAll;
+  };
+  return static_cast<int>(InactiveWhere(instances, takes_capacity).size());
 }
 
 bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id) {

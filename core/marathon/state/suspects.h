@@ -12,10 +12,10 @@
 namespace quorate::marathon {
 
 // The inactive instances that are only suspected. They probably still run, so
-// they count toward the maximum capacity.
+// they count toward the maximum capacity, unless their policy exempts them.
 int CountSuspects(const InstanceSet& instances);
 
-// True if one of those is on this agent, which is no place for its replacement.
+// True if any suspect is on this agent, which is no place for its replacement.
 bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id);
 
 // The expired instances that are no longer worth keeping: all of them if

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
@@ -148,22 +149,22 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
   Volume& out = *info->add_volumes();
   out.set_container_path(path);
   out.set_mode(read_only ? Volume::RO : Volume::RW);
-  if (volume.kind == VolumeSpec::Kind::kHost) {
-    out.set_host_path(volume.host_path);
+  const Mount mount = DecodeMount(volume);
+  const auto* named = mount.As<Mount::NamedVolume>();
+  if (const auto* host = mount.As<Mount::HostPath>()) {
+    out.set_host_path(host->path);
   } else if (volume.kind == VolumeSpec::Kind::kSecret) {
     out.set_mode(Volume::RO);
     out.mutable_source()->set_type(Volume::Source::SECRET);
     SetSecret(spec, volume.secret, out.mutable_source()->mutable_secret());
-  } else if (IsFiles(volume)) {
+  } else if (mount.is_files()) {
     SetFilesSource(spec, *volume.external, out.mutable_source());
-  } else if (IsNamed(volume)) {
-    const Labels& options = volume.external->options;
+  } else if (named != nullptr || mount.As<Mount::HostPin>()) {
     volumes::SetSource({.name = FullName(spec, *volume.external),
                         .lock = IsExclusive(volume) ? spec.id : "",
                         .wait = true,
                         .initialize = true,
-                        .nocopy = options.contains(volumes::kNoCopy) &&
-                                  options.at(volumes::kNoCopy) == "true"},
+                        .nocopy = named != nullptr && named->nocopy},
                        out.mutable_source());
   } else if (volume.external) {
     SetExternalSource(*volume.external, out.mutable_source());

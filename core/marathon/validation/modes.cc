@@ -1,13 +1,13 @@
 #include "core/marathon/validation/modes.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <set>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "core/marathon/spec/labels.h"
+#include "core/marathon/spec/lost_hosts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
@@ -15,22 +15,6 @@
 
 namespace quorate::marathon {
 namespace {
-
-// Also reports `name` in another case, and its likely `misspelling`.
-void ValidateChoice(const Scope& scope, const char* name,
-                    const char* misspelling,
-                    std::initializer_list<absl::string_view> choices) {
-  for (const auto& [key, value] : scope.spec().labels) {
-    if (!absl::EqualsIgnoreCase(key, name) && key != misspelling) continue;
-    const Scope label = scope["labels"][key];
-    if (!label.Check(key == name,
-                     absl::StrCat("is not a known label; use ", name)))
-      continue;
-    label.Check(
-        std::ranges::count(choices, value) > 0,
-        absl::StrCat("must be '", absl::StrJoin(choices, "' or '"), "'"));
-  }
-}
 
 // Reports the features that the value of one label rules out.
 class Exclusions {
@@ -115,12 +99,12 @@ bool NamesSlot(const RunSpec& spec) {
 
 void ValidateModes(const Scope& scope) {
   const RunSpec& spec = scope.spec();
-  ValidateChoice(scope, kModeLabel, "QUORATE_MODES",
-                 {kOnceMode, kEveryAgentMode});
-  ValidateChoice(scope, kRestartLabel, "QUORATE_RESTART_POLICY",
-                 {"always", "on-failure"});
-  ValidateChoice(scope, kIndexedLabel, "QUORATE_INDEX", {"true", "false"});
-  ValidateChoice(scope, kTemplatesLabel, "QUORATE_TEMPLATE", {"true", "false"});
+  scope["labels"][kLostHostLabel].Check(
+      LostHostPolicyOf(spec).on_suspicion !=
+              LostHostPolicy::OnSuspicion::kReplace ||
+          EarlyReplacementOf(spec) == EarlyReplacement::kAll,
+      "cannot be 'replace' with data, a mode, a single-instance label or an "
+      "unreachableStrategy that waits; remove it");
   std::set<std::string> unknown = StartOnlyDependencies(spec);
   for (const std::string& id : spec.dependencies) unknown.erase(id);
   scope["labels"][kAwaitStartLabel].Check(

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
@@ -242,11 +243,6 @@ void ValidateUnreachableStrategy(const Scope& scope) {
   scope["expungeAfterSeconds"].InRange(
       static_cast<double>(strategy.expunge_after_seconds),
       std::max(inactive, 0.0), kMaxUnreachableSeconds);
-}
-
-bool IsSingleInstance(const RunSpec& spec) {
-  const auto label = spec.labels.find(kSingleInstanceLabel);
-  return label != spec.labels.end() && label->second == "true";
 }
 
 }  // namespace quorate::marathon

@@ -51,8 +51,6 @@ void ValidateUnreachableStrategy(const Scope& scope);
 void ValidateApp(const App& app, const Scope& scope);
 void ValidatePod(const Pod& pod, const Scope& scope);
 
-bool IsSingleInstance(const RunSpec& spec);
-
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_VALIDATION_PARTS_H_

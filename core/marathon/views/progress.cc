@@ -50,8 +50,7 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
 std::string UnmountedVolumesOf(const Workload& workload) {
   const RunSpecPtr& spec = workload.active;
   if (!spec || RunsOnce(*spec)) return "";
-  const auto policy = spec->labels.find(kImageVolumesLabel);
-  if (policy != spec->labels.end() && policy->second == "discard") return "";
+  if (ImageVolumesOf(*spec) == ImageVolumes::kDiscard) return "";
   for (const auto& [id, instance] : workload.instances.all()) {
     if (instance.spec->last_config_change_at != spec->last_config_change_at)
       continue;
@@ -106,6 +105,22 @@ std::string LaunchMessage(const Instances& instances) {
   return absl::StrCat(reported->message, " (on ", oldest->agent->hostname, ")");
 }
 
+// An instance on a silent host is not known to run, or to be healthy.
+void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
+  TaskCounts counts;
+  std::vector<std::string> silent;
+  for (const Instance* instance : instances) {
+    if (instance->suspicion == Suspicion::kNone) {
+      counts.Add(*instance);
+      continue;
+    }
+    for (const Task& task : instance->tasks) silent.push_back(task.id);
+  }
+  out.Put("staged", counts.staged).Put("running", counts.running);
+  out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
+  out.PutIfSet("suspectedTaskIds", silent);
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
@@ -115,7 +130,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   const Warnings own = found == warnings.end() ? Warnings() : found->second;
   const RunSpecPtr spec = engine.state().catalog.FindSpec(workload.id);
   const Instances instances = InstancesOf(engine.state(), workload.id);
-  const TaskCounts counts = CountTasks(instances);
+
   out.Put("id", workload.id)
       .Put("status", StatusOf(workload, spec.get(), own, now));
   out.Put("instances", spec ? workload.Wanted(*spec) : 0);
@@ -125,8 +140,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
     const ResourceSpec resources = InstanceResources(*spec);
     out.Put("cpus", resources.cpus).Put("mem", resources.mem);
   }
-  out.Put("staged", counts.staged).Put("running", counts.running);
-  out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
+  PutKnownCounts(instances, out);
   // An agent that a deployment has skipped catches up when it is back.
   const bool catches_up = workload.agents && workload.HasCompleted() &&
                           workload.deployment_id.empty();

@@ -15,6 +15,7 @@
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/spec/names.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/views/tasks.h"
 
@@ -205,14 +206,17 @@ struct RoutedVersion {
 // all have the configuration of `app`.
 std::vector<RoutedVersion> RoutedVersions(const RunSpec& app,
                                           const Instances& instances) {
-  std::map<Version, RoutedVersion> configs;
+  const auto key = [](const RunSpec& spec) {
+    return std::pair(spec.last_config_change_at, SettingsVersionOf(spec));
+  };
+  std::map<std::pair<Version, Version>, RoutedVersion> configs;
   for (const Instance* instance : instances) {
     if (!IsInService(*instance)) continue;
-    RoutedVersion& config = configs[instance->spec->last_config_change_at];
+    RoutedVersion& config = configs[key(*instance->spec)];
     config.spec = instance->spec.get();
     config.instances.push_back(instance);
   }
-  configs[app.last_config_change_at].spec = &app;
+  configs[key(app)].spec = &app;
   std::vector<RoutedVersion> versions;
   if (configs.size() == 1) return versions;
   for (auto& entry : configs) {

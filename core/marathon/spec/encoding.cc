@@ -1,0 +1,342 @@
+#include "core/marathon/spec/encoding.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/labels.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/overlay/names.h"
+#include "core/volume_protocol/files/file_options.h"
+#include "core/volume_protocol/name.h"
+#include "glog/logging.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr char kBalancerGroupLabel[] = "HAPROXY_GROUP";
+
+// The names follow HAPROXY_n_. The load balancers know further ones.
+constexpr std::pair<const char*, std::optional<std::string> ServiceRoute::*>
+    kRouteTexts[] = {
+        {"VHOST", &ServiceRoute::hosts},
+        {"PATH", &ServiceRoute::paths},
+        {"HTTP_BACKEND_PROXYPASS_PATH", &ServiceRoute::stripped_prefix},
+        {"BACKEND_NETWORK_ALLOWED_ACL", &ServiceRoute::allowed_networks},
+        {"BIND_ADDR", &ServiceRoute::bind_address}};
+
+constexpr struct {
+  const char* name;
+  const char* value;
+  bool ServiceRoute::* field;
+} kRouteFlags[] = {
+    {"ENABLED", "false", &ServiceRoute::disabled},
+    {"PORT", "none", &ServiceRoute::only_by_host},
+    {"MODE", "tcp", &ServiceRoute::plain_tcp},
+    {"ACME", "true", &ServiceRoute::acme},
+    {"REDIRECT_TO_HTTPS", "true", &ServiceRoute::redirect_to_https},
+    {"USE_HSTS", "true", &ServiceRoute::hsts},
+    {"STICKY", "true", &ServiceRoute::sticky}};
+
+std::string RouteLabel(size_t index, const char* name) {
+  return absl::StrCat("HAPROXY_", index, "_", name);
+}
+
+std::string TextIn(const Labels& labels, absl::string_view name) {
+  if (labels.empty()) return "";
+  const auto label = labels.find(std::string(name));
+  return label == labels.end() ? "" : label->second;
+}
+
+std::optional<int> NumberIn(const RunSpec& spec, const char* name) {
+  const std::string text = TextIn(spec.labels, name);
+  return text.empty() ? std::nullopt : FindLabelRule(name)->Parse(text);
+}
+
+template <typename Choice>
+Choice ChoiceIn(const RunSpec& spec, const char* name) {
+  return static_cast<Choice>(NumberIn(spec, name).value_or(0));
+}
+
+ServiceRoute DecodeRoute(const Labels& labels, size_t index,
+                         const PortMapping& port) {
+  ServiceRoute route = {.port = port};
+  for (const auto& [name, field] : kRouteTexts) {
+    const auto label = labels.find(RouteLabel(index, name));
+    if (label != labels.end()) route.*field = label->second;
+  }
+  for (const auto& [name, value, field] : kRouteFlags)
+    route.*field = TextIn(labels, RouteLabel(index, name)) == value;
+  return route;
+}
+
+// A field with its default gets no label.
+Labels EncodeLabels(const Service& service) {
+  Labels labels;
+  const auto text = [&](const char* name, const std::string& value) {
+    if (!value.empty()) labels.emplace(name, value);
+  };
+  const auto number = [&](const char* name, std::optional<int> value) {
+    if (value) labels.emplace(name, absl::StrCat(*value));
+  };
+  const auto choice = [&](const char* name, auto value) {
+    if (const auto index = static_cast<size_t>(value); index > 0)
+      labels.emplace(name, FindLabelRule(name)->choices.at(index));
+  };
+  choice(kModeLabel, service.mode);
+  choice(kIndexedLabel, service.task.indexed);
+  choice(kTemplatesLabel, service.task.placeholders);
+  text(kAwaitStartLabel, absl::StrJoin(service.start_only_dependencies, ","));
+  text(kComposeServiceLabel, service.compose.service);
+  text(kComposeOriginLabel, service.compose.origin);
+  // The user's labels override those that follow.
+  labels.insert(service.labels.begin(), service.labels.end());
+  choice(kImageVolumesLabel, service.image_volumes);
+  choice(kDnsInstancesLabel, service.lists_unhealthy);
+  choice(kRestartLabel, service.restart.only_on_failure);
+  number(kMaxFailuresLabel, service.restart.max_failures);
+  choice(kDeployOnFailureLabel, service.upgrade.on_failure);
+  number(kDeployDeadlineLabel, service.upgrade.deadline_seconds);
+  number(kMinUptimeLabel, service.upgrade.min_uptime_seconds);
+  number(kDrainLabel, service.upgrade.drain_seconds);
+  number(kCanaryInstancesLabel, service.upgrade.canaries);
+  number(kCanaryPromoteLabel, service.upgrade.promote_after_seconds);
+  choice(kLostHostLabel, service.lost_host.on_suspicion);
+  text(kBalancerGroupLabel, service.balancer_group);
+  for (size_t i = 0; i < service.routes.size(); ++i) {
+    for (const auto& [name, field] : kRouteTexts) {
+      if (const auto& value = service.routes[i].*field)
+        labels.emplace(RouteLabel(i, name), *value);
+    }
+    for (const auto& [name, value, field] : kRouteFlags) {
+      if (service.routes[i].*field) labels.emplace(RouteLabel(i, name), value);
+    }
+  }
+  return labels;
+}
+
+Mount::FileAccess DecodeAccess(const Labels& options) {
+  Mount::FileAccess access = {.mode = TextIn(options, "mode")};
+  int64_t id = 0;
+  if (absl::SimpleAtoi(TextIn(options, "uid"), &id)) access.uid = id;
+  if (absl::SimpleAtoi(TextIn(options, "gid"), &id)) access.gid = id;
+  return access;
+}
+
+ExternalVolume EncodeFiles(const std::string& name,
+                           const Mount::FileAccess& access) {
+  ExternalVolume files = {name, volumes::kFilesProvider};
+  if (!access.mode.empty()) files.options["mode"] = access.mode;
+  if (access.uid) files.options["uid"] = absl::StrCat(*access.uid);
+  if (access.gid) files.options["gid"] = absl::StrCat(*access.gid);
+  return files;
+}
+
+VolumeSpec EncodeMount(const Mount& mount) {
+  if (const auto* other = mount.As<VolumeSpec>()) return *other;
+  VolumeSpec volume = {.container_path = mount.target,
+                       .read_only = mount.read_only};
+  if (const auto* host = mount.As<Mount::HostPath>()) {
+    volume.host_path = host->path;
+  } else if (const auto* named = mount.As<Mount::NamedVolume>()) {
+    volume.external = {.name = named->name,
+                       .provider = volumes::kProvider,
+                       .shared = named->shared};
+    if (named->nocopy) volume.external->options[volumes::kNoCopy] = "true";
+  } else if (const auto* pin = mount.As<Mount::HostPin>()) {
+    volume = {.container_path = kHostPinTarget, .read_only = true};
+    volume.external = {pin->name, volumes::kProvider};
+  } else if (const auto* upload = mount.As<Mount::Upload>()) {
+    CHECK(upload->kind == Mount::Upload::Kind::kDigest) << mount.target;
+    volume.external = EncodeFiles(upload->value, upload->access);
+  } else if (const auto* file = mount.As<Mount::SecretFile>()) {
+    volume.external =
+        EncodeFiles(volumes::kSecretFilePrefix + file->secret, file->access);
+  }
+  if (volume.external) volume.kind = VolumeSpec::Kind::kExternal;
+  return volume;
+}
+
+// Copies the fields that a RunSpec and a TaskTemplate both have.
+template <typename From, typename To>
+void CopyTaskFields(const From& from, To& to) {
+  to.role = from.role;
+  to.user = from.user;
+  to.env = from.env;
+  to.secrets = from.secrets;
+  to.networks = from.networks;
+  to.constraints = from.constraints;
+  to.accepted_resource_roles = from.accepted_resource_roles;
+  to.executor_resources = from.executor_resources;
+}
+
+}  // namespace
+
+ServiceMode ServiceModeOf(const RunSpec& spec) {
+  return ChoiceIn<ServiceMode>(spec, kModeLabel);
+}
+
+RestartPolicy RestartPolicyOf(const RunSpec& spec) {
+  return {.only_on_failure = ChoiceIn<bool>(spec, kRestartLabel),
+          .max_failures = NumberIn(spec, kMaxFailuresLabel),
+          .backoff = spec.backoff};
+}
+
+UpgradePolicy UpgradePolicyOf(const RunSpec& spec) {
+  return {.capacity = spec.upgrade,
+          .kill_selection = spec.kill_selection,
+          .on_failure =
+              ChoiceIn<UpgradePolicy::OnFailure>(spec, kDeployOnFailureLabel),
+          .deadline_seconds = NumberIn(spec, kDeployDeadlineLabel),
+          .min_uptime_seconds = NumberIn(spec, kMinUptimeLabel),
+          .drain_seconds = NumberIn(spec, kDrainLabel),
+          .canaries = NumberIn(spec, kCanaryInstancesLabel),
+          .promote_after_seconds = NumberIn(spec, kCanaryPromoteLabel)};
+}
+
+LostHostPolicy LostHostPolicyOf(const RunSpec& spec) {
+  return {ChoiceIn<LostHostPolicy::OnSuspicion>(spec, kLostHostLabel),
+          spec.unreachable};
+}
+
+ImageVolumes ImageVolumesOf(const RunSpec& spec) {
+  return ChoiceIn<ImageVolumes>(spec, kImageVolumesLabel);
+}
+
+ComposeSource ComposeSourceOf(const RunSpec& spec) {
+  return {TextIn(spec.labels, kComposeServiceLabel),
+          TextIn(spec.labels, kComposeOriginLabel)};
+}
+
+std::vector<std::string> StartOnlyDependenciesOf(const RunSpec& spec) {
+  return absl::StrSplit(TextIn(spec.labels, kAwaitStartLabel),
+                        absl::ByAnyChar(", "), absl::SkipEmpty());
+}
+
+bool IsComposeService(const RunSpec& spec) {
+  return spec.app() && !TextIn(spec.labels, kComposeServiceLabel).empty();
+}
+
+bool IsIndexed(const RunSpec& spec) {
+  return ChoiceIn<bool>(spec, kIndexedLabel);
+}
+
+bool UsesTemplates(const RunSpec& spec) {
+  return ChoiceIn<bool>(spec, kTemplatesLabel);
+}
+
+bool ListsAllRunning(const RunSpec& spec) {
+  return ChoiceIn<bool>(spec, kDnsInstancesLabel);
+}
+
+bool IsSingleInstance(const RunSpec& spec) {
+  return TextIn(spec.labels, kSingleInstanceLabel) == "true";
+}
+
+bool UsesBalancers(const RunSpec& spec) {
+  const auto label = spec.labels.lower_bound("HAPROXY_");
+  return label != spec.labels.end() && label->first.starts_with("HAPROXY_");
+}
+
+std::string AliasesOn(const NetworkSpec& network) {
+  return TextIn(network.labels, overlay::kAliasesLabel);
+}
+
+Mount DecodeMount(const VolumeSpec& volume) {
+  const auto from = [&](auto source) {
+    return Mount{volume.container_path, volume.read_only, std::move(source)};
+  };
+  if (volume.kind == VolumeSpec::Kind::kHost)
+    return from(Mount::HostPath{volume.host_path});
+  if (!IsFiles(volume) && !IsNamed(volume)) return from(volume);
+  const ExternalVolume& external = *volume.external;
+  if (IsFiles(volume)) {
+    const Mount::FileAccess access = DecodeAccess(external.options);
+    if (const auto secret = SecretOf(external))
+      return from(Mount::SecretFile{*secret, access});
+    return from(Mount::Upload{.value = external.name, .access = access});
+  }
+  if (volume.container_path == kHostPinTarget && volume.read_only)
+    return from(Mount::HostPin{external.name});
+  return from(Mount::NamedVolume{
+      .name = external.name,
+      .shared = external.shared,
+      .nocopy = TextIn(external.options, volumes::kNoCopy) == "true"});
+}
+
+std::vector<Mount> MountsOf(const RunSpec& spec) {
+  std::vector<Mount> mounts(VolumesOf(spec).size());
+  std::ranges::transform(VolumesOf(spec), mounts.begin(), DecodeMount);
+  return mounts;
+}
+
+Service DecodeService(const RunSpec& spec) {
+  Service service = {.id = spec.id,
+                     .instances = spec.instances,
+                     .mode = ServiceModeOf(spec),
+                     .task = {std::get<App>(spec.body)},
+                     .mounts = MountsOf(spec),
+                     .image_volumes = ImageVolumesOf(spec),
+                     .balancer_group = TextIn(spec.labels, kBalancerGroupLabel),
+                     .lists_unhealthy = ListsAllRunning(spec),
+                     .restart = RestartPolicyOf(spec),
+                     .upgrade = UpgradePolicyOf(spec),
+                     .lost_host = LostHostPolicyOf(spec),
+                     .dependencies = spec.dependencies,
+                     .start_only_dependencies = StartOnlyDependenciesOf(spec),
+                     .compose = ComposeSourceOf(spec)};
+  TaskTemplate& task = service.task;
+  CopyTaskFields(spec, task);
+  task.indexed = IsIndexed(spec);
+  task.placeholders = UsesTemplates(spec);
+  for (NetworkSpec& network : task.networks) {
+    if (!overlay::IsClusterNetwork(network.name)) continue;
+    if (const auto label = network.labels.extract(overlay::kAliasesLabel))
+      service.aliases.emplace(network.name,
+                              absl::StrSplit(label.mapped(), ','));
+  }
+  if (task.container) {
+    task.container->volumes.clear();
+    for (const PortMapping& port :
+         std::exchange(task.container->port_mappings, {}))
+      service.routes.push_back(
+          DecodeRoute(spec.labels, service.routes.size(), port));
+  }
+  std::ranges::set_difference(
+      spec.labels, EncodeLabels(service),
+      std::inserter(service.labels, service.labels.end()));
+  return service;
+}
+
+RunSpec EncodeService(const Service& service) {
+  App app = static_cast<const App&>(service.task);
+  for (const Mount& mount : service.mounts)
+    app.container.value().volumes.push_back(EncodeMount(mount));
+  for (const ServiceRoute& route : service.routes)
+    app.container.value().port_mappings.push_back(route.port);
+  RunSpec spec = {.id = service.id,
+                  .instances = service.instances,
+                  .labels = EncodeLabels(service),
+                  .dependencies = service.dependencies,
+                  .upgrade = service.upgrade.capacity,
+                  .backoff = service.restart.backoff,
+                  .unreachable = service.lost_host.unreachable,
+                  .kill_selection = service.upgrade.kill_selection,
+                  .body = std::move(app)};
+  std::ranges::sort(spec.dependencies);
+  CopyTaskFields(service.task, spec);
+  for (NetworkSpec& network : spec.networks) {
+    const auto names = service.aliases.find(network.name);
+    if (names != service.aliases.end() && !names->second.empty())
+      network.labels[overlay::kAliasesLabel] =
+          absl::StrJoin(names->second, ",");
+  }
+  return spec;
+}
+
+}  // namespace quorate::marathon
