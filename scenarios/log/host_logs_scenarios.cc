@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "core/cli/hosts/replica_change.h"
+#include "core/log/hosts/replica_change.h"
 #include "core/wire/port.h"
 #include "scenarios/scenario.h"
 #include "sim/log_cluster.h"
@@ -19,7 +19,7 @@
 namespace quorate::scenarios {
 namespace {
 
-using Goal = cli::ReplicaChange::Goal;
+using Goal = log_tool::ReplicaChange::Goal;
 
 constexpr std::array<uint16_t, 3> kHostLogPorts = {4400, 8080, 5050};
 
@@ -74,7 +74,7 @@ class WritingReplica final : public sim::Program,
 
 // The part of `mesos join` and `mesos leave` that changes the logs.
 struct HostCommand final : sim::Program {
-  std::optional<cli::HostLogsChange> change;
+  std::optional<log_tool::HostLogsChange> change;
   std::optional<absl::Status> result;
 };
 
@@ -143,13 +143,13 @@ class MasterHosts {
   sim::Process& Begin(Goal goal, int i) {
     return console_.Start("mesos", [=, this](io::Environment& environment) {
       auto command = std::make_unique<HostCommand>();
-      std::vector<cli::HostLog> logs;
+      std::vector<log_tool::HostLog> logs;
       for (const uint16_t port : kHostLogPorts) {
         logs.push_back({.name = absl::StrCat("log ", port), .port = port});
       }
       command->change.emplace(
           environment, logs,
-          cli::ReplicaChange::Options{goal, host(i).ip(), Addresses()},
+          log_tool::ReplicaChange::Options{goal, host(i).ip(), Addresses()},
           [&result = command->result](auto status) { result = status; });
       return command;
     });

@@ -14,7 +14,7 @@ namespace quorate::sim {
 namespace {
 
 using hosts::Role;
-using Goal = cli::ReplicaChange::Goal;
+using Goal = log_tool::ReplicaChange::Goal;
 
 constexpr io::Duration kCommandBound = std::chrono::minutes(15);
 constexpr io::Duration kHealthBound = std::chrono::minutes(5);
@@ -211,13 +211,13 @@ JoinedHost& JoinedCluster::Add(Role role) {
 }
 
 void JoinedCluster::ChangeLog(Goal goal, const JoinedHost& host) {
-  cli::ReplicaChange::Options options{.goal = goal, .ip = host.ip()};
+  log_tool::ReplicaChange::Options options{.goal = goal, .ip = host.ip()};
   for (JoinedHost* master : Masters())
     options.master_ips.push_back(master->ip());
   Repeat("the log changes for " + host.name(), [&] {
     return console_.Run([&](Process& process, const JoinedHost::Done& done) {
-      return std::make_shared<cli::ReplicaChange>(
-          process, cli::HostLog{"the masters' log", hosts::kMasterPort},
+      return std::make_shared<log_tool::ReplicaChange>(
+          process, log_tool::HostLog{"the masters' log", hosts::kMasterPort},
           options, done);
     });
   });

@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/hosts/replica_change.h"
 #include "core/http/message.h"
+#include "core/log/hosts/replica_change.h"
 #include "sim/hosts/joined_host.h"
 #include "sim/network/network.h"
 
@@ -71,7 +71,7 @@ class JoinedCluster {
   void Repeat(const std::string& what,
               const std::function<absl::Status()>& attempt);
   absl::StatusOr<std::string> AskBody(const http::Request& request);
-  void ChangeLog(cli::ReplicaChange::Goal goal, const JoinedHost& host);
+  void ChangeLog(log_tool::ReplicaChange::Goal goal, const JoinedHost& host);
   absl::Status CheckListsAreCurrent(const JoinedHost& except);
   std::string Unhealthy();
   void Recover();

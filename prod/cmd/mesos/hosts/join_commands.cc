@@ -362,7 +362,7 @@ void JoinCluster(Session& session) {
     session.Progress("joining the logs of the masters, Marathon and Chronos");
     RequireStep(session,
                 OwnCluster(session, joined.masters)
-                    .ChangeLogs(cli::ReplicaChange::Goal::kAdd, plan.ip));
+                    .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
   }
   ShowJoined(session, identity.enrollment.name, plan);
 }

@@ -22,7 +22,7 @@
 namespace quorate::prod {
 namespace {
 
-using Goal = cli::ReplicaChange::Goal;
+using Goal = log_tool::ReplicaChange::Goal;
 using client::JoinedHost;
 
 constexpr char kLeaveUsage[] = R"(usage: mesos leave [flags] [HOST]

@@ -47,10 +47,10 @@ OwnCluster::OwnCluster(Session& session, std::vector<io::Endpoint> masters)
                session.timeout(),
                session.Check(ClientAuthorization(KeyPath(kAdminLoginFile)))}) {}
 
-absl::Status OwnCluster::ChangeLogs(cli::ReplicaChange::Goal goal,
+absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
                                     const std::string& ip) {
   std::list<auth::Security> credentials;
-  std::vector<cli::HostLog> logs;
+  std::vector<log_tool::HostLog> logs;
   for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
     if (service.log.empty()) continue;
     const std::string path = KeyPath(service.keys + "/replica_credential.json");
@@ -64,8 +64,8 @@ absl::Status OwnCluster::ChangeLogs(cli::ReplicaChange::Goal goal,
     RETURN_IF_ERROR(security.Start());
     logs.push_back({service.log, service.port, security.links()});
   }
-  cli::ReplicaChange::Options options{.goal = goal, .ip = ip};
-  if (goal == cli::ReplicaChange::Goal::kCheckRemoval) {
+  log_tool::ReplicaChange::Options options{.goal = goal, .ip = ip};
+  if (goal == log_tool::ReplicaChange::Goal::kCheckRemoval) {
     options.timeout = kCheckTimeout;
   }
   for (const io::Endpoint& master : masters_) {
@@ -73,7 +73,7 @@ absl::Status OwnCluster::ChangeLogs(cli::ReplicaChange::Goal goal,
     auto& ips = options.master_ips;
     ips.insert(master.ip == ip ? ips.end() : ips.begin(), master.ip);
   }
-  std::optional<cli::HostLogsChange> change;
+  std::optional<log_tool::HostLogsChange> change;
   return session_.Await<absl::Status>(
       [&](auto done) { change.emplace(environment_, logs, options, done); });
 }

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cli/hosts/replica_change.h"
+#include "core/log/hosts/replica_change.h"
 #include "prod/cmd/mesos/session.h"
 #include "prod/environment.h"
 
@@ -23,7 +23,8 @@ class OwnCluster {
   OwnCluster(Session& session, std::vector<io::Endpoint> masters);
 
   // Changes the replicas of the host `ip` in all three logs.
-  absl::Status ChangeLogs(cli::ReplicaChange::Goal goal, const std::string& ip);
+  absl::Status ChangeLogs(log_tool::ReplicaChange::Goal goal,
+                          const std::string& ip);
   // Asks the leader as the administrator, also through a failover.
   absl::StatusOr<std::string> Ask(const http::Request& request);
 

@@ -3,8 +3,8 @@
 // Every step follows from what the log's leader reports, so a change that was
 // interrupted, or has succeeded, can be started again.
 
-#ifndef QUORATE_CORE_CLI_HOSTS_REPLICA_CHANGE_H_
-#define QUORATE_CORE_CLI_HOSTS_REPLICA_CHANGE_H_
+#ifndef QUORATE_CORE_LOG_HOSTS_REPLICA_CHANGE_H_
+#define QUORATE_CORE_LOG_HOSTS_REPLICA_CHANGE_H_
 
 #include <functional>
 #include <memory>
@@ -16,7 +16,7 @@
 #include "core/log/tool/client.h"
 #include "io/environment.h"
 
-namespace quorate::cli {
+namespace quorate::log_tool {
 
 // One of the logs of which every master host has a replica.
 struct HostLog {
@@ -76,7 +76,7 @@ class ReplicaChange {
   std::optional<io::Instant> refused_since_;
   std::string obstacle_ = "no replica has answered";
   io::Endpoint server_;
-  std::unique_ptr<log_tool::Client> client_;  // It talks to server_.
+  std::unique_ptr<Client> client_;  // It talks to server_.
   io::Timer step_;
   io::Timer deadline_;
 };
@@ -104,6 +104,6 @@ class HostLogsChange {
   size_t next_removal_ = 0;
 };
 
-}  // namespace quorate::cli
+}  // namespace quorate::log_tool
 
-#endif  // QUORATE_CORE_CLI_HOSTS_REPLICA_CHANGE_H_
+#endif  // QUORATE_CORE_LOG_HOSTS_REPLICA_CHANGE_H_

@@ -1,4 +1,4 @@
-#include "core/cli/hosts/replica_change.h"
+#include "core/log/hosts/replica_change.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +8,7 @@
 #include "core/base/mutation.h"
 #include "core/log/paxos/types.h"
 
-namespace quorate::cli {
+namespace quorate::log_tool {
 namespace {
 
 constexpr io::Duration kPollInterval = std::chrono::milliseconds(100);
@@ -108,12 +108,11 @@ void ReplicaChange::Ask(const io::Endpoint& server, log::AdminRequest request,
   }
   if (client_ == nullptr || server != server_) {
     server_ = server;
-    client_ = std::make_unique<log_tool::Client>(
-        environment_,
-        log_tool::Client::Options{.servers = std::move(servers),
-                                  .timeout = kStatusTimeout,
-                                  .long_timeout = kChangeTimeout,
-                                  .authenticator = log_.authenticator});
+    client_ = std::make_unique<Client>(
+        environment_, Client::Options{.servers = std::move(servers),
+                                      .timeout = kStatusTimeout,
+                                      .long_timeout = kChangeTimeout,
+                                      .authenticator = log_.authenticator});
   }
   client_->Ask(std::move(request), [this, handler](const auto& reply) {
     // The client must not be destroyed inside its callback.
@@ -253,4 +252,4 @@ void HostLogsChange::OnLogDone(absl::Status status) {
   std::exchange(done_, nullptr)(std::move(status));
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::log_tool
