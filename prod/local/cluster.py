@@ -78,6 +78,8 @@ class Layout:
     dns_port: int = 53 if os.geteuid() == 0 else 8053
     # As --forwarders of marathon-dns; empty for this machine's name servers.
     dns_forwarders: str = ""
+    # Moves the agents' ports away from that of an installed agent.
+    agent_port_offset: int = 0
 
     @property
     def quorum(self):
@@ -95,7 +97,7 @@ class Layout:
         return self.base_port + 2 * index
 
     def agent_port(self, index):
-        return self.base_port + 2 * index + 1
+        return self.base_port + self.agent_port_offset + 2 * index + 1
 
 
 def say(text):
@@ -539,7 +541,7 @@ def _print_how_to_try(cluster, leader):
 # What the command line can choose; kept beside the data between runs.
 _CHOICES = ("masters", "agents", "zookeeper", "base_port", "zk_port",
             "marathon_port", "chronos_port", "haproxy_port", "secure",
-            "dns_port", "dns_forwarders")
+            "dns_port", "dns_forwarders", "agent_port_offset")
 
 
 def _layout_file(folder):
@@ -574,8 +576,12 @@ def chosen_layout(options):
     changes = {
         name: getattr(options, name)
         for name in _CHOICES
-        if getattr(options, name) is not None
+        if getattr(options, name, None) is not None
     }
+    # An agent's port is part of its identity, so only a new one can move.
+    if (not saved and "base_port" not in changes
+            and not port_is_free(Layout().agent_port(0))):
+        changes["agent_port_offset"] = 100
     chosen = dataclasses.replace(saved or Layout(), **changes)
     if chosen.masters < 1 or chosen.agents < 1:
         raise ClusterError("--masters and --agents must each be at least 1")

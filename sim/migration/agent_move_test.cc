@@ -388,6 +388,18 @@ TEST_F(AgentMoveTest, AReturnNeverHandsDataToAClusterThatWouldDestroyIt) {
       files_->Find(Work("/volumes/roles/db/" + VolumeIdOf(0)), true).ok());
 }
 
+TEST_F(AgentMoveTest, InstalledAgentsOfOtherDirectoriesAreNoObstacle) {
+  Write("/proc/6/comm", "mesos-agent\n");
+  Write("/proc/6/cmdline",
+        std::string("mesos-agent") + '\0' + "--config_dir=-/etc/mesos-agent");
+  Write("/proc/7/comm", "mesos-slave\n");
+  Write("/proc/7/cmdline", "mesos-slave");
+  Write("/proc/7/environ", "MESOS_WORK_DIR=" + Work("/"));
+  ExpectRefusal(true, "an agent still runs as process 7");
+  Write("/proc/7/environ", "MESOS_WORK_DIR=/mnt");
+  EXPECT_TRUE(Move(true).ok());
+}
+
 TEST_F(AgentMoveTest, APrecheckFindsRefusalsWhileTheAgentRuns) {
   Write("/proc/7/comm", "mesos-slave\n");
   Write("/proc/7/cmdline", "mesos-slave");

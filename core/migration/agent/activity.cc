@@ -1,6 +1,7 @@
 #include "core/migration/agent/activity.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "absl/status/statusor.h"
@@ -56,6 +57,15 @@ bool IsInAny(const std::string& path,
   });
 }
 
+// Finds a flag or a variable among `words`, which NUL bytes separate.
+std::optional<std::string> ValueOf(absl::string_view words,
+                                   absl::string_view prefix) {
+  for (absl::string_view word : absl::StrSplit(words, '\0')) {
+    if (absl::ConsumePrefix(&word, prefix)) return std::string(word);
+  }
+  return std::nullopt;
+}
+
 // A process may end at any time, so what cannot be read of it counts as empty.
 class ProcessScan {
  public:
@@ -78,13 +88,14 @@ class ProcessScan {
       return false;
     }
     const std::string command = Read(process + "/cmdline");
-    for (absl::string_view word : absl::StrSplit(command, '\0')) {
-      if (!absl::ConsumePrefix(&word, "--work_dir=")) continue;
-      const std::string base =
-          absl::StartsWith(word, "/") ? "" : process + "/cwd/";
-      return disk_.RealPath(absl::StrCat(base, word)).value_or("") == work_dir_;
-    }
-    return !command.empty();  // A zombie has no command line.
+    // A zombie has no command line. Only Quorate's agent has --config_dir, and
+    // that agent holds a lock.
+    if (command.empty() || ValueOf(command, "--config_dir=")) return false;
+    auto named = ValueOf(command, "--work_dir=");
+    if (!named) named = ValueOf(Read(process + "/environ"), "MESOS_WORK_DIR=");
+    if (!named || named->starts_with("file://")) return true;
+    const std::string base = named->starts_with('/') ? "" : process + "/cwd/";
+    return disk_.RealPath(base + *named).value_or("") == work_dir_;
   }
 
   bool Uses(const std::string& process,

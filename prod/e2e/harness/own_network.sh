@@ -3,11 +3,24 @@
 # interface, so that tests can use the same ports at the same time. Where the
 # system permits no namespace, the commands take turns instead.
 #
+# The command does not see the settings of an installed Quorate or Mesos, from
+# which `mesos` would take its servers and its login.
+#
 # usage: own_network.sh COMMAND [ARGUMENT...]
 #        own_network.sh --probe     succeeds if namespaces are permitted
 set -euo pipefail
 
+shopt -s nullglob
+installed=(/etc/{,default/}{mesos,marathon,chronos}*)
+
 if [ "$1" = --inside ]; then
+  for path in "${installed[@]}"; do
+    if [ -d "$path" ]; then
+      mount -n -t tmpfs -o mode=755 none "$path"
+    elif [ -f "$path" ]; then
+      mount -n --bind /dev/null "$path"
+    fi
+  done
   ip link set lo up
   # Programs listen on the address of the host's name by default.
   for address in $2; do ip address add "$address/32" dev lo; done
@@ -17,6 +30,7 @@ if [ "$1" = --inside ]; then
 fi
 
 unshare=(unshare --net)
+[ ${#installed[@]} = 0 ] || unshare+=(--mount)
 [ "$(id -u)" = 0 ] || unshare+=(--map-current-user --keep-caps)
 if reason=$("${unshare[@]}" ip link set lo up 2>&1); then
   [ "$1" != --probe ] || exit 0

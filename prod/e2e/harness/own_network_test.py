@@ -24,3 +24,15 @@ class OwnNetworkTest(unittest.TestCase):
     def test_the_exit_status_is_the_commands(self):
         done = subprocess.run([SCRIPT, "sh", "-c", "exit 7"])
         self.assertEqual(done.returncode, 7)
+
+    def test_the_settings_of_an_installed_agent_are_hidden(self):
+        private = ["unshare", "--mount", "sh", "-ec"]
+        if subprocess.run([*private, "true"]).returncode:
+            self.skipTest("a private /etc/default needs root")
+        output = subprocess.check_output([*private, f"""
+            mount -n -t tmpfs none /etc/default
+            mkdir /etc/default/mesos.d
+            echo kept | tee /etc/default/mesos > /etc/default/mesos.d/master
+            {SCRIPT} sh -ec 'cat /etc/default/mesos; ls /etc/default/mesos.d'
+            cat /etc/default/mesos"""])
+        self.assertEqual(output, b"kept\n")

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 import tempfile
@@ -10,6 +11,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.packages import tutorial
+from prod.local import cluster as local
 from prod.local import http_client
 
 
@@ -51,6 +53,22 @@ class UpTest(unittest.TestCase):
         self.cluster("down")
         for listing in (["ip", "link"], ["/usr/sbin/nft", "list", "tables"]):
             self.assertNotIn(b"quorate", subprocess.check_output(listing))
+
+    def test_the_readmes_service_runs_beside_an_installed_agent(self):
+        if not all(map(local.port_is_free, (5050, 5051, 8080))):
+            self.skipTest("the default ports need a network namespace")
+        self.directory = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(socket.create_server((HOST, 5051)))
+        self.addCleanup(self.cluster, "down", "--wipe")
+        self.cluster("up", "--dns-forwarders=none")
+        post, read = re.search(
+            r"read its output:\n\n(.*\n.*\n)((?:    .*\n)+)",
+            (RUNFILES / "README.md").read_text()).groups()
+        subprocess.run(["bash", "-ec", post], check=True)
+        await_true("the output shows", lambda: subprocess.run(
+            ["bash", "-ec", read], cwd=self.directory, text=True,
+            stdout=subprocess.PIPE).stdout.endswith("\nhello\n"))
 
     def test_secure_cluster(self):
         self.directory = pathlib.Path(
