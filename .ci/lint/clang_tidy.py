@@ -22,11 +22,14 @@ import sys
 import tempfile
 import time
 
+import library_versions
+
 # Unlike older ones, it does not search the headers of the system.
 TOOL = "clang-tidy-22"
 COMPILER = "clang++-22"
 CLEAN = pathlib.Path.home() / ".cache/quorate/clang-tidy"
-# Written by ./dev: a line with a hash of the package versions.
+# Written by ./dev: its first line is a hash of the versions of the compiler and
+# the common libraries. Those of other libraries are in their users' flags.
 PACKAGES = pathlib.Path(".bazelrc.local")
 CONFIG = pathlib.Path(".clang-tidy")
 
@@ -105,7 +108,7 @@ class Sources:
         self._generated = pathlib.Path(generated)
         self._includes = {}
         self._base = hashlib.sha256(
-            CONFIG.read_bytes() + PACKAGES.read_bytes() +
+            CONFIG.read_bytes() + PACKAGES.read_bytes().partition(b"\n")[0] +
             pathlib.Path(__file__).read_bytes() +
             tool_version.encode()).digest()
 
@@ -210,6 +213,10 @@ def run(flags, read_sources):
     print("clang-tidy: %d units, %d of them to check" %
           (len(marks), len(names)), flush=True)
     bad = 0
+    for name in flags:
+        for line in library_versions.check(sources.closure(name), flags[name]):
+            print("%s: %s" % (name, line))
+            bad += 1
     with tempfile.TemporaryDirectory() as folder, \
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         todo = with_precompiled_headers({name: flags[name] for name in names},

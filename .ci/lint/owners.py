@@ -1,0 +1,49 @@
+"""Lets only the owner of a part of Marathon's state assign to it.
+
+The members are public, so the compiler cannot check this. A struct of the state
+names its owner in a comment such as "Owned by engine/volumes".
+"""
+
+import functools
+import pathlib
+import re
+from collections.abc import Iterator
+
+_ENGINE = "core/marathon/engine/"
+_STATE = pathlib.Path("core/marathon/state")
+_OWNED_STRUCT = re.compile(
+    r"^// Owned by engine/(\w+)[^{]*^struct \w+ \{$(.*?)^\};", re.M | re.S)
+_MEMBER = re.compile(r"^  \w[^(=;\n]* (\w+)(?: = [^;]*)?;", re.M)
+# The engine's names for a Workload or a State.
+_OBJECT = (r"(?:\b(?:workload|state)_?(?:\(\))?|Workload(?:For|Of)?\([^;()]*\))"
+           r"(?:\.|->)")
+_PATH = r"(?P<member>\w+)(?:(?:\.|->)\w+|\[[^];]*\]|\.at\([^;()]*\))*"
+_CHANGES = tuple(re.compile(pattern) for pattern in (
+    _OBJECT + _PATH + r"\s*(?:[-+|&]?=(?!=)|\+\+|--)",
+    _OBJECT + _PATH + r"(?:\.|->)(?:clear|reset|erase|extract|insert\w*"
+    r"|\w*emplace\w*|push_back|pop_\w+)\(",
+    r"(?:\+\+|--|std::exchange\()[\w.]*" + _OBJECT + _PATH,
+    # A reference that is not const.
+    r"(?m)^ +(?!const )[\w:<>]+& \w+ =\s+[\w.]*" + _OBJECT + _PATH,
+))
+
+
+@functools.cache
+def _owners() -> dict[str, str]:
+    return {member: owner
+            for header in sorted(_STATE.glob("*.h"))
+            for owner, body in _OWNED_STRUCT.findall(header.read_text("utf-8"))
+            for member in _MEMBER.findall(body)}
+
+
+def check_owners(path: str, text: str) -> Iterator[tuple[int, str, str]]:
+    """Yields the line, the rule and a message for each foreign change."""
+    if not path.startswith(_ENGINE) or path.endswith("_test.cc"):
+        return
+    for pattern in _CHANGES:
+        for match in pattern.finditer(text):
+            owner = _owners().get(match["member"])
+            if owner and not path.startswith(f"{_ENGINE}{owner}/"):
+                yield text.count("\n", 0, match.start()) + 1, "state-owner", (
+                    f"only engine/{owner} changes `{match['member']}`: "
+                    "call a function of that directory")
