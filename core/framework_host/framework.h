@@ -20,6 +20,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/http/server.h"
@@ -77,6 +78,10 @@ class Leader {
   // Says what this leader cannot reach, such as the master; empty if all is
   // well. If that lasts, the host lets another instance lead.
   virtual std::string Isolation() const { return ""; }
+
+  // Returns an error if the leader's state contradicts itself. The simulator
+  // calls this after each event, so it must be cheap on average.
+  virtual absl::Status CheckInvariants() { return absl::OkStatus(); }
 };
 
 // The part of a framework that lives as long as the process.

@@ -87,6 +87,9 @@ class MarathonLeader final : public framework_host::Leader {
   }
 
   std::string Isolation() const override { return engine_->Isolation(); }
+  absl::Status CheckInvariants() override {
+    return engine_->SampleInvariants();
+  }
 
   Engine& engine() { return *engine_; }
   const Api& api() const { return api_; }

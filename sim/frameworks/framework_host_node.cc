@@ -64,6 +64,10 @@ uint64_t FrameworkHostNode::epoch() {
 
 void FrameworkHostNode::Check() {
   if (on_check) on_check();
+  if (leader() == nullptr) return;
+  if (const absl::Status status = leader()->CheckInvariants(); !status.ok())
+    world().Fail(
+        absl::StrCat(name(), " breaks an invariant: ", status.message()));
 }
 
 std::string FrameworkHostNode::Unsettled() {

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "core/marathon/engine/invariants.h"
 #include "core/marathon/engine/options.h"
 #include "core/marathon/state/event.h"
 #include "core/marathon/state/state.h"

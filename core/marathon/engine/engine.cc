@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agents/agent_addresses.h"
-#include "core/marathon/engine/agents/agent_coverage.h"
 #include "core/marathon/engine/agents/agent_watch.h"
 #include "core/marathon/engine/agents/maintenance.h"
 #include "core/marathon/engine/call_queue.h"
@@ -22,11 +21,14 @@
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/reconciler.h"
 #include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/modes/agent_coverage.h"
+#include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/placement/launcher.h"
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/recorder.h"
+#include "core/marathon/engine/secret_watch.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/file_sender.h"
@@ -77,6 +79,7 @@ class Engine::Core final : public scheduler::Scheduler,
         abdicate_(std::move(abdicate)),
         // A split stream would repeat its ids in each term of this process.
         random_(environment.random().Next()),
+        stored(store),
         options(std::move(engine_options)),
         state(std::move(loaded)),
         journal(environment.clock(), store, [this] { OnEndOfTurn(); }),
@@ -136,6 +139,7 @@ class Engine::Core final : public scheduler::Scheduler,
     if (any_returned) reconciler.OnSubscribed();
   }
   void OnEndOfTurn() {
+    ++unchecked_turns;
     supervisor.Settle();
     early_stops.Watch();
     room.Watch();
@@ -148,6 +152,7 @@ class Engine::Core final : public scheduler::Scheduler,
   io::SeededRandom random_;
 
  public:
+  const store::Store& stored;
   const EngineOptions options;
   const std::unique_ptr<State> state;
   std::string master;
@@ -156,6 +161,7 @@ class Engine::Core final : public scheduler::Scheduler,
   const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
   int64_t refused_calls = 0;
+  size_t unchecked_turns = 0;
   Journal journal;
   Context context;
   FileStore files;
@@ -183,6 +189,7 @@ class Engine::Core final : public scheduler::Scheduler,
   EarlyStops early_stops{context, calls};
   EarlyPulls early_pulls{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
+  SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
 };
 
@@ -193,6 +200,8 @@ void Engine::Core::RouteMessages() {
   messages.FromMaster<std::string>(
       wire::kSuspectedAgents,
       bind_front(&AgentWatch::OnSuspects, &agent_watch));
+  messages.FromMaster<wire::SecretNames>(
+      wire::kSecretNames, bind_front(&SecretWatch::OnNames, &secret_watch));
   messages.FromMaster<wire::RoomAdvice>(
       wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
   messages.FromMaster<std::string>(
@@ -235,6 +244,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   killer.OnSubscribed();
   tracker.OnSubscribed();
   volume_survey.OnSubscribed();
+  secret_watch.OnSubscribed();
   network.PublishAll(/*asked=*/false);
 }
 
@@ -271,6 +281,7 @@ void Engine::Core::OnStatus(const mesos::v1::TaskStatus& status) {
 void Engine::Core::OnDisconnected() {
   master.clear();
   reconciler.OnDisconnected();
+  secret_watch.OnDisconnected();
   agent_watch.OnDisconnected();
   tracker.OnDisconnected();
   context.Emit({.type = Event::Type::kSchedulerDisconnected});
@@ -377,9 +388,8 @@ void Engine::Move(const Instance& instance, const std::string& destination) {
   Workload& workload = core_->state->WorkloadOf(instance);
   core_->maintenance.SetMoveRequested(*workload.instances.Find(instance.id),
                                       true);
-  if (destination.empty()) return;
-  workload.destinations.push_back(destination);
-  core_->context.Save(workload);
+  if (!destination.empty())
+    AddDestination(core_->context, workload, destination);
 }
 
 void Engine::CancelMove(const Instance& instance) {
@@ -407,7 +417,8 @@ void Engine::Wipe(const std::vector<std::string>& instance_ids) {
 }
 
 absl::StatusOr<Submitted> Engine::KillAndScale(
-    const std::vector<const Instance*>& instances, bool force) {
+    const std::vector<const Instance*>& instances, bool force,
+    const std::function<absl::Status(const Change&)>& admit) {
   std::map<std::string, int> counts;
   std::set<std::string> seen;
   for (const Instance* instance : instances) {
@@ -439,10 +450,13 @@ absl::StatusOr<Submitted> Engine::KillAndScale(
                      "; kill that instance without scaling, or scale down to "
                      "remove the highest indexes"));
   }
-  absl::StatusOr<Submitted> submitted =
-      Submit([&](const Catalog& catalog,
-                 Version version) { return Scale(catalog, counts, version); },
-             force);
+  absl::StatusOr<Submitted> submitted = Submit(
+      [&](const Catalog& catalog, Version version) -> absl::StatusOr<Change> {
+        absl::StatusOr<Change> change = Scale(catalog, counts, version);
+        if (change.ok() && admit) RETURN_IF_ERROR(admit(*change));
+        return change;
+      },
+      force);
   if (submitted.ok()) Kill(instances);
   return submitted;
 }
@@ -541,6 +555,30 @@ std::map<std::string, double> Engine::Metrics() const {
   add("mesos.calls.refused.counter", core_->refused_calls);
   add("mesos.subscribed.gauge", !master().empty());
   return metrics;
+}
+
+absl::Status Engine::CheckInvariants() const {
+  if (!core_->journal.idle()) return absl::OkStatus();
+  Invariants check;
+  core_->deployer.CheckInvariants(check);
+  core_->tracker.CheckInvariants(check);
+  core_->reservations.CheckInvariants(check);
+  core_->named_volumes.CheckInvariants(check);
+  core_->supervisor.CheckInvariants(check);
+  CheckStored(state(), core_->stored.state(), check);
+  return check.status();
+}
+
+absl::Status Engine::SampleInvariants() {
+  constexpr size_t kObjectsPerTurn = 8;
+  const State& all = state();
+  const size_t objects = all.workloads.size() + all.task_count() +
+                         all.reservations.size() + all.volume_copies.size();
+  if (!core_->journal.idle() ||
+      core_->unchecked_turns <= objects / kObjectsPerTurn)
+    return absl::OkStatus();
+  core_->unchecked_turns = 0;
+  return CheckInvariants();
 }
 
 }  // namespace quorate::marathon

@@ -118,9 +118,11 @@ class Engine {
   // Releases the reservations with these ids, which destroys their volumes. The
   // caller also kills their instances. Other ids are ignored.
   void Wipe(const std::vector<std::string>& instance_ids);
-  // Like Kill, but scales their apps and pods down. Errors as for Submit.
+  // Like Kill, but scales their apps and pods down. Errors as for Submit,
+  // and those of `admit` if it is set.
   absl::StatusOr<Submitted> KillAndScale(
-      const std::vector<const Instance*>& instances, bool force);
+      const std::vector<const Instance*>& instances, bool force,
+      const std::function<absl::Status(const Change&)>& admit = nullptr);
 
   // Adds the record of a reservation from another cluster, and returns it. It
   // launches nothing unless `instances` asks for more than runs. A repeated
@@ -164,8 +166,10 @@ class Engine {
   std::map<std::string, double> Metrics() const;
 
   // Returns Internal, with the first broken rule, if the state contradicts
-  // itself. It takes linear time, and checks nothing in the middle of a turn.
+  // itself. It takes linear time, and checks nothing while a write is pending.
   absl::Status CheckInvariants() const;
+  // The same, but so rarely that the time for each turn is constant.
+  absl::Status SampleInvariants();
 
  private:
   class Core;

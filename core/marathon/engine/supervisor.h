@@ -5,13 +5,11 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
 #define QUORATE_CORE_MARATHON_ENGINE_SUPERVISOR_H_
 
-#include <map>
-#include <string>
-
 #include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployments/deployer.h"
 #include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/placement/launcher.h"
 #include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/planner/rollout.h"
@@ -30,7 +28,7 @@ class Supervisor {
       : context_(context),
         tracker_(tracker),
         reservations_(reservations),
-        launcher_(launcher),
+        queue_(context, launcher),
         deployer_(deployer) {}
 
   // Evaluates workloads until none is touched.
@@ -42,20 +40,21 @@ class Supervisor {
   // Required for apps that run on every agent. It outlives the supervisor.
   void set_coverage(AgentCoverage* coverage) { coverage_ = coverage; }
 
+  void CheckInvariants(Invariants& check) const;
+
  private:
   void Evaluate(Workload& workload);
-  void UpdateQueue(Workload& workload);
-  void ForgetUnusedDestinations(Workload& workload);
+  void StopSurplus(Workload& workload);
+  void QueueLaunches(Workload& workload);
 
   Context& context_;
   Tracker& tracker_;
   Reservations& reservations_;
-  Launcher& launcher_;
+  LaunchQueue queue_;
   Deployer& deployer_;
   NetworkPublisher* network_ = nullptr;
   EarlyPulls* pulls_ = nullptr;
   AgentCoverage* coverage_ = nullptr;
-  std::map<std::string, io::Timer> delays_;  // The back-off timers, by id.
 };
 
 }  // namespace quorate::marathon

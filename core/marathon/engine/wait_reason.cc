@@ -9,11 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/marathon/engine/agents/agent_coverage.h"
-#include "core/marathon/engine/deployments/one_shots.h"
 #include "core/marathon/engine/deployments/start_order.h"
+#include "core/marathon/engine/modes/agent_coverage.h"
+#include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/state/shortages.h"
 
 namespace quorate::marathon {
 namespace {
@@ -59,7 +60,8 @@ std::string QueueReason(const State& state, const Workload& workload,
   if (delay > io::Duration::zero()) {
     return StrCat(subject, " delayed for ", WholeSeconds(delay), " s");
   }
-  const std::string& lack = workload.queue->lack_of_room;
+  std::string lack = MissingPortsText(state, spec);
+  if (lack.empty()) lack = workload.queue->lack_of_room;
   return StrCat(subject, " waiting for offers (",
                 OfferReasons(workload.queue->offers), ")",
                 lack.empty() ? "" : ": ", lack);

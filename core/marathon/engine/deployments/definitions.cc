@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "core/marathon/engine/instances/failures.h"
-#include "core/marathon/spec/modes.h"
+#include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/placement/launch_queue.h"
+#include "core/marathon/spec/encoding.h"
 
 namespace quorate::marathon {
 namespace {
@@ -105,49 +108,6 @@ bool IsRollingBack(const State& state, const Workload& workload) {
          !running->second.plan->rollback_of.empty();
 }
 
-// Records how the active configuration's instances stand when `next`, which may
-// be null, replaces it.
-void SwitchFinishedRuns(const State& state, Workload& workload,
-                        const RunSpecPtr& next) {
-  using enum Availability;
-  const int earlier =
-      next && next->last_config_change_at == workload.finished_config
-          ? std::exchange(workload.finished_config_runs, 0)
-          : 0;
-  if (workload.finished_runs > 0 && workload.active &&
-      !RunsOnce(*workload.active)) {
-    workload.finished_config = workload.active->last_config_change_at;
-    workload.finished_config_runs = workload.finished_runs;
-  }
-  workload.finished_runs = IsRollingBack(state, workload) ? earlier : 0;
-  const InstanceSet& instances = workload.instances;
-  const int working = instances.Count(kAvailable) +
-                      instances.Count(kUnconfirmed) + instances.Count(kLeaving);
-  workload.replaces_working =
-      next && RestartsOnlyOnFailure(*next) && working > 0;
-}
-
-// Gives the active definition's policies and routes to the instances that it
-// does not replace.
-void ReconfigureInstances(Context& context, Workload& workload) {
-  InstanceSet& instances = workload.instances;
-  for (const auto& [id, stored] : instances.all()) {
-    if (!instances.IsCurrent(stored) ||
-        !ConfigDiffers(*stored.spec, *workload.active))
-      continue;
-    Instance& instance = *instances.Find(id);
-    instances.Update(instance, [&] {
-      instance.spec = workload.active;
-      instance.predates_spec = true;
-    });
-    context.journal.Save(instance);
-    context.Emit({.type = Event::Type::kInstanceChanged}, instance);
-  }
-  if (IsReplicated(*workload.active) &&
-      !RestartsOnlyOnFailure(*workload.active))
-    workload.finished_runs = 0;
-}
-
 }  // namespace
 
 void MeasureDefinitions(State& state) {
@@ -195,17 +155,26 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
       old->last_config_change_at != spec->last_config_change_at) {
     EmitHealthChecks(context, Event::Type::kRemoveHealthCheck, old);
     EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
-    workload.queue.reset();
-    workload.shares_from.reset();
-    workload.agents.reset();
-    SwitchFinishedRuns(context.state, workload, spec);
+    ResetPlacement(workload);
   }
-  if (spec)
-    workload.finished_runs = std::min(workload.finished_runs, spec->instances);
+  SwitchModeState(workload, spec, IsRollingBack(context.state, workload));
   workload.active = spec;
   workload.instances.SetCurrent(spec);
   if (spec && IsComposeService(*spec)) ReconfigureInstances(context, workload);
   Resume(context, workload);
+}
+
+void RejectDefinition(Context& context, Workload& workload,
+                      std::string reason) {
+  workload.rejection = std::move(reason);
+  context.Touch(workload);
+}
+
+void ForgetWorkload(Context& context, const Workload& workload) {
+  State& state = context.state;
+  context.journal.Delete(workload);
+  state.sizes.SetVersions(workload.id, {});
+  state.workloads.erase(state.workloads.find(workload.id));
 }
 
 }  // namespace quorate::marathon

@@ -4,6 +4,8 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEFINITIONS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEFINITIONS_H_
 
+#include <string>
+
 #include "core/marathon/engine/context.h"
 #include "core/marathon/state/deployment.h"
 #include "core/marathon/state/workload.h"
@@ -20,6 +22,12 @@ void ApplyChange(Context& context, const ChangePtr& change);
 // Makes `spec`, which may be null, the definition that `workload` runs. A new
 // version resets the back-off and ends a suspension.
 void Activate(Context& context, Workload& workload, const RunSpecPtr& spec);
+
+// Fails the deployment that verifies `workload`, at the end of this turn.
+void RejectDefinition(Context& context, Workload& workload, std::string reason);
+
+// Destroys a workload that has no active definition, lock or instance.
+void ForgetWorkload(Context& context, const Workload& workload);
 
 }  // namespace quorate::marathon
 

@@ -12,10 +12,12 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/migrations.h"
-#include "core/marathon/engine/deployments/one_shots.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/preconditions.h"
 #include "core/marathon/engine/deployments/takeover.h"
+#include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/plan.h"
@@ -126,6 +128,10 @@ Change PendingRemovals(const State& state, const DeploymentPlan& plan) {
     }
   }
   return pending;
+}
+
+bool IsSameVersion(const RunSpecPtr& a, const RunSpecPtr& b) {
+  return a && b ? a->version == b->version : a == b;
 }
 
 bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
@@ -356,8 +362,7 @@ void Deployer::StartStep(const Deployment& deployment) {
     workload.replacing = !change.before || change.Restarts();
     workload.verifying = change.after && (plan->verify || workload.canary);
     if (!plan->rollback_of.empty() && IsUnfinishedOneShot(workload)) {
-      workload.suspended = true;  // A rollback runs no one-shot app.
-      context_.Save(workload);
+      Suspend(context_, workload);  // A rollback runs no one-shot app.
     }
     progress_.at(plan->id).unfinished.insert(action.id);
     context_.Touch(workload);
@@ -434,7 +439,7 @@ void Deployer::OnEvaluated(Workload& workload) {
   if (workload.AwaitsPromotion()) return canaries_.OnEvaluated(workload);
   if (!IsComplete(workload, change, context_.clock.WallNow())) return;
   if (change.after && RunsOnEveryAgent(*change.after)) {
-    workload.completed_config = change.after->last_config_change_at;
+    MarkCompleted(workload);
     context_.Save(workload);
   }
   if (!change.after) {
@@ -600,6 +605,52 @@ void Deployer::End(const std::string& id, Result result,
     if (!other.plan->awaited.contains(plan->id)) continue;
     StartDeadlines(other, io::Duration::zero());
     context_.Touch(state.WorkloadFor(other.plan->change->specs.begin()->first));
+  }
+}
+
+void Deployer::CheckInvariants(Invariants& check) const {
+  const State& state = context_.state;
+  for (const auto& [id, deployment] : state.deployments) {
+    const DeploymentPlan& plan = *deployment.plan;
+    if (!check.Require(
+            progress_.contains(id) && deployment.step < plan.steps.size(), id,
+            "a deployment is at one of its steps"))
+      return;
+    const Progress& progress = progress_.at(id);
+    check.Require(!progress.started || !progress.unfinished.empty() ||
+                      progress.barrier || AwaitsAnother(state, plan),
+                  id, "a deployment that waits for nothing advances");
+    for (const auto& [spec_id, change] : plan.change->specs) {
+      const Workload* workload = state.FindWorkload(spec_id);
+      if (!check.Require(workload && workload->deployment_id == id, spec_id,
+                         "a deployment locks all that it changes"))
+        return;
+      check.Require(
+          workload->deploying == progress.unfinished.contains(spec_id), spec_id,
+          "a step waits for the workloads that it acts on");
+      check.Require(
+          !workload->deploying || IsSameVersion(workload->active, change.after),
+          spec_id, "a step has activated its definitions");
+    }
+  }
+  for (const auto& [id, workload] : state.workloads) {
+    check.Require(workload.rejection.empty(), id,
+                  "a rejection ends its deployment at once");
+    check.Require(!workload.active ||
+                      workload.versions.contains(workload.active->version),
+                  id, "the active definition is a kept version");
+    if (workload.deployment_id.empty()) {
+      check.Require(!workload.deploying && !workload.replacing &&
+                        !workload.verifying && !workload.canary,
+                    id, "a deployment leaves no state behind");
+      check.Require(IsSameVersion(workload.active, state.catalog.FindSpec(id)),
+                    id, "an unlocked workload runs the catalog's definition");
+      continue;
+    }
+    const auto lock = state.deployments.find(workload.deployment_id);
+    check.Require(lock != state.deployments.end() &&
+                      lock->second.plan->change->specs.contains(id),
+                  id, "a lock belongs to a running deployment");
   }
 }
 

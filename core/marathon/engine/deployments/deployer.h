@@ -58,6 +58,8 @@ class Deployer {
   };
   const Counters& counters() const { return counters_; }
 
+  void CheckInvariants(Invariants& check) const;
+
  private:
   using Result = DeploymentOutcome::Result;
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -219,7 +220,7 @@ bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
       // The replacement prefers the agent that has the image.
       if (can_move && !victim.evacuating &&
           spec.constraints == victim.spec->constraints)
-        workload.destinations.push_back(victim.agent->id);
+        AddDestination(context_, workload, victim.agent->id);
       return false;
     case Pull::Phase::kFailed:
       if (!LaunchWouldFailToo(spec, *victim.spec, pull.message) ||

@@ -9,9 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
-#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/port_rivals.h"
+#include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
@@ -136,11 +138,8 @@ bool MayEndForGood(const Workload& workload, const Instance& instance) {
           !FailsVerification(workload, instance, Ending::kFinished));
 }
 
-// Counts an instance that has ended for good.
 void RecordSuccess(Context& context, Workload& workload) {
-  const RunSpec& spec = *workload.active;
-  if (++workload.finished_runs >= spec.instances && RunsOnce(spec))
-    workload.completed_config = spec.last_config_change_at;
+  CountFinishedRun(workload);
   Resume(context, workload);
 }
 
@@ -222,12 +221,18 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       CountFailure(context, workload);
     }
     if (rejects) {
-      workload.rejection = RejectionOf(instance, task, condition, message);
+      RejectDefinition(context, workload,
+                       RejectionOf(instance, task, condition, message));
     }
     RestartPortRivals(context, workload);
   } else if (delays && workload.AwaitsPromotion()) {
     Delay(context, workload, instance);
   }
+  context.Save(workload);
+}
+
+void Suspend(Context& context, Workload& workload) {
+  workload.suspended = true;
   context.Save(workload);
 }
 

@@ -27,6 +27,8 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
 // agent, which further launches then avoid. Null if there is none.
 const TaskFailure* ExcusedFailure(const Workload& workload);
 
+// Launches nothing until Resume.
+void Suspend(Context& context, Workload& workload);
 // Forgets the delay and the failures, and ends a suspension.
 void Resume(Context& context, Workload& workload);
 

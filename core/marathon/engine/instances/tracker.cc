@@ -9,9 +9,9 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agents/network_publisher.h"
-#include "core/marathon/engine/deployments/one_shots.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/status.h"
+#include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
@@ -99,6 +99,9 @@ void Tracker::Recover() {
   for (auto& [id, workload] : context_.state.workloads) {
     for (const auto& [instance_id, stored] : workload.instances.all()) {
       Instance& instance = *workload.instances.Find(instance_id);
+      const auto reserved = context_.state.reservations.find(instance_id);
+      if (reserved != context_.state.reservations.end())
+        instance.volume_ids = reserved->second.volume_ids;
       if (instance.decommissioned) KillTasks(instance);
       if (instance.unreachable_since) {
         suspicions_.OnReported(instance);
@@ -512,6 +515,43 @@ void Tracker::Expunge(const Instance& instance) {
   context_.journal.Delete(instance);
   context_.Touch(context_.state.WorkloadOf(instance));
   context_.state.RemoveInstance(instance);
+}
+
+void Tracker::CheckInvariants(Invariants& check) const {
+  for (auto& [spec_id, workload] : context_.state.workloads) {
+    InstanceSet& instances = workload.instances;
+    for (const auto& [id, instance] : instances.all()) {
+      const Config config =
+          instances.IsCurrent(instance) ? Config::kCurrent : Config::kOutdated;
+      check.Require(instances.bucket(config, instance.availability())
+                        .contains(instances.Find(id)),
+                    id, "an instance is indexed by its availability");
+      check.Require(!IsTerminal(instance.condition()) &&
+                        !(instance.decommissioned && IsOutOfReach(instance)),
+                    id,
+                    "an instance is expunged when it has ended or is given up");
+      check.Require(instance.condition() >= Condition::kRunning ||
+                        instance.decommissioned || !instance.confirmed ||
+                        timeouts_.contains(id),
+                    id, "a launch has a timeout");
+    }
+  }
+}
+
+void ReconfigureInstances(Context& context, Workload& workload) {
+  InstanceSet& instances = workload.instances;
+  for (const auto& [id, stored] : instances.all()) {
+    if (!instances.IsCurrent(stored) ||
+        !ConfigDiffers(*stored.spec, *workload.active))
+      continue;
+    Instance& instance = *instances.Find(id);
+    instances.Update(instance, [&] {
+      instance.spec = workload.active;
+      instance.predates_spec = true;
+    });
+    context.journal.Save(instance);
+    context.Emit({.type = Event::Type::kInstanceChanged}, instance);
+  }
 }
 
 }  // namespace quorate::marathon

@@ -1,8 +1,8 @@
 // Follows each instance from its launch to its end: status updates, the results
 // of checks, the launch timeout and the unreachable strategy.
 //
-// Only this class changes instances. Each change is written to the journal and
-// touches the workload.
+// Only this directory changes instances. Each change is written to the journal
+// and touches the workload.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
@@ -48,6 +48,8 @@ class Tracker final : private HealthMonitor::Listener {
   Suspicions& suspicions() { return suspicions_; }
   const HostSurvey& survey() const { return survey_; }
 
+  void CheckInvariants(Invariants& check) const;
+
  private:
   void OnHealth(Instance& instance, int check,
                 const std::optional<Verdict>& verdict,
@@ -86,6 +88,10 @@ class Tracker final : private HealthMonitor::Listener {
   bool probes_decide_ = false;
   io::Timer confirmation_wait_;
 };
+
+// Gives the active definition's policies and routes to the instances that it
+// does not replace.
+void ReconfigureInstances(Context& context, Workload& workload);
 
 }  // namespace quorate::marathon
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
@@ -72,18 +73,6 @@ bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
 // True if an app that runs on every agent wants no new instance on this one.
 bool IsCovered(const Workload& workload, const OpenOffer& offer) {
   return workload.agents && !workload.vacant.contains(offer.agent()->id);
-}
-
-void AssignIndex(Context& context, const Workload& workload,
-                 Instance& instance) {
-  const RunSpec& spec = *instance.spec;
-  if (!IsIndexed(spec)) return;
-  instance.index = RunsOnce(spec) ? workload.finished_runs + 1
-                                  : NextIndex(context.state, spec, instance.id);
-  if (!HasPersistentVolumes(spec)) return;
-  Reservation& reservation = context.state.reservations.at(instance.id);
-  reservation.index = instance.index;
-  context.journal.Save(reservation);
 }
 
 }  // namespace
@@ -395,8 +384,14 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
     instance.volume_ids =
         context_.state.reservations.at(instance.id).volume_ids;
   }
-  AssignIndex(context_, workload, instance);
-  workload.vacant.erase(agent->id);
+  if (IsIndexed(*spec)) {
+    instance.index = RunsOnce(*spec)
+                         ? workload.finished_runs + 1
+                         : NextIndex(context_.state, *spec, instance.id);
+    if (HasPersistentVolumes(*spec))
+      reservations_.SetIndex(instance.id, instance.index);
+  }
+  FillVacancy(workload, agent->id);
   instance.awaits_readiness = AwaitsReadiness(workload, *spec);
   std::vector<std::string>& destinations = workload.destinations;
   if (const auto reached = std::ranges::find(destinations, agent->id);
@@ -451,6 +446,18 @@ void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {
       std::chrono::duration<double>(context_.options.decline_offer_duration)
           .count());
   calls_.Send(std::move(decline));
+}
+
+void Launcher::CheckInvariants(Invariants& check) const {
+  for (const auto& [id, candidate] : candidates_) {
+    const Workload* workload = context_.state.FindWorkload(id);
+    check.Require(workload == candidate.workload && workload->queue &&
+                      workload->queue->spec == candidate.matcher.spec(),
+                  id, "offers are matched with the queued definition");
+    check.Require(
+        line_.size() == candidates_.size() && line_.contains(candidate.turn),
+        id, "a waiting workload has one place in the line");
+  }
 }
 
 }  // namespace quorate::marathon

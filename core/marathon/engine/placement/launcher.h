@@ -48,6 +48,7 @@ class Launcher {
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
 
+  bool Serves(const std::string& id) const { return candidates_.contains(id); }
   bool HasWaiting() const { return !line_.empty(); }
   // The workloads that wait for offers, in the order of service.
   std::vector<const Workload*> Waiting() const;
@@ -62,6 +63,8 @@ class Launcher {
     int64_t launches = 0;
   };
   const Counters& counters() const { return counters_; }
+
+  void CheckInvariants(Invariants& check) const;
 
  private:
   struct Candidate {

@@ -85,23 +85,8 @@ class MovableReservation final : public MovableVolume {
             NameOfVolume(volume));
       }
     }
-    Reservation& copy = engine.state.reservations[id];
-    copy = {.id = id,
-            .spec_id = spec.id,
-            .role = spec.role,
-            .shape = ReservationShape(spec),
-            .agent = slot.offer.agent(),
-            .created_at = current().created_at,
-            .goal = Reservation::Goal::kKeep,
-            .incarnation = 1,
-            .has_data = true,
-            .spec = current().spec,
-            .spare = true,
-            .resized = taken->tasks.empty(),
-            .copy = Reservation::Copy::kIncomplete,
-            .origin = current().series(),
-            .index = current().index};
-    engine.journal.Save(copy);
+    context_.reservations.AddCopy(current(), id, slot.offer.agent(),
+                                  /*only_volumes=*/taken->tasks.empty());
     return id;
   }
   bool MayExist(const std::string&) const override { return true; }
@@ -120,55 +105,36 @@ class MovableReservation final : public MovableVolume {
   }
 
   void Hold(const std::string& reason) override {
-    current().hold = reason;
+    context_.reservations.Hold(id_, reason);
     if (Instance* user = UserOf(current()))
       context_.tracker.Decommission(*user);
   }
   bool SeemsQuiet() const override { return UserOf(current()) == nullptr; }
   void Release() override {
-    if (Find(id_) == nullptr) return;
-    current().hold.clear();
-    context_.demand.Revive(Role());
-    if (const Workload* workload = state().FindWorkload(current().spec_id))
-      context_.engine.Touch(*workload);
+    if (Find(id_) != nullptr) context_.reservations.Hold(id_, "");
   }
 
   void Switch(const std::string& copy) override {
-    Retention& retention = context_.reservations.retention();
-    Reservation& former = current();
-    Reservation& next = *Find(copy);
-    retention.End(next);
-    next.copy = Reservation::Copy::kCurrent;
-    next.goal = former.goal;
-    next.spec = former.spec;
-    if (former.retained()) retention.Begin(next);
-    next.spare = former.spare;
-    context_.engine.journal.Save(next);
-    former.copy = Reservation::Copy::kReplaced;
-    former.spare = true;
-    former.hold.clear();
-    retention.End(former);
-    retention.Begin(former);
+    context_.reservations.Switch(id_, copy);
     id_ = copy;
     // Damaged data may have had the app suspended.
-    if (Workload* workload = state().FindWorkload(next.spec_id))
+    if (Workload* workload = state().FindWorkload(current().spec_id))
       Resume(context_.engine, *workload);
   }
   void Destroy(const std::string& copy) override {
     context_.reservations.Release(copy, "the copy was not completed");
   }
   void Retain(const std::string& copy) override {
-    Reservation* kept = Find(copy);
+    const Reservation* kept = Find(copy);
     if (kept == nullptr || kept->retained()) return;
     if (Find(id_) == nullptr) return Destroy(copy);
-    kept->spec = current().spec;
-    context_.reservations.retention().Begin(*kept);
+    context_.reservations.RetainCopy(current(), copy);
   }
 
  private:
   State& state() const { return context_.engine.state; }
-  Reservation& current() const { return state().reservations.at(id_); }
-  Reservation* Find(const std::string& id) const {
+  const Reservation& current() const { return state().reservations.at(id_); }
+  const Reservation* Find(const std::string& id) const {
     const auto it = state().reservations.find(id);
     return it == state().reservations.end() ||
                    it->second.goal == Reservation::Goal::kRelease

@@ -308,4 +308,27 @@ void NamedVolumes::Learn(VolumeCopy& copy, const volumes::Copy& reported) {
   copy.goal = CopyGoal::kCurrent;
 }
 
+void NamedVolumes::CheckInvariants(Invariants& check) const {
+  std::map<absl::string_view, const VolumeCopy*> current;  // By name.
+  for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.goal != CopyGoal::kCurrent) continue;
+    check.Require(current.emplace(copy.name, &copy).second, copy.name,
+                  "a volume has at most one current copy");
+    check.Require(!copy.expires_at, copy.name,
+                  "the current copy does not expire");
+  }
+  for (const auto& [spec_id, workload] : context_.state.workloads) {
+    for (const auto& [id, instance] : workload.instances.all()) {
+      if (instance.decommissioned) continue;
+      for (const std::string& name : NamedVolumesOf(*instance.spec)) {
+        const auto copy = current.find(name);
+        check.Require(
+            copy != current.end() && copy->second->hold.empty() &&
+                copy->second->agent->id == instance.agent->id,
+            id, "an instance runs beside the open, current copy of its volume");
+      }
+    }
+  }
+}
+
 }  // namespace quorate::marathon

@@ -83,6 +83,8 @@ class NamedVolumes {
     on_missing_ = std::move(callback);
   }
 
+  void CheckInvariants(Invariants& check) const;
+
  private:
   VolumeCopy* Current(const std::string& name);
   int64_t NewRevision(const std::string& name) const;

@@ -126,9 +126,6 @@ void Reservations::Recover() {
     if (reservation.goal != Goal::kRelease && !reservation.retained()) {
       reservation.spec = workload->active;
     }
-    if (Instance* instance = workload->instances.Find(id)) {
-      instance->volume_ids = reservation.volume_ids;
-    }
   }
 }
 
@@ -457,6 +454,66 @@ absl::Status Reservations::Detach(const std::string& id, bool dry_run) {
   return absl::OkStatus();
 }
 
+void Reservations::AddCopy(const Reservation& source, const std::string& id,
+                           const AgentPtr& agent, bool only_volumes) {
+  const RunSpec& spec = *source.spec;
+  Reservation& copy = context_.state.reservations[id];
+  copy = {.id = id,
+          .spec_id = spec.id,
+          .role = spec.role,
+          .shape = ReservationShape(spec),
+          .agent = agent,
+          .created_at = source.created_at,
+          .goal = Reservation::Goal::kKeep,
+          .incarnation = 1,
+          .has_data = true,
+          .spec = source.spec,
+          .spare = true,
+          .resized = only_volumes,
+          .copy = Reservation::Copy::kIncomplete,
+          .origin = source.series(),
+          .index = source.index};
+  context_.journal.Save(copy);
+}
+
+void Reservations::Hold(const std::string& id, const std::string& reason) {
+  Reservation& reservation = context_.state.reservations.at(id);
+  reservation.hold = reason;
+  if (!reason.empty()) return;
+  demand_.Revive(reservation.role);
+  Touch(reservation);
+}
+
+void Reservations::Switch(const std::string& from, const std::string& to) {
+  Reservation& former = context_.state.reservations.at(from);
+  Reservation& next = context_.state.reservations.at(to);
+  retention_.End(next);
+  next.copy = Reservation::Copy::kCurrent;
+  next.goal = former.goal;
+  next.spec = former.spec;
+  if (former.retained()) retention_.Begin(next);
+  next.spare = former.spare;
+  context_.journal.Save(next);
+  former.copy = Reservation::Copy::kReplaced;
+  former.spare = true;
+  former.hold.clear();
+  retention_.End(former);
+  retention_.Begin(former);
+}
+
+void Reservations::RetainCopy(const Reservation& source,
+                              const std::string& id) {
+  Reservation& copy = context_.state.reservations.at(id);
+  copy.spec = source.spec;
+  retention_.Begin(copy);
+}
+
+void Reservations::SetIndex(const std::string& id, int index) {
+  Reservation& reservation = context_.state.reservations.at(id);
+  reservation.index = index;
+  context_.journal.Save(reservation);
+}
+
 void Reservations::SetGoal(const std::string& id, Goal goal) {
   Reservation& reservation = context_.state.reservations.at(id);
   reservation.goal = goal;
@@ -501,6 +558,41 @@ void Reservations::Touch(const Reservation& reservation) {
 const Instance* Reservations::InstanceOn(const Reservation& reservation) const {
   const Workload* workload = context_.state.FindWorkload(reservation.spec_id);
   return workload ? workload->instances.Find(reservation.id) : nullptr;
+}
+
+void Reservations::CheckInvariants(Invariants& check) const {
+  const State& state = context_.state;
+  std::set<absl::string_view> series;
+  for (const auto& [id, each] : state.reservations) {
+    const auto here = released_.find(each.agent->hostname);
+    const bool released = each.goal == Goal::kRelease;
+    check.Require(
+        released == (here != released_.end() && here->second.contains(id)), id,
+        "only Release gives up a reservation");
+    check.Require(!each.retained() || (each.goal == Goal::kKeep && each.spec),
+                  id, "a retained reservation rests, and keeps its definition");
+    if (released || each.copy != Reservation::Copy::kCurrent) {
+      check.Require(each.goal != Goal::kRun, id, "only the current copy runs");
+      continue;
+    }
+    check.Require(series.insert(each.series()).second, id,
+                  "an instance's data has one current copy");
+    const Workload* workload = state.FindWorkload(each.spec_id);
+    check.Require(each.retained() || (workload && workload->active), id,
+                  "the reservation of a deleted app is retained");
+  }
+  for (const auto& [spec_id, workload] : state.workloads) {
+    for (const auto& [id, instance] : workload.instances.all()) {
+      if (instance.decommissioned || !HasPersistentVolumes(*instance.spec))
+        continue;
+      const auto own = state.reservations.find(id);
+      check.Require(
+          own != state.reservations.end() && own->second.hold.empty() &&
+              own->second.copy == Reservation::Copy::kCurrent &&
+              own->second.agent->hostname == instance.agent->hostname,
+          id, "a resident instance runs on its open, current reservation");
+    }
+  }
 }
 
 }  // namespace quorate::marathon

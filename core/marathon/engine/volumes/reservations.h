@@ -70,6 +70,7 @@ class Reservations {
   int OnLaunch(const RunSpec& spec, const std::string& id,
                const AgentPtr& agent);
 
+  void SetIndex(const std::string& id, int index);
   void OnStatus(const mesos::v1::TaskStatus& status);
   // Appends the operations that free the released reservations in `offer`.
   void OnOffer(const OpenOffer& offer, Operations* operations);
@@ -78,9 +79,22 @@ class Reservations {
   // away is only forgotten.
   void Release(const std::string& id, absl::string_view reason);
 
+  // The steps of a move or a restore, as in NamedVolumes. All ids but that of
+  // the new copy are known. `only_volumes` says that nothing else was reserved.
+  void AddCopy(const Reservation& source, const std::string& id,
+               const AgentPtr& agent, bool only_volumes);
+  // Admits no task until a call with an empty `reason`.
+  void Hold(const std::string& id, const std::string& reason);
+  // Makes the copy `to` the current one, and retains `from`.
+  void Switch(const std::string& from, const std::string& to);
+  // Retains a copy of `source` that was not completed.
+  void RetainCopy(const Reservation& source, const std::string& id);
+
   // See Engine::Adopt and Engine::Detach.
   absl::StatusOr<Reservation> Adopt(const Adoption& adoption, bool dry_run);
   absl::Status Detach(const std::string& id, bool dry_run);
+
+  void CheckInvariants(Invariants& check) const;
 
  private:
   using Goal = Reservation::Goal;

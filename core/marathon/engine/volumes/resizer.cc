@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/residency.h"
 
@@ -65,6 +66,7 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
       return reasons;
     }
     reservation.resized = true;
+    context_.journal.Save(reservation);
   }
   if (MayHaveMoved(context_.state, reservation, offer))
     return Rejections().set(
@@ -122,8 +124,7 @@ void Resizer::AwaitRoom(const Reservation& reservation, Rejections reasons) {
                      deployment = workload.deployment_id] {
         Workload* waiting = context_.state.FindWorkload(app);
         if (waiting && waiting->deployment_id == deployment && waiting->queue) {
-          waiting->rejection = text;
-          context_.Touch(*waiting);
+          RejectDefinition(context_, *waiting, text);
         }
         deadlines_.erase(deadlines_.find(id));
       });

@@ -1,4 +1,4 @@
-#include "core/marathon/engine/agents/agent_coverage.h"
+#include "core/marathon/engine/modes/agent_coverage.h"
 
 #include <algorithm>
 #include <utility>

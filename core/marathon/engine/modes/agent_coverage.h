@@ -1,7 +1,7 @@
 // Tells the apps that run on every agent which agents there are.
 
-#ifndef QUORATE_CORE_MARATHON_ENGINE_AGENTS_AGENT_COVERAGE_H_
-#define QUORATE_CORE_MARATHON_ENGINE_AGENTS_AGENT_COVERAGE_H_
+#ifndef QUORATE_CORE_MARATHON_ENGINE_MODES_AGENT_COVERAGE_H_
+#define QUORATE_CORE_MARATHON_ENGINE_MODES_AGENT_COVERAGE_H_
 
 #include <set>
 #include <string>
@@ -38,4 +38,4 @@ std::string CoverageReason(const Workload& workload);
 
 }  // namespace quorate::marathon
 
-#endif  // QUORATE_CORE_MARATHON_ENGINE_AGENTS_AGENT_COVERAGE_H_
+#endif  // QUORATE_CORE_MARATHON_ENGINE_MODES_AGENT_COVERAGE_H_

@@ -1,4 +1,4 @@
-#include "core/marathon/engine/deployments/one_shots.h"
+#include "core/marathon/engine/modes/one_shots.h"
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/planner/rollout.h"

@@ -2,8 +2,8 @@
 // are ordinary instances, one at a time. A run that does not succeed suspends
 // the workload, and so fails its deployment; see failures.h.
 
-#ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_ONE_SHOTS_H_
-#define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_ONE_SHOTS_H_
+#ifndef QUORATE_CORE_MARATHON_ENGINE_MODES_ONE_SHOTS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_MODES_ONE_SHOTS_H_
 
 #include <string>
 #include <vector>
@@ -29,4 +29,4 @@ TaskFailure UnsuccessfulRunOf(const State& state, const DeploymentPlan& plan);
 
 }  // namespace quorate::marathon
 
-#endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_ONE_SHOTS_H_
+#endif  // QUORATE_CORE_MARATHON_ENGINE_MODES_ONE_SHOTS_H_

@@ -1,0 +1,121 @@
+#include "core/marathon/engine/modes/modes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/marathon/engine/modes/one_shots.h"
+#include "core/marathon/planner/every_agent.h"
+#include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/modes.h"
+
+namespace quorate::marathon {
+namespace {
+
+Mode ModeOf(const Workload& workload) {
+  return workload.replacing ? Mode::kReplace : Mode::kMaintain;
+}
+
+// Records how the active configuration's instances stand when `next`, which may
+// be null, replaces it.
+void SwitchFinishedRuns(Workload& workload, const RunSpecPtr& next,
+                        bool is_rollback) {
+  using enum Availability;
+  const int earlier =
+      next && next->last_config_change_at == workload.finished_config
+          ? std::exchange(workload.finished_config_runs, 0)
+          : 0;
+  if (workload.finished_runs > 0 && workload.active &&
+      !RunsOnce(*workload.active)) {
+    workload.finished_config = workload.active->last_config_change_at;
+    workload.finished_config_runs = workload.finished_runs;
+  }
+  workload.finished_runs = is_rollback ? earlier : 0;
+  const InstanceSet& instances = workload.instances;
+  const int working = instances.Count(kAvailable) +
+                      instances.Count(kUnconfirmed) + instances.Count(kLeaving);
+  workload.replaces_working =
+      next && RestartsOnlyOnFailure(*next) && working > 0;
+}
+
+}  // namespace
+
+Launches LaunchesOf(const Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  if (!spec) return {};
+  if (RunsOnce(*spec)) return {spec, NeedsRun(workload) ? 1 : 0};
+  if (RunsOnEveryAgent(*spec))
+    return {spec, static_cast<int>(workload.vacant.size())};
+  if (!workload.AwaitsPromotion()) {
+    return {spec, LaunchesNeeded(workload.instances, *workload.Target(),
+                                 ModeOf(workload))};
+  }
+  // The canaries go first, since the upgrade may repair a stable definition
+  // that cannot be launched.
+  const RunSpecPtr& stable = workload.canary->stable;
+  const Hold missing =
+      LaunchesNeeded(workload.instances, *spec, HoldOf(*spec, *stable));
+  if (missing.canaries > 0) return {spec, missing.canaries};
+  return {stable, missing.stable};
+}
+
+std::vector<Instance*> VictimsOf(const Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  if (spec && RunsOnce(*spec)) return ChooseUnwantedRuns(workload);
+  if (spec && RunsOnEveryAgent(*spec) && spec->instances > 0)
+    return ChooseKillsOnEveryAgent(workload);
+  if (!workload.AwaitsPromotion()) {
+    return ChooseKills(workload.instances, workload.Target().get(),
+                       ModeOf(workload));
+  }
+  return ChooseKills(workload.instances, *spec,
+                     HoldOf(*spec, *workload.canary->stable));
+}
+
+void SwitchModeState(Workload& workload, const RunSpecPtr& next,
+                     bool is_rollback) {
+  if (!workload.active || !next ||
+      workload.active->last_config_change_at != next->last_config_change_at) {
+    workload.agents.reset();
+    SwitchFinishedRuns(workload, next, is_rollback);
+  }
+  if (!next) return;
+  // A service's restart policy can change within one configuration.
+  const bool always_restarts =
+      IsReplicated(*next) && !RestartsOnlyOnFailure(*next);
+  workload.finished_runs =
+      always_restarts ? 0 : std::min(workload.finished_runs, next->instances);
+}
+
+void CountFinishedRun(Workload& workload) {
+  const RunSpec& spec = *workload.active;
+  if (++workload.finished_runs >= spec.instances && RunsOnce(spec))
+    MarkCompleted(workload);
+}
+
+void MarkCompleted(Workload& workload) {
+  workload.completed_config = workload.active->last_config_change_at;
+}
+
+void FillVacancy(Workload& workload, const std::string& agent_id) {
+  workload.vacant.erase(agent_id);
+}
+
+void CheckModeInvariants(const Workload& workload, Invariants& check) {
+  const RunSpecPtr& spec = workload.active;
+  const std::string& id = workload.id;
+  check.Require((spec && RunsOnEveryAgent(*spec)) ||
+                    (!workload.agents && workload.vacated.empty()),
+                id, "only an app on every agent selects agents");
+  for (const std::string& agent_id : workload.vacant) {
+    check.Require(workload.agents && workload.agents->open.contains(agent_id),
+                  id, "a vacant agent is open");
+  }
+  const bool once = spec && RunsOnce(*spec);
+  check.Require(!once || workload.instances.Live() <= 1, id,
+                "a one-shot app has one run at a time");
+  check.Require(workload.finished_runs == 0 || once ||
+                    (spec && RestartsOnlyOnFailure(*spec)),
+                id, "no instance ends for good if its app always restarts");
+}
+
+}  // namespace quorate::marathon
