@@ -20,6 +20,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import imports  # pylint: disable=wrong-import-position
+import owners  # pylint: disable=wrong-import-position
 import source  # pylint: disable=wrong-import-position
 
 MAX_FILE_LINES = 800
@@ -288,6 +289,7 @@ def check_cpp(path, text, header=""):
     yield from check_layers(path, text, lines)
     yield from imports.check_core_order(path, text)
     yield from imports.check_outside_program(path, text)
+    yield from owners.check_owners(path, text)
     yield from check_include_guard(path, text, lines)
     yield from check_using_namespace(code, lines)
     if folder_of(path) in (*DETERMINISTIC, "scenarios"):

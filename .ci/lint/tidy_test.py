@@ -188,6 +188,23 @@ class FrameTest(unittest.TestCase):
             self.assertEqual(rules('#include "io/old.h"', "mine/a.cc"), set())
             self.assertEqual(rules('#include "io/new.h"', "prod/a.cc"), set())
 
+    def test_state_owner(self):
+        own = "core/marathon/engine/placement/a.cc"
+        other = "core/marathon/engine/volumes/a.cc"
+        with tempfile.TemporaryDirectory() as root, contextlib.chdir(root):
+            header = pathlib.Path("core/marathon/state/a.h")
+            header.parent.mkdir(parents=True)
+            header.write_text("// Owned by engine/placement.\n"
+                              "struct A {\n  Queue queue;\n};\n")
+            for change in ("workload.queue.reset();", "++workload->queue.size;",
+                           "state.WorkloadFor(id).queue->count = 1;",
+                           "  auto& queue = workload.queue;"):
+                self.assertEqual(rules(change, other), {"state-owner"})
+                self.assertEqual(rules(change, own), set())
+            for read in ("F(workload.queue == a);",
+                         "  const auto& queue = workload.queue;"):
+                self.assertEqual(rules(read, other), set())
+
     def test_include_guard(self):
         good = ("#ifndef QUORATE_IO_CLOCK_H_\n#define QUORATE_IO_CLOCK_H_\n"
                 "#endif\n")
