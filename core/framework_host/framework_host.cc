@@ -193,6 +193,14 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     return rights::Caller(rules_, request.principal);
   }
 
+  std::optional<rights::Caller> CallerNamed(
+      const std::optional<std::string>& principal) {
+    if (principal && security_.settings().credentials().Has(*principal))
+      return rights::Caller(rules_, principal);
+    if (security_.config().http_readwrite) return std::nullopt;
+    return rights::Caller(rules_, std::nullopt);
+  }
+
   void AddReportRoute(std::string prefix) {
     report_prefixes_.push_back(std::move(prefix));
   }
@@ -558,6 +566,11 @@ void FrameworkHost::AddLocalRoute(absl::string_view method,
 
 rights::Caller FrameworkHost::CallerOf(const http::Request& request) const {
   return core_->CallerOf(request);
+}
+
+std::optional<rights::Caller> FrameworkHost::CallerNamed(
+    const std::optional<std::string>& principal) const {
+  return core_->CallerNamed(principal);
 }
 
 void FrameworkHost::AddReportRoute(std::string prefix) {

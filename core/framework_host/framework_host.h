@@ -100,6 +100,10 @@ class FrameworkHost {
   // The rights that the sender of `request` has now. The host cuts all streams
   // when the rules change.
   rights::Caller CallerOf(const http::Request& request) const;
+  // The rights of a principal that the masters have authenticated. Empty if
+  // changes need a login here, and the principal has none.
+  std::optional<rights::Caller> CallerNamed(
+      const std::optional<std::string>& principal) const;
 
   const FrameworkHostOptions& options() const;
   // "hostname:port" of this instance.

@@ -24,6 +24,7 @@
 #include "core/master/auth/master_gate.h"
 #include "core/master/backup/backup_route.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/host_operations/operation_routes.h"
 #include "core/master/hosts/host_routes.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/http/endpoints.h"
@@ -32,6 +33,7 @@
 #include "core/master/http/proxy.h"
 #include "core/master/http/registrar_metrics.h"
 #include "core/master/http/scheduler_api.h"
+#include "core/master/leadership/foreign_agents.h"
 #include "core/master/leadership/leadership.h"
 #include "core/master/leadership/problem_log.h"
 #include "core/master/maintenance/maintenance.h"
@@ -55,8 +57,10 @@
 #include "core/master/why/why.h"
 #include "core/monitoring/certificate_expiry.h"
 #include "core/v0/scheduler_gateway.h"
+#include "core/wire/evacuation/evacuation.h"
 #include "core/wire/port.h"
 #include "core/wire/room/room.h"
+#include "core/wire/secret_names.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 
@@ -146,6 +150,8 @@ struct MasterComponents {
         token_routes(context, endpoints, tokens),
         secret_routes(context, endpoints),
         hosts(context, authority, agents),
+        host_operations(
+            {context, agents, maintenance.drains(), hosts, authority}),
         host_routes(context, endpoints, authority, hosts),
         join_routes(context, endpoints, authority, hosts),
         ui(context,
@@ -153,6 +159,16 @@ struct MasterComponents {
     AddOperationApi(endpoints, context, operations);
     AddBackupRoute(endpoints, leadership);
     AddWhyRoute(endpoints, context, offers);
+    AddHostOperationRoutes(endpoints, maintenance, context, host_operations);
+    scheduler_api.AddMessage(
+        wire::kEvacuation,
+        std::bind_front(&HostOperations::OnReport, &host_operations));
+    scheduler_api.AddMessage(wire::kSecretNames,
+                             [this](const Framework& from, const std::string&) {
+                               secret_routes.watchers().Add(from.id);
+                               return true;
+                             });
+    agents.AddListener(&scheduler_api.agent_listener());
     scheduler_api.AddMessage(wire::kRoom,
                              std::bind_front(&RoomKeeper::OnReport, &room));
     ui.AddRoutes(UiRoutes(Scope::kLocal), UiRoutes(Scope::kLeader));
@@ -193,6 +209,7 @@ struct MasterComponents {
     if (const std::optional<uint32_t> newer = agents.NewerGeneration()) {
       AddStaleGeneration(*newer, report);
     }
+    foreign_agents.AddProblems(context.environment.clock().Now(), report);
     AddUnreadableSecrets(secret_routes.CountUnreadable(), report);
     AddCertificateExpiry(io::FirstExpiryOf(context.environment.network()),
                          context.environment.clock().WallNow(), report);
@@ -217,6 +234,7 @@ struct MasterComponents {
   RegistrationQueue registrations;
   Agents agents;
   AgentSuspicion suspicion{context, offers};
+  ForeignAgents foreign_agents;
   RoleSettings roles;
   RoomKeeper room{context, offers};
   SchedulerApi scheduler_api;
@@ -229,6 +247,7 @@ struct MasterComponents {
   SecretRoutes secret_routes;
   ClusterNetwork network{context, endpoints};
   HostTable hosts;
+  HostOperations host_operations;
   HostRoutes host_routes;
   JoinRoutes join_routes;
   ui::Backend ui;
@@ -408,6 +427,11 @@ class Master::Core final : public Leadership::Listener {
     mine.purpose = peer.purpose;
     mine.versions = options_.protocol;
     mine.cluster_id = leadership_.ClusterId();
+    if (leads() && !peer.cluster_id.empty() &&
+        peer.cluster_id != mine.cluster_id) {
+      components_->foreign_agents.Note(environment_.clock().Now(),
+                                       peer.address.ip, peer.cluster_id);
+    }
     mine.node_id = id();
     mine.address = options_.advertise;
     mine.authenticator = authority_.enabled() ? &authority_ : Authenticator();
@@ -439,8 +463,10 @@ class Master::Core final : public Leadership::Listener {
     components_->suspicion.Start();
     components_->handover.Start();
     components_->tokens.Start();
+    components_->secret_routes.Start();
     components_->network.Start();
     components_->hosts.Start();
+    components_->host_operations.Start();
     components_->ui.OnLeading();
     // This comes last, because it starts the offers.
     components_->roles.Start();

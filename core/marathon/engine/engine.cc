@@ -22,6 +22,8 @@
 #include "core/marathon/engine/instances/reconciler.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
+#include "core/marathon/engine/operations/evacuations.h"
+#include "core/marathon/engine/operations/operations.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/placement/launcher.h"
 #include "core/marathon/engine/placement/offer_demand.h"
@@ -46,6 +48,7 @@
 #include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/agent_list.h"
+#include "core/wire/evacuation/evacuation.h"
 #include "core/wire/room/room.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
@@ -181,6 +184,8 @@ class Engine::Core final : public scheduler::Scheduler,
                        named_volumes, environment_.random()}};
   StrandedResidents stranded;
   Maintenance maintenance;
+  Evacuations evacuations{context, calls, maintenance, transfers};
+  StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;
   Deployer deployer;
   NetworkPublisher network{context, calls};
@@ -202,6 +207,8 @@ void Engine::Core::RouteMessages() {
       bind_front(&AgentWatch::OnSuspects, &agent_watch));
   messages.FromMaster<wire::SecretNames>(
       wire::kSecretNames, bind_front(&SecretWatch::OnNames, &secret_watch));
+  messages.FromMaster<wire::EvacuationRequest>(
+      wire::kEvacuation, bind_front(&Evacuations::OnRequest, &evacuations));
   messages.FromMaster<wire::RoomAdvice>(
       wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
   messages.FromMaster<std::string>(
@@ -317,6 +324,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
       std::make_unique<Core>(environment, store, master, std::move(options),
                              std::move(state), std::move(abdicate));
   RETURN_IF_ERROR(core->transfers.Load(store.state()));
+  RETURN_IF_ERROR(core->operations.Load(store.state()));
   core->recorder.Load(store.state());
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
@@ -496,9 +504,17 @@ std::string Engine::WaitReason(const Workload& workload) const {
 NameServers& Engine::name_servers() { return core_->deployer.name_servers(); }
 
 AgentWatch& Engine::agent_watch() { return core_->agent_watch; }
+
+void Engine::RefreshAgents(std::function<void()> done) {
+  core_->agent_watch.Refresh(std::move(done));
+}
 Recorder& Engine::recorder() { return core_->recorder; }
 
 FileStore& Engine::files() { return core_->files; }
+
+Evacuations& Engine::evacuations() { return core_->evacuations; }
+
+StoredOperations& Engine::operations() { return core_->operations; }
 
 Transfers& Engine::transfers() { return core_->transfers; }
 

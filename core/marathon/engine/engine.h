@@ -41,9 +41,11 @@ namespace quorate::marathon {
 
 struct Adoption;
 class AgentWatch;
+class Evacuations;
 class FileStore;
 class NameServers;
 class NamedVolumes;
+class StoredOperations;
 class Recorder;
 class Transfers;
 class VolumeSurvey;
@@ -136,6 +138,9 @@ class Engine {
   // FailedPrecondition while the instance has a task.
   absl::Status Detach(const std::string& instance_id, bool dry_run);
 
+  // Calls `done` once state().agents is current, or after 2 s at the latest.
+  void RefreshAgents(std::function<void()> done);
+
   // Ends the back-off delay and a suspension. NotFound unless `id` is queued.
   absl::Status ResetDelay(const std::string& id);
 
@@ -151,10 +156,12 @@ class Engine {
 
   // The name servers report their progress to this.
   NameServers& name_servers();
-  AgentWatch& agent_watch();
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();
+  AgentWatch& agent_watch();
+  Evacuations& evacuations();
+  StoredOperations& operations();
   Recorder& recorder();
   FileStore& files();
 

@@ -15,6 +15,7 @@
 #include "core/framework_host/framework_host.h"
 #include "core/framework_host/request_audit.h"
 #include "core/marathon/engine/engine.h"
+#include "core/marathon/engine/operations/evacuations.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
@@ -144,6 +145,16 @@ http::Response Run(const Route& route, const Call& call) {
   return response;
 }
 
+// The master's requests need what /v2/quorate/drains needs.
+absl::Status AuthorizeDrain(const framework_host::FrameworkHost& host,
+                            const std::optional<std::string>& principal) {
+  const std::optional<rights::Caller> caller = host.CallerNamed(principal);
+  if (caller) return caller->Check(rights::kAdministerAll);
+  return absl::UnauthenticatedError(
+      "the masters have authenticated no principal that it knows; give both "
+      "the same credentials, or use 'mesos drain'");
+}
+
 }  // namespace
 
 Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
@@ -165,7 +176,12 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
           })),
       requests_(std::make_unique<RequestMetrics>(clock)),
       warnings_(std::make_unique<WarningCache>()),
-      balancers_(std::make_unique<BalancerReports>(clock)) {}
+      balancers_(std::make_unique<BalancerReports>(clock)) {
+  engine_.evacuations().set_hooks(
+      {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
+       .retire_balancer =
+           std::bind_front(&BalancerReports::Retire, balancers_.get())});
+}
 
 Api::~Api() {
   if (events_->subscribers() > 0) engine_.SetObserver(nullptr);
@@ -182,6 +198,18 @@ void Api::Serve(http::Request request, http::Responder responder) {
       return;
     }
   }
+  if (request.method != "POST" || !path.starts_with("/v2/quorate/rebalance"))
+    return Answer(request, path, std::move(responder));
+  // A rebalancing often follows right after the return of an agent.
+  engine_.RefreshAgents(
+      [this, request = std::move(request), path,
+       to = std::make_shared<http::Responder>(std::move(responder))] {
+        Answer(request, path, std::move(*to));
+      });
+}
+
+void Api::Answer(const http::Request& request, const std::string& path,
+                 http::Responder responder) {
   RequestMetrics::Pending pending = requests_->OnRequest(request);
   // A std::function must be copyable, and a Responder is not.
   const auto reply =

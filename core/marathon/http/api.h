@@ -50,6 +50,8 @@ class Api {
   const Engine& engine() const { return engine_; }
 
  private:
+  void Answer(const http::Request& request, const std::string& path,
+              http::Responder responder);
   http::Response Handle(const http::Request& request, const std::string& path);
 
   Engine& engine_;

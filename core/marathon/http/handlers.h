@@ -97,6 +97,10 @@ http::Response DeleteDrain(const Call& call);
 http::Response PostRebalance(const Call& call);
 http::Response DeleteRebalance(const Call& call);
 
+// operations.cc
+http::Response ListOperations(const Call& call);
+http::Response CancelOperation(const Call& call);
+
 // facts.cc
 http::Response GetFacts(const Call& call);
 

@@ -1,84 +1,28 @@
 // Promotions, and the moves of instances for a drain or a rebalancing.
 
-#include <algorithm>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/operations/evacuations.h"
+#include "core/marathon/engine/operations/operations.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/field.h"
-#include "core/marathon/placement/rebalance.h"
-#include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/id.h"
-#include "core/marathon/spec/modes.h"
-#include "core/marathon/spec/named_mounts.h"
 #include "core/resources/amount.h"
 
 namespace quorate::marathon::handlers {
 namespace {
 
-using InstanceList = std::vector<const Instance*>;
-
-InstanceList InstancesOnAgent(const Call& call) {
-  InstanceList found;
-  for (const auto& [id, workload] : call.state().workloads) {
-    for (const auto& [instance_id, instance] : workload.instances.all()) {
-      // The agent itself stops an app that runs on every agent, at the end.
-      if (instance.agent->id == call.name && !RunsOnEveryAgent(*instance.spec))
-        found.push_back(&instance);
-    }
-  }
-  return found;
-}
-
-int MinimumOf(const Workload& workload) {
-  return workload.active ? CapacityOf(*workload.active).minimum_healthy : 0;
-}
-
-// The available instances that neither a drain of the agent of `instance` nor
-// another drain is about to stop.
-int64_t AvailableElsewhere(const Workload& workload, const Instance& instance) {
-  return std::ranges::count_if(workload.instances.all(), [&](const auto& each) {
-    const Instance& other = each.second;
-    return other.agent->id != instance.agent->id && !other.move_requested &&
-           other.availability() == Availability::kAvailable;
-  });
-}
-
-// "resident" lets the drain stop the instance. It is marked first, so that two
-// drains do not count on each other's instances.
-absl::string_view ResidentDrainStateOf(const State& state,
-                                       const Instance& instance) {
-  const Workload& workload = *state.FindWorkload(instance.spec->id);
-  if (MinimumOf(workload) == 0 || instance.unreachable_since) return "resident";
-  if (AvailableElsewhere(workload, instance) < MinimumOf(workload))
-    return "needed";
-  return instance.move_requested ? "resident" : "staying";
-}
-
-std::string WhyNeeded(const State& state, const Instance& instance) {
-  const Workload& workload = *state.FindWorkload(instance.spec->id);
-  return absl::StrCat(
-      "it cannot leave its volume, and minimumHealthCapacity needs ",
-      MinimumOf(workload), " available on other agents, which have ",
-      AvailableElsewhere(workload, instance), "; --now stops it anyway");
-}
-
-absl::string_view DrainStateOf(const State& state, const Instance& instance) {
-  const Availability availability = instance.availability();
-  if (availability == Availability::kStopping) return "stopping";
-  if (RunsOnce(*instance.spec)) return "finishing";
-  if (HasLocalData(*instance.spec))
-    return ResidentDrainStateOf(state, instance);
-  if (availability == Availability::kFailing ||
-      availability == Availability::kInactive) {
-    return "failing";
-  }
-  return instance.move_requested ? "moving" : "staying";
+http::Response SetDraining(const Call& call, bool draining) {
+  Evacuations& evacuations = call.engine.evacuations();
+  for (const DrainingInstance& each : evacuations.InstancesOn(call.name))
+    call.affected.insert(each.instance->spec->id);
+  evacuations.SetDraining(call.name, draining);
+  return GetDrain(call);
 }
 
 Destination ReadDestination(const Field& field) {
@@ -101,55 +45,12 @@ Destination ReadDestination(const Field& field) {
   return destination;
 }
 
-// NotFound unless the path names an app, a pod or a group.
-absl::StatusOr<std::vector<const Workload*>> WorkloadsWithin(const Call& call) {
-  std::vector<const Workload*> found;
-  const auto& all = call.state().workloads;
-  for (auto it = all.lower_bound(call.id);
-       it != all.end() && it->first.starts_with(call.id); ++it) {
-    if (IsWithin(it->first, call.id) && it->second.active)
-      found.push_back(&it->second);
-  }
-  if (!found.empty() || call.catalog().FindGroup(call.id) != nullptr)
-    return found;
+absl::Status CheckRebalancedId(const Call& call) {
+  if (call.catalog().FindGroup(call.id) != nullptr ||
+      !WorkloadsWithin(call.state(), call.id).empty())
+    return absl::OkStatus();
   return absl::NotFoundError(
       absl::StrCat("There is no app, pod or group '", call.id, "'"));
-}
-
-struct Rebalancing {
-  std::string id;
-  int64_t moving = 0;  // The moves that were under way before the request.
-  std::vector<PlannedMove> moves;
-  std::string obstacle;  // Why an uneven spread stays as it is.
-};
-
-Rebalancing PlanFor(const Workload& workload,
-                    std::vector<Destination>& destinations) {
-  const InstanceSet& instances = workload.instances;
-  const RunSpec& spec = *workload.active;
-  Rebalancing plan{.id = workload.id};
-  plan.moving = std::ranges::count_if(instances.all(), [](const auto& entry) {
-    return entry.second.move_requested && entry.second.evacuating;
-  });
-  if (plan.moving > 0 || !IsReplicated(spec)) return plan;
-  absl::string_view cause =
-      "no other active agent has room and satisfies its constraints";
-  if (HasLocalData(spec)) {
-    cause = HasPersistentVolumes(spec)
-                ? "instances with persistent volumes cannot move"
-                : "its instances stay with their named volumes";
-  } else if (!workload.deployment_id.empty()) {
-    cause = "it is being deployed; try again afterwards";
-  } else if (!HasConverged(instances, spec, Mode::kMaintain)) {
-    cause = "not all of its instances are available; try again when they are";
-  } else {
-    plan.moves = PlanRebalance(instances, spec, destinations);
-  }
-  const std::string imbalance = DescribeImbalance(instances, spec);
-  if (plan.moves.empty() && !imbalance.empty()) {
-    plan.obstacle = absl::StrCat(imbalance, ", but ", cause);
-  }
-  return plan;
 }
 
 void WriteRebalancing(const Rebalancing& plan, ObjectWriter& out) {
@@ -179,79 +80,74 @@ http::Response Promote(const Call& call) {
 }
 
 http::Response GetDrain(const Call& call) {
-  std::map<std::string, std::string> reasons;  // By app or pod.
-  const auto write = [&](const Instance* instance, ObjectWriter& out) {
-    const std::string& id = instance->spec->id;
-    const auto [reason, added] = reasons.try_emplace(id);
-    if (added)
-      reason->second = call.engine.WaitReason(*call.state().FindWorkload(id));
-    out.Put("id", instance->id).Put("appId", id);
-    const absl::string_view state = DrainStateOf(call.state(), *instance);
-    out.Put("state", state);
-    out.PutIfSet("reason", state == "needed"
-                               ? WhyNeeded(call.state(), *instance)
-                               : reason->second);
+  const auto write = [](const DrainingInstance& each, ObjectWriter& out) {
+    out.Put("id", each.instance->id).Put("appId", each.instance->spec->id);
+    out.Put("state", each.state).PutIfSet("reason", each.reason);
   };
   return ObjectResponse([&](ObjectWriter& out) {
     out.Put("frameworkId", call.state().framework_id);
-    out.PutEach("instances", InstancesOnAgent(call), write);
+    out.PutEach("instances", call.engine.evacuations().InstancesOn(call.name),
+                write);
   });
 }
 
-http::Response PutDrain(const Call& call) {
-  for (const Instance* instance : InstancesOnAgent(call)) {
-    call.affected.insert(instance->spec->id);
-    if (HasLocalData(*instance->spec) &&
-        DrainStateOf(call.state(), *instance) != "staying") {
-      continue;
-    }
-    call.engine.Move(*instance);
-  }
-  return GetDrain(call);
-}
+http::Response PutDrain(const Call& call) { return SetDraining(call, true); }
 
 http::Response DeleteDrain(const Call& call) {
-  for (const Instance* instance : InstancesOnAgent(call)) {
-    call.affected.insert(instance->spec->id);
-    call.engine.CancelMove(*instance);
-  }
-  return GetDrain(call);
+  return SetDraining(call, false);
 }
 
 http::Response PostRebalance(const Call& call) {
   Problems problems;
+  const Field body(call.body, problems);
+  // A client that names the agents also judges the result.
+  const bool is_stored = call.body.is_object() && call.body.members().empty();
+  if (is_stored && !call.state().agents.detailed())
+    body["agents"].Fail(
+        "is required while no master after version 3.1 lists them to Marathon");
   std::vector<Destination> destinations =
-      Field(call.body, problems)["agents"].Required().ReadEach(ReadDestination);
-  if (!problems.empty()) return ErrorResponse(problems.ToStatus());
-  const auto workloads = WorkloadsWithin(call);
-  if (!workloads.ok()) return ErrorResponse(workloads.status());
-  std::vector<Rebalancing> plans;
-  for (const Workload* workload : *workloads) {
-    Rebalancing plan = PlanFor(*workload, destinations);
-    if (plan.moving == 0 && plan.moves.empty() && plan.obstacle.empty())
-      continue;
-    plans.push_back(std::move(plan));
-    if (call.query.Flag("dryRun")) continue;
-    for (const PlannedMove& move : plans.back().moves) {
-      call.affected.insert(workload->id);
-      call.engine.Move(*move.instance, move.to->id);
+      is_stored ? DestinationsOf(call.state().agents)
+                : body["agents"].Required().ReadEach(ReadDestination);
+  const absl::Status valid =
+      problems.empty() ? CheckRebalancedId(call) : problems.ToStatus();
+  if (!valid.ok()) return ErrorResponse(valid);
+  const std::vector<Rebalancing> plans =
+      PlanRebalancing(call.state(), call.id, destinations);
+  std::string operation;
+  if (!call.query.Flag("dryRun") && !plans.empty()) {
+    if (is_stored)
+      operation =
+          IdOf(call.engine.operations().TrackRebalancing(call.id, plans));
+    for (const Rebalancing& plan : plans) {
+      for (const PlannedMove& move : plan.moves) {
+        call.affected.insert(plan.id);
+        call.engine.Move(*move.instance, move.to->id);
+      }
     }
   }
-  return ObjectResponse(
-      [&](ObjectWriter& out) { out.PutEach("apps", plans, WriteRebalancing); });
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("apps", plans, WriteRebalancing)
+        .PutIfSet("operation", operation);
+  });
 }
 
 http::Response DeleteRebalance(const Call& call) {
-  const auto workloads = WorkloadsWithin(call);
-  if (!workloads.ok()) return ErrorResponse(workloads.status());
+  const absl::Status valid = CheckRebalancedId(call);
+  if (!valid.ok()) return ErrorResponse(valid);
   std::vector<std::string> cancelled;
-  for (const Workload* workload : *workloads) {
+  for (const Workload* workload : WorkloadsWithin(call.state(), call.id)) {
     for (const auto& [id, instance] : workload->instances.all()) {
       if (!instance.move_requested) continue;
       call.affected.insert(workload->id);
       call.engine.CancelMove(instance);
       cancelled.push_back(id);
     }
+  }
+  StoredOperations& operations = call.engine.operations();
+  for (const auto& [number, each] : operations.all()) {
+    if (each.state() == each.RUNNING && !each.has_deployment() &&
+        IsWithin(each.subject(), call.id))
+      operations.Cancel(each);
   }
   return ObjectResponse(
       [&](ObjectWriter& out) { out.Put("cancelled", cancelled); });

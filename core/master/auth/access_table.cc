@@ -106,6 +106,9 @@ constexpr RouteRule kRouteRules[] = {
     {"*", "/system/stats.json", kReadOnly, Call::GET_METRICS},
     {"GET", "/maintenance/schedule", kReadOnly, Call::GET_MAINTENANCE_SCHEDULE},
     {"*", "/maintenance/status", kReadOnly, Call::GET_MAINTENANCE_STATUS},
+    // The handlers of these two ask for the rights that the steps need.
+    {"POST", "/maintenance/drains", kReadWrite},
+    {"DELETE", "/maintenance/drains", kReadWrite},
     {"*", "/maintenance/drains", kReadOnly, Call::GET_AGENTS},
 
     {"*", "/ui/events", kReadOnly, Call::SUBSCRIBE},

@@ -29,12 +29,13 @@ double ToSeconds(int64_t nanoseconds) {
 class Report {
  public:
   Report(const Context& context, const auth::ViewFilter& filter,
-         size_t tasks_per_agent)
+         size_t tasks_per_agent, JsonWriter& writer)
       : context_(context),
         state_(context.registry->state()),
         filter_(filter),
-        tasks_per_agent_(tasks_per_agent) {
-    writer_.StartObject().Key("agents").StartArray();
+        tasks_per_agent_(tasks_per_agent),
+        writer_(writer) {
+    writer_.Key("agents").StartArray();
   }
 
   void Add(const std::string& id) {
@@ -54,14 +55,12 @@ class Report {
     writer_.EndObject();
   }
 
-  std::string Finish(bool with_machines) {
+  void Finish(bool with_machines) {
     writer_.EndArray();
     if (with_machines) {
       WriteMachines();
       WriteFullDisks();
     }
-    writer_.EndObject();
-    return std::move(text_);
   }
 
  private:
@@ -174,13 +173,14 @@ class Report {
   const registry::RegistryState& state_;
   const auth::ViewFilter& filter_;
   const size_t tasks_per_agent_;
-  std::string text_;
-  JsonWriter writer_{&text_};
+  JsonWriter& writer_;
   size_t listed_ = 0;
 };
 
-absl::StatusOr<std::string> Resolve(const registry::RegistryState& state,
-                                    const std::string& agent) {
+}  // namespace
+
+absl::StatusOr<std::string> ResolveAgent(const registry::RegistryState& state,
+                                         const std::string& agent) {
   if (state.admitted().count(agent) + state.unreachable().count(agent) +
           state.gone().count(agent) >
       0) {
@@ -204,24 +204,17 @@ absl::StatusOr<std::string> Resolve(const registry::RegistryState& state,
                    absl::StrJoin(ids, ", ")));
 }
 
-}  // namespace
-
-std::string DrainsJson(const Context& context, const auth::ViewFilter& filter) {
-  Report report(context, filter, kMaxTasksPerAgent);
-  for (const auto& [id, entry] : context.registry->state().deactivations()) {
-    report.Add(id);
+void WriteDrains(const Context& context, const auth::ViewFilter& filter,
+                 const std::string& agent_id, JsonWriter& writer) {
+  Report report(context, filter,
+                agent_id.empty() ? kMaxTasksPerAgent : kMaxTasks, writer);
+  if (agent_id.empty()) {
+    for (const auto& [id, entry] : context.registry->state().deactivations())
+      report.Add(id);
+  } else {
+    report.Add(agent_id);
   }
-  return report.Finish(/*with_machines=*/true);
-}
-
-absl::StatusOr<std::string> DrainJson(const Context& context,
-                                      const auth::ViewFilter& filter,
-                                      const std::string& agent) {
-  absl::StatusOr<std::string> id = Resolve(context.registry->state(), agent);
-  if (!id.ok()) return id;
-  Report report(context, filter, kMaxTasks);
-  report.Add(*id);
-  return report.Finish(/*with_machines=*/false);
+  report.Finish(/*with_machines=*/agent_id.empty());
 }
 
 }  // namespace quorate::master

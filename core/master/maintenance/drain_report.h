@@ -6,6 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/json/writer.h"
+#include "core/registry/registrar.h"
 
 namespace quorate::auth {
 class ViewFilter;
@@ -15,15 +17,16 @@ namespace quorate::master {
 
 struct Context;
 
-// All agents that are deactivated, draining or drained, all machines of the
+// Writes the report's members for one agent, in any state. Without an id, it
+// has all agents that are deactivated, draining or drained, all machines of the
 // maintenance schedule, and all full disks.
-std::string DrainsJson(const Context& context, const auth::ViewFilter& filter);
+void WriteDrains(const Context& context, const auth::ViewFilter& filter,
+                 const std::string& agent_id, json::JsonWriter& writer);
 
-// The same for one agent, in any state. `agent` is an id or a host name.
-// NotFound; InvalidArgument if several agents have that host name.
-absl::StatusOr<std::string> DrainJson(const Context& context,
-                                      const auth::ViewFilter& filter,
-                                      const std::string& agent);
+// Returns the id for an id or a host name. NotFound; InvalidArgument if several
+// agents have that host name.
+absl::StatusOr<std::string> ResolveAgent(const registry::RegistryState& state,
+                                         const std::string& agent);
 
 }  // namespace quorate::master
 

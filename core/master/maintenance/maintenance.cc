@@ -77,16 +77,23 @@ void ChangeAgent(Drains& drains, const Call& call, Drains::OnDone done) {
   drains.Drain(call.drain_agent().agent_id().value(), *config, std::move(done));
 }
 
-http::Response ReportDrains(const Context& context, const Request& request) {
-  const auth::ViewFilter filter(request);
+http::Response ReportDrains(const Context& context, const Request& request,
+                            const Maintenance::Extension& extension) {
   const auto agent = request.query.find("agent_id");
-  if (agent == request.query.end()) {
-    return http::Response::Json(DrainsJson(context, filter));
+  const absl::StatusOr<std::string> id =
+      agent == request.query.end()
+          ? std::string()
+          : ResolveAgent(context.registry->state(), agent->second);
+  if (!id.ok()) {
+    return http::Response::Text(absl::IsNotFound(id.status()) ? 404 : 400,
+                                id.status().message());
   }
-  absl::StatusOr<std::string> json = DrainJson(context, filter, agent->second);
-  if (json.ok()) return http::Response::Json(*std::move(json));
-  return http::Response::Text(absl::IsNotFound(json.status()) ? 404 : 400,
-                              json.status().message());
+  std::string body;
+  json::JsonWriter writer(&body);
+  WriteDrains(context, auth::ViewFilter(request), *id, writer.StartObject());
+  if (extension) extension(request, *id, writer);
+  writer.EndObject();
+  return http::Response::Json(std::move(body));
 }
 
 }  // namespace
@@ -210,10 +217,10 @@ void Maintenance::AddDrainCalls(Dispatch& dispatch) {
   dispatch.AddRoute(
       {"GET", "/maintenance/drains", Scope::kLeader,
        "Lists deactivated, draining and drained agents with their remaining "
-       "tasks, and full disks. ?agent_id= selects one agent by ID or host "
-       "name."},
+       "tasks, full disks, and stored operations. ?agent_id= selects one agent "
+       "by ID or host name, and ?operation= one operation."},
       [this](const Request& request, Responder responder) {
-        responder.Send(ReportDrains(context_, request));
+        responder.Send(ReportDrains(context_, request, extension_));
       });
 }
 

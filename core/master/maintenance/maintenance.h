@@ -3,7 +3,13 @@
 #ifndef QUORATE_CORE_MASTER_MAINTENANCE_MAINTENANCE_H_
 #define QUORATE_CORE_MASTER_MAINTENANCE_MAINTENANCE_H_
 
+#include <functional>
 #include <memory>
+#include <string>
+#include <utility>
+
+#include "core/http/message.h"
+#include "core/json/writer.h"
 
 namespace quorate::master {
 
@@ -26,6 +32,14 @@ class Maintenance {
   // This master leads. Must precede the registration of any agent.
   void Start();
 
+  Drains& drains() { return *drains_; }
+
+  // Adds members to the body of /maintenance/drains. `agent_id` is empty in the
+  // report on all agents.
+  using Extension = std::function<void(
+      const http::Request&, const std::string& agent_id, json::JsonWriter&)>;
+  void ExtendReport(Extension extension) { extension_ = std::move(extension); }
+
  private:
   void AddScheduleChanges(Dispatch& dispatch);
   void AddScheduleViews(Dispatch& dispatch);
@@ -36,6 +50,7 @@ class Maintenance {
   const std::unique_ptr<InverseOffers> inverse_offers_;
   const std::unique_ptr<Machines> machines_;
   const std::unique_ptr<Drains> drains_;
+  Extension extension_;
 };
 
 }  // namespace quorate::master

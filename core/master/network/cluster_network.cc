@@ -54,6 +54,7 @@ void ClusterNetwork::Start() {
   for (const auto& [key, bytes] : context_.registry->state().network()) {
     overlay::Entry entry;
     CHECK(entry.ParseFromString(bytes)) << key;
+    if (!entry.has_key()) continue;  // It is the OperationStore's.
     in_use |= entry.service().instances_size() > 0;
     stored_.Apply(entry);
   }

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/wire/evacuation/evacuation.h"
 #include "core/wire/suspected_agents.h"
 
 namespace quorate::marathon {
@@ -40,6 +41,7 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
   if (options.replace_on_suspicion) {
     info.mutable_labels()->add_labels()->set_key(wire::kSuspectedAgents);
   }
+  info.mutable_labels()->add_labels()->set_key(wire::kEvacuation);
   std::set<std::string> roles = {options.mesos_role};
   for (const auto& [id, spec] : state.catalog.specs()) roles.insert(spec->role);
   for (const std::string& role : roles) info.add_roles(role);

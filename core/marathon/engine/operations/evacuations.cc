@@ -1,0 +1,284 @@
+#include "core/marathon/engine/operations/evacuations.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/marathon/engine/agents/maintenance.h"
+#include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/residency.h"
+#include "core/wire/evacuation/evacuation.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The moves of a drain are forgotten this long after the master's last request.
+constexpr io::Duration kVolumeMovesMemory = std::chrono::hours(1);
+
+int MinimumOf(const Workload& workload) {
+  return workload.active ? CapacityOf(*workload.active).minimum_healthy : 0;
+}
+
+// The available instances that neither a drain of the agent of `instance` nor
+// another drain is about to stop.
+int64_t AvailableElsewhere(const Workload& workload, const Instance& instance) {
+  return std::ranges::count_if(workload.instances.all(), [&](const auto& each) {
+    const Instance& other = each.second;
+    return other.agent->id != instance.agent->id && !other.move_requested &&
+           other.availability() == Availability::kAvailable;
+  });
+}
+
+// "resident" lets the drain stop the instance. It is marked first, so that two
+// drains do not count on each other's instances.
+absl::string_view ResidentDrainStateOf(const State& state,
+                                       const Instance& instance) {
+  const Workload& workload = *state.FindWorkload(instance.spec->id);
+  if (MinimumOf(workload) == 0 || instance.unreachable_since) return "resident";
+  if (AvailableElsewhere(workload, instance) < MinimumOf(workload))
+    return "needed";
+  return instance.move_requested ? "resident" : "staying";
+}
+
+std::string WhyNeeded(const State& state, const Instance& instance) {
+  const Workload& workload = *state.FindWorkload(instance.spec->id);
+  return absl::StrCat(
+      "it cannot leave its volume, and minimumHealthCapacity needs ",
+      MinimumOf(workload), " available on other agents, which have ",
+      AvailableElsewhere(workload, instance), "; --now stops it anyway");
+}
+
+absl::string_view DrainStateOf(const State& state, const Instance& instance) {
+  const Availability availability = instance.availability();
+  if (availability == Availability::kStopping) return "stopping";
+  if (RunsOnce(*instance.spec)) return "finishing";
+  if (HasLocalData(*instance.spec))
+    return ResidentDrainStateOf(state, instance);
+  if (availability == Availability::kFailing ||
+      availability == Availability::kInactive) {
+    return "failing";
+  }
+  return instance.move_requested ? "moving" : "staying";
+}
+
+bool IsConcerned(const wire::EvacuationRequest& request, const Agent& agent) {
+  return std::ranges::count(request.agent_ids(), agent.id) > 0 ||
+         (request.has_host_name() && (agent.hostname == request.host_name() ||
+                                      agent.hostname == request.host_ip()));
+}
+
+// The current copies on the agents, by app, pod or named volume.
+std::multimap<std::string, VolumeSeries> VolumesOf(
+    const State& state, const wire::EvacuationRequest& request) {
+  std::set<std::string> names;
+  for (const auto& [id, each] : state.reservations) {
+    if (IsConcerned(request, *each.agent)) names.insert(each.spec_id);
+  }
+  for (const auto& [id, each] : state.volume_copies) {
+    if (IsConcerned(request, *each.agent)) names.insert(each.name);
+  }
+  std::multimap<std::string, VolumeSeries> found;
+  for (const std::string& name : names) {
+    for (VolumeSeries& series : SeriesOf(state, name)) {
+      if (IsConcerned(request, *series.agent))
+        found.emplace(name, std::move(series));
+    }
+  }
+  return found;
+}
+
+// Volumes protect their host also from a principal that may not see them.
+void ReportVolumes(const State& state, const wire::EvacuationRequest& request,
+                   wire::EvacuationReport& report) {
+  const bool named = !report.has_denial();
+  for (const auto& [id, each] : state.volume_copies) {
+    if (each.goal == VolumeCopy::Goal::kCurrent &&
+        IsConcerned(request, *each.agent))
+      report.add_volumes("named volume " + (named ? each.name : "of an app"));
+  }
+  for (const auto& [id, each] : state.reservations) {
+    if (!each.spec || !IsConcerned(request, *each.agent)) continue;
+    for (const VolumeSpec* volume : PersistentVolumesOf(*each.spec))
+      report.add_persistence_ids(VolumeId(id, *volume, each.volume_ids.get()));
+    if (each.goal == Reservation::Goal::kRelease ||
+        each.copy != Reservation::Copy::kCurrent)
+      continue;
+    const std::string text =
+        "persistent volume of " + (named ? each.spec_id : "an app");
+    if (each.retained()) {
+      report.add_notes(
+          absl::StrCat("warning: the kept ", text,
+                       ", which was deleted, stays on the host's disk"));
+    } else {
+      report.add_volumes(text);
+    }
+  }
+}
+
+// Returns true if the move has succeeded.
+bool ReportMove(const records::Transfer& move, wire::EvacuationReport& report) {
+  std::string name = move.volume();
+  if (!move.companions().empty())
+    absl::StrAppend(&name, " (with ", absl::StrJoin(move.companions(), ", "),
+                    ")");
+  if (!move.has_finished_at()) {
+    report.add_waiting(absl::StrCat(name, ": ", move.step()));
+    return false;
+  }
+  if (move.switched()) {
+    report.add_notes(absl::StrCat(
+        name, " is now on ", move.to(), ". Its former data stays on ",
+        move.from(), " for a time; 'mesos volume restore ", move.volume(),
+        " --copy=", move.source(), "' returns to it"));
+  }
+  if (move.state() == move.SUCCEEDED) return true;
+  report.set_error(absl::StrCat("the move of ", name, " failed while ",
+                                move.step(), ": ", move.error()));
+  return false;
+}
+
+}  // namespace
+
+std::vector<DrainingInstance> Evacuations::InstancesOn(
+    const std::string& agent_id) const {
+  const State& state = context_.state;
+  std::vector<DrainingInstance> found;
+  for (const auto& [id, workload] : state.workloads) {
+    std::optional<std::string> reason;
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      if (instance.agent->id != agent_id || RunsOnEveryAgent(*instance.spec))
+        continue;
+      if (!reason) reason = WaitReason(state, workload, context_.clock.Now());
+      const absl::string_view drain_state = DrainStateOf(state, instance);
+      found.push_back(
+          {&instance, drain_state,
+           drain_state == "needed" ? WhyNeeded(state, instance) : *reason});
+    }
+  }
+  return found;
+}
+
+void Evacuations::SetDraining(const std::string& agent_id, bool draining) {
+  for (const auto& [instance, state, reason] : InstancesOn(agent_id)) {
+    if (draining && HasLocalData(*instance->spec) && state != "staying")
+      continue;
+    maintenance_.SetMoveRequested(
+        *context_.state.WorkloadOf(*instance).instances.Find(instance->id),
+        draining);
+  }
+}
+
+void Evacuations::OnRequest(const Request& request) {
+  Report report;
+  report.set_poll(request.poll());
+  std::optional<std::string> principal;
+  if (request.has_principal()) principal = request.principal();
+  const absl::Status allowed =
+      hooks_.authorize ? hooks_.authorize(principal)
+                       : absl::UnauthenticatedError("it has no API");
+  if (!allowed.ok()) {
+    report.set_denial(std::string(allowed.message()));
+    report.set_unknown_principal(absl::IsUnauthenticated(allowed));
+  }
+  if (!request.has_action()) {
+    report.set_error("Marathon is older than the masters; upgrade it");
+  } else if (allowed.ok() || request.action() == Request::INSPECT) {
+    Act(request, report);
+  }
+  // The master kills what the report does not protect, so it must be current.
+  context_.journal.ConfirmLeadership();
+  calls_.Send(
+      PrivateMessage(kToMaster, wire::kEvacuation, report.SerializeAsString()));
+}
+
+void Evacuations::Act(const Request& request, Report& report) {
+  switch (request.action()) {
+    case Request::INSPECT:
+      return ReportVolumes(context_.state, request, report);
+    case Request::MOVE_VOLUMES:
+      return MoveVolumes(request, report);
+    case Request::MOVE_INSTANCES:
+      for (const std::string& id : request.agent_ids())
+        MoveInstances(id, report);
+      return;
+    case Request::WITHDRAW:
+      return Withdraw(request);
+    case Request::RETIRE_BALANCER:
+      const absl::Status retired =
+          hooks_.retire_balancer(request.host_name() + "-external");
+      if (!retired.ok()) report.set_error(std::string(retired.message()));
+  }
+}
+
+void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
+  SetDraining(agent_id, true);
+  std::map<std::string, std::pair<int, std::string>> apps;
+  for (const auto& [instance, state, reason] : InstancesOn(agent_id)) {
+    const std::string& id = instance->spec->id;
+    // A failing instance may recover, so the drain waits for it too.
+    if (state != "resident") {
+      ++apps[id].first;
+      apps[id].second = reason;
+    } else if (report.notes_size() < wire::kMaxEvacuationLines) {
+      report.add_notes(absl::StrCat(
+          id, ": cannot move, because its persistent volume is on the agent; ",
+          instance->id, " is stopped last"));
+    }
+  }
+  for (const auto& [id, app] : apps) {
+    if (report.waiting_size() >= wire::kMaxEvacuationLines) break;
+    const auto& [count, reason] = app;
+    report.add_waiting(absl::StrCat(id, ": ", count, " left on the agent",
+                                    reason.empty() ? "" : "; ", reason));
+  }
+}
+
+// The volumes move one at a time, since one move may take several along.
+void Evacuations::MoveVolumes(const Request& request, Report& report) {
+  VolumeMoves& moves = volume_moves_[request.operation()];
+  moves.expiry = context_.clock.RunAfter(
+      kVolumeMovesMemory, [this, key = request.operation()] {
+        volume_moves_.erase(volume_moves_.find(key));
+      });
+  for (const uint64_t number : moves.transfers) {
+    const auto move = transfers_.all().find(number);
+    if (move != transfers_.all().end() && !ReportMove(move->second, report))
+      return;
+  }
+  const auto volumes = VolumesOf(context_.state, request);
+  if (volumes.empty()) return;
+  const auto& [name, series] = *volumes.begin();
+  const records::Transfer* move = transfers_.UnfinishedOf(series.id);
+  if (move != nullptr && move->kind() != move->MOVE) {
+    return report.add_waiting(
+        absl::StrCat(name, ": waiting for the transfer ", move->id()));
+  }
+  if (!series.has_data)
+    return report.add_waiting(name + ": the volume is still being created");
+  if (move == nullptr) {
+    records::Transfer wanted;
+    wanted.set_kind(wanted.MOVE);
+    wanted.set_volume(name);
+    move = &transfers_.Add(std::move(wanted), series);
+  }
+  moves.transfers.push_back(move->number());
+  ReportMove(*move, report);
+}
+
+void Evacuations::Withdraw(const Request& request) {
+  for (const std::string& id : request.agent_ids()) SetDraining(id, false);
+  const auto moves = volume_moves_.extract(request.operation());
+  if (!moves || moves.mapped().transfers.empty()) return;
+  const auto move = transfers_.all().find(moves.mapped().transfers.back());
+  if (move != transfers_.all().end() && !move->second.has_finished_at())
+    transfers_.Cancel(move->second);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,78 @@
+#include "core/marathon/engine/operations/rebalancing.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+
+namespace quorate::marathon {
+namespace {
+
+Rebalancing PlanFor(const Workload& workload,
+                    std::vector<Destination>& destinations) {
+  const InstanceSet& instances = workload.instances;
+  const RunSpec& spec = *workload.active;
+  Rebalancing plan{.id = workload.id};
+  plan.moving = std::ranges::count_if(instances.all(), [](const auto& entry) {
+    return entry.second.move_requested && entry.second.evacuating;
+  });
+  if (plan.moving > 0 || !IsReplicated(spec)) return plan;
+  absl::string_view cause =
+      "no other active agent has room and satisfies its constraints";
+  if (HasLocalData(spec)) {
+    cause = HasPersistentVolumes(spec)
+                ? "instances with persistent volumes cannot move"
+                : "its instances stay with their named volumes";
+  } else if (!workload.deployment_id.empty()) {
+    cause = "it is being deployed; try again afterwards";
+  } else if (!HasConverged(instances, spec, Mode::kMaintain)) {
+    cause = "not all of its instances are available; try again when they are";
+  } else {
+    plan.moves = PlanRebalance(instances, spec, destinations);
+  }
+  const std::string imbalance = DescribeImbalance(instances, spec);
+  if (plan.moves.empty() && !imbalance.empty()) {
+    plan.obstacle = absl::StrCat(imbalance, ", but ", cause);
+  }
+  return plan;
+}
+
+}  // namespace
+
+std::vector<const Workload*> WorkloadsWithin(const State& state,
+                                             const std::string& id) {
+  std::vector<const Workload*> found;
+  for (auto it = state.workloads.lower_bound(id);
+       it != state.workloads.end() && it->first.starts_with(id); ++it) {
+    if (IsWithin(it->first, id) && it->second.active)
+      found.push_back(&it->second);
+  }
+  return found;
+}
+
+std::vector<Destination> DestinationsOf(const AgentTable& agents) {
+  std::vector<Destination> destinations;
+  for (const auto& [id, known] : agents.all()) {
+    if (known.listed && !known.has_unavailability)
+      destinations.push_back({*known.agent, known.free_cpus, known.free_mem});
+  }
+  return destinations;
+}
+
+std::vector<Rebalancing> PlanRebalancing(
+    const State& state, const std::string& id,
+    std::vector<Destination>& destinations) {
+  std::vector<Rebalancing> plans;
+  for (const Workload* workload : WorkloadsWithin(state, id)) {
+    Rebalancing plan = PlanFor(*workload, destinations);
+    if (plan.moving > 0 || !plan.moves.empty() || !plan.obstacle.empty())
+      plans.push_back(std::move(plan));
+  }
+  return plans;
+}
+
+}  // namespace quorate::marathon

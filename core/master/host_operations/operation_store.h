@@ -1,0 +1,67 @@
+// Keeps the operations on hosts in the registry.
+//
+// They share its table of opaque values with the cluster network. A master of
+// version 3.1 keeps such a value and ignores it, whereas it would exit on a new
+// kind of entry. A drain therefore neither harms a rolling upgrade nor prevents
+// a downgrade, and a dead master of unknown version can be removed.
+
+#ifndef QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_STORE_H_
+#define QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_STORE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/master/host_operations/host_operation.pb.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+
+// Such as "drain-7".
+std::string IdOf(const HostOperation& operation);
+bool HasEnded(const HostOperation& operation);
+
+class OperationStore {
+ public:
+  using ByNumber = std::map<uint64_t, HostOperation>;
+
+  // So many operations that have ended are kept.
+  static constexpr size_t kMaxEnded = 100;
+
+  explicit OperationStore(Context& context) : context_(context) {}
+
+  void Load();
+  // Unimplemented if a master may be too old for the table.
+  absl::Status CheckWritable() const;
+
+  // The first includes the changes that are not yet durable.
+  const ByNumber& latest() const { return latest_; }
+  const ByNumber& durable() const { return durable_; }
+  bool idle() const { return changed_.empty() && !writing_; }
+
+  // Adds the operation if it is new. Commit must follow.
+  HostOperation& Edit(uint64_t number);
+  // Writes all edits as one entry. Calls `done` when they are durable, which
+  // may be at once.
+  void Commit(std::function<void()> done);
+
+ private:
+  void Write();
+  void ForgetOldest();
+
+  Context& context_;
+  ByNumber latest_;
+  ByNumber durable_;
+  std::set<uint64_t> changed_;
+  bool writing_ = false;
+  std::vector<std::function<void()>> waiters_;
+  io::Timer retry_;
+};
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_HOST_OPERATIONS_OPERATION_STORE_H_
