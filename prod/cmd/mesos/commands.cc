@@ -15,6 +15,8 @@
 #include "core/cli/commands/deploy_command.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/operations_command.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/promote_command.h"
 #include "core/cli/commands/rebalance_command.h"
 #include "core/cli/commands/secret_command.h"
@@ -56,6 +58,7 @@ struct Command {
 const Command kCommands[] = {
     {"apps and jobs"},
     {"deploy", "creates or changes apps, pods, groups and jobs", commands::Deploy},
+    {"projects", "lists the Compose projects", commands::ShowProjects},
     {"apps", "lists the apps and pods", commands::ShowApps},
     {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
     {"show", "the state, definition and tasks of one app or job", commands::ShowWorkload},
@@ -65,9 +68,10 @@ const Command kCommands[] = {
     {"exec", "runs a command inside a task", Exec},
     {"scale", "sets the number of instances", commands::Scale},
     {"restart", "replaces all instances", commands::Restart},
-    {"stop", "scales an app to 0, or ends the runs of a job", commands::Stop},
+    {"stop", "stops an app or a project, or ends the runs of a job", commands::Stop},
+    {"start", "starts a stopped project again", commands::StartProject},
     {"delete", "deletes an app, a pod or a job", commands::Delete},
-    {"history", "the versions of an app, or the runs of a job", commands::ShowHistory},
+    {"history", "the versions of an app or a project, or the runs of a job", commands::ShowHistory},
     {"rollback", "returns to the previous version", commands::Rollback},
     {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
     {"run", "runs a job now", commands::RunJob},
@@ -94,7 +98,9 @@ const Command kCommands[] = {
     {"drain", "moves services away and empties an agent", commands::Drain},
     {"maintain", "schedules the downtime of hosts", commands::Maintain},
     {"rebalance", "spreads instances over hosts and zones", commands::Rebalance},
+    {"operations", "lists, follows and cancels drains and other long work", commands::ManageOperations},
     {"log", "the masters' replicated log", commands::ShowReplicatedLog},
+    {"reinitialize", "replaces a lost log, and keeps the agents", commands::Reinitialize},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
     {"export", "writes the cluster to a file", ExportCluster},
@@ -149,7 +155,7 @@ std::string UnknownCommand(const std::string& word) {
       {"apply", "deploy"},  {"describe", "show"},   {"kill", "stop"},
       {"ls", "apps"},       {"nodes", "agents"},    {"ps", "tasks"},
       {"remove", "delete"}, {"revert", "rollback"}, {"rm", "delete"},
-      {"slaves", "agents"}, {"start", "scale"}};
+      {"slaves", "agents"}};
   std::vector<std::string> names;
   for (const Command& command : kCommands) {
     if (command.run != nullptr) names.emplace_back(command.name);

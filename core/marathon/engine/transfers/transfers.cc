@@ -82,8 +82,7 @@ const records::Transfer& Transfers::Add(records::Transfer request,
 }
 
 void Transfers::Cancel(const records::Transfer& record) {
-  Finish(records_.at(record.number()),
-         absl::CancelledError("it was cancelled"));
+  Finish(records_.at(record.number()), absl::CancelledError(kCancelled));
 }
 
 void Transfers::OnOffer(OfferSlot& slot, const MatchContext& match) {

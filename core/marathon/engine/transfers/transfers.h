@@ -19,6 +19,7 @@ class Transfers {
  public:
   static constexpr size_t kMaxRunning = 8;
   static constexpr size_t kMaxFinished = 200;
+  static constexpr char kCancelled[] = "it was cancelled";  // As an error.
 
   explicit Transfers(TransferContext context) : context_(context) {}
 

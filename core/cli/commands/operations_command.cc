@@ -1,0 +1,256 @@
+#include "core/cli/commands/operations_command.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/client/refusal.h"
+#include "core/json/copy.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr char kOperationsUsage[] = R"(usage: mesos operations [flags]
+       mesos operations follow|cancel [flags] ID
+
+Lists the drains, removals of hosts, rebalancings, rollbacks and transfers of
+volumes. The servers run them, so they go on if a command is interrupted.
+
+  follow            shows its progress, and exits with 0 if it succeeds
+  cancel            ends it. A drain or a removal puts its agent back in service.
+                    What has already moved or been replaced stays so
+
+  --all             also list those that ended before the last 20
+  --wait=TIME       exit with 3 if it takes longer; it goes on
+)";
+
+constexpr char kMasterOperations[] = "/maintenance/drains";
+constexpr char kMarathonOperations[] = "/v2/quorate/operations";
+constexpr io::Duration kOperationPoll = std::chrono::milliseconds(200);
+constexpr io::Duration kCancelWait = std::chrono::minutes(1);
+constexpr int kListedEnded = 20;
+
+bool RunsOnMaster(const std::string& id) {
+  return id.starts_with("drain-") || id.starts_with("leave-");
+}
+
+client::Operation Unsupported(std::string error) {
+  return {.state = "unsupported", .error = std::move(error)};
+}
+
+constexpr char kOlderLeader[] =
+    "the leading server is of version 3.1 or earlier, and runs no stored "
+    "operations; upgrade it, or use the command of its own version";
+
+client::Operation ReadOperation(Session& session, const std::string& id,
+                                const std::string& agent_id = "") {
+  const std::string query = absl::StrCat(
+      "?operation=", http::PercentEncode(id),
+      agent_id.empty() ? "" : "&agent_id=", http::PercentEncode(agent_id));
+  const auto list = ThroughFailover(session, [&] {
+    return RunsOnMaster(id) ? session.AskMaster<client::OperationList>(
+                                  {.target = kMasterOperations + query})
+                            : session.AskMarathon<client::OperationList>(
+                                  {.target = kMarathonOperations + query});
+  });
+  if (list.ok() ? !list->operations
+                : absl::IsNotFound(list.status()) && !RunsOnMaster(id))
+    return Unsupported(kOlderLeader);
+  if (!list.ok()) {
+    session.Fail(absl::StrCat("cannot follow ", Printable(id),
+                              ", which may go on: ", list.status().message()));
+  }
+  if (list->operations->empty())
+    session.Fail(absl::StrCat("there is no operation '", Printable(id),
+                              "'; see 'mesos operations'"));
+  client::Operation operation = list->operations->front();
+  if (!agent_id.empty() && operation.step == client::kStoppingStep) {
+    operation.waiting.clear();
+    const auto report =
+        session.Check(client::Decode<client::DrainReport>(list->source));
+    for (const client::AgentDrain& agent : report.agents) {
+      if (agent.state == "DRAINING") operation.waiting = {ProgressLine(agent)};
+    }
+  }
+  return operation;
+}
+
+[[noreturn]] void FailAsUnfinished(Session& session,
+                                   const client::Operation& operation) {
+  std::string text = Printable(
+      absl::StrCat(operation.id, " goes on, and is still ", operation.step));
+  for (const std::string& line : operation.waiting)
+    absl::StrAppend(&text, "\n  ", Printable(line));
+  absl::StrAppend(&text, "\nUse 'mesos operations follow",
+                  operation.cancellable ? "|cancel " : " ",
+                  Printable(operation.id), "'.");
+  session.Fail(text, Session::kFailed);
+}
+
+json::Value OperationJson(const client::Operation& operation) {
+  std::string text;
+  json::JsonWriter writer(&text);
+  operation.Write(writer);
+  return json::Parse(text).value();
+}
+
+std::vector<std::string> OperationLines(
+    const std::vector<client::Operation>& all) {
+  if (all.empty()) return {"There are no operations."};
+  Table table({{"ID"}, {"KIND"}, {"OF"}, {"STARTED (UTC)"}, {"STATE"}});
+  for (const client::Operation& each : all) {
+    const std::string detail = each.ended()           ? each.error
+                               : each.waiting.empty() ? each.step
+                                                      : each.waiting.front();
+    std::vector<std::string> row = {
+        each.id, each.kind, each.subject,
+        each.started.substr(0, each.started.rfind(':')),
+        absl::StrCat(each.state, detail.empty() ? "" : ": ", detail)};
+    for (std::string& cell : row) cell = Printable(cell);
+    table.Add(std::move(row));
+  }
+  return table.Lines();
+}
+
+void ListOperations(Session& session, bool with_old) {
+  std::vector<client::Operation> all;
+  absl::Status missing;
+  const auto add = [&](const auto& list) {
+    if (list.ok() && list->operations)
+      all.insert(all.end(), list->operations->begin(), list->operations->end());
+    // An earlier Marathon has none.
+    if (!absl::IsNotFound(list.status())) missing.Update(list.status());
+  };
+  if (session.HasMaster())
+    add(session.AskMaster<client::OperationList>(
+        {.target = kMasterOperations}));
+  if (session.FindMarathon() != nullptr) {
+    add(session.AskMarathon<client::OperationList>(
+        {.target = kMarathonOperations}));
+  } else {
+    missing.Update(session.search_error());
+  }
+  if (!missing.ok() && all.empty()) session.Fail(missing.message());
+  std::ranges::stable_sort(all, {}, &client::Operation::started);
+  auto ended = std::ranges::count_if(all, &client::Operation::ended);
+  std::erase_if(all, [&](const client::Operation& each) {
+    return !with_old && each.ended() && ended-- > kListedEnded;
+  });
+  json::Value::Array items;
+  for (const client::Operation& each : all)
+    items.push_back(OperationJson(each));
+  session.Show(json::Value(json::Value::Object{
+                   {"operations", json::Value(std::move(items))}}),
+               OperationLines(all));
+  if (missing.ok()) return;
+  session.Note(absl::StrCat("the list is incomplete: ", missing.message()));
+  session.Exit(Session::kFailed);
+}
+
+}  // namespace
+
+client::Operation FollowOperation(Session& session, const std::string& id,
+                                  const Following& how) {
+  std::optional<io::Instant> deadline;
+  for (std::vector<std::string> shown;; session.Sleep(kOperationPoll)) {
+    client::Operation operation = ReadOperation(session, id, how.agent_id);
+    const bool kills = operation.step == client::kStoppingStep;
+    const bool returns = operation.ended() || (how.until_kills && kills);
+    std::vector<std::string> lines = operation.notes;
+    if (!returns)
+      lines.insert(lines.end(), operation.waiting.begin(),
+                   operation.waiting.end());
+    for (const std::string& line : lines) {
+      if (std::ranges::count(shown, line) == 0)
+        session.Progress(Printable(line));
+    }
+    shown = std::move(lines);
+    if (returns) return operation;
+    if (!how.wait || (how.waits_for_moves && (operation.waiting.empty() ||
+                                              kills || !operation.cancellable)))
+      continue;
+    if (!deadline) deadline = session.clock().Now() + *how.wait;
+    if (session.clock().Now() >= *deadline)
+      FailAsUnfinished(session, operation);
+  }
+}
+
+client::Operation RunOnMaster(Session& session, json::Value::Object body,
+                              const Following& how) {
+  const http::Request request{
+      .method = "POST",
+      .target = kMasterOperations,
+      .headers = {{"Content-Type", "application/json"}},
+      .body = json::ToText(json::Value(std::move(body)))};
+  const auto started = ThroughFailover(
+      session, [&] { return session.AskMaster<client::Operation>(request); });
+  const int status = client::HttpStatusOf(started.status());
+  if (status == 405) return Unsupported(kOlderLeader);
+  if (status == 501)
+    return Unsupported(std::string(started.status().message()));
+  return FollowOperation(session, session.Check(started).id, how);
+}
+
+void RequireNoFailure(Session& session, const client::Operation& operation) {
+  if (!operation.ended() || operation.state == "succeeded") return;
+  session.Fail(
+      Printable(
+          operation.error.empty()
+              ? absl::StrCat(operation.id, " has ended as ", operation.state)
+              : operation.error),
+      operation.state == "failed" ? Session::kFailed : Session::kError);
+}
+
+client::Operation CancelOperation(Session& session,
+                                  const client::Operation& operation,
+                                  io::Duration wait) {
+  const std::string query = "?operation=" + http::PercentEncode(operation.id);
+  session.Check(ThroughFailover(session, [&] {
+    if (RunsOnMaster(operation.id))
+      return session.MasterJson(
+          {.method = "DELETE", .target = kMasterOperations + query});
+    return session.Marathon(
+        {.method = "DELETE",
+         .target =
+             kMarathonOperations + client::IdPath(operation.subject) + query});
+  }));
+  for (const io::Instant deadline = session.clock().Now() + wait;;
+       session.Sleep(kOperationPoll)) {
+    client::Operation now = ReadOperation(session, operation.id);
+    if (now.ended() || session.clock().Now() >= deadline) return now;
+  }
+}
+
+void ManageOperations(Session& session) {
+  bool all = false;
+  std::optional<io::Duration> wait;
+  session.AddFlag(&all, "all");
+  session.AddFlag(&wait, "wait");
+  const std::vector<std::string> words =
+      session.Parse({kOperationsUsage, 0, 2});
+  if (words.empty() ? wait.has_value() : all)
+    session.FailUsage(
+        "--all is for the list, and --wait for follow and cancel");
+  if (words.empty()) return ListOperations(session, all);
+  if (words[0] != "follow" && words[0] != "cancel")
+    session.FailUsage("the verb must be follow or cancel");
+  if (words.size() == 1) session.FailUsage("ID is missing");
+  client::Operation operation;
+  if (words[0] == "follow") {
+    operation = FollowOperation(session, words[1],
+                                {.wait = wait, .waits_for_moves = false});
+    RequireNoFailure(session, operation);
+  } else {
+    operation = ReadOperation(session, words[1]);
+    if (!operation.id.empty())
+      operation =
+          CancelOperation(session, operation, wait.value_or(kCancelWait));
+    if (!operation.ended()) FailAsUnfinished(session, operation);
+    if (operation.state != "cancelled") RequireNoFailure(session, operation);
+  }
+  session.Show(OperationJson(operation), OperationLines({operation}));
+}
+
+}  // namespace quorate::cli::commands
