@@ -6,6 +6,7 @@
 #include "core/auth/acls.h"
 #include "core/auth/cipher.h"
 #include "core/auth/secret.h"
+#include "core/hosts/settings.h"
 #include "core/json/writer.h"
 #include "prod/security/secret_files.h"
 
@@ -138,20 +139,10 @@ std::vector<std::string> OwnFlags(absl::string_view program,
             "--secrets_key=" + own + "secrets.key",
             "--rights=" + own + "rights.json",
             replicas,
-            acls,
-            "--authenticate_agents",
-            "--authenticate_http_frameworks",
-            "--authenticate_http_readonly",
-            "--authenticate_http_readwrite"};
+            acls};
   }
   if (program == "agent") {
-    return {"--credential=" + own + "credential.json",
-            clients,
-            acls,
-            "--no_new_privileges",
-            "--authenticate_http_executors",
-            "--authenticate_http_readonly",
-            "--authenticate_http_readwrite"};
+    return {"--credential=" + own + "credential.json", clients, acls};
   }
   std::vector<std::string> flags = {
       "--ssl_require_link_cert",
@@ -161,7 +152,6 @@ std::vector<std::string> OwnFlags(absl::string_view program,
       absl::StrCat("--mesos_authentication_principal=", program),
       "--mesos_authentication_secret_file=" + own + "secret"};
   if (program == "marathon") {
-    flags.emplace_back("--enable_features=secrets");
     flags.push_back("--certificates_key=" + own + "certificates.key");
   }
   return flags;
@@ -246,6 +236,9 @@ std::vector<std::pair<std::string, std::vector<std::string>>> ProgramFlags(
         absl::StrCat("--ssl_cert_file=", own, host, ".pem"),
         absl::StrCat("--ssl_key_file=", own, host, ".key")};
     for (std::string& flag : OwnFlags(program, own)) {
+      flags.push_back(std::move(flag));
+    }
+    for (std::string& flag : hosts::SecurityFlags(program)) {
       flags.push_back(std::move(flag));
     }
     programs.emplace_back(program, std::move(flags));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
 #include "core/http/server.h"
 #include "sim/containers/containers.h"
 
@@ -33,7 +34,7 @@ class WebServer final : public Program {
   const absl::StatusOr<std::unique_ptr<io::Acceptor>> acceptor_;
 };
 
-int NumberOrZero(const std::string& text) {
+int NumberOrZero(absl::string_view text) {
   int number = 0;
   return absl::SimpleAtoi(text, &number) ? number : 0;
 }
@@ -43,6 +44,11 @@ int NumberOrZero(const std::string& text) {
 std::string Instance::Variable(const std::string& name) const {
   const auto found = spec.environment.find(name);
   return found == spec.environment.end() ? "" : found->second;
+}
+
+std::string Instance::ReadOnHost(const std::string& path) const {
+  const auto file = host->files().Find(path, true);
+  return file.ok() ? (*file)->content : "";
 }
 
 std::string Instance::ToString() const {
@@ -80,6 +86,9 @@ void Instances::OnCommand(Host& host, const io::ContainerSpec& spec) {
   instance.app = instance.Variable("MARATHON_APP_ID") +
                  instance.Variable("CHRONOS_JOB_NAME");
   instance.revision = NumberOrZero(instance.Variable("REVISION"));
+  if (absl::string_view script = spec.arguments.back();
+      absl::ConsumePrefix(&script, "echo "))
+    instance.revision = NumberOrZero(script.substr(0, script.find(';')));
   const std::string port =
       instance.Variable("PORT0") + instance.Variable("EP_HOST_HTTP");
   instance.address = {host.ip(), static_cast<uint16_t>(NumberOrZero(port))};

@@ -22,10 +22,13 @@ namespace quorate::sim::stack {
 struct Instance {
   // Returns "" for a variable that is not set.
   std::string Variable(const std::string& name) const;
+  // Returns "" for a file that is missing.
+  std::string ReadOnHost(const std::string& path) const;
   std::string ToString() const;
   bool healthy() const { return listening_since && !ended; }
 
   std::string app;  // The id of an app, or the name of a job.
+  // From the variable REVISION, or from a script that begins with `echo N`.
   int revision = 0;
   Host* host = nullptr;
   io::Endpoint address;

@@ -1,11 +1,17 @@
 #include "sim/stack/product.h"
 
+#include <glog/logging.h>
+
 #include <memory>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "core/auth/config.h"
-#include "core/auth/secret.h"
 #include "core/chronos/chronos.h"
+#include "core/cli/hosts/addresses.h"
+#include "core/flags/flags.h"
+#include "core/hosts/endpoints.h"
+#include "core/hosts/settings.h"
 #include "core/marathon/marathon.h"
 #include "sim/auth/hash_cipher.h"
 #include "sim/haproxy/https_model.h"
@@ -26,34 +32,82 @@ constexpr char kRights[] = R"({
     "pay": {"groups": ["/pay"], "jobs": ["pay-"], "deploy": ["bob"],
             "users": ["pay"], "roles": ["*"]}}})";
 
+// What the flags of `mesos init` say for one program.
+struct Settings {
+  auth::Config security;
+  bool no_new_privileges = false;
+  bool replace_on_suspicion = false;
+  std::string features;
+  std::string isolation;
+  std::string reconfiguration_policy;
+  std::string cluster_network;
+};
+
+// A flag that is new in `mesos init` stops the swarm until it is listed here.
+Settings SettingsOf(const std::string& program, const Plan& plan) {
+  Settings settings;
+  flags::FlagSet known({.name = program});
+  known.Add(&settings.security.agents, "authenticate_agents", "");
+  known.Add(&settings.security.executors, "authenticate_http_executors", "");
+  known.Add(&settings.security.frameworks, "authenticate_http_frameworks", "");
+  known.Add(&settings.security.http_readonly, "authenticate_http_readonly", "");
+  known.Add(&settings.security.http_readwrite, "authenticate_http_readwrite",
+            "");
+  known.Add(&settings.no_new_privileges, "no_new_privileges", "");
+  known.Add(&settings.replace_on_suspicion, "replace_on_suspicion", "");
+  known.Add(&settings.features, "enable_features", "");
+  known.Add(&settings.isolation, "isolation", "");
+  known.Add(&settings.reconfiguration_policy, "reconfiguration_policy", "");
+  known.Add(&settings.cluster_network, "cluster_network", "");
+
+  const std::string network = cli::ChooseClusterNetwork({}, "").value();
+  std::vector<std::string> arguments = hosts::SecurityFlags(program);
+  if (plan.at("init-settings") != 0) {
+    for (std::string& flag : hosts::PolicyFlags(program, network))
+      arguments.push_back(std::move(flag));
+  } else if (plan.at("network") + plan.at("compose") != 0) {
+    settings.cluster_network = network;
+  }
+  const absl::Status loaded = known.Load({.arguments = std::move(arguments)});
+  CHECK(loaded.ok()) << loaded;
+  return settings;
+}
+
 // `principal` is the server's own login at the masters, or empty.
-std::shared_ptr<auth::Config> SecurityOf(const std::string& principal) {
-  auto config = std::make_shared<auth::Config>();
+std::shared_ptr<auth::Config> SecurityOf(const std::string& principal,
+                                         const auth::Config& switches) {
+  auto config = std::make_shared<auth::Config>(switches);
   config->credentials = auth::Source{
       "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nMarathon pw\n"
       "Chronos pw\n"};
-  config->http_readonly = config->http_readwrite = true;
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
   return config;
 }
 
 void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
-  flags.security = SecurityOf(flags.name);
+  flags.security =
+      SecurityOf(flags.name, {.http_readonly = true, .http_readwrite = true});
   flags.rights = {kRights, ""};
 }
 
-void ConfigureMaster(master::MasterOptions& flags) {
-  const auto security = SecurityOf("");
-  security->frameworks = true;
+void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
+  const auto security = SecurityOf("", settings.security);
+  flags.network.range = settings.cluster_network;
   security->secrets_key = auth::Source{std::string(64, '1')};
   security->cipher = std::make_shared<HashCipher>();
   flags.security = security;
 }
 
-void ConfigureAgent(agent::AgentOptions& flags) {
-  const auto security = SecurityOf("agent");
+void ConfigureAgent(const Settings& settings, agent::AgentOptions& flags) {
+  const auto security = SecurityOf("agent", settings.security);
   security->token_key = "a key for the executors' tokens";
   flags.security = security;
+  flags.additive_reconfiguration =
+      settings.reconfiguration_policy == "additive";
+  agent::IsolationOptions& isolation = flags.isolation;
+  isolation.no_new_privileges = settings.no_new_privileges;
+  if (settings.isolation == "auto")
+    isolation.cpu = isolation.memory = isolation.pids = isolation.disk = true;
   // Cluster changes these for the other swarms.
   const agent::AgentOptions defaults;
   flags.executor_reregistration_timeout =
@@ -65,22 +119,19 @@ void ConfigureAgent(agent::AgentOptions& flags) {
 marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
                                             AcmeServer& acme) {
   marathon::MarathonOptions options;
-  options.rules.features = {"secrets"};
+  const Settings settings = SettingsOf("marathon", plan);
+  options.rules.features = absl::StrSplit(settings.features, ',');
   if (plan.at("greedy-team") != 0) {
     options.engine.max_definition_bytes = kSmallDefinitionBytes;
   }
   options.new_acme_backend = std::bind_front(&AcmeServer::NewBackend, &acme);
   options.engine.max_file_bytes = kSmallFileBytes;
   options.engine.principal = "Marathon";
-  options.engine.replace_on_suspicion = plan.at("quick-replacement") != 0;
+  options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;
 }
 
 }  // namespace
-
-std::string LoginOf(const std::string& user) {
-  return auth::BasicAuthorization({user, "pw"});
-}
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
   std::vector<io::Endpoint> addresses;
@@ -107,18 +158,17 @@ Product::Product(World& world, const Plan& plan)
       nodes(cluster.added_nodes()) {
   balancer.authorization = dns.authorization = LoginOf("bridge");
   if (plan.at("https") != 0) balancer.https = std::make_shared<HttpsModel>();
+  const Settings masters = SettingsOf("master", plan);
   for (MasterNode* master : cluster.masters()) {
-    master->ChangeFlags(ConfigureMaster);
-    master->ChangeFlags([&](master::MasterOptions& flags) {
-      if (plan.at("network") != 0) flags.network.range = "172.20.0.0/16";
-    });
+    master->ChangeFlags(std::bind_front(ConfigureMaster, masters));
     nodes.push_back(master);
   }
   for (AgentNode* agent : cluster.agents()) {
-    if (plan.at("network") != 0) remote.kernels.try_emplace(agent->name());
+    if (!masters.cluster_network.empty())
+      remote.kernels.try_emplace(agent->name());
     agent->files().capacity = kAgentDiskBytes;
     agent->ChangeFlags([&](agent::AgentOptions& flags) {
-      ConfigureAgent(flags);
+      ConfigureAgent(SettingsOf("agent", plan), flags);
       AddProvisioningSteps(*agent, remote, {}, &flags);
     });
     nodes.push_back(agent);
@@ -130,6 +180,13 @@ Product::Product(World& world, const Plan& plan)
   cluster.AwaitRegistered(Cluster::kAgentsBound);
   marathon.AwaitLeader();
   chronos.AwaitLeader();
+}
+
+cli::commands::Servers Product::Profile() {
+  return {.master = hosts::EndpointsText(cluster.master_endpoints()),
+          .marathon = hosts::EndpointsText(AddressesOf(marathon)),
+          .chronos = hosts::EndpointsText(AddressesOf(chronos)),
+          .chosen = true};
 }
 
 }  // namespace quorate::sim::stack

@@ -2,8 +2,8 @@
 // the agents, a load balancer and a name server. It is secured, and has the
 // teams shop (alice), pay (bob) and lab (greg).
 //
-// All timeouts and policies are the defaults. Only the sizes of the logs'
-// segments and snapshots are smaller.
+// The daemons have the flags of core/hosts/settings.h, and otherwise their
+// defaults. Only the sizes of the logs' segments and snapshots are smaller.
 
 #ifndef QUORATE_SIM_STACK_PRODUCT_H_
 #define QUORATE_SIM_STACK_PRODUCT_H_
@@ -17,6 +17,7 @@
 #include "sim/haproxy/haproxy_node.h"
 #include "sim/provisioning/remote.h"
 #include "sim/stack/acme_server.h"
+#include "sim/stack/shell/terminal.h"
 #include "sim/swarm/plan.h"
 
 namespace quorate::sim::stack {
@@ -26,14 +27,13 @@ inline constexpr size_t kSmallDefinitionBytes = 2 << 20;
 // Its --max_file_bytes.
 inline constexpr size_t kSmallFileBytes = 200 << 10;
 
-// The Authorization header with the password of `user`.
-std::string LoginOf(const std::string& user);
-
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 
 struct Product {
   // Returns when the agents are registered and both frameworks have a leader.
   Product(World& world, const Plan& plan);
+
+  cli::commands::Servers Profile();
 
   Remote remote;
   AcmeServer acme;

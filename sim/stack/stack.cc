@@ -17,7 +17,11 @@ Stack::Stack(World& world, const Plan& plan)
       instances(world, transcript),
       outages(world, plan, product, transcript),
       shop(plan),
-      mesos(world, product, shop, instances, transcript) {
+      mesos(world, product.cluster.network(),
+            {.servers = product.Profile(),
+             .last_progress = [this] { return instances.last_change(); },
+             .record =
+                 [this](const std::string& line) { transcript.Add(line); }}) {
   for (AgentNode* agent : product.cluster.agents()) instances.Watch(*agent);
 }
 
@@ -31,6 +35,21 @@ int Stack::RecentLosses(const std::string& app) const {
       }));
 }
 
+std::string Stack::SourceOfMount(const Instance& instance,
+                                 const std::string& target) const {
+  for (const auto& [bundle, layers] : product.remote.mounts) {
+    if (!bundle.ends_with(instance.spec.id)) continue;
+    const json::Value config =
+        json::Parse(instance.ReadOnHost(bundle + "/config.json"))
+            .value_or(json::Value());
+    for (const json::Value& mount : config["mounts"].items()) {
+      if (mount["destination"].AsString() == target)
+        return std::string(mount["source"].AsString());
+    }
+  }
+  return "";
+}
+
 absl::StatusOr<Apps> Stack::StoredApps() {
   Apps apps;
   const auto add = [&](const json::Value& id, const json::Value& count,
@@ -41,12 +60,12 @@ absl::StatusOr<Apps> Stack::StoredApps() {
     if (variables["LISTENS"].AsString() != "true")
       app.defect = App::Defect::kNeverListens;
   };
-  const CommandLine::Answer plain = mesos.Marathon({.target = "/v2/apps"});
+  const Terminal::Answer plain = mesos.Marathon({.target = "/v2/apps"});
   RETURN_IF_ERROR(plain.status());
   for (const json::Value& app : (*plain)["apps"].items()) {
     add(app["id"], app["instances"], app["env"]);
   }
-  const CommandLine::Answer pods = mesos.Marathon({.target = "/v2/pods"});
+  const Terminal::Answer pods = mesos.Marathon({.target = "/v2/pods"});
   RETURN_IF_ERROR(pods.status());
   for (const json::Value& pod : pods->items()) {
     add(pod["id"], pod["scaling"]["instances"], pod["environment"]);

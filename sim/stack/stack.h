@@ -4,14 +4,15 @@
 #define QUORATE_SIM_STACK_STACK_H_
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "sim/stack/command_line.h"
 #include "sim/stack/instances.h"
 #include "sim/stack/outages.h"
 #include "sim/stack/product.h"
+#include "sim/stack/shell/terminal.h"
 #include "sim/stack/shop.h"
 #include "sim/stack/transcript.h"
 
@@ -28,6 +29,9 @@ struct Stack {
   // The healthy instances of `app` that died with their hosts so lately that
   // the cluster may still count them.
   int RecentLosses(const std::string& app) const;
+  // What the OCI bundle of `instance` mounts at `target`, or "".
+  std::string SourceOfMount(const Instance& instance,
+                            const std::string& target) const;
   // The revision, count and defect of the shop's apps, as `mesos show` has
   // them.
   absl::StatusOr<Apps> StoredApps();
@@ -43,10 +47,13 @@ struct Stack {
   Instances instances;
   Outages outages;
   Shop shop;
-  CommandLine mesos;
+  Terminal mesos;
   // The agent that the operator has tried to drain and not reactivated, or
   // null.
   const Host* drained = nullptr;
+  // The replicas of the Compose services without data, by id, while their
+  // project is known to be settled.
+  std::map<std::string, int> stateless_services;
 };
 
 // One subject of the swarm: what the operator does about it, and what the user

@@ -16,7 +16,7 @@ struct StackKnob {
 };
 
 constexpr StackKnob kStackKnobs[] = {
-    {"quick-replacement", Kind::kOption, 50},
+    {"init-settings", Kind::kOption, 70},
     {"http-probes", Kind::kOption, 60},
     {"pod", Kind::kOption, 25},
     {"canaries", Kind::kOption, 50},
@@ -43,6 +43,8 @@ constexpr StackKnob kStackKnobs[] = {
     {"restore-volume", Kind::kWork, 15, 10},
     {"move-volume", Kind::kWork, 25, 15},
     {"drain", Kind::kWork, 30, 15},
+    {"interrupt-drain", Kind::kOption, 50},
+    {"rebalance", Kind::kWork, 20, 15},
     {"lose-agent", Kind::kWork, 25, 15},
     {"lose-server", Kind::kWork, 15, 10},
     {"disk-hog", Kind::kWork, 20, 20},
@@ -58,6 +60,13 @@ constexpr StackKnob kStackKnobs[] = {
     {"app-modes", Kind::kWork, 30, 40},
     {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 20, 15},
+    {"compose", Kind::kOption, 50},
+    {"edit-project", Kind::kWork, 90, 80},
+    {"bad-release", Kind::kWork, 70, 40},
+    {"bad-migration", Kind::kWork, 40, 30},
+    {"stop-project", Kind::kWork, 30, 15},
+    {"undo-project", Kind::kWork, 40, 20},
+    {"typo", Kind::kWork, 50, 20},
     {"cut-master-agents", Kind::kFault, 15, 12},
     {"cut-marathon-agents", Kind::kFault, 15, 12},
     {"cut-marathon-master", Kind::kFault, 15, 12},

@@ -12,10 +12,10 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewAccess,      NewHosts,     NewDiskHog,  NewData,
-    NewDeployments, NewJobs,      NewCapacity, NewRequests,
-    NewGreedyTeam,  NewBatchWork, NewNetwork,  NewMoves,
-    NewEvents,      NewHttps,     NewAppModes, NewReleases};
+    NewAccess,   NewHosts,    NewDiskHog,  NewData,       NewDeployments,
+    NewJobs,     NewCapacity, NewRequests, NewGreedyTeam, NewBatchWork,
+    NewNetwork,  NewMoves,    NewEvents,   NewHttps,      NewAppModes,
+    NewReleases, NewProjects};
 
 class StackSwarm {
  public:

@@ -22,6 +22,7 @@ struct KnobAlias {
 constexpr KnobAlias kKnobAliases[] = {
     {"storm-ms", "fault-phase-ms"},
     {"ruin", "data-loss"},
+    {"quick-replacement", "init-settings"},
 };
 
 absl::string_view CanonicalName(absl::string_view name) {

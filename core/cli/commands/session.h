@@ -156,7 +156,7 @@ class Session {
   T Await(Start start) {
     std::optional<T> result;
     start([&result](T value) { result.emplace(std::move(value)); });
-    while (!result) shell_.RunLoopOnce();
+    shell_.RunLoopUntil([&result] { return result.has_value(); });
     return *std::move(result);
   }
   void Sleep(io::Duration time);

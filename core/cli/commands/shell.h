@@ -5,6 +5,7 @@
 #define QUORATE_CORE_CLI_COMMANDS_SHELL_H_
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -74,7 +75,7 @@ class Shell {
   virtual io::Clock& clock() = 0;
   // The simulator ends a command by unwinding its stack from one of these two,
   // so neither a callback nor a destructor may call them.
-  virtual void RunLoopOnce() = 0;
+  virtual void RunLoopUntil(const std::function<bool()>& done) = 0;
   // Does not return.
   virtual void Exit(int code) = 0;
 

@@ -22,7 +22,9 @@ class ProcessShell final : public cli::commands::Shell {
 
   void StartLogging() override;
   io::Clock& clock() override { return loop_; }
-  void RunLoopOnce() override { loop_.RunOnce(); }
+  void RunLoopUntil(const std::function<bool()>& done) override {
+    while (!done()) loop_.RunOnce();
+  }
   void Exit(int code) override;
   absl::Status Write(int fd, absl::string_view bytes) override;
   std::optional<std::string> PromptForSecret() override;

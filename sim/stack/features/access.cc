@@ -32,7 +32,8 @@ class Access final : public Feature {
   }
 
   void OnStarted(const Instance& instance) override {
-    if (instance.app.starts_with("/pay") || instance.app.starts_with("pay-"))
+    if (!instance.app.starts_with("/shop") &&
+        !instance.app.starts_with("shop-"))
       return;
     // A launch that was on its way has the earlier value.
     const bool is_due =
@@ -49,18 +50,16 @@ class Access final : public Feature {
 
  private:
   void SetSecret() {
-    stack_.transcript.Add("$ mesos secret set ", kSecret);
-    const auto answer =
-        stack_.mesos.Master({.method = "PUT",
-                             .target = absl::StrCat("/secrets/", kSecret),
-                             .body = absl::StrCat(++sent_)});
-    if (!answer.ok()) return;
+    const Exit exit =
+        stack_.mesos.Run(absl::StrCat("secret set ", kSecret),
+                         {.user = "admin", .input = absl::StrCat(++sent_)});
+    if (!exit.status.ok()) return;
     stored_ = sent_;
     stored_at_ = now();
   }
 
   void ReplaceToken() {
-    CommandLine& mesos = stack_.mesos;
+    Terminal& mesos = stack_.mesos;
     stack_.transcript.Add("$ mesos security token create, and revoke");
     const auto body =
         mesos.Master({.method = "POST", .target = "/tokens"}, "alice");
@@ -84,7 +83,7 @@ class Access final : public Feature {
     for (const auto& [login, from] : refused_from_) {
       if (now() < from) continue;
       const std::string own = std::exchange(stack_.mesos.login, login);
-      const CommandLine::Answer answer = stack_.mesos.Marathon(
+      const Terminal::Answer answer = stack_.mesos.Marathon(
           {.method = "DELETE",
            .target = absl::StrCat("/v2/apps", kWeb, "?force=true")});
       stack_.mesos.login = own;

@@ -89,7 +89,7 @@ class BatchWork final : public Feature {
 
   // Returns whether the request has succeeded, or its object does not exist.
   bool Send(const http::Request& request) {
-    CommandLine& mesos = stack_.mesos;
+    Terminal& mesos = stack_.mesos;
     const std::string login = std::exchange(mesos.login, LoginOf("bob"));
     const absl::Status status =
         (request.target.starts_with("/v2") ? mesos.Marathon(request)

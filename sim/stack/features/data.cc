@@ -62,11 +62,11 @@ class Data final : public Feature {
     const bool was_sound = stack_.IsSound();
     stack_.shop.Allow(kDb, 0);
     const Exit deletion =
-        stack_.mesos.Delete(kDb, {.force = true, .verify = true});
+        stack_.mesos.Run(absl::StrCat("delete --force ", kDb));
     stack_.world.RunFor(random.Between(0s, 20s));
     // A named volume needs no command: the next deployment of the file uses it.
     if (stack_.shop.file.at(kDb).volume_is_named) return;
-    const Exit restore = stack_.mesos.RestoreVolume(kDb);
+    const Exit restore = stack_.mesos.Run(absl::StrCat("volume restore ", kDb));
     if (was_sound && deletion.status.ok()) ExpectSuccess(restore);
   }
 

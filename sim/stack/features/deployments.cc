@@ -15,6 +15,19 @@
 namespace quorate::sim::stack {
 namespace {
 
+struct Flags {
+  std::string ToString() const {
+    return absl::StrCat(force ? " --force" : "", verify ? "" : " --no-verify",
+                        detach ? " --detach" : "",
+                        impatient ? " --wait=1mins" : "");
+  }
+
+  bool force = false;
+  bool verify = true;
+  bool detach = false;
+  bool impatient = false;
+};
+
 class Deployments final : public Feature {
  public:
   using Feature::Feature;
@@ -46,12 +59,12 @@ class Deployments final : public Feature {
   }
 
   void Repair() override {
-    const Exit exit = Deploy(stack_.shop.file, {.force = true, .verify = true});
+    const Exit exit = Deploy(stack_.shop.file, {.force = true});
     ExpectSuccess(exit);
     if (!exit.held()) return;
     ExpectSuccess(Promote(/*force=*/false));
     // This waits for the deployments that have waited for the promoted one.
-    ExpectSuccess(Deploy(stack_.shop.file, {.verify = true}));
+    ExpectSuccess(Deploy(stack_.shop.file, {}));
   }
 
  private:
@@ -60,7 +73,7 @@ class Deployments final : public Feature {
     return kIds[random.Below(std::size(kIds))];
   }
 
-  DeployOptions DrawFlags(io::Random& random) const {
+  Flags DrawFlags(io::Random& random) const {
     const auto draw = [&](const char* knob, uint64_t one_in) {
       return random.Below(one_in) == 0 && stack_.plan.at(knob) != 0;
     };
@@ -76,7 +89,7 @@ class Deployments final : public Feature {
       app.revision = revision_;
       if (stack_.plan.at("resize") != 0) app.memory = 32 << revision_ % 3;
     }
-    const DeployOptions flags = DrawFlags(random);
+    const Flags flags = DrawFlags(random);
     const bool is_unlocked = flags.force || stack_.SettledApps();
     const Exit exit = Deploy(stack_.shop.file, flags);
     if (is_unlocked) ExpectSuccess(exit);
@@ -89,8 +102,8 @@ class Deployments final : public Feature {
   }
 
   void DeployMistake(const Apps& apps, io::Random& random) {
-    DeployOptions flags = DrawFlags(random);
-    flags.wait = 1min;
+    Flags flags = DrawFlags(random);
+    flags.impatient = true;
     Deploy(apps, flags);
   }
 
@@ -115,7 +128,7 @@ class Deployments final : public Feature {
     DeployMistake(apps, random);
   }
 
-  Exit Deploy(const Apps& apps, const DeployOptions& flags) {
+  Exit Deploy(const Apps& apps, const Flags& flags) {
     for (const auto& [id, unused] : stack_.shop.file) {
       const auto app = apps.find(id);
       const bool stops = app == apps.end() ||
@@ -128,8 +141,8 @@ class Deployments final : public Feature {
           absl::StrCat(id, "=", app.instances, "*r", app.revision,
                        app.defect == App::Defect::kNone ? "" : "(broken)"));
     }
-    Exit exit =
-        stack_.mesos.Deploy(absl::StrJoin(words, ","), GroupJson(apps), flags);
+    stack_.transcript.Add("shop.json has ", absl::StrJoin(words, ","));
+    Exit exit = stack_.mesos.Deploy("shop", GroupJson(apps), flags.ToString());
     if (!ClaimsCompletion(exit, flags)) return exit;
     for (const auto& [id, unused] : stack_.shop.file) {
       CheckResult(exit, id, apps);
@@ -146,9 +159,10 @@ class Deployments final : public Feature {
 
   // Canaries may run beside the requested instances.
   void Scale(const std::string& id, int count, io::Random& random) {
-    const DeployOptions flags = DrawFlags(random);
+    const Flags flags = DrawFlags(random);
     stack_.shop.Allow(id, count);
-    const Exit exit = stack_.mesos.Scale(id, count, flags);
+    const Exit exit = stack_.mesos.Run(
+        absl::StrCat("scale ", id, " ", count, flags.ToString()));
     // At a hold, the command does not wait for withdrawn instances to end.
     if (exit.held()) stack_.world.RunFor(4s);
     if (!exit.status.ok() || flags.detach || !stack_.AbleSince(exit.began))
@@ -160,9 +174,9 @@ class Deployments final : public Feature {
 
   void Restart(io::Random& random) {
     const std::string id = AnyApp(random);
-    const DeployOptions flags = DrawFlags(random);
+    const Flags flags = DrawFlags(random);
     if (id == kDb) stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Restart(id, flags);
+    const Exit exit = stack_.mesos.Run("restart " + id + flags.ToString());
     if (!ClaimsCompletion(exit, flags)) return;
     for (const Instance* instance : stack_.instances.Running(id)) {
       if (instance->started < exit.began && stack_.AbleSince(exit.began)) {
@@ -174,27 +188,28 @@ class Deployments final : public Feature {
 
   void Delete(io::Random& random) {
     const std::string id = AnyApp(random);
-    const DeployOptions flags = DrawFlags(random);
+    const Flags flags = DrawFlags(random);
     stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Delete(id, flags);
+    const Exit exit = stack_.mesos.Run("delete " + id + flags.ToString());
     if (ClaimsCompletion(exit, flags)) CheckResult(exit, id, {});
   }
 
   void RollBack(io::Random& random) {
     const std::string id = AnyApp(random);
-    const DeployOptions flags = DrawFlags(random);
+    const Flags flags = DrawFlags(random);
     if (id == kDb) stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Rollback(id, flags);
+    const Exit exit = stack_.mesos.Run("rollback " + id + flags.ToString());
     if (ClaimsCompletion(exit, flags)) CheckStoredResult(exit, id);
   }
 
   Exit Promote(bool force) {
-    Exit exit = stack_.mesos.Promote(kWeb, force);
+    Exit exit = stack_.mesos.Run(
+        absl::StrCat("promote ", kWeb, force ? " --force" : ""));
     if (ClaimsCompletion(exit, {})) CheckStoredResult(exit, kWeb);
     return exit;
   }
 
-  static bool ClaimsCompletion(const Exit& exit, const DeployOptions& flags) {
+  static bool ClaimsCompletion(const Exit& exit, const Flags& flags) {
     return exit.status.ok() && !flags.detach && !exit.held();
   }
 

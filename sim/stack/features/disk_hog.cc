@@ -52,11 +52,11 @@ class DiskHog final : public Feature {
     };
     may_exist_ = true;
     const std::string login = std::exchange(stack_.mesos.login, LoginOf("bob"));
-    stack_.mesos.Deploy(kHog, kHogFile, {.verify = true, .detach = true});
+    stack_.mesos.Deploy("hog", kHogFile, "--detach");
     stack_.mesos.login = login;
     stack_.world.RunFor(random.Between(70s, 2min));
     const bool says_healthy =
-        cli::WorstHealth(stack_.mesos.Status()) == cli::Health::kHealthy;
+        stack_.mesos.Run("status", {.user = "admin"}).status.ok();
     const bool were_connected = AreAgentsConnected();
     Delete();
     const bool are_connected = were_connected && AreAgentsConnected();
@@ -80,13 +80,12 @@ class DiskHog final : public Feature {
   }
 
   void Delete() {
-    CommandLine& mesos = stack_.mesos;
+    Terminal& mesos = stack_.mesos;
     const std::string login = std::exchange(mesos.login, LoginOf("bob"));
-    may_exist_ =
-        !absl::IsNotFound(
-            mesos.Marathon({.target = absl::StrCat("/v2/apps", kHog)})
-                .status()) &&
-        !mesos.Delete(kHog, {.force = true, .verify = true}).status.ok();
+    may_exist_ = !absl::IsNotFound(
+                     mesos.Marathon({.target = absl::StrCat("/v2/apps", kHog)})
+                         .status()) &&
+                 !mesos.Run(absl::StrCat("delete --force ", kHog)).status.ok();
     mesos.login = login;
   }
 

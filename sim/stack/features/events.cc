@@ -51,7 +51,7 @@ class Events final : public Feature {
                           stack_.mesos.Chronos(request)};
     stack_.mesos.login = login;
     List all;
-    for (const CommandLine::Answer& answer : answers) {
+    for (const Terminal::Answer& answer : answers) {
       const auto list = client::Decode<client::PastEventList>(answer);
       if (!list.ok()) {
         if (stack_.AbleSince(began))
@@ -125,7 +125,7 @@ class Events final : public Feature {
     stack_.outages.Disturb();
     const std::string login =
         std::exchange(stack_.mesos.login, LoginOf("admin"));
-    const CommandLine::Answer answer =
+    const Terminal::Answer answer =
         stack_.mesos.Marathon({.method = "DELETE", .target = "/v2/leader"});
     stack_.mesos.login = login;
     stack_.transcript.Add("$ DELETE /v2/leader: ", answer.status().ToString());

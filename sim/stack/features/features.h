@@ -23,6 +23,7 @@ std::unique_ptr<Feature> NewHttps(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
 std::unique_ptr<Feature> NewMoves(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);
+std::unique_ptr<Feature> NewProjects(Stack& stack);
 std::unique_ptr<Feature> NewReleases(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);
 

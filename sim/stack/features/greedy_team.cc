@@ -48,7 +48,7 @@ class GreedyTeam final : public Feature {
 
   bool AsLab(const http::Request& request) {
     const std::string own = std::exchange(stack_.mesos.login, LoginOf("greg"));
-    const CommandLine::Answer answer = stack_.mesos.Marathon(request);
+    const Terminal::Answer answer = stack_.mesos.Marathon(request);
     stack_.mesos.login = own;
     if (!answer.ok())
       stack_.transcript.Add("the team lab: ", answer.status().message());

@@ -1,6 +1,9 @@
 // The operator drains hosts, loses them, and reads `mesos status`.
 //
 // * A drain of a calm cluster succeeds. After exit status 0, the host is empty.
+//   That also holds if its command is interrupted, and another one follows it.
+// * A cancelled drain leaves its agent active.
+// * A rebalancing of a calm cluster ends, and not before its moves.
 // * The instances of a dead host are replaced in time, unless they have
 // volumes.
 // * The status is not "healthy" while a server has long been down, and it is
@@ -9,7 +12,6 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_join.h"
 #include "sim/stack/features/features.h"
 
 namespace quorate::sim::stack {
@@ -25,6 +27,7 @@ class Hosts final : public Feature {
 
   std::vector<Operation> Operations() override {
     return {{"drain", [this](io::Random& random) { Drain(random); }},
+            {"rebalance", [this](io::Random&) { Rebalance(); }},
             {"lose-agent", [this](io::Random& random) { LoseAgent(random); }},
             {"lose-server", [this](io::Random& random) { LoseServer(random); }},
             {"status", [this](io::Random&) { CheckStatus(); }}};
@@ -36,13 +39,16 @@ class Hosts final : public Feature {
   }
 
   void CheckEnd() override {
-    const std::vector<cli::Part> parts = stack_.mesos.Status();
-    if (cli::WorstHealth(parts) == cli::Health::kHealthy) return;
-    Fail("the status is not healthy at the end:\n",
-         absl::StrJoin(cli::StatusLines(parts), "\n"));
+    const Exit exit = AsAdmin("status");
+    if (!exit.status.ok())
+      Fail("the status is not healthy at the end:\n", exit.output);
   }
 
  private:
+  Exit AsAdmin(const std::string& line) {
+    return stack_.mesos.Run(line, {.user = "admin"});
+  }
+
   Node& AnyAgent(io::Random& random) {
     const auto& agents = stack_.product.cluster.agents();
     return *agents[random.Below(agents.size())];
@@ -55,23 +61,72 @@ class Hosts final : public Feature {
     stack_.drained = &AnyAgent(random);
     const bool at_once = random.Below(4) == 0 && stack_.plan.at("force") != 0;
     stack_.shop.Allow(kDb, 0);
-    const Exit exit = stack_.mesos.Drain(*stack_.drained, at_once, [this] {
-      for (const auto& [id, app] : stack_.shop.file) stack_.shop.Allow(id, 0);
-    });
+    if (at_once) AllowOutage();
+    RunOptions options{.user = "admin"};
+    const bool interrupts = stack_.plan.at("interrupt-drain") != 0;
+    if (interrupts) options.interrupt_after = random.Between(1ms, 3s);
+    Exit exit = stack_.mesos.Run(
+        "drain " + stack_.drained->ip() + (at_once ? " --now" : ""), options);
+    const io::Instant began = exit.began;
+    if (interrupts && absl::IsDeadlineExceeded(exit.status)) {
+      const std::string id = RunningDrain();
+      if (id.empty()) return;
+      if (random.Below(2) == 0) return Cancel(id);
+      exit = AsAdmin("operations follow " + id);
+    }
     for (const Instance& each : stack_.instances.history()) {
       if (exit.status.ok() && !each.ended && each.host == stack_.drained) {
         Fail("a drain exits with 0, but ", each.ToString(), " still runs");
       }
     }
-    if (!exit.status.ok() && was_sound &&
-        stack_.outages.CalmSince(exit.began)) {
+    if (!exit.status.ok() && was_sound && stack_.outages.CalmSince(began)) {
       Fail("a drain fails without a cause: ", exit.message);
     }
     if (random.Below(3) != 0) Reactivate();
   }
 
+  void AllowOutage() {
+    for (const auto& [id, app] : stack_.shop.file) stack_.shop.Allow(id, 0);
+  }
+
+  // Null if the masters do not answer.
+  json::Value DrainReport() {
+    const auto body = stack_.mesos.Master(
+        {.target = "/maintenance/drains?agent_id=" + stack_.drained->ip()});
+    return json::Parse(body.value_or("")).value_or(json::Value());
+  }
+
+  std::string RunningDrain() {
+    const json::Value report = DrainReport();
+    for (const json::Value& each : report["operations"].items()) {
+      if (each["state"].AsString() == "running")
+        return std::string(each["id"].AsString());
+    }
+    return "";
+  }
+
+  void Cancel(const std::string& id) {
+    if (AsAdmin("operations cancel " + id).status.ok() &&
+        DrainReport()["agents"][0]["state"].AsString("ACTIVE") != "ACTIVE") {
+      Fail("the agent is not active after the cancellation of ", id);
+    }
+    Reactivate();
+  }
+
+  void Rebalance() {
+    if (stack_.drained != nullptr || !stack_.IsSound()) return;
+    const Exit exit = AsAdmin("rebalance /shop");
+    const Exit again = AsAdmin("rebalance /shop --dry-run");
+    if (!stack_.outages.CalmSince(exit.began)) return;
+    if (absl::IsDeadlineExceeded(exit.status))
+      Fail("a rebalancing does not end: ", exit.message);
+    if (absl::StrContains(exit.output, "spread evenly") &&
+        absl::StrContains(again.output, "under way"))
+      Fail("a rebalancing has succeeded, but ", again.output);
+  }
+
   void Reactivate() {
-    const Exit exit = stack_.mesos.Reactivate(*stack_.drained);
+    const Exit exit = AsAdmin("drain --reactivate " + stack_.drained->ip());
     // The drain may not have begun, or an earlier answer may have been lost.
     if (!exit.status.ok() &&
         !absl::StrContains(exit.message, "is not deactivated"))
@@ -83,7 +138,8 @@ class Hosts final : public Feature {
   void LoseAgent(io::Random& random) {
     const Apps apps = stack_.SettledApps().value_or(Apps());
     const io::Instant began = now();
-    const bool quick = stack_.plan.at("quick-replacement") != 0;
+    const bool was_able = stack_.AbleSince(began);
+    const bool quick = stack_.plan.at("init-settings") != 0;
     std::vector<Node*> lost = {&AnyAgent(random)};
     // Without the setting, a new master waits ten minutes for the agent.
     const bool with_leaders = random.Below(2) == 0 && quick &&
@@ -98,7 +154,9 @@ class Hosts final : public Feature {
     }
     stack_.world.RunFor(kQuickReplacementTime);
     if (quick && stack_.plan.at("one-by-one") == 0) CheckReplaced(apps, began);
+    if (quick && was_able) CheckServicesReplaced(began);
     stack_.world.RunFor(kDetectionTime - kQuickReplacementTime);
+    if (was_able) CheckServicesReplaced(began);
     CheckReplaced(apps, began);
     CheckStatus();
   }
@@ -111,9 +169,21 @@ class Hosts final : public Feature {
           std::ssize(stack_.instances.Healthy(id)) >= app.instances) {
         continue;
       }
-      Fail("an instance of ", id, " is not replaced ", (now() - lost_at) / 1s,
-           " s after the loss of its host");
+      FailUnreplaced(id, lost_at);
     }
+  }
+
+  void CheckServicesReplaced(io::Instant lost_at) {
+    if (!stack_.outages.NoRandomFaultSince(lost_at)) return;
+    for (const auto& [id, replicas] : stack_.stateless_services) {
+      if (std::ssize(stack_.instances.Running(id)) < replicas)
+        FailUnreplaced(id, lost_at);
+    }
+  }
+
+  void FailUnreplaced(const std::string& id, io::Instant lost_at) {
+    Fail("an instance of ", id, " is not replaced ", (now() - lost_at) / 1s,
+         " s after the loss of its host");
   }
 
   void LoseServer(io::Random& random) {
@@ -126,10 +196,8 @@ class Hosts final : public Feature {
 
   void CheckStatus() {
     const io::Instant began = now();
-    const std::vector<cli::Part> parts = stack_.mesos.Status();
-    const cli::Health health = cli::WorstHealth(parts);
-    stack_.transcript.Add("$ mesos status: ", cli::ToString(health));
-    if (health != cli::Health::kHealthy) return;
+    const Exit exit = AsAdmin("status");
+    if (!exit.status.ok()) return;
     for (const Node* node : stack_.product.nodes) {
       // The status does not cover name servers.
       if (node == &stack_.product.dns ||
@@ -137,7 +205,7 @@ class Hosts final : public Feature {
         continue;
       }
       Fail("the status is healthy, although ", node->name(), " is down:\n",
-           absl::StrJoin(cli::StatusLines(parts), "\n"));
+           exit.output);
     }
   }
 };

@@ -81,7 +81,7 @@ class Https final : public Feature {
  private:
   json::Value AsAdmin(const http::Request& request) {
     const std::string own = std::exchange(stack_.mesos.login, LoginOf("admin"));
-    const CommandLine::Answer answer = stack_.mesos.Marathon(request);
+    const Terminal::Answer answer = stack_.mesos.Marathon(request);
     stack_.mesos.login = own;
     if (!answer.ok()) Fail(request.target, ": ", answer.status().message());
     return answer.value_or(json::Value());

@@ -46,7 +46,7 @@ class Jobs final : public Feature {
 
   void CheckEnd() override {
     for (const char* job : {kScheduledJob, kManualJob}) {
-      const CommandLine::Answer stored = stack_.mesos.Chronos(
+      const Terminal::Answer stored = stack_.mesos.Chronos(
           {.target = absl::StrCat("/v1/scheduler/job/", job)});
       if (!stored.ok()) return Fail(job, ": ", stored.status().message());
       const int64_t reported = (*stored)["successCount"].AsInt(INT64_MAX);
@@ -57,7 +57,7 @@ class Jobs final : public Feature {
 
  private:
   void Create(const char* name, const char* schedule) {
-    const CommandLine::Answer answer = stack_.mesos.Chronos(
+    const Terminal::Answer answer = stack_.mesos.Chronos(
         {.method = "POST",
          .target = "/v1/scheduler/iso8601",
          .body = absl::Substitute(
@@ -71,13 +71,11 @@ class Jobs final : public Feature {
   void RunByHand() {
     const io::Instant began = now();
     const int before = successes_[kManualJob];
-    stack_.transcript.Add("$ mesos run --detach ", kManualJob);
-    const CommandLine::Answer answer = stack_.mesos.Chronos(
-        {.method = "PUT",
-         .target = absl::StrCat("/v1/scheduler/job/", kManualJob)});
+    const Exit exit =
+        stack_.mesos.Run(absl::StrCat("run --detach ", kManualJob));
     stack_.world.RunFor(15s);
     if (successes_[kManualJob] == before && stack_.AbleSince(began)) {
-      Fail("a run by hand makes no progress: ", answer.status().ToString());
+      Fail("a run by hand makes no progress: ", exit.message);
     }
   }
 

@@ -57,7 +57,7 @@ class AppModes final : public Feature {
   void OnSettled(const Apps&) override {
     if (revision_ == 0) return;
     const io::Instant began = now();
-    const CommandLine::Answer apps = AsPay([&] {
+    const Terminal::Answer apps = AsPay([&] {
       return stack_.mesos.Marathon({.target = "/v2/quorate/apps/pay/books"});
     });
     if (!apps.ok() || !stack_.AbleSince(began)) return;
@@ -115,8 +115,7 @@ class AppModes final : public Feature {
                flaw == Flaw::kShipperExits ? "exit 1" : "sleep 1000000",
                R"("labels":{"QUORATE_MODE":"every-agent"})"));
     Exit exit = AsPay([&] {
-      return stack_.mesos.Deploy(absl::StrCat("books r", revision_), file,
-                                 {.verify = true});
+      return stack_.mesos.Deploy(absl::StrCat("books-r", revision_), file);
     });
     if (flaw == Flaw::kMigrationFails && exit.status.ok())
       Fail("a deployment succeeds without its migration");
@@ -131,7 +130,8 @@ class AppModes final : public Feature {
       Deploy(static_cast<Flaw>(choice % 3), ledgers);
     } else if (choice == 4) {
       AsPay([&] {
-        return stack_.mesos.Scale(kLedger, static_cast<int>(ledgers), {});
+        return stack_.mesos.Run(
+            absl::StrCat("scale --no-verify ", kLedger, " ", ledgers));
       });
     } else {
       KillOne(choice == 5 ? kLedger : kShipper, random);
@@ -143,7 +143,7 @@ class AppModes final : public Feature {
     if (running.empty()) return;
     const Instance& victim = *running[random.Below(running.size())];
     is_orderly_ = false;
-    const CommandLine::Answer answer = AsPay([&] {
+    const Terminal::Answer answer = AsPay([&] {
       return stack_.mesos.Marathon(
           {.method = "DELETE",
            .target = absl::StrCat("/v2/apps", app, "/tasks/",

@@ -71,7 +71,7 @@ class ClusterNetworks final : public Feature {
   bool Put(const Member& app, uint64_t instances) {
     stack_.transcript.Add("$ mesos deploy ", app.id(), " with ", instances);
     const std::string own = std::exchange(stack_.mesos.login, LoginOf("bob"));
-    const CommandLine::Answer answer = stack_.mesos.Marathon(
+    const Terminal::Answer answer = stack_.mesos.Marathon(
         {.method = "PUT",
          .target = "/v2/apps" + app.id(),
          .body = absl::Substitute(

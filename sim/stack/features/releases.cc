@@ -9,14 +9,12 @@
 // * A repeated deploy restarts nothing, and a rollback finds its file.
 // * Another team can neither read nor add its files.
 
-#include <map>
 #include <memory>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
-#include "core/cli/definitions/app_files.h"
-#include "core/json/copy.h"
+#include "core/volume_protocol/files/archive.h"
 #include "sim/stack/features/features.h"
 
 namespace quorate::sim::stack {
@@ -42,7 +40,9 @@ class Releases final : public Feature {
   void OnStarted(const Instance& instance) override {
     if (instance.app != kProxy) return;
     started_at_ = now();
-    if (ConfigurationOf(instance) == ContentOf(instance.revision)) return;
+    if (instance.ReadOnHost(stack_.SourceOfMount(instance, "/proxy.conf")) ==
+        ContentOf(instance.revision))
+      return;
     Fail(instance.ToString(), " lacks the file of its revision");
   }
 
@@ -53,24 +53,6 @@ class Releases final : public Feature {
  private:
   static std::string ContentOf(int revision) {
     return absl::StrCat(revision, std::string(kSmallFileBytes / 10, '#'));
-  }
-
-  // The content of what the container's OCI bundle mounts as its file.
-  std::string ConfigurationOf(const Instance& instance) const {
-    const auto read = [&](absl::string_view path) {
-      const auto file = instance.host->files().Find(std::string(path), true);
-      return file.ok() ? (*file)->content : "";
-    };
-    for (const auto& [bundle, layers] : stack_.product.remote.mounts) {
-      if (!bundle.ends_with(instance.spec.id)) continue;
-      const json::Value config =
-          json::Parse(read(bundle + "/config.json")).value_or(json::Value());
-      for (const json::Value& mount : config["mounts"].items()) {
-        if (mount["destination"].AsString() == "/proxy.conf")
-          return read(mount["source"].AsString());
-      }
-    }
-    return "";
   }
 
   void CheckRights() {
@@ -105,7 +87,7 @@ class Releases final : public Feature {
       if (!absl::StrContains(exit.message, "health check failed"))
         Fail("a failing HEALTHCHECK does not stop a release: ", exit.message);
     }
-    if (!Succeeds(stack_.mesos.Rollback(kProxy, {.verify = true})))
+    if (!Succeeds(stack_.mesos.Run(absl::StrCat("rollback ", kProxy))))
       return false;
     const Instances::List running = stack_.instances.Running(kProxy);
     if (running.size() != 1 || running.front()->revision != stable)
@@ -131,26 +113,19 @@ class Releases final : public Feature {
     const std::string image = absl::StrCat("registry.test/proxy:", revision);
     stack_.product.remote.images[image] = {.behavior = {.delay = pull},
                                            .health_check = health_check};
-    cli::Definition app{
-        .value =
-            json::Parse(
-                absl::Substitute(
-                    R"({"id":"$0","user":"pay","cmd":"sleep 1000000","cpus":0.01,)"
-                    R"("mem":8,"env":{"REVISION":"$1"},"portDefinitions":[],)"
-                    R"("container":{"type":"MESOS","docker":{"image":"$2"}},)"
-                    R"("files":[{"containerPath":"/proxy.conf","content":"$3"}],)"
-                    R"("healthChecks":[{"protocol":"IMAGE","intervalSeconds":1}],)"
-                    R"("labels":{"QUORATE_DEPLOY_MIN_UPTIME_SECONDS":"1"},)"
-                    R"("upgradeStrategy":)"
-                    R"({"minimumHealthCapacity":0,"maximumOverCapacity":0}})",
-                    kProxy, revision, image, ContentOf(revision)))
-                .value()};
-    const auto uploads = std::make_shared<std::map<std::string, std::string>>();
-    const absl::Status packed = cli::PackFiles(app, nullptr, *uploads);
-    if (!packed.ok()) Fail(packed.message());
-    return stack_.mesos.Deploy(
-        absl::StrCat("proxy r", revision), json::ToText(app.value),
-        {.force = true, .verify = true, .uploads = uploads});
+    stack_.mesos.files["/proxy.conf"] = ContentOf(revision);
+    const std::string app = absl::Substitute(
+        R"({"id":"$0","user":"pay","cmd":"sleep 1000000","cpus":0.01,)"
+        R"("mem":8,"env":{"REVISION":"$1"},"portDefinitions":[],)"
+        R"("container":{"type":"MESOS","docker":{"image":"$2"}},)"
+        R"("files":[{"containerPath":"/proxy.conf","source":"proxy.conf"}],)"
+        R"("healthChecks":[{"protocol":"IMAGE","intervalSeconds":1}],)"
+        R"("labels":{"QUORATE_DEPLOY_MIN_UPTIME_SECONDS":"1"},)"
+        R"("upgradeStrategy":)"
+        R"({"minimumHealthCapacity":0,"maximumOverCapacity":0}})",
+        kProxy, revision, image);
+    return stack_.mesos.Deploy(absl::StrCat("proxy-r", revision), app,
+                               "--force");
   }
 
   int revision_ = 0;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/hosts/settings.h"
 #include "prod/security/joined_host.h"
 
 namespace quorate::prod {
@@ -14,20 +15,14 @@ std::vector<std::string> FlagsBesideSecurity(const HostService& service,
                                              const HostPlan& plan) {
   if (service.unit == "marathon-dns") return {"--bind_address=" + plan.ip};
   if (service.port == 0) return {};
-  std::vector<std::string> flags = {"--hostname=" + plan.ip};
+  std::vector<std::string> flags =
+      hosts::PolicyFlags(service.keys, plan.cluster_network);
+  flags.push_back("--hostname=" + plan.ip);
   if (service.unit.starts_with("mesos-")) {
     flags.push_back("--ip=" + plan.ip);
   } else {
     flags.push_back("--http_address=" + plan.ip);
     flags.push_back("--work_dir=" + service.state);
-  }
-  if (service.unit == "marathon") flags.emplace_back("--replace_on_suspicion");
-  if (service.unit == "mesos-agent") {
-    flags.emplace_back("--isolation=auto");
-    flags.emplace_back("--reconfiguration_policy=additive");
-  }
-  if (service.unit == "mesos-master" && !plan.cluster_network.empty()) {
-    flags.push_back("--cluster_network=" + plan.cluster_network);
   }
   return flags;
 }

@@ -1,0 +1,274 @@
+#include "sim/stack/shell/terminal.h"
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/auth/secret.h"
+#include "core/cli/commands/change_commands.h"
+#include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/deploy_command.h"
+#include "core/cli/commands/drain_command.h"
+#include "core/cli/commands/operations_command.h"
+#include "core/cli/commands/project_commands.h"
+#include "core/cli/commands/promote_command.h"
+#include "core/cli/commands/rebalance_command.h"
+#include "core/cli/commands/secret_command.h"
+#include "core/cli/commands/status_commands.h"
+#include "core/cli/commands/volume_command.h"
+#include "core/hosts/endpoints.h"
+#include "io/status_macros.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+namespace commands = cli::commands;
+using commands::Session;
+
+constexpr int kInterrupted = 128 + 2;  // As if SIGINT had ended the process.
+
+// Thrown to end a command.
+struct Exited {
+  int code;
+};
+
+void Dispatch(const std::string& name, Session& session) {
+  const std::map<std::string, void (*)(Session&)> all = {
+      {"delete", commands::Delete},
+      {"deploy", commands::Deploy},
+      {"drain", commands::Drain},
+      {"operations", commands::ManageOperations},
+      {"promote", commands::Promote},
+      {"rebalance", commands::Rebalance},
+      {"restart", commands::Restart},
+      {"rollback", commands::Rollback},
+      {"run", commands::RunJob},
+      {"scale", commands::Scale},
+      {"secret", commands::RunSecretCommand},
+      {"start", commands::StartProject},
+      {"status", commands::ShowStatus},
+      {"stop", commands::Stop},
+      {"volume", commands::RunVolumeCommand}};
+  if (!all.contains(name))
+    session.FailUsage("add this command to the terminal");
+  all.at(name)(session);
+}
+
+// A write is sent only once, so a read first finds a server that answers.
+Terminal::Answer Send(Session& session, Session::Client& client,
+                      const http::Request& request) {
+  if (request.method != "GET")
+    session.Send(client, {.target = "/quorate/rights"}).IgnoreError();
+  return session.Send(client, request);
+}
+
+class TerminalFiles final : public commands::UserFiles {
+ public:
+  TerminalFiles(const cli::compose::Files& files, std::string input)
+      : files_(files), input_(std::move(input)) {}
+
+  Kind KindOf(const std::string& path) const override {
+    return files_.KindOf(path);
+  }
+  absl::StatusOr<std::string> Read(const std::string& path) const override {
+    return files_.Read(path);
+  }
+  absl::StatusOr<std::string> ReadUpTo(const std::optional<std::string>& path,
+                                       size_t limit) const override {
+    const absl::StatusOr<std::string> bytes = path ? Read(*path) : input_;
+    RETURN_IF_ERROR(bytes.status());
+    return bytes->substr(0, limit);
+  }
+  bool IsRegularFile(const std::string& path) const override {
+    return KindOf(path) == Kind::kFile;
+  }
+  absl::StatusOr<std::vector<std::string>> List(
+      const std::string&) const override {
+    return absl::UnimplementedError(
+        "the simulated terminal lists no directory");
+  }
+  absl::StatusOr<volumes::Archive> Pack(
+      const std::string& path) const override {
+    const absl::StatusOr<std::string> bytes = Read(path);
+    RETURN_IF_ERROR(bytes.status());
+    return volumes::Archive{{"", {.data = *bytes}}};
+  }
+  std::string RealPrefix(const std::string& path) const override {
+    return KindOf(path) == Kind::kMissing ? "" : path + "/";
+  }
+
+ private:
+  const cli::compose::Files& files_;
+  const std::string input_;
+};
+
+}  // namespace
+
+// The shell of one command.
+class Terminal::Invocation final : public commands::Shell {
+ public:
+  Invocation(Terminal& terminal, RunOptions options)
+      : terminal_(terminal),
+        options_(std::move(options)),
+        files_(terminal.files, options_.input),
+        exit_{.began = terminal.world_.now()} {}
+
+  stack::Exit Run(const std::string& name, std::vector<std::string> arguments,
+                  const std::function<void(Session&)>& command) {
+    try {
+      Session session(*this, name, std::move(arguments));
+      command(session);
+    } catch (const Exited& exited) {
+      exit_.code = exited.code;
+    }
+    if (exit_.code == kInterrupted) {
+      exit_.message = "it is interrupted after: " + exit_.message;
+      exit_.status = absl::DeadlineExceededError(exit_.message);
+    } else if (exit_.code != Session::kOk) {
+      exit_.status = absl::UnknownError(exit_.message);
+    }
+    return exit_;
+  }
+
+  io::Clock& clock() override { return terminal_.host_.process().clock(); }
+  void RunLoopUntil(const std::function<bool()>& done) override {
+    World& world = terminal_.world_;
+    while (!done()) {
+      const io::Instant deadline =
+          std::min(exit_.began + options_.interrupt_after,
+                   std::max(exit_.began, terminal_.options_.last_progress()) +
+                       kPatience);
+      if (world.failure() || world.now() >= deadline) Exit(kInterrupted);
+      world.RunUntil(done, deadline - world.now());
+    }
+  }
+  void Exit(int code) override { throw Exited{code}; }
+
+  absl::Status Write(int, absl::string_view bytes) override {
+    absl::StrAppend(&exit_.output, bytes);
+    exit_.message = std::string(absl::StripTrailingAsciiWhitespace(bytes));
+    LOG(INFO) << "terminal: " << exit_.message;
+    options_.on_output(bytes);
+    return absl::OkStatus();
+  }
+  std::optional<std::string> PromptForSecret() override { return std::nullopt; }
+  const commands::UserFiles& files() override { return files_; }
+  absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override {
+    return cli::compose::LoadOptions();
+  }
+  std::string HostName() override { return "laptop"; }
+  absl::StatusOr<std::string> BuildAndPush(
+      const std::string&, const std::string&,
+      const cli::compose::Build&) override {
+    return absl::NotFoundError("the simulated terminal has no builder");
+  }
+
+  absl::Status FindServers(const std::optional<std::string>&,
+                           commands::Servers& servers) override {
+    servers = terminal_.options_.servers;
+    return absl::OkStatus();
+  }
+  absl::Status StoreMasters(const std::string& path,
+                            const std::string& text) override {
+    terminal_.files[path] = text;
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::string> Authorization(
+      const std::optional<std::string>&) override {
+    return options_.user.empty() ? terminal_.login : LoginOf(options_.user);
+  }
+  absl::StatusOr<io::Environment*> NewEnvironment(bool) override {
+    return &terminal_.host_.process();
+  }
+  absl::StatusOr<std::string> ResolveIp(const std::string& host) override {
+    return host;
+  }
+  absl::StatusOr<election::MasterLocation> ResolveMasters(
+      const std::string& masters, io::Duration) override {
+    const auto endpoints = hosts::ParseEndpoints(masters);
+    RETURN_IF_ERROR(endpoints.status());
+    return election::MasterLocation{.masters = *endpoints};
+  }
+
+ private:
+  Terminal& terminal_;
+  const RunOptions options_;
+  const TerminalFiles files_;
+  stack::Exit exit_;
+};
+
+std::string LoginOf(const std::string& user) {
+  return auth::BasicAuthorization({user, "pw"});
+}
+
+bool Exit::held() const { return absl::StrContains(message, " is held"); }
+
+Terminal::Terminal(World& world, Network& network, Options options)
+    : world_(world), options_(std::move(options)), host_(world, network) {}
+
+Exit Terminal::Run(const std::string& line, const RunOptions& options) {
+  const std::vector<std::string> words =
+      absl::StrSplit(line, ' ', absl::SkipEmpty());
+  options_.record("$ mesos " + line);
+  Exit exit = Invocation(*this, options)
+                  .Run(words.at(0), {words.begin() + 1, words.end()},
+                       std::bind_front(Dispatch, words[0]));
+  exit.command = "mesos " + line;
+  options_.record(absl::StrCat("exit ", exit.code, ": ", exit.message));
+  // A command line that has become outdated must not pass for a refusal.
+  if (exit.code == Session::kUsageError)
+    world_.Fail(absl::StrCat(exit.command, ": ", exit.output));
+  return exit;
+}
+
+Exit Terminal::Deploy(const std::string& name, const std::string& text,
+                      const std::string& flags) {
+  const std::string path = absl::StrCat("/", name, ".json");
+  files[path] = text;
+  return Run(absl::StrCat("deploy ", path, " ", flags));
+}
+
+template <typename T, typename Request>
+absl::StatusOr<T> Terminal::Ask(const std::string& user,
+                                const Request& request) {
+  absl::StatusOr<T> answer;
+  const Exit exit = Invocation(*this, {.user = user})
+                        .Run("", {"--timeout=5secs"}, [&](Session& session) {
+                          session.Parse({""});
+                          answer = request(session);
+                        });
+  RETURN_IF_ERROR(exit.status);
+  return answer;
+}
+
+Terminal::Answer Terminal::Marathon(const http::Request& request) {
+  return Ask<json::Value>("", [&](Session& session) {
+    return Send(session, session.marathon(), request);
+  });
+}
+
+Terminal::Answer Terminal::Chronos(const http::Request& request) {
+  return Ask<json::Value>("", [&](Session& session) {
+    return Send(session, session.chronos(), request);
+  });
+}
+
+absl::StatusOr<std::string> Terminal::Master(const http::Request& request,
+                                             const std::string& user) {
+  return Ask<std::string>(
+      user, [&](Session& session) { return session.Master(request); });
+}
+
+absl::StatusOr<cli::State> Terminal::State() {
+  return Ask<cli::State>("admin", commands::FetchState);
+}
+
+}  // namespace quorate::sim::stack

@@ -1,0 +1,95 @@
+// Runs the code of `mesos` on a simulated host without faults.
+//
+//   mesos.files["/blog/compose.yaml"] = "services: ...";
+//   const Exit exit = mesos.Run("deploy /blog --force");
+//
+// Each call runs the world until the command exits. An exit or an interrupt
+// unwinds the command's stack, which closes its connections and cancels its
+// timers, so this package and core/cli/commands are compiled with exceptions.
+
+#ifndef QUORATE_SIM_STACK_SHELL_TERMINAL_H_
+#define QUORATE_SIM_STACK_SHELL_TERMINAL_H_
+
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/cli/commands/shell.h"
+#include "core/cli/compose/memory_files.h"
+#include "core/cli/views.h"
+#include "core/http/message.h"
+#include "core/json/value.h"
+#include "sim/frameworks/api_client.h"
+
+namespace quorate::sim::stack {
+
+// The Authorization header with the password of `user`.
+std::string LoginOf(const std::string& user);
+
+struct Exit {
+  // Whether the command has said that canaries wait for their promotion.
+  bool held() const;
+
+  std::string command;
+  io::Instant began;
+  // OK stands for the exit status 0, and DeadlineExceeded for an interrupt.
+  absl::Status status;
+  int code = 0;
+  std::string output;   // Both streams.
+  std::string message;  // The last part of the output.
+};
+
+struct RunOptions {
+  std::string user = {};  // If not empty, replaces the terminal's login.
+  std::string input = {};
+  io::Duration interrupt_after = std::chrono::minutes(6);
+  // Must not run the world.
+  std::function<void(absl::string_view)> on_output = [](absl::string_view) {};
+};
+
+class Terminal {
+ public:
+  // The user also interrupts a command after this long without progress.
+  static constexpr io::Duration kPatience = std::chrono::seconds(70);
+
+  struct Options {
+    cli::commands::Servers servers;  // As a profile names them.
+    std::function<io::Instant()> last_progress;
+    std::function<void(const std::string&)> record;  // Gets commands and exits.
+  };
+
+  // `world` and `network` outlive this object.
+  Terminal(World& world, Network& network, Options options);
+
+  std::string login = LoginOf("alice");  // The Authorization header.
+  cli::compose::MemoryFiles files;       // The working directory is "/".
+
+  // `line` follows the word `mesos`, and is split at spaces.
+  Exit Run(const std::string& line, const RunOptions& options = {});
+  // Writes `text` to /NAME.json, and deploys that.
+  Exit Deploy(const std::string& name, const std::string& text,
+              const std::string& flags = "");
+
+  // Single requests, as a script or the UI sends them.
+  using Answer = absl::StatusOr<json::Value>;
+  Answer Marathon(const http::Request& request);
+  Answer Chronos(const http::Request& request);
+  absl::StatusOr<std::string> Master(const http::Request& request,
+                                     const std::string& user = "admin");
+  absl::StatusOr<cli::State> State();
+
+ private:
+  class Invocation;
+
+  template <typename T, typename Request>
+  absl::StatusOr<T> Ask(const std::string& user, const Request& request);
+
+  World& world_;
+  const Options options_;
+  ApiClient host_;
+};
+
+}  // namespace quorate::sim::stack
+
+#endif  // QUORATE_SIM_STACK_SHELL_TERMINAL_H_
