@@ -1,31 +1,47 @@
 #include "core/cli/compose/app.h"
 
+#include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/cli/compose/names.h"
 #include "core/launch_spec/docker_parameters.h"
+#include "core/marathon/json/write.h"
+#include "core/marathon/spec/encoding.h"
 
 namespace quorate::cli::compose {
 
-Json Object(const JsonMembers& members) {
-  json::Value::Object object;
-  for (const auto& [key, member] : members) {
-    if (!member.value.is_null()) object[key] = member.value;
+namespace {
+
+json::Value FileToJson(const Mount& mount) {
+  using json::Value;
+  Value::Object file = {{"containerPath", Value(mount.target)}};
+  Mount::FileAccess access;
+  if (const auto* upload = mount.As<Mount::Upload>()) {
+    const bool is_path = upload->kind == Mount::Upload::Kind::kLocalPath;
+    file[is_path ? "source" : "content"] = Value(upload->value);
+    access = upload->access;
+  } else if (const auto* secret = mount.As<Mount::SecretFile>()) {
+    file["secret"] = Value(secret->secret);
+    access = secret->access;
   }
-  return object;
+  if (!mount.read_only) file["writable"] = Value(true);
+  if (!access.mode.empty()) file["mode"] = Value(access.mode);
+  if (access.uid) file["uid"] = Value(*access.uid);
+  if (access.gid) file["gid"] = Value(*access.gid);
+  return Value(std::move(file));
 }
 
-Json Array(const std::vector<Json>& items) {
-  json::Value::Array array;
-  for (const Json& item : items) array.push_back(item.value);
-  return array;
-}
+}  // namespace
 
 std::string Context::group() const { return "/" + IdSegment(project.name); }
+
+App::App(std::string app_id) : Service{.id = std::move(app_id)} {
+  task.container.emplace().image.emplace();
+}
 
 void App::AddParameter(const Field& source, const std::string& key,
                        const std::string& value) {
@@ -33,44 +49,41 @@ void App::AddParameter(const Field& source, const std::string& key,
   const absl::Status valid =
       launch_spec::AddDockerParameter(key, value, &parsed);
   if (!valid.ok()) source.Refuse(valid.message());
-  parameters.emplace(key, value);
+  // Another order would be another template, and replace the instances.
+  auto& all = container().parameters;
+  all.emplace(std::ranges::upper_bound(
+                  all, key, {}, &std::pair<std::string, std::string>::first),
+              key, value);
 }
 
-json::Value App::ToJson() const {
-  const auto if_any = [](const std::vector<Json>& items) {
-    return items.empty() ? Json() : Array(items);
-  };
-  std::vector<Json> options;
-  options.reserve(parameters.size());
-  for (const auto& [key, value] : parameters)
-    options.push_back(Object({{"key", key}, {"value", value}}));
-  std::vector<Json> joined;
-  joined.reserve(networks.size());
-  for (const auto& [name, aliases] : networks) {
-    const Json label = Object({{"aliases", absl::StrJoin(aliases, ",")}});
-    joined.push_back(
-        Object({{"name", name}, {"labels", aliases.empty() ? Json() : label}}));
+void App::RemoveParameter(const std::string& key) {
+  std::erase_if(container().parameters,
+                [&](const auto& each) { return each.first == key; });
+}
+
+marathon::RunSpec App::ToSpec() const {
+  App plain = *this;
+  std::erase_if(plain.mounts,
+                [](const Mount& each) { return each.is_files(); });
+  return marathon::EncodeService(plain);
+}
+
+absl::StatusOr<json::Value> App::ToJson() const {
+  const auto encoded = json::Parse(marathon::SpecToJson(ToSpec()));
+  if (!encoded.ok()) return encoded.status();
+  json::Value::Object app = encoded->members();
+  // No key of a Compose file sets these, so they are left to Marathon.
+  for (const char* key : {"backoffFactor", "disk", "executor", "killSelection",
+                          "maxLaunchDelaySeconds", "requirePorts", "role",
+                          "unreachableStrategy", "version"})
+    app.erase(key);
+  app.emplace("env", json::Value::Object());
+  json::Value::Array files;
+  for (const Mount& mount : mounts) {
+    if (mount.is_files()) files.push_back(FileToJson(mount));
   }
-  JsonMembers image = docker;
-  image["parameters"] = if_any(options);
-  JsonMembers all = {
-      {"id", id},
-      {"instances", instances},
-      {"env", Object({env.begin(), env.end()})},
-      {"labels", Object({labels.begin(), labels.end()})},
-      {"dependencies", if_any({dependencies.begin(), dependencies.end()})},
-      {"constraints", if_any(constraints)},
-      {"networks", if_any(joined)},
-      {"portDefinitions", joined.empty() ? Array({}) : Json()},
-      {"files", if_any(files)},
-      {"secrets", secrets.empty() ? Json() : Object(secrets)},
-      {"container",
-       Object({{"type", "DOCKER"},
-               {"docker", Object(image)},
-               {"portMappings", joined.empty() ? Json() : Array(ports)},
-               {"volumes", if_any(volumes)}})}};
-  all.insert(others.begin(), others.end());
-  return Object(all).value;
+  if (!files.empty()) app["files"] = json::Value(std::move(files));
+  return json::Value(std::move(app));
 }
 
 bool IsExternal(const Field& entry) {

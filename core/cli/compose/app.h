@@ -1,37 +1,22 @@
-// An app while it is being put together, and what all parts of the translation
-// share.
+// A service while it is being put together, and what all parts of the
+// translation share.
 
 #ifndef QUORATE_CORE_CLI_COMPOSE_APP_H_
 #define QUORATE_CORE_CLI_COMPOSE_APP_H_
 
-#include <cstdint>
-#include <map>
-#include <set>
 #include <string>
-#include <utility>
-#include <vector>
 
+#include "absl/status/statusor.h"
 #include "core/cli/compose/field.h"
 #include "core/cli/compose/translate.h"
 #include "core/json/value.h"
+#include "core/marathon/spec/service.h"
 
 namespace quorate::cli::compose {
 
-// Converts implicitly, so that a definition can be written as a literal.
-struct Json {
-  template <typename T>
-    requires std::is_constructible_v<json::Value::Data, T>
-  Json(T data)  // NOLINT(google-explicit-constructor)
-      : value(std::move(data)) {}
-  Json() = default;
-
-  json::Value value;
-};
-using JsonMembers = std::map<std::string, Json>;
-
-// Leaves out the members that are null.
-Json Object(const JsonMembers& members);
-Json Array(const std::vector<Json>& items);
+using marathon::Mount;
+using marathon::ServiceMode;
+using marathon::ServiceRoute;
 
 struct Context {
   const Project& project;
@@ -46,33 +31,27 @@ struct Context {
   }
 };
 
-struct App {
-  enum class Mode { kService, kOnce, kEveryAgent };
+struct App : marathon::Service {
+  explicit App(std::string app_id);
 
-  std::string id;
-  Mode mode = Mode::kService;
-  int64_t instances = 1;
-  bool has_exclusive_volume = false;
-  bool has_host_port = false;
-  std::map<std::string, std::string> env;
-  std::map<std::string, std::string> labels;
-  std::multimap<std::string, std::string> parameters;
-  std::set<std::string> dependencies;
-  // The cluster networks, in the order of the search, and the aliases on each.
-  std::vector<std::pair<std::string, std::set<std::string>>> networks;
-  std::vector<Json> constraints;
-  std::vector<Json> ports;
-  std::vector<Json> volumes;
-  std::vector<Json> files;
-  JsonMembers secrets;
-  JsonMembers docker;
-  JsonMembers others;  // The remaining top-level members.
+  marathon::AppContainer& container() { return *task.container; }
+  marathon::ImageSpec& image() { return *container().image; }
+  bool on_cluster_network() const {
+    return !task.networks.front().name.empty();
+  }
 
   // Adds an option of `docker run`. Refuses `source` if an agent would refuse
   // it.
   void AddParameter(const Field& source, const std::string& key,
                     const std::string& value);
-  json::Value ToJson() const;
+  void RemoveParameter(const std::string& key);
+  // Leaves out the files, which have no digests yet.
+  marathon::RunSpec ToSpec() const;
+  // The definition as `mesos deploy` reads it: ToSpec(), and the key `files`.
+  absl::StatusOr<json::Value> ToJson() const;
+
+  bool has_exclusive_volume = false;
+  bool has_host_port = false;
 };
 
 // The cluster's path for an entry of the top-level `volumes` or `networks`.

@@ -82,7 +82,7 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
     service["image"].Warn(
         "is pulled, and not built; add --registry=HOST[/PATH] to build it");
   }
-  app.docker["image"] = image;
+  app.image().name = image;
   const Field policy = service["pull_policy"];
   if (policy.Text() == "never" &&
       (builder.empty() || options.registry.empty())) {
@@ -93,7 +93,7 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
              IsOneOf(policy.Choice({"missing", "if_not_present", "build",
                                     "never", "always", "daily", "weekly"}),
                      {"always", "daily", "weekly"})) {
-    app.docker["forcePullImage"] = true;
+    app.image().force_pull = true;
   }
   if (!IsOneOf(service["platform"].Text("linux"),
                {"linux", "linux/amd64", "linux/x86_64"})) {

@@ -14,14 +14,16 @@
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/crypto/secret.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::cli::compose {
 namespace {
 
+using marathon::IsSystemPath;
 using marathon::IsWithin;
+using UploadKind = Mount::Upload::Kind;
 
-constexpr char kAnchorTarget[] = "/.quorate-anchor";
 constexpr size_t kMaxMounts = 100;
 
 class MountTranslator {
@@ -43,10 +45,10 @@ class MountTranslator {
     }
     for (const auto& [target, mount] : by_target_) Add(mount);
     if (needs_anchor_) AddAnchor();
-    if (!context_.options.replace_volumes) CompareWithDeployed();
     // Only the agent knows the image's VOLUMEs.
-    if (app_.mode == App::Mode::kService && !has_chosen_storage_ && !IsCache())
-      app_.labels.emplace("QUORATE_IMAGE_VOLUMES", "require-mount");
+    if (app_.mode == ServiceMode::kReplicated && !has_chosen_storage_ &&
+        !IsCache())
+      app_.image_volumes = marathon::ImageVolumes::kRequireMount;
   }
 
  private:
@@ -91,7 +93,7 @@ class MountTranslator {
   }
 
   void AddAnonymous(const Field& mount) {
-    if (app_.instances > 1 || app_.mode == App::Mode::kEveryAgent) {
+    if (app_.instances > 1 || app_.mode == ServiceMode::kEveryAgent) {
       has_chosen_storage_ = true;
       return mount.Warn(
           "its files end with each instance, because there are several; give "
@@ -130,12 +132,7 @@ class MountTranslator {
           "the files");
       return AddTmpfs(mount, ",exec," + options["o"].Text());
     }
-    if (IsExternal(entry) && context_.options.cluster.volumes &&
-        !Exists(name)) {
-      entry.Refuse(absl::StrCat(
-          "the external volume does not exist; run 'mesos volume create ", name,
-          " --host=HOST'"));
-    }
+    if (IsExternal(entry)) context_.result.external_volumes.insert(name);
     AddNamed(mount, name);
   }
 
@@ -148,7 +145,8 @@ class MountTranslator {
   bool IsNamedInSettings(const Field& mount) const {
     const std::string target = mount["target"].Text();
     std::vector<std::string> settings = service_["command"].Words();
-    for (const auto& [name, value] : app_.env) settings.push_back(value);
+    for (const auto& [name, value] : app_.task.env)
+      settings.push_back(value.text);
     return !read_only_ &&
            std::ranges::any_of(settings, [&](const std::string& text) {
              return absl::StrContains(text, target);
@@ -156,7 +154,7 @@ class MountTranslator {
   }
 
   bool NeedsSeveralAgents() const {
-    return app_.mode == App::Mode::kEveryAgent ||
+    return app_.mode == ServiceMode::kEveryAgent ||
            app_.instances >
                service_["deploy"]["placement"]["max_replicas_per_node"].Count(
                    app_.instances) ||
@@ -176,18 +174,14 @@ class MountTranslator {
     }
     has_chosen_storage_ |= IsNamedInSettings(mount);
     app_.has_exclusive_volume |= !is_shared && !read_only_;
+    if (app_.has_exclusive_volume) app_.upgrade.capacity = {0, 0};
     // A bind mount hides the image's files.
     const bool copies =
         !mount["volume"]["nocopy"].Bool() && mount["type"].Text() != "bind";
-    sources_[mount["target"].Text()] = name;
-    app_.volumes.push_back(
-        Object({{"containerPath", mount["target"].Text()},
-                {"mode", read_only_ ? "RO" : "RW"},
-                {"external",
-                 Object({{"name", name},
-                         {"shared", is_shared},
-                         {"options",
-                          copies ? Json() : Object({{"nocopy", "true"}})}})}}));
+    app_.mounts.push_back(
+        {mount["target"].Text(), read_only_,
+         Mount::NamedVolume{
+             .name = name, .shared = is_shared, .nocopy = !copies}});
   }
 
   // Whether a bind mount means the user's files, and not the agent's.
@@ -252,7 +246,6 @@ class MountTranslator {
                          "absolute paths of an agent for both"));
       }
     }
-    missing_.insert(mount["target"].Text());
     AddNamed(mount, name);
   }
 
@@ -296,9 +289,9 @@ class MountTranslator {
                   : " is uploaded and read-only; add ':ro', or ",
           "use a named volume for data"));
     }
-    app_.files.push_back(Object({{"containerPath", target},
-                                 {"source", mount["source"].Text()},
-                                 {"writable", is_copy ? Json(true) : Json()}}));
+    app_.mounts.push_back(
+        {target, !is_copy,
+         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text()}});
   }
 
   void AddHostPath(const Field& mount, const std::string& path) {
@@ -318,26 +311,23 @@ class MountTranslator {
               : " is a path of each agent",
           "; use a relative path to upload files, or a named volume for data"));
     }
-    sources_[mount["target"].Text()] = path;
-    app_.volumes.push_back(Object({{"containerPath", mount["target"].Text()},
-                                   {"hostPath", path},
-                                   {"mode", read_only_ ? "RO" : "RW"}}));
+    app_.mounts.push_back(
+        {mount["target"].Text(), read_only_, Mount::HostPath{path}});
   }
 
-  // An empty volume keeps the services with host paths together on one agent.
+  // A pin keeps the services with host paths together on one agent.
   // Those with constraints may need different agents.
   void AddAnchor() {
     const std::string own = app_.id + "/host.anchor";
-    std::string name = Exists(own) || !app_.constraints.empty()
+    std::string name = Exists(own) || !app_.task.constraints.empty()
                            ? own
                            : context_.group() + "/host.anchor";
     for (const DeployedMount& mount : Deployed()) {
-      if (mount.target == kAnchorTarget && !context_.options.replace_volumes)
+      if (mount.target == marathon::kHostPinTarget &&
+          !context_.options.replace_volumes)
         name = mount.source;
     }
-    app_.volumes.push_back(Object({{"containerPath", kAnchorTarget},
-                                   {"mode", "RO"},
-                                   {"external", Object({{"name", name}})}}));
+    app_.mounts.push_back({.read_only = true, .source = Mount::HostPin{name}});
   }
 
   std::vector<DeployedMount> Deployed() const {
@@ -347,38 +337,11 @@ class MountTranslator {
                                : deployed->mounts;
   }
 
-  void CompareWithDeployed() const {
-    for (const DeployedMount& mount : Deployed()) {
-      const Field field = by_target_.contains(mount.target)
-                              ? by_target_.at(mount.target)
-                              : service_["volumes"];
-      const bool has_data =
-          mount.mode == "RW" &&
-          (mount.provider == "local" ||
-           (mount.provider.empty() && !IsSystemPath(mount.source)));
-      if (has_data && std::ranges::none_of(sources_, [&](const auto& each) {
-            return each.second == mount.source;
-          })) {
-        field.Refuse(absl::StrCat(
-            "the deployed service keeps ", mount.target, " in ", mount.source,
-            ", and would start without that data; restore the mount, or add "
-            "--replace-volumes"));
-      } else if (mount.provider == "files" && missing_.contains(mount.target)) {
-        field.Refuse(
-            "was uploaded before, and is now missing or empty; restore the "
-            "files, or add --replace-volumes");
-      }
-    }
-  }
-
   const Context& context_;
   const Field& service_;
   App& app_;
   std::map<std::string, Field> by_target_;
-  std::map<std::string, std::string>
-      sources_;                    // Volumes and host paths, by target.
-  std::set<std::string> missing_;  // The targets of local paths without files.
-  bool read_only_ = false;         // Applies to the mount that is being added.
+  bool read_only_ = false;  // Applies to the mount that is being added.
   bool has_chosen_storage_ = false;  // The file says where the data goes.
   bool needs_anchor_ = false;
 };
@@ -428,12 +391,13 @@ void AddConfigOrSecret(const Context& context, const std::string& section,
   const Field entry = FindEntry(context, section, use["source"].Text(), use);
   const std::string name = GivenName(entry);
   const Field path = entry["file"];
-  JsonMembers file = {
-      {"containerPath", AbsolutePath(is_secret ? "/run/secrets" : "/",
-                                     use["target"].Text(entry.key()))},
-      {"mode", use["mode"].present() ? use["mode"].OctalMode() : "0444"},
-      {"uid", use["uid"].Count(0, INT32_MAX)},
-      {"gid", use["gid"].Count(0, INT32_MAX)}};
+  Mount file = {.target = AbsolutePath(is_secret ? "/run/secrets" : "/",
+                                       use["target"].Text(entry.key())),
+                .read_only = true};
+  const Mount::FileAccess access = {
+      .mode = use["mode"].present() ? use["mode"].OctalMode() : "0444",
+      .uid = use["uid"].Count(0, INT32_MAX),
+      .gid = use["gid"].Count(0, INT32_MAX)};
   if (IsExternal(entry) + path.present() + entry["environment"].present() +
           entry["content"].present() !=
       1) {
@@ -450,10 +414,7 @@ void AddConfigOrSecret(const Context& context, const std::string& section,
   std::string stored;
   if (IsExternal(entry)) {
     stored = absl::StrCat(context.group().substr(1), "/", name);
-    const auto& known = context.options.cluster.secrets;
-    if (!known || !known->contains(stored))
-      entry.Warn("needs a stored secret; run 'mesos secret set " + stored +
-                 "'");
+    context.result.external_secrets.insert(stored);
   } else if (is_secret && context.options.cluster.stores_secrets) {
     stored = StoreSecret(context, entry);
   } else {
@@ -461,29 +422,21 @@ void AddConfigOrSecret(const Context& context, const std::string& section,
       entry.Warn(
           "is stored unencrypted, because Marathon runs without "
           "--enable_features=secrets; secure the cluster");
-    file[path.present() ? "source" : "content"] =
-        path.present() ? path.Text() : ContentOf(context, entry);
+    file.source =
+        path.present()
+            ? Mount::Upload{UploadKind::kLocalPath, path.Text(), access}
+            : Mount::Upload{UploadKind::kContent, ContentOf(context, entry),
+                            access};
   }
   if (!stored.empty()) {
-    const std::string key = absl::StrCat("secret", app.secrets.size());
-    app.secrets[key] = Object({{"source", stored}});
-    file["secret"] = key;
+    const std::string key = absl::StrCat("secret", app.task.secrets.size());
+    app.task.secrets[key] = stored;
+    file.source = Mount::SecretFile{key, access};
   }
-  app.files.push_back(Object(file));
+  app.mounts.push_back(file);
 }
 
 }  // namespace
-
-bool IsSystemPath(const std::string& path) {
-  constexpr const char* kSystem[] = {
-      "/dev",           "/proc",         "/sys",          "/run",
-      "/var/run",       "/lib",          "/usr/src",      "/usr/share/zoneinfo",
-      "/etc/localtime", "/etc/timezone", "/etc/hostname", "/etc/machine-id",
-      "/etc/ssl/certs"};
-  return path == "/" || std::ranges::any_of(kSystem, [&](const char* root) {
-           return IsWithin(path, root);
-         });
-}
 
 bool IsDockersPath(const std::string& path) {
   return IsOneOf(BaseName(path),

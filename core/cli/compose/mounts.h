@@ -16,8 +16,6 @@ void TranslateMounts(const Context& context, const Field& service, App& app);
 void TranslateConfigsAndSecrets(const Context& context, const Field& service,
                                 App& app);
 
-// Whether every host has its own version of `path`, which holds no data.
-bool IsSystemPath(const std::string& path);
 bool IsDockersPath(const std::string& path);
 
 }  // namespace quorate::cli::compose

@@ -1,10 +1,9 @@
 #include "core/cli/compose/networking.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -18,6 +17,8 @@
 
 namespace quorate::cli::compose {
 namespace {
+
+constexpr char kBalancerGroup[] = "external";
 
 // The names that the service has on all its networks.
 std::set<std::string> CommonAliases(const Context& context,
@@ -63,30 +64,32 @@ bool ReadNetworkEntry(const Field& entry) {
   return entry["internal"].Bool();
 }
 
-void AddPortLabels(const std::map<std::string, std::string>& labels, App& app) {
-  for (const auto& [key, value] : labels)
-    app.labels.emplace(absl::StrCat("HAPROXY_", app.ports.size(), "_", key),
-                       value);
+void JoinNetwork(const std::string& name, const std::set<std::string>& aliases,
+                 App& app) {
+  if (!app.on_cluster_network()) app.task.networks.clear();
+  app.task.networks.push_back({marathon::NetworkSpec::Mode::kContainer, name});
+  app.aliases[name] = {aliases.begin(), aliases.end()};
 }
 
 bool HasPortLabels(const App& app) {
-  const std::string prefix = absl::StrCat("HAPROXY_", app.ports.size(), "_");
+  const std::string prefix = absl::StrCat("HAPROXY_", app.routes.size(), "_");
   const auto label = app.labels.lower_bound(prefix);
   return label != app.labels.end() && label->first.starts_with(prefix);
 }
 
 struct PublishedPort {
   std::string address;  // Empty for all.
-  int64_t number = 0;   // 0 for any.
-  int64_t target = 0;
+  int number = 0;       // 0 for any.
+  int target = 0;
   std::string protocol;
   bool on_agent = false;
 };
 
 PublishedPort ReadPublishedPort(const Field& field) {
-  PublishedPort port = {.address = field["host_ip"].Text(),
-                        .target = field["target"].Count(0, 65535),
-                        .protocol = field["protocol"].Choice({"tcp", "udp"})};
+  PublishedPort port = {
+      .address = field["host_ip"].Text(),
+      .target = static_cast<int>(field["target"].Count(0, 65535)),
+      .protocol = field["protocol"].Choice({"tcp", "udp"})};
   port.on_agent = field["mode"].Choice({"ingress", "host"}) == "host" ||
                   port.protocol == "udp";
   for (const char* comment : {"name", "app_protocol"}) field[comment].Text();
@@ -105,31 +108,13 @@ PublishedPort ReadPublishedPort(const Field& field) {
   return port;
 }
 
-void CheckHostPort(const Context& context, const Field& field, int64_t number) {
-  const auto& ranges = context.options.cluster.host_ports;
-  const std::string remedy =
-      absl::StrCat("add ", number, " to the ports in the agents' --resources");
-  if (number != 0 && ranges &&
-      std::ranges::none_of(*ranges, [&](const auto& range) {
-        return range.first <= number && number <= range.second;
-      })) {
-    field.Refuse(
-        "UDP and 'mode: host' use a port of the service's agent, and no agent "
-        "offers this one; " +
-        remedy);
-  } else if (number != 0 && !ranges) {
-    field.Warn(
-        "is published only on the service's agent, which must offer it; " +
-        remedy);
-  }
-}
-
 void PublishAtBalancers(const Field& field, const PublishedPort& port,
-                        App& app) {
-  app.labels.emplace("HAPROXY_GROUP", "external");
-  if (!port.address.empty()) AddPortLabels({{"BIND_ADDR", port.address}}, app);
+                        ServiceRoute& route) {
+  route.disabled = false;
+  route.port.service_port = port.number;
+  if (!port.address.empty()) route.bind_address = port.address;
   if (port.number == 443) {
-    AddPortLabels({{"MODE", "tcp"}}, app);
+    route.plain_tcp = true;
     field.Warn(
         "443 is served only by load balancers that serve no HTTPS themselves; "
         "otherwise give the service a virtual host");
@@ -140,12 +125,12 @@ void PublishAtBalancers(const Field& field, const PublishedPort& port,
         "--http_port; publish another port");
 }
 
-void AddPublishedPort(const Context& context, const Field& field,
-                      const PublishedPort& port, const std::string& name,
-                      App& app) {
-  JsonMembers mapping = {{"name", name},
-                         {"containerPort", port.target},
-                         {"protocol", port.protocol}};
+void AddPublishedPort(const Field& field, const PublishedPort& port,
+                      const std::string& name, App& app) {
+  ServiceRoute route = {.port = {.container_port = port.target,
+                                 .protocol = port.protocol,
+                                 .name = name},
+                        .disabled = port.protocol == "tcp"};
   if (absl::StrContains(port.address, ':') ||
       (port.on_agent && !port.address.empty())) {
     field.Warn(
@@ -153,17 +138,14 @@ void AddPublishedPort(const Context& context, const Field& field,
         "one address, which must be IPv4; remove the address to publish it on "
         "all");
   } else if (port.on_agent) {
-    CheckHostPort(context, field, port.number);
     app.has_host_port |= port.number != 0;
-    mapping["hostPort"] = port.number;
-    mapping["networkNames"] = Array({app.networks.front().first});
+    route.port.host_port = port.number;
+    route.port.network_names = {app.task.networks.front().name};
   } else {
-    PublishAtBalancers(field, port, app);
-    mapping["servicePort"] = port.number;
+    app.balancer_group = kBalancerGroup;
+    PublishAtBalancers(field, port, route);
   }
-  if (!mapping.contains("servicePort") && port.protocol == "tcp")
-    AddPortLabels({{"ENABLED", "false"}}, app);
-  app.ports.push_back(Object(mapping));
+  app.routes.push_back(route);
 }
 
 }  // namespace
@@ -183,41 +165,43 @@ void TranslateNetworks(const Context& context, const Field& service, App& app) {
   if (!mode.empty() && !joined.empty())
     service["networks"].Refuse(
         "cannot be combined with network_mode; remove one");
-  if (mode == "none") app.parameters.emplace("network", "none");
+  if (mode == "none") app.AddParameter(service, "network", "none");
   if (mode == "bridge")
-    app.networks.emplace_back(context.group() + "/default/bridge", common);
+    JoinNetwork(context.group() + "/default/bridge", common, app);
   app.has_host_port = mode == "host";
   if (!mode.empty()) return;
   if (joined.empty()) joined = {service["networks"]["default"]};
-  const auto is_own = [&](const auto& network) {
-    return network.first.starts_with(context.group() + "/");
+  const auto is_own = [&](const std::string& network) {
+    return network.starts_with(context.group() + "/");
   };
   bool is_isolated = true;
   for (const Field& use : joined) {
     const Field entry = FindEntry(context, "networks", use.key(), use);
     is_isolated &= ReadNetworkEntry(entry);
-    auto& network =
-        app.networks.emplace_back(PathOfEntry(context, entry), common);
-    if (IsExternal(entry) && network.first == "/host")
+    const std::string network = PathOfEntry(context, entry);
+    if (IsExternal(entry) && network == "/host")
       use.Refuse("is the host's network; write network_mode: host");
+    std::set<std::string> aliases = common;
     for (const Field& alias : use["aliases"].Items())
-      network.second.insert(alias.Text());
-    if (is_own(network)) network.second.erase(BaseName(app.id));
+      aliases.insert(alias.Text());
+    if (is_own(network)) aliases.erase(BaseName(app.id));
+    JoinNetwork(network, aliases, app);
   }
-  std::ranges::stable_partition(app.networks, is_own);
+  std::ranges::stable_partition(app.task.networks, is_own,
+                                &marathon::NetworkSpec::name);
   if (is_isolated)
     service["networks"].Refuse(
         "has only internal networks, but the service could reach the outside; "
         "remove 'internal', which leaves the network closed to callers");
 }
 
-void TranslatePorts(const Context& context, const Field& service, App& app) {
+void TranslatePorts(const Field& service, App& app) {
   const std::vector<Field> exposed = service["expose"].Items();
   const std::vector<Field> ports = service["ports"].Items();
   if (ports.size() > kMaxPorts)
     return service["ports"].Refuse(
         "may have 256 items; use network_mode: host for more");
-  if (app.networks.empty() || app.mode == App::Mode::kOnce) {
+  if (!app.on_cluster_network() || app.mode == ServiceMode::kOnce) {
     if (!ports.empty())
       service["ports"].Warn(
           "has no effect with this network_mode, or on a service that runs "
@@ -230,8 +214,7 @@ void TranslatePorts(const Context& context, const Field& service, App& app) {
     const std::string name = IdSegment(
         absl::StrCat(port.protocol, "-", port.number, "-", port.target, "-",
                      port.address, port.address == "::" ? "v6" : ""));
-    if (names.insert(name).second)
-      AddPublishedPort(context, field, port, name, app);
+    if (names.insert(name).second) AddPublishedPort(field, port, name, app);
   }
   // Other services reach every port, so these matter only to HAPROXY_n_ labels.
   const auto has_labels = [](const auto& label) {
@@ -242,20 +225,21 @@ void TranslatePorts(const Context& context, const Field& service, App& app) {
                            has_labels))
     return;
   for (const Field& field : exposed) {
-    const int64_t target = field.Count(0, 65535);
-    if (!HasPortLabels(app)) AddPortLabels({{"ENABLED", "false"}}, app);
-    AddRoutedPort(absl::StrCat("exposed-", target), target, {}, app);
+    const int target = static_cast<int>(field.Count(0, 65535));
+    AddRoutedPort(
+        absl::StrCat("exposed-", target),
+        {.port = {.container_port = target}, .disabled = !HasPortLabels(app)},
+        app);
   }
 }
 
-void AddRoutedPort(const std::string& name, int64_t target,
-                   std::map<std::string, std::string> labels, App& app) {
-  app.labels.emplace("HAPROXY_GROUP", "external");
-  labels["PORT"] = "none";
-  AddPortLabels(labels, app);
-  // With 80, a load balancer that does not know "none" opens no further port.
-  app.ports.push_back(
-      Object({{"name", name}, {"containerPort", target}, {"servicePort", 80}}));
+void AddRoutedPort(const std::string& name, ServiceRoute route, App& app) {
+  app.balancer_group = kBalancerGroup;
+  route.port.name = name;
+  route.only_by_host = true;
+  // With 80, a load balancer that does not know that opens no further port.
+  route.port.service_port = 80;
+  app.routes.push_back(std::move(route));
 }
 
 }  // namespace quorate::cli::compose

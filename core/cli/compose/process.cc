@@ -17,6 +17,7 @@
 namespace quorate::cli::compose {
 namespace {
 
+using marathon::HealthCheckSpec;
 using KeyAndParameter = std::pair<const char*, const char*>;
 
 constexpr KeyAndParameter kScalarParameters[] = {
@@ -49,17 +50,16 @@ std::string WithPlaceholders(const Context& context, const Field& field,
     std::string value(piece.substr(open));
     const std::string name = absl::StrReplaceAll(value, {{" ", ""}});
     if (name == "{{.Service.Name}}") {
-      value =
-          absl::StrCat(context.project.name, "_", app.labels[kServiceLabel]);
+      value = absl::StrCat(context.project.name, "_", app.compose.service);
     } else if (name ==
                R"({{index.Service.Labels"com.docker.stack.namespace"}})") {
       value = context.project.name;
     } else if (IsOneOf(name, {"{{.Task.Slot}}", "{{.Task.ID}}", "{{.Node.ID}}",
                               "{{.Node.Hostname}}"})) {
       value = name;
-      app.labels["QUORATE_TEMPLATES"] = "true";
-      if (name == "{{.Task.Slot}}" && app.mode != App::Mode::kEveryAgent)
-        app.labels["QUORATE_INDEXED"] = "true";
+      app.task.placeholders = true;
+      if (name == "{{.Task.Slot}}" && app.mode != ServiceMode::kEveryAgent)
+        app.task.indexed = true;
     } else if (name.starts_with("{{.Task.") || name.starts_with("{{.Node.") ||
                absl::StrContains(name, ".Service.")) {
       field.Warn(value +
@@ -130,17 +130,20 @@ void TranslateHostSettings(const Field& service, App& app) {
   }
 }
 
-// Empty for the image's own check.
-JsonMembers HealthCommand(const Field& test) {
-  if (test.node().is_text()) return {{"value", test.Text()}};
-  const std::vector<std::string> words = test.Words();
-  if (words.empty()) return {};
+// Returns false for the image's own check.
+bool ReadHealthCommand(const Field& test, HealthCheckSpec& check) {
+  const std::vector<std::string> words =
+      test.node().is_text() ? std::vector<std::string>{"CMD-SHELL", test.Text()}
+                            : test.Words();
+  if (words.empty()) return false;
   if (words.size() < 2 || !IsOneOf(words[0], {"CMD", "CMD-SHELL"})) {
     test.Refuse("must be [CMD, PROGRAM, ...], [CMD-SHELL, TEXT] or [NONE]");
-    return {};
+  } else if (words[0] == "CMD-SHELL") {
+    check.command = words[1];
+  } else {
+    check.argv = {words.begin() + 1, words.end()};
   }
-  if (words[0] == "CMD-SHELL") return {{"value", words[1]}};
-  return {{"argv", Array({words.begin() + 1, words.end()})}};
+  return true;
 }
 
 void TranslateHealthCheck(const Field& field, App& app) {
@@ -153,29 +156,30 @@ void TranslateHealthCheck(const Field& field, App& app) {
   const std::vector<Node>& words = test.node().items;
   if (field["disable"].Bool() || (!words.empty() && words[0].text == "NONE"))
     return;
-  if (app.mode == App::Mode::kOnce) {
+  if (app.mode == ServiceMode::kOnce) {
     if (field.present())
       field.Warn("has no effect on a service that runs once; remove it");
     return;
   }
-  JsonMembers check = {{"protocol", "IMAGE"}};
-  if (interval > 0) check["intervalSeconds"] = interval;
-  if (timeout > 0) check["timeoutSeconds"] = timeout;
-  if (retries > 0) check["maxConsecutiveFailures"] = retries;
-  if (start_period > 0) check["gracePeriodSeconds"] = start_period;
-  if (const JsonMembers command = HealthCommand(test); !command.empty()) {
-    const int64_t period = interval > 0 ? interval : 30;
-    check["protocol"] = "COMMAND";
-    // Docker's first probe is after one interval, so an earlier one must not
-    // count.
-    check["gracePeriodSeconds"] = start_period + period;
-    check.insert({{"command", Object(command)},
-                  {"delaySeconds", std::min(period, start_interval)},
-                  {"intervalSeconds", period},
-                  {"timeoutSeconds", 30},
-                  {"maxConsecutiveFailures", 3}});
-  }
-  app.others["healthChecks"] = Array({Object(check)});
+  HealthCheckSpec& check = app.task.health_checks.emplace_back();
+  const bool has_command = ReadHealthCommand(test, check);
+  const auto given_or = [&](int64_t given, int usual) {
+    if (given > 0) return static_cast<int>(given);
+    return has_command ? usual : HealthCheckSpec::kAsInImage;
+  };
+  check.protocol = has_command ? HealthCheckSpec::Protocol::kCommand
+                               : HealthCheckSpec::Protocol::kImage;
+  check.interval_seconds = given_or(interval, 30);
+  check.timeout_seconds = given_or(timeout, 30);
+  check.max_consecutive_failures = given_or(retries, 3);
+  check.grace_period_seconds = given_or(start_period, 0);
+  check.delay_seconds = 0;
+  if (!has_command) return;
+  // Docker's first probe is after one interval, so an earlier one must not
+  // count.
+  check.grace_period_seconds += check.interval_seconds;
+  check.delay_seconds =
+      std::min(check.interval_seconds, static_cast<int>(start_interval));
 }
 
 }  // namespace
@@ -183,7 +187,7 @@ void TranslateHealthCheck(const Field& field, App& app) {
 void TranslateCommand(const Field& service, const Field& step, App& app) {
   const auto replace = [&](const Field& field, const std::string& key,
                            const std::string& value) {
-    app.parameters.erase(key);
+    app.RemoveParameter(key);
     app.AddParameter(field, key, value);
   };
   const Field entrypoint = step["entrypoint"].Or(service["entrypoint"]);
@@ -193,8 +197,7 @@ void TranslateCommand(const Field& service, const Field& step, App& app) {
   if (!words.empty()) words.erase(words.begin());
   for (std::string& word : step["command"].Words())
     words.push_back(std::move(word));
-  app.others["args"] =
-      words.empty() ? Json() : Array({words.begin(), words.end()});
+  app.task.args = std::move(words);
   for (const auto& [key, parameter] :
        {KeyAndParameter{"user", "user"},
         KeyAndParameter{"working_dir", "workdir"}}) {
@@ -202,7 +205,7 @@ void TranslateCommand(const Field& service, const Field& step, App& app) {
       replace(step[key], parameter, step[key].Text());
   }
   if (step["privileged"].present())
-    app.docker["privileged"] = step["privileged"].Bool();
+    app.container().privileged = step["privileged"].Bool();
 }
 
 void TranslateEnvironment(const Context& context, const Field& environment,
@@ -211,7 +214,7 @@ void TranslateEnvironment(const Context& context, const Field& environment,
   for (const Field& variable : environment.Members()) {
     const std::string& name = variable.key();
     const std::string value = WithPlaceholders(context, variable, app);
-    if (variable.present()) app.env[name] = value;
+    if (variable.present()) app.task.env[name] = {value};
     const std::string& unset =
         variable.present() ? variable.node().unset : name;
     if (!unset.empty() && deployed != nullptr && deployed->env.contains(name) &&
@@ -240,11 +243,11 @@ void TranslateProcess(const Context& context, const Field& service, App& app) {
         "if this service calls them");
   if (const Field name = service["hostname"]; !name.Text().empty())
     app.AddParameter(name, "hostname", WithPlaceholders(context, name, app));
-  if (service["init"].Bool()) app.parameters.emplace("init", "true");
-  if (service["read_only"].Bool()) app.parameters.emplace("read-only", "true");
-  if (service["tty"].Bool()) app.others["tty"] = true;
-  app.others["taskKillGracePeriodSeconds"] =
-      service["stop_grace_period"].Seconds(10);
+  if (service["init"].Bool()) app.AddParameter(service, "init", "true");
+  if (service["read_only"].Bool())
+    app.AddParameter(service, "read-only", "true");
+  if (service["tty"].Bool()) app.task.tty = true;
+  app.task.kill_grace_period_seconds = service["stop_grace_period"].Seconds(10);
   TranslateHostSettings(service, app);
   TranslateLogging(service["logging"], app);
   TranslateHealthCheck(service["healthcheck"], app);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,9 +15,12 @@
 #include "absl/strings/string_view.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/selection.h"
+#include "core/marathon/spec/labels.h"
 
 namespace quorate::cli::compose {
 namespace {
+
+using Op = marathon::Constraint::Op;
 
 // Most services state no resources. They request little, and have no limit.
 constexpr double kDefaultCpus = 0.05;
@@ -45,22 +50,23 @@ int64_t CountGpus(const Field& request) {
 void TranslateResources(const Field& service, App& app) {
   const Field limits = service["deploy"]["resources"]["limits"];
   const Field requests = service["deploy"]["resources"]["reservations"];
-  JsonMembers limited;
-  const auto set = [&](const char* key, double request, double limit,
-                       double usual) {
-    app.others[key] = request > 0 ? request
-                      : limit > 0 ? std::min(limit, usual)
-                                  : usual;
-    limited[key] = limit > 0 ? Json(limit) : Json("unlimited");
+  // Returns the request, and sets `cap`.
+  const auto share = [](double request, double limit, double usual,
+                        std::optional<double>& cap) {
+    cap = limit > 0 ? limit : std::numeric_limits<double>::infinity();
+    return request > 0 ? request : std::min(*cap, usual);
   };
   const double period = service["cpu_period"].Number();
   const double quota =
       service["cpu_quota"].Number() / (period > 0 ? period : 100'000);
   const double cpus = limits["cpus"].Or(service["cpus"]).Number();
-  set("cpus", requests["cpus"].Number(), cpus > 0 ? cpus : quota, kDefaultCpus);
-  set("mem", requests["memory"].Or(service["mem_reservation"]).Mebibytes(),
-      limits["memory"].Or(service["mem_limit"]).Mebibytes(), kDefaultMem);
-  app.others["resourceLimits"] = Object(limited);
+  app.task.resources.cpus =
+      share(requests["cpus"].Number(), cpus > 0 ? cpus : quota, kDefaultCpus,
+            app.task.limits.cpus);
+  app.task.resources.mem =
+      share(requests["memory"].Or(service["mem_reservation"]).Mebibytes(),
+            limits["memory"].Or(service["mem_limit"]).Mebibytes(), kDefaultMem,
+            app.task.limits.mem);
   if (const Field pids = limits["pids"].Or(service["pids_limit"]);
       pids.present())
     app.AddParameter(pids, "pids-limit", pids.Text());
@@ -69,7 +75,8 @@ void TranslateResources(const Field& service, App& app) {
   for (const Field& each :
        devices.node().is_text() ? std::vector{devices} : devices.Items())
     gpus += CountGpus(each);
-  if (gpus > 0) app.others["gpus"] = gpus;
+  app.task.resources.gpus =
+      static_cast<int>(std::min<int64_t>(gpus, INT32_MAX));
 }
 
 // The field of a Marathon constraint, or "".
@@ -94,17 +101,18 @@ void TranslateConstraint(const Field& field, App& app) {
   if (AgentField(name).empty() || value.empty())
     return field.Refuse(
         "must compare node.hostname or node.labels.NAME with == or !=");
-  app.constraints.push_back(Array({AgentField(name), equals ? "IS" : "UNLIKE",
-                                   equals ? value : "\\Q" + value + "\\E"}));
+  app.task.constraints.push_back({AgentField(name),
+                                  equals ? Op::kIs : Op::kUnlike,
+                                  equals ? value : "\\Q" + value + "\\E"});
 }
 
 void TranslatePlacement(const Field& placement, App& app) {
   for (const Field& each : placement["constraints"].Items())
     TranslateConstraint(each, app);
   const int64_t most = placement["max_replicas_per_node"].Count(0);
-  if (most > 0 && app.mode != App::Mode::kEveryAgent)
-    app.constraints.push_back(
-        Array({"hostname", "MAX_PER", absl::StrCat(most)}));
+  if (most > 0 && app.mode != ServiceMode::kEveryAgent)
+    app.task.constraints.push_back(
+        {"hostname", Op::kMaxPer, absl::StrCat(most)});
   for (const Field& each : placement["preferences"].Items()) {
     if (IsOneOf(each["spread"].Text(),
                 {"node.id", "node.hostname", "node.labels.rack"}))
@@ -113,6 +121,10 @@ void TranslatePlacement(const Field& placement, App& app) {
         "has no effect; instances are spread over hosts, zones and the "
         "attribute 'rack'");
   }
+}
+
+bool HasSlots(const App& app) {
+  return app.task.indexed || app.labels.contains(marathon::kIndexedLabel);
 }
 
 void TranslateRestarts(const Field& service, App& app) {
@@ -127,23 +139,21 @@ void TranslateRestarts(const Field& service, App& app) {
       (!count.empty() && !absl::SimpleAtoi(count, &retries))) {
     restart.Refuse("must be no, always, unless-stopped or on-failure[:COUNT]");
   }
-  if (policy["delay"].present())
-    app.others["backoffSeconds"] = policy["delay"].Seconds(1);
-  if (app.mode == App::Mode::kOnce && condition == "on-failure" && retries == 0)
+  app.restart.backoff.seconds = static_cast<double>(policy["delay"].Seconds(1));
+  if (app.mode == ServiceMode::kOnce && condition == "on-failure" &&
+      retries == 0)
     retries = 9;
   if (retries > 0)
-    app.labels.emplace("QUORATE_MAX_FAILURES",
-                       absl::StrCat(int64_t{retries} + 1));
-  const bool is_server = !app.ports.empty() ||
+    app.restart.max_failures = std::min(retries, INT32_MAX - 1) + 1;
+  const bool is_server = !app.routes.empty() ||
                          service["healthcheck"].present() ||
                          service["deploy"].present();
-  if (app.mode == App::Mode::kOnce ||
+  if (app.mode == ServiceMode::kOnce ||
       (condition.empty() ? is_server : !may_end))
     return;
-  if (app.mode == App::Mode::kService &&
-      !app.labels.contains("QUORATE_INDEXED") &&
-      !app.labels.contains("QUORATE_CANARY_INSTANCES")) {
-    app.labels.emplace("QUORATE_RESTART", "on-failure");
+  if (app.mode == ServiceMode::kReplicated && !HasSlots(app) &&
+      !app.labels.contains(marathon::kCanaryInstancesLabel)) {
+    app.restart.only_on_failure = true;
   } else if (may_end) {
     restart.Warn(
         "has no effect on a service that is global or has slots or canaries, "
@@ -154,7 +164,7 @@ void TranslateRestarts(const Field& service, App& app) {
 // A service that nobody calls may be a scheduler, which must not run twice.
 bool TakesRequests(const Project& project, const Field& service,
                    const App& app) {
-  return !app.ports.empty() || !service.node()["expose"].items.empty() ||
+  return !app.routes.empty() || !service.node()["expose"].items.empty() ||
          std::ranges::any_of(
              project.root["services"].members, [&](const auto& other) {
                return DependenciesOf(other.second).contains(service.key());
@@ -163,11 +173,11 @@ bool TakesRequests(const Project& project, const Field& service,
 
 // False if a second instance would share data, a port, a device or a slot.
 bool MayRunTwice(const Node& service, const App& app) {
-  return app.mode == App::Mode::kService && !app.has_host_port &&
-         service["devices"].items.empty() && !app.others.contains("gpus") &&
-         !app.labels.contains("QUORATE_INDEXED") &&
-         std::ranges::none_of(app.volumes, [](const Json& volume) {
-           return volume.value["mode"].AsString() == "RW";
+  return app.mode == ServiceMode::kReplicated && !app.has_host_port &&
+         service["devices"].items.empty() && app.task.resources.gpus == 0 &&
+         !HasSlots(app) &&
+         std::ranges::all_of(app.mounts, [](const Mount& mount) {
+           return mount.read_only || mount.is_files();
          });
 }
 
@@ -184,20 +194,19 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
     update["failure_action"].Warn(
         "has no effect, and a failure rolls back; deploy with --no-verify "
         "instead");
-  if (app.mode == App::Mode::kOnce) return;
+  if (app.mode == ServiceMode::kOnce) return;
   if (action == "pause")
-    app.labels.emplace("QUORATE_DEPLOY_ON_FAILURE", "stop");
-  if (uptime > 0)
-    app.labels.emplace("QUORATE_DEPLOY_MIN_UPTIME_SECONDS",
-                       absl::StrCat(uptime));
+    app.upgrade.on_failure = marathon::UpgradePolicy::OnFailure::kStop;
+  if (uptime > 0) app.upgrade.min_uptime_seconds = uptime;
   if (starts_first && (app.has_exclusive_volume || app.has_host_port ||
-                       app.mode == App::Mode::kEveryAgent)) {
+                       app.mode == ServiceMode::kEveryAgent)) {
     update["order"].Warn(
         "has no effect on a service that is global, has a host port or writes "
         "to a volume, which stops first; remove it");
     starts_first = false;
   }
-  if (app.mode == App::Mode::kEveryAgent) {
+  if (app.mode == ServiceMode::kEveryAgent) {
+    app.upgrade.capacity.maximum_over_capacity = 0;
     if (parallelism != 1)
       update["parallelism"].Warn(
           "has no effect on a global service, which changes on one agent at a "
@@ -210,11 +219,10 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
                        static_cast<double>(std::max<int64_t>(app.instances, 1));
   const double thousandths =
       parallelism == 0 ? 1000 : std::min(std::floor(ratio * 1000) + 1, 1000.0);
-  app.others["upgradeStrategy"] =
-      Object({{"minimumHealthCapacity",
-               starts_first ? 1 : (1000 - thousandths) / 1000},
-              {"maximumOverCapacity",
-               starts_first && parallelism != 1 ? thousandths / 1000 : 0}});
+  app.upgrade.capacity = {
+      .minimum_health_capacity = starts_first ? 1 : (1000 - thousandths) / 1000,
+      .maximum_over_capacity =
+          starts_first && parallelism != 1 ? thousandths / 1000 : 0};
 }
 
 }  // namespace
@@ -224,18 +232,17 @@ void TranslateScheduling(const Context& context, const Field& service,
   const Field deploy = service["deploy"];
   const std::string mode =
       deploy["mode"].Choice({"replicated", "global", "replicated-job"});
-  app.instances = deploy["replicas"].Or(service["scale"]).Count(1);
+  app.instances =
+      static_cast<int>(deploy["replicas"].Or(service["scale"]).Count(1));
   if (mode == "replicated-job" ||
       IsAwaitedToComplete(context.project, service.key())) {
     if (mode == "global")
       deploy["mode"].Refuse(
           "a global service never completes; depend on its start or its "
           "health");
-    app.mode = App::Mode::kOnce;
-    app.labels["QUORATE_MODE"] = "once";
+    app.mode = ServiceMode::kOnce;
   } else if (mode == "global") {
-    app.mode = App::Mode::kEveryAgent;
-    app.labels["QUORATE_MODE"] = "every-agent";
+    app.mode = ServiceMode::kEveryAgent;
   }
   TranslateResources(service, app);
   TranslatePlacement(deploy["placement"], app);

@@ -1,7 +1,6 @@
 #include "core/cli/compose/traefik.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -92,22 +91,22 @@ void RefuseLabel(const Field& label) {
 }
 
 void AddMiddlewareOption(const std::string& key, const Field& option,
-                         std::map<std::string, std::string>& labels) {
+                         ServiceRoute& route) {
   const std::string value = option.Text();
-  const auto set_once = [&](const char* label) {
-    if (labels.emplace(label, value).first->second != value)
-      RefuseLabel(option);
+  const auto set_once = [&](std::optional<std::string>& field) {
+    if (field.value_or(value) != value) RefuseLabel(option);
+    field = value;
   };
   if ((key == "redirectscheme.scheme" && value == "https") ||
       (key == "headers.sslredirect" && option.Bool())) {
-    labels["REDIRECT_TO_HTTPS"] = "true";
+    route.redirect_to_https = true;
   } else if (key == "stripprefix.prefixes" && !absl::StrContains(value, ',')) {
-    set_once("HTTP_BACKEND_PROXYPASS_PATH");
+    set_once(route.stripped_prefix);
   } else if (IsOneOf(key,
                      {"ipallowlist.sourcerange", "ipwhitelist.sourcerange"})) {
-    set_once("BACKEND_NETWORK_ALLOWED_ACL");
+    set_once(route.allowed_networks);
   } else if (key == "headers.stsseconds" && value != "0") {
-    labels["USE_HSTS"] = "true";
+    route.hsts = true;
   } else if (IsOneOf(Cut(key, ".").first, {"compress", "retry", "headers"}) &&
              !key.starts_with("headers.customrequest") &&
              key != "headers.allowedhosts") {
@@ -117,10 +116,9 @@ void AddMiddlewareOption(const std::string& key, const Field& option,
   }
 }
 
-// Returns the port of the Traefik service to which `router` leads.
-int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
-                    const TraefikLabels& router,
-                    std::map<std::string, std::string>& labels) {
+// Reads the Traefik service to which `router` leads.
+void ReadBackend(const Field& service, const TraefikLabels& backends,
+                 const TraefikLabels& router, ServiceRoute& route) {
   const std::set<std::string> names = FirstParts(backends);
   std::vector<std::string> chosen = NamesIn(LabelText(router, "service"));
   if (chosen.empty()) chosen.assign(names.begin(), names.end());
@@ -128,13 +126,13 @@ int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
     router.at("rule").Refuse(
         "the router needs a 'service' that the labels of this service define");
   }
-  int64_t port = 0;
+  int& port = route.port.container_port;
   for (const auto& [key, label] :
        LabelsBelow(backends, chosen.empty() ? "" : chosen[0] + ".")) {
     if (key == "loadbalancer.server.port") {
-      port = label.Count(0, 65535);
+      port = static_cast<int>(label.Count(0, 65535));
     } else if (key.starts_with("loadbalancer.sticky")) {
-      if (label.Text() != "false") labels["STICKY"] = "true";
+      if (label.Text() != "false") route.sticky = true;
     } else if (key == "loadbalancer.server.scheme") {
       label.Choice({"http"});
     } else if (key.starts_with("loadbalancer.healthcheck")) {
@@ -157,7 +155,6 @@ int64_t ReadBackend(const Field& service, const TraefikLabels& backends,
         "the port is not known; add the label "
         "traefik.http.services.NAME.loadbalancer.server.port");
   }
-  return port;
 }
 
 // Whether Traefik's `constraints`, in lower case, are empty or are one Label()
@@ -267,7 +264,7 @@ void Traefik::AddMiddlewares(const std::string& list, Route& route) const {
     const Labels options = LabelsBelow(middlewares_, name + ".");
     if (options.empty()) route.undefined.push_back(name);
     for (const auto& [key, option] : options)
-      AddMiddlewareOption(key, option, route.labels);
+      AddMiddlewareOption(key, option, route.served);
   }
 }
 
@@ -282,7 +279,7 @@ void Traefik::AddEntryPoint(const Field& at, const std::string& name, bool tls,
   }
   route.http |= !tls && !entry_points_.at(name);
   route.redirected |= !Flag(prefix + "redirections.entrypoint.to").empty();
-  if (!Flag(prefix + "tls.certresolver").empty()) route.labels["ACME"] = "true";
+  if (!Flag(prefix + "tls.certresolver").empty()) route.served.acme = true;
   AddMiddlewares(Flag(prefix + "middlewares"), route);
 }
 
@@ -294,7 +291,7 @@ Traefik::Route Traefik::ReadRouter(const Labels& router) const {
       label.Refuse("the route may be too open while " + label.node().unset +
                    " is not set; set that variable");
     if (key == "tls.certresolver" && !label.Text().empty())
-      route.labels["ACME"] = "true";
+      route.served.acme = true;
     if (key.starts_with("tls.domains"))
       label.Warn(
           "has no effect; each host of the rule gets a certificate of its own");
@@ -337,21 +334,20 @@ void Traefik::AddRoute(const Field& rule, const HostAndPath& place,
   }
   if (routers.size() == 2) {
     Route& plain = routers[1];
-    if (route.labels.contains("ACME")) plain.labels["ACME"] = "true";
+    plain.served.acme |= route.served.acme;
     route.http = !plain.redirected && plain.undefined.empty() &&
-                 plain.labels == route.labels && plain.port == route.port;
+                 plain.served == route.served;
   }
   if (!route.undefined.empty()) {
     rule.Refuse(absl::StrCat("the middleware '", route.undefined[0],
                              "' is not in these files, and may restrict "
                              "access; define it in a label, or remove it"));
   }
-  if (!route.http || route.redirected)
-    route.labels["REDIRECT_TO_HTTPS"] = "true";
-  route.labels["VHOST"] = place.host;
-  if (!place.path.empty()) route.labels["PATH"] = place.path;
+  route.served.redirect_to_https |= !route.http || route.redirected;
+  route.served.hosts = place.host;
+  if (!place.path.empty()) route.served.paths = place.path;
   AddRoutedPort(IdSegment(UniqueSegment("route " + place.host + place.path)),
-                route.port, route.labels, app);
+                route.served, app);
 }
 
 void Traefik::AddRoutes(const Field& service, App& app) const {
@@ -381,7 +377,7 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     return unread_file_->Refuse(
         "Traefik's own files are not read, and may restrict access; use flags "
         "and labels instead");
-  if (app.networks.empty())
+  if (!app.on_cluster_network())
     return service["network_mode"].Refuse(
         "cannot be combined with routes; remove it");
   std::map<HostAndPath, std::vector<Route>> routes;
@@ -401,8 +397,8 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     }
 
     Route route = ReadRouter(router);
-    route.port = ReadBackend(service, LabelsBelow(labels, "http.services."),
-                             router, route.labels);
+    ReadBackend(service, LabelsBelow(labels, "http.services."), router,
+                route.served);
     for (const HostAndPath& place : std::set(places.begin(), places.end())) {
       routes[place].push_back(route);
       rules.emplace(place, rule);

@@ -5,7 +5,6 @@
 #ifndef QUORATE_CORE_CLI_COMPOSE_TRAEFIK_H_
 #define QUORATE_CORE_CLI_COMPOSE_TRAEFIK_H_
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -34,10 +33,9 @@ class Traefik {
   using Labels = std::map<std::string, Field>;
 
   struct Route {
-    int64_t port = 0;
+    ServiceRoute served;
     bool http = false;        // It has an entry point without TLS.
     bool redirected = false;  // Such an entry point redirects to HTTPS.
-    std::map<std::string, std::string> labels;  // Without HAPROXY_n_.
     std::vector<std::string> undefined;  // Middlewares of another project.
   };
 

@@ -14,7 +14,6 @@
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/networking.h"
-#include "core/cli/compose/orphans.h"
 #include "core/cli/compose/process.h"
 #include "core/cli/compose/scheduling.h"
 #include "core/cli/compose/selection.h"
@@ -23,13 +22,12 @@
 #include "core/haproxy/port_request.h"
 #include "core/json/copy.h"
 #include "core/marathon/catalog/claims.h"
-#include "core/marathon/json/read.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/validation/validate.h"
 
 namespace quorate::cli::compose {
 namespace {
 
-constexpr char kAwaitStart[] = "QUORATE_AWAIT_START";
 constexpr size_t kMaxSteps = 16;
 constexpr size_t kMaxDefinitionBytes = 32 << 20;
 
@@ -111,12 +109,23 @@ class Translator {
     if (context_.result.apps.empty() && report_.ok())
       root["services"].Refuse(
           "no service is left to deploy; add one, or name a --compose-profile");
-    PlanDeletions(context_, traefik_);
+    ListOtherServices();
   }
 
  private:
   std::string IdOf(const std::string& service) const {
     return AppId(context_.project.name, service);
+  }
+
+  void ListOtherServices() const {
+    for (const auto& [name, service] :
+         context_.project.root["services"].members) {
+      if (context_.project.selected.contains(name) || traefik_.Replaces(name))
+        continue;
+      context_.result.other_services.push_back(name);
+      if (service["profiles"].is_list())
+        context_.result.optional_services.push_back(name);
+    }
   }
 
   void ClaimId(const Field& field, const std::string& id) {
@@ -156,31 +165,30 @@ class Translator {
             "has no effect; a service keeps its address, so let this one "
             "connect again");
     }
+    if (const auto label = app.labels.extract(marathon::kAwaitStartLabel))
+      app.start_only_dependencies = {label.mapped()};
     for (const auto& [name, entry] : DependenciesOf(service.node())) {
       if (traefik_.Replaces(name)) continue;
-      app.dependencies.insert(IdOf(name));
-      if (IsOneOf((*entry)["condition"].text, {"", "service_started"})) {
-        std::string& ids = app.labels[kAwaitStart];
-        absl::StrAppend(&ids, ids.empty() ? "" : ",", IdOf(name));
-      }
+      app.dependencies.push_back(IdOf(name));
+      if (IsOneOf((*entry)["condition"].text, {"", "service_started"}))
+        app.start_only_dependencies.push_back(IdOf(name));
     }
   }
 
   void AddService(const Field& service) {
-    App app = {.id = IdOf(service.key())};
+    App app(IdOf(service.key()));
     for (const Field& labels : {service["annotations"], service["labels"],
                                 service["deploy"]["labels"]}) {
       for (const Field& label : labels.Members())
         app.labels[label.key()] = label.Text();
     }
-    app.labels[kServiceLabel] = service.key();
-    app.labels[kOriginLabel] = origin_;
+    app.compose = {service.key(), origin_};
     AddDependencies(service, app);
     TranslateScheduling(context_, service, app);
     TranslateImage(context_, service, app);
     TranslateProcess(context_, service, app);
     TranslateNetworks(context_, service, app);
-    TranslatePorts(context_, service, app);
+    TranslatePorts(service, app);
     traefik_.AddRoutes(service, app);
     TranslateMounts(context_, service, app);
     TranslateConfigsAndSecrets(context_, service, app);
@@ -191,7 +199,7 @@ class Translator {
       const std::string id = absl::StrCat(app.id, "-pre-start-", i + 1);
       AddStep(service, steps[i], id, app);
       app.dependencies = {id};
-      app.labels.erase(kAwaitStart);
+      app.start_only_dependencies.clear();
     }
     TranslatePolicies(context_, service, app);
     Add(service, app);
@@ -203,47 +211,47 @@ class Translator {
   void AddStep(const Field& service, const Field& step, const std::string& id,
                App app) {
     ClaimId(step, app.id = id);
-    if (!step["per_replica"].Bool())
-      app.instances = std::min<int64_t>(app.instances, 1);
-    app.ports.clear();
-    app.others.erase("healthChecks");
-    for (auto& [name, aliases] : app.networks) aliases.clear();
+    if (!step["per_replica"].Bool()) app.instances = std::min(app.instances, 1);
+    app.routes.clear();
+    app.balancer_group.clear();
+    app.aliases.clear();
+    app.task.health_checks.clear();
+    app.image_volumes = marathon::ImageVolumes::kWarn;
     std::erase_if(app.labels, [](const auto& label) {
-      return !IsOneOf(label.first, {kServiceLabel, kOriginLabel, kAwaitStart,
-                                    "QUORATE_TEMPLATES", "QUORATE_INDEXED"});
+      return !IsOneOf(label.first,
+                      {marathon::kTemplatesLabel, marathon::kIndexedLabel});
     });
-    app.labels["QUORATE_MODE"] = "once";
     const bool has_image = step["image"].present();
     if (has_image) {
-      app.docker["image"] = step["image"].Text();
-      app.parameters.erase("entrypoint");
+      app.image().name = step["image"].Text();
+      app.RemoveParameter("entrypoint");
     }
     TranslateCommand(has_image ? step : service, step, app);
     TranslateEnvironment(context_, step["environment"], app);
+    app.mode = ServiceMode::kOnce;
     Add(step, app);
   }
 
   // Applies the rules of Marathon and the load balancers here, where the line
   // is known.
   void Add(const Field& field, const App& app) {
-    const json::Value& value = context_.result.apps.emplace_back(app.ToJson());
-    bytes_ += json::ToText(value).size();
+    const absl::StatusOr<json::Value> value = app.ToJson();
+    if (!value.ok())
+      field.Refuse(
+          absl::StrCat("its app cannot be sent: ", value.status().message()));
+    context_.result.apps.push_back(value.value_or(json::Value()));
+    bytes_ += json::ToText(context_.result.apps.back()).size();
     if (!report_.ok()) return;
-    json::Value::Object without_files = value.members();
-    without_files.erase("files");
-    const json::Value plain(std::move(without_files));
+    const marathon::RunSpec spec = app.ToSpec();
     marathon::Problems problems;
-    const marathon::RunSpec spec =
-        marathon::ReadApp(marathon::Field(plain, problems));
-    if (problems.empty())
-      marathon::Validate(spec, {.features = {"secrets", "gpu_resources"}}, "",
-                         problems);
+    marathon::Validate(spec, {.features = {"secrets", "gpu_resources"}}, "",
+                       problems);
     for (const marathon::Problem& problem :
          marathon::ProblemsOf(problems.ToStatus())) {
       field.Refuse(
           absl::StrCat("in its app, ", problem.path, " ", problem.error));
     }
-    if (problems.empty() && app.labels.contains("HAPROXY_GROUP"))
+    if (problems.empty() && spec.labels.contains("HAPROXY_GROUP"))
       CheckRoutes(field, spec);
   }
 

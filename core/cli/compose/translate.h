@@ -5,6 +5,7 @@
 #define QUORATE_CORE_CLI_COMPOSE_TRANSLATE_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,14 +17,12 @@ namespace quorate::cli::compose {
 
 struct TranslateOptions {
   ClusterState cluster;
-  std::string origin;    // See kOriginLabel.
+  std::string origin;    // See marathon::ComposeSource.
   std::string registry;  // Where built images go. Empty if nothing is built.
   // The references of the images that have been built, by repository.
   std::map<std::string, std::string> built;
   // Lets a deployed service leave the volume that has its data.
   bool replace_volumes = false;
-  // Deletes the apps whose services are in no file, whatever their profile.
-  bool remove_orphans = false;
 };
 
 struct Build {
@@ -36,9 +35,12 @@ struct Translation {
   std::vector<json::Value> apps;
   std::map<std::string, Build> builds;         // By repository.
   std::map<std::string, std::string> secrets;  // The values to store, by name.
-  // Null unless apps must be deleted. It is then deployed in place of `apps`,
-  // and lists them and the deployed apps that stay.
-  json::Value group;
+  // What the cluster must already have, by full name.
+  std::set<std::string> external_volumes;
+  std::set<std::string> external_secrets;
+  // The services that are not selected, and those of them that have profiles.
+  std::vector<std::string> other_services;
+  std::vector<std::string> optional_services;
 };
 
 // The result must not be used unless `report` is ok.

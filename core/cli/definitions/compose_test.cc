@@ -12,6 +12,11 @@
 #include "core/cli/compose/memory_files.h"
 #include "core/cli/compose/translate.h"
 #include "core/json/copy.h"
+#include "core/marathon/json/read.h"
+#include "core/marathon/json/write.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/lost_hosts.h"
+#include "core/marathon/spec/replacement.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -139,8 +144,9 @@ TEST_F(ComposeTest, MergesExtendsAndIncludes) {
                 "user: u, ports: ['80:80']",
                 "include: [db/db.yaml]"),
             "");
-  EXPECT_EQ(At("web.env") + At("web.args") + At("web.container.docker"),
-            "{A:1,B:2}[b]{image:i}");
+  EXPECT_EQ(
+      At("web.env") + At("web.args") + At("web.container.docker.parameters"),
+      "{A:1,B:2}[b][]");
   EXPECT_EQ(At("web.container.portMappings.0.servicePort"), "81");
   EXPECT_EQ(At("web.files.0.source"), "/shop/lib/c");
   EXPECT_EQ(At("db.container.docker.image"), "db:16");
@@ -223,9 +229,6 @@ TEST_F(ComposeTest, StepsPrecedeTheirService) {
                 At("web-pre-start-1.container.portMappings"),
             "[/shop/set-up][]");
   EXPECT_EQ(At("web.dependencies"), "[/shop/web-pre-start-1]");
-  Deploy();
-  ASSERT_EQ(Web("", "  Set_up: {image: i}"), "");
-  EXPECT_EQ(result_.group["apps"].items().size(), 2);
 }
 
 TEST_F(ComposeTest, OpensNoPortWiderThanTheFileSays) {
@@ -241,8 +244,6 @@ TEST_F(ComposeTest, OpensNoPortWiderThanTheFileSays) {
              "could reach the outside");
   EXPECT_HAS(Web("ports: ['81:80']", "  db: {image: i, ports: ['81:81']}"),
              "also published by db");
-  options_.cluster.host_ports.emplace().emplace(31000, 32000);
-  EXPECT_HAS(Web("ports: ['53:53/udp']"), "no agent offers");
 }
 
 TEST_F(ComposeTest, TranslatesTraefiksRoutes) {
@@ -356,8 +357,6 @@ TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
   options_.cluster.volumes->insert("/shop/local.d/conf");
   ASSERT_EQ(Web(mounts), "");
   EXPECT_EQ(At("web"), first);
-  files_.Remove("/shop/conf/a");
-  EXPECT_HAS(Web(mounts), "was uploaded before");
 }
 
 TEST_F(ComposeTest, AMissingEnvFileChangesNothing) {
@@ -367,7 +366,6 @@ TEST_F(ComposeTest, AMissingEnvFileChangesNothing) {
   ASSERT_EQ(Web(keys), "");
   Deploy();
   files_.Remove("/shop/.env");
-  EXPECT_HAS(Web(keys), "keeps /data in /shop/local.d/pg");
   EXPECT_HAS(Web(keys), "would lose its deployed value");
   EXPECT_HAS(Web("volumes: ['$DIR/db:/data']"), "DIR is not set");
   options_.replace_volumes = true;
@@ -393,7 +391,7 @@ TEST_F(ComposeTest, AMissingEnvFileEmptiesNoCommandUserOrLabel) {
   }
 }
 
-TEST_F(ComposeTest, ASelectionDeletesNothing) {
+TEST_F(ComposeTest, ASelectionNamesTheOtherServices) {
   const std::string others =
       "  db: {image: i}\n  tool: {image: i, profiles: [debug]}\n";
   load_.profiles = {"debug"};
@@ -406,27 +404,127 @@ TEST_F(ComposeTest, ASelectionDeletesNothing) {
   load_.with_dependencies = false;
   ASSERT_EQ(Web("depends_on: [db]", others), "");
   EXPECT_EQ(At("web") + At("db"), first + "no app");
-  EXPECT_TRUE(result_.group.is_null());
-  EXPECT_HAS(warnings_, "/shop/old is not among them");
-  options_.remove_orphans = true;
-  ASSERT_EQ(Web("depends_on: [db]", others), "");
-  EXPECT_EQ(result_.group["apps"].items().size(), 3);
-  EXPECT_FALSE(absl::StrContains(json::ToText(result_.group), "/shop/old"));
+  EXPECT_EQ(absl::StrJoin(result_.other_services, " "), "db tool");
+  EXPECT_EQ(absl::StrJoin(result_.optional_services, " "), "tool");
 }
 
-TEST_F(ComposeTest, ARenamedServiceDoesNotWriteBesideItself) {
-  ASSERT_EQ(Read("services: {db: {image: i, volumes: ['./d:/d']}}"), "");
-  Deploy();
-  EXPECT_HAS(Web("volumes: ['./d:/d']"), "add --remove-orphans");
-  const std::string inactive =
-      "  db: {image: i, profiles: [cpu], volumes: ['./d:/d']}";
-  EXPECT_HAS(Web("profiles: [gpu], volumes: ['./d:/d']", inactive),
-             "no service is left");
-  load_.profiles = {"gpu"};
-  EXPECT_HAS(Web("profiles: [gpu], volumes: ['./d:/d']", inactive),
-             "mesos stop /shop/db");
-  options_.remove_orphans = true;
-  EXPECT_EQ(Web("volumes: ['./d:/d']"), "");
+// Any difference would change a running stack at its next deployment.
+TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
+  ASSERT_EQ(Read(R"(services:
+  web:
+    image: i
+    user: u
+    cap_add: [NET_RAW, CHOWN]
+    restart: on-failure:5
+    healthcheck: {test: ok}
+    ports: ["81:80", "31053:53/udp"]
+    volumes: ["./d:/d", "/srv:/a:ro"]
+    pre_start: [{command: warm}]
+)"),
+            "");
+  const json::Value released = *json::Parse(R"(
+    [{"args":["warm"], "container":{"docker":{"image":"i",
+    "parameters":[{"key":"cap-add", "value":"NET_RAW"}, {"key":"cap-add",
+    "value":"CHOWN"}, {"key":"user", "value":"u"}]}, "portMappings":[],
+    "type":"DOCKER", "volumes":[{"containerPath":"/a", "hostPath":"/srv",
+    "mode":"RO"}, {"containerPath":"/d", "external":{"name":"/shop/local.d/d",
+    "options":{"nocopy":"true"}, "shared":false}, "mode":"RW"},
+    {"containerPath":"/.quorate-anchor",
+    "external":{"name":"/shop/host.anchor"}, "mode":"RO"}]}, "cpus":0.05,
+    "env":{}, "id":"/shop/web-pre-start-1", "instances":1,
+    "labels":{"QUORATE_COMPOSE_ORIGIN":"desk:/shop",
+    "QUORATE_COMPOSE_SERVICE":"web", "QUORATE_MODE":"once"}, "mem":64,
+    "networks":[{"name":"/shop/default"}],
+    "resourceLimits":{"cpus":"unlimited", "mem":"unlimited"},
+    "taskKillGracePeriodSeconds":10}, {"container":{"docker":{"image":"i",
+    "parameters":[{"key":"cap-add", "value":"NET_RAW"}, {"key":"cap-add",
+    "value":"CHOWN"}, {"key":"user", "value":"u"}]},
+    "portMappings":[{"containerPort":80, "name":"tcp-81-80", "protocol":"tcp",
+    "servicePort":81}, {"containerPort":53, "hostPort":31053,
+    "name":"udp-31053-53", "networkNames":["/shop/default"],
+    "protocol":"udp"}], "type":"DOCKER", "volumes":[{"containerPath":"/a",
+    "hostPath":"/srv", "mode":"RO"}, {"containerPath":"/d",
+    "external":{"name":"/shop/local.d/d", "options":{"nocopy":"true"},
+    "shared":false}, "mode":"RW"}, {"containerPath":"/.quorate-anchor",
+    "external":{"name":"/shop/host.anchor"}, "mode":"RO"}]}, "cpus":0.05,
+    "dependencies":["/shop/web-pre-start-1"], "env":{},
+    "healthChecks":[{"command":{"value":"ok"}, "delaySeconds":5,
+    "gracePeriodSeconds":30, "intervalSeconds":30, "maxConsecutiveFailures":3,
+    "protocol":"COMMAND", "timeoutSeconds":30}], "id":"/shop/web",
+    "instances":1, "labels":{"HAPROXY_GROUP":"external",
+    "QUORATE_COMPOSE_ORIGIN":"desk:/shop", "QUORATE_COMPOSE_SERVICE":"web",
+    "QUORATE_IMAGE_VOLUMES":"require-mount", "QUORATE_MAX_FAILURES":"6",
+    "QUORATE_RESTART":"on-failure"}, "mem":64,
+    "networks":[{"name":"/shop/default"}],
+    "resourceLimits":{"cpus":"unlimited", "mem":"unlimited"},
+    "taskKillGracePeriodSeconds":10,
+    "upgradeStrategy":{"maximumOverCapacity":0, "minimumHealthCapacity":0}}])");
+  marathon::Problems problems;
+  for (size_t i = 0; i < 2; ++i) {
+    EXPECT_EQ(SpecToJson(marathon::ReadApp({result_.apps.at(i), problems})),
+              SpecToJson(marathon::ReadApp({released[i], problems})));
+  }
+  EXPECT_TRUE(problems.empty());
+}
+
+TEST_F(ComposeTest, OnlyAChangeOfTheContainerNeedsNewInstances) {
+  const auto spec_of = [&](const std::string& keys, const std::string& db) {
+    EXPECT_EQ(Web(keys, "  db: {image: i, " + db + "}"), "") << keys;
+    marathon::Problems problems;
+    return marathon::ReadApp({result_.apps.at(1), problems});
+  };
+  const auto replaces = [&](const char* from, const char* to,
+                            const char* db = "") {
+    const marathon::RunSpec before = spec_of(from, "");
+    const marathon::RunSpec after = spec_of(to, db);
+    EXPECT_TRUE(ConfigDiffers(before, after)) << to << db;
+    EXPECT_EQ(EncodeService(DecodeService(after)), after) << to;
+    return NeedsNewInstances(before, after);
+  };
+  EXPECT_FALSE(replaces("", "", "depends_on: [web]"));
+  EXPECT_FALSE(replaces("", "", "links: ['web:front']"));
+  EXPECT_FALSE(replaces("ports: ['81:80']", "ports: ['82:80', '83:90']"));
+  EXPECT_FALSE(
+      replaces("volumes: ['./d:/d:ro']", "volumes: ['./d:/d:ro'], scale: 2"));
+  for (const char* keys :
+       {"deploy: {replicas: 3}", "restart: 'on-failure:5'", "depends_on: [db]",
+        "ports: ['127.0.0.1:81:80']", "labels: [team=a]",
+        "labels: [QUORATE_DEPLOY_DEADLINE_SECONDS=060]",
+        "labels: [QUORATE_IMAGE_VOLUMES=discard]",
+        "labels: [QUORATE_LOST_HOST=wait]",
+        "deploy: {update_config: {order: start-first, failure_action: pause}}",
+        "expose: [80], labels: {traefik.http.routers.a.rule: Host(`a.test`)}"})
+    EXPECT_FALSE(replaces("", keys)) << keys;
+  for (const char* keys :
+       {"command: x", "environment: [A=1]", "mem_limit: 1g", "user: u",
+        "volumes: [/d]", "volumes: ['/srv:/srv']", "ports: ['53:53/udp']",
+        "network_mode: host", "healthcheck: {test: ok}",
+        "deploy: {mode: global}", "labels: [QUORATE_INDEXED=true]",
+        "deploy: {placement: {max_replicas_per_node: 1}}"})
+    EXPECT_TRUE(replaces("", keys)) << keys;
+  EXPECT_TRUE(replaces("ports: ['81:80']", "ports: ['81:90']"));
+  EXPECT_TRUE(replaces("labels: [QUORATE_IMAGE_VOLUMES=discard]", ""));
+}
+
+TEST_F(ComposeTest, OnlyAServiceWithoutDataIsReplacedOnSuspicion) {
+  using enum marathon::EarlyReplacement;
+  const auto replacement = [&](const std::string& keys) {
+    EXPECT_EQ(Web(keys), "");
+    marathon::Problems problems;
+    return EarlyReplacementOf(
+        marathon::ReadApp({result_.apps.at(0), problems}));
+  };
+  for (const char* keys : {"", "ports: ['81:80']", "scale: 3",
+                           "deploy: {update_config: {order: start-first}}"})
+    EXPECT_EQ(replacement(keys), kAll) << keys;
+  for (const char* keys :
+       {"volumes: [/d]", "volumes: ['/srv:/srv']",
+        "volumes: ['/srv:/srv'], scale: 2, network_mode: host",
+        "deploy: {mode: global}", "labels: [QUORATE_LOST_HOST=wait]",
+        "labels: [MARATHON_SINGLE_INSTANCE_APP=true]"})
+    EXPECT_EQ(replacement(keys), kNone) << keys;
+  EXPECT_HAS(Web("volumes: [/d], labels: [QUORATE_LOST_HOST=replace]"),
+             "cannot be 'replace' with data");
 }
 
 TEST_F(ComposeTest, AnotherDirectoryMustNameTheProject) {
