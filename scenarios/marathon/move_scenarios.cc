@@ -1,4 +1,5 @@
-// `mesos drain` and `mesos rebalance`, with the clients that the commands use.
+// Drains and rebalancings: first as a client of version 3.1 runs them, and then
+// as stored operations.
 
 #include <algorithm>
 #include <optional>
@@ -7,12 +8,16 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/auth/config.h"
+#include "core/auth/secret.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/drain/rebalance.h"
 #include "core/cli/drain/service_mover.h"
 #include "core/client/cluster.h"
 #include "core/client/framework_client.h"
 #include "core/client/maintenance.h"
+#include "core/master/host_operations/operation_store.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 
@@ -239,6 +244,251 @@ SCENARIO(Rebalance, ADecayedSpreadIsRestoredThroughFailovers) {
     EXPECT_NOW(CountOn(c, *agent) == 1);
   EXPECT_NOW(!warns() && c.workload("/web").destinations.empty());
   EXPECT_NOW(StrContains(rebalance("").front(), "No move"));
+}
+
+using master::HostOperation;
+
+// The newest one, which is empty while no master leads.
+HostOperation StoredDrain(MarathonCluster& c) {
+  if (c.cluster.Leader() == nullptr) return {};
+  const auto all =
+      master::ReadOperations(c.cluster.Leader()->role()->registry());
+  return all.empty() ? HostOperation() : all.rbegin()->second;
+}
+
+// Returns as soon as the request is stored, and so before its first step.
+void RequestDrain(sim::World& world, MarathonCluster& c, sim::AgentNode& agent,
+                  absl::string_view fields = "") {
+  const io::Endpoint leader = c.cluster.AwaitLeader(60s).address();
+  const uint64_t before = StoredDrain(c).number();
+  c.client.Send(
+      leader, "POST", "/maintenance/drains",
+      absl::StrReplaceAll(StrCat("{'agent': '", agent.id(), "'", fields, "}"),
+                          {{"'", "\""}}),
+      [](const http::Response&) {});
+  EXPECT_SOON(StoredDrain(c).number() > before, 1min);
+}
+
+void AwaitDrainStep(sim::World& world, MarathonCluster& c,
+                    HostOperation::Step step) {
+  const auto reached = [&] {
+    const HostOperation drain = StoredDrain(c);
+    return !drain.steps().empty() && drain.steps(0) == step;
+  };
+  EXPECT_SOON(reached(), 3min);
+}
+
+HostOperation AwaitDrainEnd(sim::World& world, MarathonCluster& c) {
+  if (!world.RunUntil([&] { return master::HasEnded(StoredDrain(c)); }, 5min))
+    world.FailStuck("a drain does not end: " +
+                    StoredDrain(c).ShortDebugString());
+  return StoredDrain(c);
+}
+
+// Returns false if it is too late.
+bool CancelDrain(MarathonCluster& c) {
+  return AskMaster(c, {.method = "DELETE",
+                       .target = "/maintenance/drains?operation=" +
+                                 master::IdOf(StoredDrain(c))})
+      .is_object();
+}
+
+std::string DrainStateOf(MarathonCluster& c, const std::string& agent_id) {
+  return std::string(
+      AskMaster(c, cli::ReportRequest(agent_id))["agents"][0]["state"]
+          .AsString());
+}
+
+bool HasMarks(MarathonCluster& c) {
+  return std::ranges::any_of(
+      c.workload("/web").instances.all(),
+      [](const auto& each) { return each.second.move_requested; });
+}
+
+void FailOverOne(MarathonCluster& c, bool of_master) {
+  sim::Node* node = &c.cluster.AwaitLeader(60s);
+  if (!of_master) node = &c.marathon.AwaitLeader();
+  node->Kill();
+  node->Restart();
+}
+
+constexpr HostOperation::Step kDrainSteps[] = {
+    HostOperation::CHECK,      HostOperation::MOVE_VOLUMES,
+    HostOperation::DEACTIVATE, HostOperation::MOVE_INSTANCES,
+    HostOperation::KILL,       HostOperation::AWAIT_EMPTY};
+
+SCENARIO(StoredDrain, ItGoesOnAfterAFailoverAtEachStep) {
+  MarathonCluster c(world, 2);
+  CrowdOneAgent(world, c, "'instances': 2");
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
+  for (const HostOperation::Step step : kDrainSteps) {
+    for (const bool of_master : {true, false}) {
+      REQUIRE_NOW(!world.failure());
+      sim::AgentNode& agent = *c.Running("/web").front()->agent;
+      RequestDrain(world, c, agent, ", 'move_volumes': true");
+      AwaitDrainStep(world, c, step);
+      FailOverOne(c, of_master);
+      EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+      EXPECT_NOW(CountOn(c, agent) == 0 &&
+                 DrainStateOf(c, agent.id()) == "DRAINED");
+      SetActive(c, agent, true);
+      world.RunFor(20s);
+    }
+  }
+}
+
+SCENARIO(StoredDrain, ACancellationAtEachStepPutsTheAgentBack) {
+  MarathonCluster c(world, 2);
+  CrowdOneAgent(world, c, "'instances': 2");
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
+  const auto random = world.NewRandom("failovers");
+  for (const HostOperation::Step step : kDrainSteps) {
+    REQUIRE_NOW(!world.failure());
+    sim::AgentNode& agent = *c.Running("/web").front()->agent;
+    RequestDrain(world, c, agent, ", 'move_volumes': true");
+    AwaitDrainStep(world, c, step);
+    EXPECT_NOW(CancelDrain(c));
+    FailOverOne(c, random->Below(2) == 0);
+    EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::CANCELLED);
+    world.RunFor(1min);
+    EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE" && !HasMarks(c) &&
+               c.Count("/web") == 2);
+  }
+}
+
+SCENARIO(StoredDrain, ARetirementSurvivesFailoversAndIsFinalFromItsKills) {
+  MarathonCluster c(world, 2);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  const std::string id = agent.id();
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
+  RequestDrain(world, c, agent, ", 'mark_gone': true");
+  AwaitDrainStep(world, c, HostOperation::CHECK_VOLUMES);
+  FailOverOne(c, /*of_master=*/true);
+  AwaitDrainStep(world, c, HostOperation::KILL);
+  EXPECT_NOW(!CancelDrain(c));
+  FailOverOne(c, /*of_master=*/true);
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+  EXPECT_NOW(DrainStateOf(c, id) == "GONE");
+}
+
+SCENARIO(StoredDrain, AMarathonThatIsAwayCausesNoKill) {
+  MarathonCluster c(world, 2);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
+  for (auto* instance : c.marathon.instances()) instance->Kill();
+  RequestDrain(world, c, agent);
+  EXPECT_NOW(StrContains(AwaitDrainEnd(world, c).error(), "does not answer"));
+  EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE");
+
+  sim::AgentNode& empty = *c.cluster.agents()[1];
+  RequestDrain(world, c, empty);
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+  for (auto* instance : c.marathon.instances()) instance->Restart();
+  c.marathon.AwaitLeader();
+  RequestDrain(world, c, agent);
+  EXPECT_SOON(HasMarks(c), 1min);
+  for (auto* instance : c.marathon.instances()) instance->Kill();
+  SetActive(c, empty, true);
+  world.RunFor(3min);
+  EXPECT_NOW(CountOn(c, agent) == 2 && !master::HasEnded(StoredDrain(c)));
+  for (auto* instance : c.marathon.instances()) instance->Restart();
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+}
+
+SCENARIO(StoredDrain, AReactivationOrANewerDrainEndsIt) {
+  MarathonCluster c(world, 1);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  RequestDrain(world, c, agent, ", 'mark_gone': true");
+  EXPECT_SOON(HasMarks(c), 1min);
+  // The newer one must undo what the older one has done.
+  RequestDrain(world, c, agent, ", 'kill': false");
+  AwaitDrainStep(world, c, HostOperation::MOVE_INSTANCES);
+  const json::Value list = AskMaster(c, {.target = "/maintenance/drains"});
+  EXPECT_NOW(list["operations"][0]["state"].AsString() == "cancelled");
+  EXPECT_NOW(CancelDrain(c));
+  AwaitDrainEnd(world, c);
+  EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE" && !HasMarks(c));
+  EXPECT_NOW(c.Starts("/web").size() == 2);
+
+  RequestDrain(world, c, agent);
+  EXPECT_SOON(HasMarks(c), 1min);
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
+  SetActive(c, agent, true);
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::CANCELLED);
+  EXPECT_NOW(!HasMarks(c));
+}
+
+// The masters allow everything to all three users.
+SCENARIO(StoredDrain, MarathonAppliesItsOwnRights) {
+  MarathonCluster c(world, 2);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 1");
+  const auto logins = [](const char* text, bool required) {
+    auto config = std::make_shared<auth::Config>();
+    config->credentials = auth::Source{text};
+    config->http_readwrite = required;
+    return config;
+  };
+  for (sim::MasterNode* node : c.cluster.masters()) {
+    node->ChangeFlags([&](auto& flags) {
+      flags.security = logins("admin pw\nreader pw\nstranger pw\n", false);
+    });
+    node->Kill();
+  }
+  for (auto* node : c.marathon.instances()) {
+    node->ChangeFlags([&](auto& flags) {
+      flags.security = logins("admin pw\nreader pw\n", true);
+      flags.rights = auth::Source{
+          R"({"administer": ["admin", "stranger"], "read": ["reader"]})"};
+    });
+    node->Kill();
+  }
+  c.cluster.EndDisturbances();
+  c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  c.marathon.AwaitLeader();
+  for (const auto& [user, state] :
+       {std::pair("reader", HostOperation::REFUSED),
+        std::pair("stranger", HostOperation::UNSUPPORTED),
+        std::pair("admin", HostOperation::SUCCEEDED)}) {
+    EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE" &&
+               c.Starts("/web").size() == 1);
+    c.client.set_authorization(auth::BasicAuthorization({user, "pw"}));
+    RequestDrain(world, c, agent);
+    EXPECT_NOW(AwaitDrainEnd(world, c).state() == state);
+  }
+}
+
+SCENARIO(StoredRebalance, ItIsCancelledOrGoesOnThroughFailovers) {
+  MarathonCluster c(world);
+  sim::AgentNode& crowded = CrowdOneAgent(world, c, "'instances': 3");
+  c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 3); };
+  const auto shows = [&](size_t index, const char* key, const char* value) {
+    return c.Get("/v2/quorate/operations")["operations"][index][key]
+               .AsString() == value;
+  };
+  // Agents that were just cut off are still listed, but start nothing.
+  for (size_t i : {1, 2})
+    c.cluster.network().Cut(c.cluster.agents()[i]->ip(),
+                            c.cluster.AwaitLeader(60s).ip());
+  EXPECT_NOW(c.Call("POST", "/v2/quorate/rebalance", "{}").status == 200 &&
+             HasMarks(c));
+  EXPECT_NOW(
+      c.Call("DELETE", "/v2/quorate/operations?operation=rebalance-1").status ==
+      200);
+  c.cluster.network().ClearAllFaults();
+  world.RunFor(2min);
+  EXPECT_NOW(shows(0, "state", "cancelled") && !HasMarks(c) &&
+             CountOn(c, crowded) == 3);
+
+  EXPECT_NOW(c.Call("POST", "/v2/quorate/rebalance/web", "{}").status == 200);
+  FailOverOne(c, /*of_master=*/false);
+  for (int i = 0; i < 2000 && shows(1, "step", "moving instances"); ++i)
+    world.RunFor(50ms);
+  FailOverOne(c, /*of_master=*/false);
+  FailOverOne(c, /*of_master=*/true);
+  world.RunFor(3min);
+  EXPECT_NOW(shows(1, "state", "succeeded"));
+  for (const sim::AgentNode* agent : c.cluster.agents())
+    EXPECT_NOW(CountOn(c, *agent) == 1);
 }
 
 }  // namespace

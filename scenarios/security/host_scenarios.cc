@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "core/hosts/calls.h"
 #include "core/hosts/joiner.h"
+#include "core/master/host_operations/operation_store.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
 #include "sim/hosts/joined_cluster.h"
@@ -159,6 +160,76 @@ SCENARIO(Hosts, ARemovedHostStaysOut) {
   world.RunFor(30s);
   c.AwaitHealthy();
   c.Join(host, c.NewToken(Role::kAgent));
+  c.AwaitHealthy();
+}
+
+using master::HostOperation;
+
+JoinedHost* LeadingHost(JoinedCluster& c) {
+  for (JoinedHost* host : c.Masters()) {
+    if (host->master() != nullptr && host->master()->leads()) return host;
+  }
+  return nullptr;
+}
+
+// The newest one, which is empty while no master leads.
+HostOperation StoredRemoval(JoinedCluster& c) {
+  if (LeadingHost(c) == nullptr) return {};
+  const auto all = master::ReadOperations(LeadingHost(c)->master()->registry());
+  return all.empty() ? HostOperation() : all.rbegin()->second;
+}
+
+bool RemovalHasReached(JoinedCluster& c, int step) {
+  const HostOperation removal = StoredRemoval(c);
+  return master::HasEnded(removal) ||
+         (!removal.steps().empty() && removal.steps(0) >= step);
+}
+
+http::Request RemovalOf(const JoinedHost& host) {
+  return {.method = "POST",
+          .target = "/maintenance/drains",
+          .body = R"({"leave": ")" + host.name() + "\"}"};
+}
+
+SCENARIO(Hosts, ARemovalGoesOnAfterAFailoverAtEachStep) {
+  JoinedCluster c(world);
+  c.Add(Role::kMaster);
+  JoinedHost& host = c.Add(Role::kMaster);
+  c.AwaitHealthy();
+  EXPECT_NOW(c.Ask(RemovalOf(host), "guest").status == 403);
+  EXPECT_NOW(c.Ask(RemovalOf(host)).status == 200);
+  for (int step = 0; step <= HostOperation::REVOKE; ++step) {
+    EXPECT_SOON(RemovalHasReached(c, step), 5min);
+    JoinedHost* leader = LeadingHost(c);
+    REQUIRE_NOW(leader != nullptr);
+    leader->process(JoinedHost::kMaster)->Kill();
+    leader->StartUnits();
+  }
+  EXPECT_SOON(StoredRemoval(c).state() == HostOperation::SUCCEEDED, 5min);
+  EXPECT_NOW(c.Ask(RemovalOf(host)).status == 404);
+  c.Remove(host);
+  c.AwaitHealthy();
+}
+
+SCENARIO(Hosts, ARemovalCanBeCancelledUntilItChangesALog) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kMaster);
+  for (int step = 0; step <= HostOperation::LEAVE_LOGS; ++step) {
+    c.AwaitHealthy();
+    EXPECT_NOW(c.Ask(RemovalOf(host)).status == 200);
+    EXPECT_SOON(RemovalHasReached(c, step), 5min);
+    const int status = c.Ask({.method = "DELETE",
+                              .target = "/maintenance/drains?operation=" +
+                                        master::IdOf(StoredRemoval(c))})
+                           .status;
+    EXPECT_SOON(master::HasEnded(StoredRemoval(c)), 5min);
+    // The last step that can be cancelled may be over when the request arrives.
+    if (status == 409 && step >= HostOperation::AWAIT_HOSTS) break;
+    REQUIRE_NOW(StoredRemoval(c).state() == HostOperation::CANCELLED);
+    EXPECT_NOW(LeadingHost(c)->master()->registry().deactivations().empty());
+  }
+  EXPECT_NOW(StoredRemoval(c).state() == HostOperation::SUCCEEDED);
+  c.Remove(host);
   c.AwaitHealthy();
 }
 

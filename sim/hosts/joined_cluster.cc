@@ -14,13 +14,18 @@ namespace quorate::sim {
 namespace {
 
 using hosts::Role;
-using Goal = log_tool::ReplicaChange::Goal;
 
 constexpr io::Duration kCommandBound = std::chrono::minutes(15);
 constexpr io::Duration kHealthBound = std::chrono::minutes(5);
 constexpr char kAcls[] = R"({"permissive": false,
   "manage_tokens": [{"principals": {"values": ["admin"]},
                      "token_principals": {"type": "ANY"}}],
+  "deactivate_agents": [{"principals": {"values": ["admin"]},
+                         "agents": {"type": "ANY"}}],
+  "drain_agents": [{"principals": {"values": ["admin"]},
+                    "agents": {"type": "ANY"}}],
+  "reactivate_agents": [{"principals": {"values": ["admin"]},
+                         "agents": {"type": "ANY"}}],
   "mark_agents_gone": [{"principals": {"values": ["admin"]},
                         "agents": {"type": "ANY"}}]})";
 
@@ -200,7 +205,7 @@ void JoinedCluster::Join(JoinedHost& host, const hosts::JoinToken& token) {
   host.first_masters.push_back({host.ip(), hosts::kMasterPort});
   host.role = token.role;
   host.StartUnits();
-  if (token.role == Role::kMaster) ChangeLog(Goal::kAdd, host);
+  if (token.role == Role::kMaster) JoinLog(host);
   if (std::ranges::count(members_, &host) == 0) members_.push_back(&host);
 }
 
@@ -210,8 +215,8 @@ JoinedHost& JoinedCluster::Add(Role role) {
   return host;
 }
 
-void JoinedCluster::ChangeLog(Goal goal, const JoinedHost& host) {
-  log_tool::ReplicaChange::Options options{.goal = goal, .ip = host.ip()};
+void JoinedCluster::JoinLog(const JoinedHost& host) {
+  log_tool::ReplicaChange::Options options{.ip = host.ip()};
   for (JoinedHost* master : Masters())
     options.master_ips.push_back(master->ip());
   Repeat("the log changes for " + host.name(), [&] {
@@ -223,29 +228,29 @@ void JoinedCluster::ChangeLog(Goal goal, const JoinedHost& host) {
   });
 }
 
-absl::Status JoinedCluster::CheckListsAreCurrent(const JoinedHost& except) {
+// Returns OK once the host is removed. A repeated request changes nothing.
+absl::Status JoinedCluster::RequestRemoval(const JoinedHost& host) {
   const auto list =
       client::DecodeText<client::HostList>(AskBody({.target = "/hosts"}));
   if (!list.ok()) return list.status();
-  for (const client::JoinedHost& host : list->hosts) {
-    if (host.name != except.name() && host.connected && !host.knows_masters) {
-      return absl::UnavailableError(host.name + " has an outdated list");
-    }
+  const auto listed =
+      std::ranges::find(list->hosts, host.name(), &client::JoinedHost::name);
+  const http::Response operations = Ask({.target = "/maintenance/drains"});
+  if (listed != list->hosts.end()) {
+    Ask({.method = "POST",
+         .target = "/maintenance/drains",
+         .body = absl::StrCat(R"({"leave": ")", host.name(), R"(", "dead": )",
+                              listed->connected ? "false}" : "true}")});
+  } else if (operations.status == 200 &&
+             !absl::StrContains(operations.body, R"("running")")) {
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
+  return absl::UnavailableError(operations.body);
 }
 
 void JoinedCluster::Remove(JoinedHost& host) {
-  if (host.role == Role::kMaster) {
-    Repeat("the hosts learn the masters",
-           [&] { return CheckListsAreCurrent(host); });
-    ChangeLog(Goal::kRemove, host);
-  }
+  Repeat(host.name() + " is removed", [&] { return RequestRemoval(host); });
   std::erase(members_, &host);
-  Repeat(host.name() + " is removed", [&] {
-    return AskBody({.method = "DELETE", .target = "/hosts/" + host.name()})
-        .status();
-  });
   removed_.push_back(
       {&host, world_.wall_now(), host.process(JoinedHost::kAgent)});
 }

@@ -71,8 +71,8 @@ class JoinedCluster {
   void Repeat(const std::string& what,
               const std::function<absl::Status()>& attempt);
   absl::StatusOr<std::string> AskBody(const http::Request& request);
-  void ChangeLog(log_tool::ReplicaChange::Goal goal, const JoinedHost& host);
-  absl::Status CheckListsAreCurrent(const JoinedHost& except);
+  void JoinLog(const JoinedHost& host);
+  absl::Status RequestRemoval(const JoinedHost& host);
   std::string Unhealthy();
   void Recover();
   void CheckRemovedCertificates();

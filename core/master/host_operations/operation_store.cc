@@ -26,15 +26,21 @@ bool HasEnded(const HostOperation& operation) {
   return operation.state() > HostOperation::CANCELLING;
 }
 
-void OperationStore::Load() {
-  const auto& table = context_.registry->state().network();
-  durable_.clear();
+std::map<uint64_t, HostOperation> ReadOperations(
+    const registry::RegistryState& state) {
+  const auto& table = state.network();
+  std::map<uint64_t, HostOperation> all;
   for (auto at = table.lower_bound(kKeyPrefix);
        at != table.end() && at->first.starts_with(kKeyPrefix); ++at) {
     HostOperationEntry entry;
     CHECK(entry.ParseFromString(at->second)) << at->first;
-    durable_[entry.operation().number()] = entry.operation();
+    all[entry.operation().number()] = entry.operation();
   }
+  return all;
+}
+
+void OperationStore::Load() {
+  durable_ = ReadOperations(context_.registry->state());
   if (changed_.empty()) latest_ = durable_;
 }
 

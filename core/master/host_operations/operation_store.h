@@ -24,6 +24,9 @@ namespace quorate::master {
 // Such as "drain-7".
 std::string IdOf(const HostOperation& operation);
 bool HasEnded(const HostOperation& operation);
+// By number, and so oldest first.
+std::map<uint64_t, HostOperation> ReadOperations(
+    const registry::RegistryState& state);
 
 class OperationStore {
  public:

@@ -2,9 +2,10 @@
 HAProxy experience them."""
 
 import json
+import subprocess
 import unittest
 
-from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.marathon.fixture import ERROR, FAILED, OK, sleeper
 from prod.e2e.marathon_haproxy.bridge import Load, fetch
 from prod.e2e.marathon_haproxy.fixture import BridgeTest
@@ -81,20 +82,61 @@ class RolloutTest(BridgeTest):
         self.assertEqual(self.places(), sorted(self.agents))
         self.assertNotIn("mesos rebalance", self.mesos("apps"))
 
-    def test_a_drain_without_marathon_warns_and_kills(self):
+    def newest_drain(self):
+        return local.get_json(
+            self.master, "/maintenance/drains")["operations"][-1]
+
+    def test_a_drain_outlives_its_command_and_waits_for_marathon(self):
         self.deploy("PUT", "/v2/apps/web", self.web("1"))
-        agent = self.places()[0]
+        self.await_service(self.ports[0], 2)
+        first, second = self.agents
         marathon = self.cluster.frameworks[0]
-        marathon.stop(grace=10)
-        try:
-            output = self.command_line("drain", agent, "--detach")
-        finally:
-            marathon.launch(self.cluster.bin, self.cluster.layout.url)
-            await_true("Marathon serves", marathon.serves)
-        self.assertIn("warning: the agent's services are killed", output)
-        await_true("the drain ends",
-                   lambda: " drained " in self.command_line("drain"))
-        self.command_line("drain", agent, "--reactivate")
+        with Load(self.ports[:1], keep_alive=False) as load:
+            marathon.stop(grace=10)
+            try:
+                with subprocess.Popen(
+                        [RUNFILES / "prod/mesos", "drain", first,
+                         f"--master={HOST}:{self.master}"],
+                        stdout=subprocess.PIPE, text=True) as command:
+                    line = command.stdout.readline()
+                    command.kill()
+            finally:
+                marathon.launch(self.cluster.bin, self.cluster.layout.url)
+                await_true("Marathon serves", marathon.serves)
+            self.assertIn("waiting for Marathon", line)
+            self.assertIn("succeeded", self.command_line(
+                "operations", "follow", self.newest_drain()["id"]))
+        self.assertEqual(load.failures(), [])
+        self.assertEqual(self.places(), [second, second])
+
+        self.command_line("drain", second, "--wait=0secs", status=FAILED)
+        stuck = self.newest_drain()["id"]
+        self.assertRegex(self.command_line("operations"),
+                         stuck + " .* running: /web: 2 left on the agent")
+        self.command_line("operations", "cancel", stuck)
+        self.command_line("operations", "follow", stuck, status=ERROR)
+        self.command_line("drain", first, "--reactivate")
+        self.assertIn("All agents are active", self.command_line("drain"))
+
+    def test_wrong_requests_for_a_drain_are_refused(self):
+        agent = {"agent": self.agents[0]}
+        for body, status, text in (
+                ([], 400, "either 'agent' or 'leave'"),
+                ({"agent": 7}, 400, "must be a string"),
+                ({"agent": "x" * 5000}, 413, "4 KiB"),
+                ({"agent": "nowhere"}, 404, "No agent"),
+                ({"leave": "nowhere"}, 404, "No host"),
+                ({**agent, "move_volume": True}, 400, "not a key"),
+                ({**agent, "now": "false"}, 400, "true or false"),
+                ({**agent, "dead": True}, 400, "needs 'leave'"),
+                ({**agent, "max_grace_period_seconds": -1}, 400, "365")):
+            answer = http_client.request(
+                (HOST, self.master), "POST", "/maintenance/drains", body)
+            self.assertEqual(answer.status, status, answer.text)
+            self.assertIn(text, answer.text)
+        for unknown in "drain-999", "rebalance-999":
+            self.assertIn("no operation", self.command_line(
+                "operations", "cancel", unknown, status=ERROR))
 
     def test_a_drain_stops_a_resident_app_last_and_keeps_its_volume(self):
         first, second = self.agents

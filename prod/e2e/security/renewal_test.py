@@ -18,7 +18,7 @@ from prod.e2e.configuration.daemons import PROGRAMS, DaemonTest, environment
 from prod.e2e.harness.harness import await_true
 
 LIFETIME = 12
-PORTS = {"master": 5050, "marathon": 8080}
+PORTS = {"master": 5050, "marathon": 8080, "chronos": 4400}
 
 
 class Host:
@@ -56,8 +56,7 @@ class Host:
             return "mesos-master", [*flags, f"--ip={self.ip}",
                                     f"--masters={peers}",
                                     "--on_lost_leadership=standby"]
-        return "marathon", [*flags, f"--http_address={self.ip}",
-                            f"--peers={peers}"]
+        return unit, [*flags, f"--http_address={self.ip}", f"--peers={peers}"]
 
     def start(self, *units):
         for unit in units:
@@ -140,16 +139,18 @@ class RenewalTest(DaemonTest):
             each["name"] for each in
             json.loads(self.mesos("hosts", "--json"))["hosts"] if each[key]})
 
-    def remove(self, leader, host):
+    def ask(self, leader, method, target, body=None):
         login = json.loads(leader.read("admin/credential.json"))
         basic = base64.b64encode(f"admin:{login['secret']}".encode()).decode()
         opener = urllib.request.build_opener(
             urllib.request.ProxyHandler({}),
             urllib.request.HTTPSHandler(context=ssl.create_default_context(
                 cafile=leader.keys / "ca.pem")))
-        opener.open(urllib.request.Request(
-            f"https://{leader.ip}:5050/hosts/{host.name}", method="DELETE",
-            headers={"Authorization": f"Basic {basic}"}), timeout=30).close()
+        with opener.open(urllib.request.Request(
+                f"https://{leader.ip}:5050{target}", method=method,
+                data=body and json.dumps(body).encode(),
+                headers={"Authorization": "Basic " + basic})) as response:
+            return json.load(response)
 
     def test_login_checks_the_authority_by_its_hash(self):
         keys = self.found(3600, "master").keys
@@ -212,6 +213,32 @@ class RenewalTest(DaemonTest):
         self.assertIn("was removed",
                       self.mesos("leave", agent.name, "--leave_volumes"))
 
+    def test_the_leader_moves_its_app_and_removes_its_own_host(self):
+        first = self.found(3600, "agent", *PORTS)
+        app = self.write("app.json", json.dumps({
+            "id": "/app", "cpus": 0.1, "mem": 32,
+            "cmd": "exec sleep 600"}).encode())
+        self.eventually("a deployment",
+                        lambda: self.mesos("deploy", "--no-verify", app))
+        second = Host(self, 2, self.token("master"))
+        second.start("renew", "agent", *PORTS)
+        for unit in PORTS:
+            self.change_members(unit, "add", second)
+        with self.assertRaisesRegex(OSError, "is not dead"):
+            self.mesos("leave", first.name, "--dead")
+
+        # The command would also clear the files of the machine that it is on.
+        removal = self.ask(first, "POST", "/maintenance/drains",
+                           {"leave": first.name})
+        self.assertIn("succeeded",
+                      self.mesos("operations", "follow", removal["id"]))
+        first.stop()
+        self.assertNotIn(first.name, self.mesos("hosts"))
+        self.assertRegex(self.mesos("tasks"), "app.*" + second.ip)
+        # Each of these needs a quorum of its framework's log.
+        self.eventually("Chronos", lambda: self.mesos("jobs"))
+        self.eventually("Marathon", lambda: self.mesos("delete", "/app"))
+
     def test_clients_follow_the_masters_and_a_removed_host_stays_out(self):
         first = self.found(90 * 86400, "renew", "master", "marathon")
         token = self.token("agent")
@@ -226,10 +253,10 @@ class RenewalTest(DaemonTest):
             "--stats_port=0"], 0)
         self.addCleanup(bridge.stop, signal.SIGINT)
         bridge.await_log(f"following Marathon at {first.ip}")
-        for unit in PORTS:
+        for unit in "master", "marathon":
             self.change_members(unit, "add", second)
         self.await_hosts("knows_masters", second, agent)
-        for unit in PORTS:
+        for unit in "master", "marathon":
             self.change_members(unit, "remove", first)
         first.stop()
 
@@ -244,7 +271,7 @@ class RenewalTest(DaemonTest):
                         lambda: self.mesos("deploy", "--detach", app))
         task = self.eventually("a task", pid.read_text).strip()
 
-        self.remove(second, agent)
+        self.ask(second, "DELETE", "/hosts/" + agent.name)
         self.eventually("its end", lambda: not os.path.exists(f"/proc/{task}"))
         agent.daemons["renew"].await_log("was removed from the cluster")
         token = token.replace(first.ip, second.ip)

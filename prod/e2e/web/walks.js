@@ -2,6 +2,7 @@
 // for each walk to run: {"walk": NAME, ...arguments}. The reply is a line with its error, or null.
 
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { openBrowser } from "./browser.js";
 
@@ -124,6 +125,74 @@ const walks = {
     await confirm("Suspend");
     await seeStatus("Suspended");
     await follow("shop");
+    await confirm("Destroy");
+  },
+
+  /** The app crashes after a second if its command has a typo, or if the file `fault` exists. */
+  async typoIsRolledBack({ marathon, fault }) {
+    const command = (program) => `sleep 1; test ! -e ${fault} && exec ${program} 600`;
+    const tasks = async () => {
+      const answer = await page.request.get(`${marathon}v2/apps/typo/web/tasks`);
+      return (await answer.json()).tasks.map(({ id }) => id).sort();
+    };
+    await newApp(marathon, "typo/web", command("slep"));
+    await fill("Instances", "3");
+    await press("Create");
+    await see("The change was rolled back");
+    assert.equal((await page.request.get(`${marathon}v2/apps/typo/web`)).status(), 404);
+    await follow("Correct it");
+    await fill("Command", command("sleep"));
+    await press("Create");
+    await see("The change of /typo/web is deployed", page);
+    const before = await tasks();
+    assert.equal(before.length, 3);
+    const seeRollback = async (reason) => {
+      await see("The change was rolled back");
+      await see(reason, main.getByRole("alert"));
+      assert.deepEqual(await tasks(), before);
+      const { cmd, instances } = await storedApp(marathon, "typo/web");
+      assert.deepEqual([cmd, instances], [command("sleep"), 3]);
+      await press("Dismiss");
+    };
+
+    await follow("Edit");
+    await fill("Command", command("slep"));
+    await press("Deploy");
+    await main.getByRole("heading", { name: "web", exact }).waitFor();
+    await page.reload();
+    await seeRollback(/status 127/);
+    writeFileSync(fault, "");
+    await confirm("Restart");
+    await seeRollback(/status 1\b/);
+    await confirm("Scale", { Instances: "4" });
+    await seeRollback(/status 1\b/);
+    await follow("typo");
+    await main.getByRole("heading", { name: "typo" }).waitFor();
+    await confirm("Scale", { Factor: "2" });
+    await seeRollback(/status 1\b/);
+    await confirm("Destroy");
+  },
+
+  async guardedVolume({ marathon }) {
+    const volumes = [{ containerPath: "data", mode: "RW", external: { name: "rows" } }];
+    const labels = { QUORATE_COMPOSE_SERVICE: "db" };
+    const container = { type: "MESOS", volumes };
+    const data = { id: "/guarded/db", cmd: "exec sleep 600", cpus: 0.1, labels, container };
+    const mounts = async () => (await storedApp(marathon, "guarded/db")).container?.volumes ?? [];
+    assert.ok((await page.request.post(`${marathon}v2/apps`, { data })).ok());
+    await page.goto(`${marathon}ui/#/apps/%2Fguarded%2Fdb`);
+    await seeStatus("Running");
+    await follow("Edit");
+    await fill("Mounts: Volume name 1", "row");
+    await press("Deploy");
+    await see("would start on the new, empty volume /guarded/row.");
+    await press("Remove row 1", group("Mounts"));
+    await press("Deploy");
+    await see("would start without that data");
+    assert.equal((await mounts())[0].external.name, "rows");
+    await press("Deploy anyway");
+    await main.getByRole("heading", { name: "db", exact }).waitFor();
+    assert.deepEqual(await mounts(), []);
     await confirm("Destroy");
   },
 
@@ -254,8 +323,9 @@ const walks = {
   },
 
   async lastNight({ marathon, markup }) {
-    await newApp(marathon, "night", `echo '${markup}' >&2; exit 7`);
-    await press("Create");
+    const crashing = { id: "night", cmd: `echo '${markup}' >&2; exit 7`, cpus: 0.1 };
+    assert.ok((await page.request.post(`${marathon}v2/apps`, { data: crashing })).ok());
+    await page.goto(`${marathon}ui/#/apps/%2Fnight`);
     await press("Events");
     const crashes = main.getByRole("listitem").filter({ hasText: /status 7.*\d times since/ });
     await crashes.waitFor();
@@ -562,6 +632,32 @@ const walks = {
     await confirm("Drain");
     await see("This agent is drained");
     await press("Reactivate");
+    await seeStatus(/^Active/);
+  },
+
+  async cancelDrain({ agent }) {
+    await page.goto(agent);
+    await confirm("Drain");
+    await see("/web: 1 left on the agent");
+    await press("Cancel the drain");
+    await seeStatus(/^Active/);
+  },
+
+  async drain({ agent }) {
+    await page.goto(agent);
+    await confirm("Drain");
+    await see("This agent is drained");
+    await press("Reactivate");
+    await seeStatus(/^Active/);
+  },
+
+  async retirementIsRefused({ agent }) {
+    await page.goto(agent);
+    await press("Drain");
+    await dialog.getByLabel("Then mark the agent as gone").check();
+    await press("Drain", dialog);
+    await see("still has the persistent volume of /db/store", dialog);
+    await press("Cancel", dialog);
     await seeStatus(/^Active/);
   },
 

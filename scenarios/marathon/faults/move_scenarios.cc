@@ -234,6 +234,48 @@ SCENARIO(VolumeMoves, AMoveIsCancelledAtEveryStep) {
               10min);
 }
 
+// Marathon's failover ends the move, so the drain must start another one.
+SCENARIO(StoredDrain, AVolumeIsMovedBeforeItsHostIsRetired) {
+  MoveSetup s(world);
+  REQUIRE_NOW(s.home != nullptr);
+  const sim::AgentNode* const first = s.home;
+  const std::string retire =
+      absl::StrCat(R"({"mark_gone": true, "agent": ")", s.home->id(), "\"");
+  const auto ask = [&](const char* method, const std::string& query,
+                       const std::string& body = "") {
+    return s.client
+        .Call(s.cluster.AwaitLeader(60s).address(), method,
+              "/maintenance/drains" + query, body)
+        .body;
+  };
+  const auto ends_with = [&](const std::string& id, const char* text) {
+    for (int i = 0; i < 60 && !world.failure(); ++i, world.RunFor(10s)) {
+      if (absl::StrContains(ask("GET", "?operation=" + id), text)) return true;
+    }
+    return false;
+  };
+  ask("POST", "", retire + "}");
+  EXPECT_NOW(ends_with("drain-1", "so nothing was changed"));
+
+  ask("POST", "", retire + R"(, "move_volumes": true})");
+  EXPECT_SOON(s.Last().step() == "copying", 2min);
+  ask("DELETE", "?operation=drain-2");
+  EXPECT_NOW(ends_with("drain-2", R"("state":"cancelled")"));
+  s.AwaitEnd();
+  EXPECT_NOW(s.home == first);
+
+  ask("POST", "", retire + R"(, "move_volumes": true})");
+  const std::string step =
+      kMoveSteps[world.NewRandom("step")->Below(std::size(kMoveSteps))];
+  EXPECT_SOON(s.Last().number() == 2 && s.Last().step() == step, 2min);
+  auto& leader = s.group.AwaitLeader();
+  leader.Kill();
+  leader.Restart();
+  EXPECT_NOW(ends_with("drain-3", R"("state":"succeeded")"));
+  s.AwaitWriter();
+  EXPECT_NOW(s.home != first);
+}
+
 }  // namespace
 
 }  // namespace quorate::scenarios

@@ -64,7 +64,7 @@ function Details({ agent }: { agent: Agent }) {
   const reserved = agent.resources.filter(role);
   return (
     <>
-      {agent.state.startsWith("drain") && <DrainProgress agent={agent.id} />}
+      <DrainProgress agent={agent.id} />
       <AgentFacts agent={agent} />
       <div class="columns small">
         {RESOURCE_NAMES.filter((name) => sumOf(agent.resources, name) > 0).map((name) => {

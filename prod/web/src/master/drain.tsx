@@ -1,5 +1,5 @@
 import * as format from "../lib/format";
-import { withQuery } from "../lib/http";
+import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { ask, Button, perform } from "../ui/actions";
 import { Checkbox, Input } from "../ui/fields";
@@ -17,35 +17,110 @@ export interface Drain {
   task_count: number;
 }
 
+/** A drain or the removal of a host, which the masters store and run. */
+export interface Operation {
+  id: string;
+  kind: string;
+  subject: string;
+  state: string;
+  step: string;
+  waiting: string[];
+  notes: string[];
+  error: string;
+  started: string;
+  cancellable: boolean;
+}
+
+export interface DrainReport {
+  agents: Drain[];
+  /** Oldest first. A leader of version 3.1 omits them. */
+  operations?: Operation[];
+}
+
+export const DRAINS = "maintenance/drains";
+/** What an operation waits for changes without an event. */
+export const PROGRESS_MS = 1000;
+const CHECK_MS = 200;
+
+export const runs = ({ state }: Operation) => state === "running" || state === "cancelling";
+
+/** Resolves once the masters' checks have passed, so that the dialog shows a refusal. */
+async function startDrain(request: object): Promise<void> {
+  const response = await open(DRAINS, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(request),
+  });
+  let drain = (await response.json()) as Operation | undefined;
+  while (drain && runs(drain) && drain.step.startsWith("checking")) {
+    await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
+    const report: DrainReport = await get(withQuery(DRAINS, { operation: drain.id }));
+    drain = report.operations?.[0];
+  }
+  if (drain?.error) throw new Error(drain.error);
+}
+
 function askToDrain(id: string, hostname: string): void {
   ask({
     title: `Drain ${hostname}?`,
     body: (
       <>
         <p>
-          The agent gets no new tasks, and all of its tasks are killed. Their frameworks may start
-          them elsewhere.
+          The agent gets no new tasks. Its services move to other agents, and its jobs may finish.
+          All other tasks are then killed, including apps whose volumes stay here.
         </p>
         <Input
           name="grace"
           type="number"
           step={1}
           label="Longest grace period, in seconds"
-          hint="If empty, each task gets the time that its kill policy asks for."
+          hint="If empty, jobs run to their end, and each task gets the time of its kill policy."
         />
-        <Checkbox name="gone" label="Then mark the agent as gone. This cannot be undone." />
+        <Checkbox name="move_volumes" label="First move its volumes (--move_volumes)" />
+        <Checkbox name="now" label="Kill its services and jobs at once (--now)" />
+        <Checkbox name="mark_gone" label="Then mark the agent as gone. This cannot be undone." />
+        <Checkbox name="leave_volumes" label="Do so even if it has volumes (--leave_volumes)" />
       </>
     ),
     verb: "Drain",
     danger: true,
     done: `Draining ${hostname}`,
     run: (input) =>
-      call("DRAIN_AGENT", {
-        agent_id: { value: id },
-        max_grace_period: input("grace") ? { seconds: Number(input("grace")) } : undefined,
-        mark_gone: input("gone") !== "",
+      startDrain({
+        agent: id,
+        max_grace_period_seconds: input("grace") ? Number(input("grace")) : undefined,
+        move_volumes: input("move_volumes") !== "",
+        now: input("now") !== "",
+        mark_gone: input("mark_gone") !== "",
+        leave_volumes: input("leave_volumes") !== "",
       }),
   });
+}
+
+export function OperationNotice({ operation }: { operation: Operation }) {
+  const { id, kind, subject, step, notes, waiting, error, cancellable } = operation;
+  const noun = kind === "leave" ? "removal" : kind;
+  const cancel = () =>
+    perform(send("DELETE", withQuery(DRAINS, { operation: id })), `Cancelling the ${noun}`);
+  const busy = runs(operation);
+  return (
+    <Notice
+      tone={busy ? "busy" : "warn"}
+      title={`The ${noun} of ${subject} ${busy ? "is" : "stopped while"} ${step}`}
+    >
+      {[...notes, ...(busy ? waiting : [error])].map((line) => (
+        <p key={line}>{line}</p>
+      ))}
+      <p>
+        It began <Time at={Date.parse(operation.started) / 1000} />.{" "}
+        {cancellable && (
+          <Button kind="small" onClick={cancel}>
+            Cancel the {noun}
+          </Button>
+        )}
+      </p>
+    </Notice>
+  );
 }
 
 export function AgentActions(props: {
@@ -55,18 +130,18 @@ export function AgentActions(props: {
   kind?: string;
 }) {
   const { id, hostname, state, kind } = props;
-  const send = (type: string, done: string) => () =>
+  const change = (type: string, done: string) => () =>
     perform(call(type, { agent_id: { value: id } }), `${done} ${hostname}`);
   const inactive = state === "deactivated" || state === "drained";
   if (state === "draining") return null;
   return (
     <>
       {inactive ? (
-        <Button kind={kind} onClick={send("REACTIVATE_AGENT", "Reactivated")}>
+        <Button kind={kind} onClick={change("REACTIVATE_AGENT", "Reactivated")}>
           Reactivate
         </Button>
       ) : (
-        <Button kind={kind} onClick={send("DEACTIVATE_AGENT", "Deactivated")}>
+        <Button kind={kind} onClick={change("DEACTIVATE_AGENT", "Deactivated")}>
           Deactivate
         </Button>
       )}
@@ -80,10 +155,27 @@ export function AgentActions(props: {
 }
 
 export function DrainProgress({ agent }: { agent: string }) {
-  const { data } = useLive<{ agents: Drain[] }>(
-    withQuery("maintenance/drains", { agent_id: agent }),
+  const { data } = useLive<DrainReport>(withQuery(DRAINS, { agent_id: agent }), {
+    every: PROGRESS_MS,
+  });
+  const all = data?.operations ?? [];
+  // The dialog has shown a refusal by the first checks, which change nothing.
+  const stopped = ({ state, step }: Operation) =>
+    state !== "succeeded" && state !== "cancelled" && !step.startsWith("checking");
+  const shown = all.filter(
+    (each, index) => runs(each) || (index === all.length - 1 && stopped(each)),
   );
-  const drain = data?.agents[0];
+  return (
+    <>
+      {shown.map((each) => (
+        <OperationNotice key={each.id} operation={each} />
+      ))}
+      <KillProgress drain={data?.agents[0]} />
+    </>
+  );
+}
+
+function KillProgress({ drain }: { drain?: Drain }) {
   if (drain?.state === "DRAINED") {
     return (
       <Notice tone="good" title="This agent is drained">

@@ -8,7 +8,15 @@ import { Icon } from "../ui/icons";
 import { Empty, Page, Status, Time } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { links, Unavailability } from "./api";
-import { AgentActions, Drain } from "./drain";
+import {
+  AgentActions,
+  Drain,
+  DrainReport,
+  DRAINS,
+  OperationNotice,
+  PROGRESS_MS,
+  runs,
+} from "./drain";
 
 interface Machine {
   hostname?: string;
@@ -179,7 +187,7 @@ function rowsOf(windows: Window[], down: Machine[]): Row[] {
 }
 
 export function MaintenancePage() {
-  const drains = useLive<{ agents: Drain[] }>("maintenance/drains", { gap: 500 });
+  const drains = useLive<DrainReport>(DRAINS, { gap: 500, every: PROGRESS_MS });
   const schedule = useLive<{ windows?: Window[] }>(SCHEDULE, { gap: 500 });
   const status = useLive<{ down_machines?: Machine[] }>("maintenance/status", { gap: 500 });
   const rows =
@@ -193,6 +201,9 @@ export function MaintenancePage() {
   );
   return (
     <Page title="Maintenance" actions={create}>
+      {drains.data?.operations?.filter(runs).map((each) => (
+        <OperationNotice key={each.id} operation={each} />
+      ))}
       <LocalTable
         title="Drained and deactivated agents"
         titled
