@@ -69,7 +69,10 @@ void Canaries::Begin(const DeploymentPlan& plan) {
   for (const auto& [id, change] : plan.change->specs) {
     if (!NeedsCanary(change)) continue;
     Workload& workload = context_.state.WorkloadFor(id);
-    if (!workload.canary) workload.canary.emplace();
+    if (!workload.canary) {
+      workload.canary.emplace();
+      context_.Save(workload);
+    }
     workload.canary->stable = change.before;
     // Stored instances refer to this version, which --zk_max_versions may have
     // just dropped.
