@@ -35,6 +35,7 @@ void AppSummary::Read(const Field& in) {
   in.Optional("obstacle", obstacle);
   in.Optional("warnings", warnings);
   in.Optional("canary", canary);
+  in.Optional("suspectedTaskIds", suspected_task_ids);
   in.Optional("lastTaskFailure", last_failure);
 }
 
@@ -80,6 +81,7 @@ void DryRun::Read(const Field& in) {
   in.Optional("steps", steps);
   in.Optional("lockedBy", locked_by);
   in.Optional("missingFiles", missing_files);
+  in.Optional("warnings", warned);
 }
 
 void AcceptedChange::Read(const Field& in) {

@@ -51,6 +51,7 @@ struct AppSummary {
   std::vector<std::string> warnings;
   std::optional<Canary> canary;
   std::optional<TaskFailure> last_failure;
+  std::vector<std::string> suspected_task_ids;  // Their hosts are silent.
 
   void Read(const Field& in);
 };
@@ -132,6 +133,8 @@ struct DryRun {
   std::vector<Step> steps;
   std::vector<std::string> locked_by;
   std::vector<MissingFiles> missing_files;
+  // The ids and warnings of admission, also for unchanged definitions.
+  std::vector<Change> warned;
 
   void Read(const Field& in);
 };

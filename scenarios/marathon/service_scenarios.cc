@@ -105,6 +105,21 @@ SCENARIO(Service, TheCrashOfAnEarlierInstanceDoesNotUndoANewPolicy) {
   EXPECT_NOW(c.Starts(kShopWeb).size() == 3);
 }
 
+SCENARIO(Service, ALongerDeadlineFinishesTheUpgradeThatMissedIt) {
+  MarathonCluster c(world);
+  DeployService(world, c, kShopWeb, "'instances': 2");
+  const std::string next = "'instances': 2, 'env': {'V': '2'}";
+  const std::string labels =
+      "'QUORATE_DEPLOY_ON_FAILURE': 'stop', "
+      "'QUORATE_DEPLOY_MIN_UPTIME_SECONDS': '20', "
+      "'QUORATE_DEPLOY_DEADLINE_SECONDS': ";
+  PutService(c, kShopWeb, next, labels + "'5'");
+  world.RunFor(30s);
+  EXPECT_NOW(c.state().deployments.empty() && c.Count(kShopWeb, "2") == 0);
+  DeployService(world, c, kShopWeb, next, labels + "'90'");
+  EXPECT_NOW(c.Count(kShopWeb) == 2 && c.Count(kShopWeb, "2") == 2);
+}
+
 SCENARIO(Service, OneThatHasEndedRunsAgainOnlyIfItsPolicySaysSo) {
   MarathonCluster c(world);
   const std::string command = "'cmd': 'sleep 20'";

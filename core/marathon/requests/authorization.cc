@@ -12,6 +12,7 @@
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -152,14 +153,9 @@ Demands SharedAliasDemands(const Caller& caller, const RunSpec& spec) {
   return demands;
 }
 
-bool HasBalancerLabels(const RunSpec& spec) {
-  const auto first = spec.labels.lower_bound("HAPROXY_");
-  return first != spec.labels.end() && first->first.starts_with("HAPROXY_");
-}
-
 Demands BalancerDemandsOf(const RunSpec* spec) {
   Demands demands;
-  if (spec == nullptr || !HasBalancerLabels(*spec)) return demands;
+  if (spec == nullptr || !UsesBalancers(*spec)) return demands;
   const haproxy::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     const haproxy::Exposure& exposure = port.exposure;
@@ -207,9 +203,9 @@ absl::Status CheckNewName(const Caller& caller, const Catalog& catalog,
 // without labels may name the same service port, and the first one may use it.
 absl::Status CheckNewClaims(const Caller& caller, const Catalog& catalog,
                             const SpecChange& entry) {
-  if (!HasBalancerLabels(*entry.after)) return absl::OkStatus();
+  if (!UsesBalancers(*entry.after)) return absl::OkStatus();
   std::set<std::string> held;
-  if (entry.before && HasBalancerLabels(*entry.before)) {
+  if (entry.before && UsesBalancers(*entry.before)) {
     held = ExclusiveClaimsOf(*entry.before);
   }
   for (const std::string& claim : ExclusiveClaimsOf(*entry.after)) {
@@ -217,7 +213,7 @@ absl::Status CheckNewClaims(const Caller& caller, const Catalog& catalog,
     for (const std::string& id : catalog.claims().Claimants(claim)) {
       const RunSpecPtr rival = catalog.FindSpec(id);
       if (caller.May(Right::kDeploy, id) ||
-          (!HasBalancerLabels(*rival) &&
+          (!UsesBalancers(*rival) &&
            ClaimedSince(*entry.after, claim) <= ClaimedSince(*rival, claim))) {
         continue;
       }

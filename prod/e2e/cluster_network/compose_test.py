@@ -120,6 +120,29 @@ class ComposeTest(unittest.TestCase):
         self.write(".env", "WORD=one\nUDP=53")
         self.assertIn("no agent offers", self.mesos("deploy .", 1))
 
+    def test_new_policies_and_routes_keep_the_container(self):
+        cache = ("  cache:\n    <<: *common\n"
+                 "    command: httpd -f -h /tmp\n    tmpfs: /tmp\n")
+        self.enter("kept", cache + '    ports: ["8083:80"]\n')
+        self.mesos("deploy .")
+        self.mesos("exec cache touch /tmp/mark")
+        await_true("it is served",
+                   lambda: self.get(8083, "/mark").status == 200)
+        self.enter("kept", cache + """    ports: ["8084:80"]
+    restart: on-failure:5
+    labels:
+      traefik.http.routers.a.rule: Host(`shop.test`) && PathPrefix(`/mark`)
+  user: {<<: *common, command: sleep 600, links: ["cache:store"]}
+""")
+        self.assertIn("update /kept/cache (no restart)",
+                      self.mesos("deploy ."))
+        for port in (80, 8084):
+            await_true("the new route is served",
+                       lambda: self.get(port, "/mark").status == 200)
+        await_true("the old port is closed", lambda: not self.get(8083).status)
+        self.mesos("exec user wget -qO- store/mark")
+        self.mesos("delete --group kept")
+
     def test_everyday_habits_keep_the_data(self):
         self.enter("blog", DB % "db" + TOOL)
         self.mesos("deploy --compose-profile debug .")

@@ -134,6 +134,15 @@ bool IsSameVersion(const RunSpecPtr& a, const RunSpecPtr& b) {
   return a && b ? a->version == b->version : a == b;
 }
 
+// True if new settings, such as a longer deadline, find an upgrade that was
+// stopped halfway. They are in effect only once that is finished. A version
+// with canaries must not spread without a promotion, though.
+bool ResumesUpgrade(const Workload& workload, const SpecChange& change) {
+  return change.after && workload.instances.Live(Config::kOutdated) > 0 &&
+         ConfigDiffers(*change.before, *change.after) &&
+         !UpgradePolicyOf(*change.after).canaries;
+}
+
 bool HoldsPorts() { return !Mutated(NamedBug("marathon.frees_ports_at_once")); }
 
 bool RollsBack(const RunSpec& spec) {
@@ -266,6 +275,8 @@ absl::Status Deployer::Cancel(const std::string& id) {
 
 absl::StatusOr<Submitted> Deployer::RollBack(const std::string& id) {
   if (!progress_.contains(id)) return NoSuchDeployment(id);
+  RETURN_IF_ERROR(
+      CheckReversible(context_.state, *context_.state.deployments.at(id).plan));
   return Reverse(id, Result::kCancelled, "It was rolled back by a request.");
 }
 
@@ -359,7 +370,9 @@ void Deployer::StartStep(const Deployment& deployment) {
     Activate(context_, workload, change.after);
     workload.deploying = true;
     // A new definition may find the instances of a removed one with its id.
-    workload.replacing = !change.before || change.Restarts();
+    workload.replacing =
+        !change.before || change.Restarts() ||
+        (plan->rollback_of.empty() && ResumesUpgrade(workload, change));
     workload.verifying = change.after && (plan->verify || workload.canary);
     if (!plan->rollback_of.empty() && IsUnfinishedOneShot(workload)) {
       Suspend(context_, workload);  // A rollback runs no one-shot app.
@@ -446,6 +459,7 @@ void Deployer::OnEvaluated(Workload& workload) {
     context_.Emit({.type = Type::kAppTerminated, .spec = change.before});
   }
   workload.deploying = workload.replacing = false;
+  if (is_one_shot) context_.Touch(workload);  // It leaves the launch queue.
   Progress& progress = progress_.at(plan->id);
   progress.deadlines.erase(workload.id);
   progress.unfinished.erase(workload.id);
