@@ -306,6 +306,21 @@ TEST_F(SurveyTest, WithoutALeader) {
       << status;
 }
 
+TEST_F(SurveyTest, AnElectedMasterThatCannotLeadIsNoLeader) {
+  Serve(1, 200, Quorum(1, 2, 0));
+  Serve(2, 503, Quorum(2, 0, 0, Problem(2, "critical")));
+  Serve(3, 200, Quorum(3, 2, 7));
+  EXPECT_TRUE(QuorumLines(Ask({At(1)}))
+                  .at(0)
+                  .starts_with("unavailable: no master leads"));
+}
+
+TEST_F(SurveyTest, PassesOnThatAMasterRequiresTls) {
+  Serve(1, 400, "this port requires TLS\n");
+  EXPECT_EQ(Ask({At(1)}).at(0).status.message(),
+            "refuses the request: this port requires TLS");
+}
+
 TEST_F(SurveyTest, ReportsAServerThatIsNotAMaster) {
   Serve(1, 404, "404 Not Found.");
   Serve(2, 200, "<html>");

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
@@ -35,6 +37,11 @@ absl::StatusOr<json::Value> ParseAnswer(
     return absl::UnauthenticatedError(absl::StrCat(
         "refuses the request: ", Printable(response->body),
         "; set MESOS_CREDENTIAL or --credential to a file with a valid one"));
+  }
+  if (response->status == 400 && absl::StrContains(response->body, "TLS")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "refuses the request: ",
+        Printable(absl::StripAsciiWhitespace(response->body).substr(0, 300))));
   }
   if (response->status != 200 && response->status != 503) {
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));

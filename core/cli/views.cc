@@ -134,14 +134,28 @@ class Problems {
   std::vector<Problem> problems_;
 };
 
+// Whether `report` shows that a master leads. One that does not vote knows only
+// which master ZooKeeper has elected, and that master knows better.
+bool ShowsLeader(const StatusReport& report,
+                 const std::vector<StatusReport>& reports) {
+  const client::Quorum quorum = report.Decoded();
+  if (quorum.status == "unavailable") return false;
+  if (Leads(report)) return true;
+  return quorum.epoch > 0 &&
+         std::ranges::none_of(reports, [&](const StatusReport& other) {
+           return other.status.ok() && !Leads(other) &&
+                  other.master.ToString() == quorum.leader;
+         });
+}
+
 // Returns the leader's report, or else the most informative one.
 const StatusReport* BestOf(const std::vector<StatusReport>& reports) {
   const StatusReport* best = LeaderOf(reports);
   if (best != nullptr) return best;
   for (const StatusReport& report : reports) {
     if (!report.status.ok()) continue;
-    if (best == nullptr || (best->Decoded().status == "unavailable" &&
-                            report.Decoded().status != "unavailable")) {
+    if (best == nullptr ||
+        (!ShowsLeader(*best, reports) && ShowsLeader(report, reports))) {
       best = &report;
     }
   }
@@ -155,7 +169,7 @@ std::string Headline(const std::vector<StatusReport>& reports,
   if (IsCritical(DisagreementsOf(reports))) {
     return line + "the masters are not one cluster under one leader";
   }
-  if (quorum.leader.empty() || quorum.status == "unavailable") {
+  if (quorum.leader.empty() || !ShowsLeader(best, reports)) {
     absl::StrAppend(&line, "no master leads");
   } else {
     absl::StrAppend(&line, quorum.leader, " leads, in epoch ", quorum.epoch);
@@ -268,7 +282,7 @@ const char* ToString(Health health) {
 
 Health HealthOf(const std::vector<StatusReport>& reports) {
   const StatusReport* best = BestOf(reports);
-  if (best == nullptr || best->Decoded().status == "unavailable" ||
+  if (best == nullptr || !ShowsLeader(*best, reports) ||
       IsCritical(DisagreementsOf(reports))) {
     return Health::kUnavailable;
   }
@@ -279,7 +293,10 @@ Health HealthOf(const std::vector<StatusReport>& reports) {
 Lines AgentProblemLines(const StatusReport& leader) {
   const Problems problems({leader});
   for (const Problem& problem : problems.all()) {
-    if (problem.kind == "stale generation") return LinesOf(problem);
+    if (problem.kind == "stale generation" ||
+        problem.kind == "foreign agents") {
+      return LinesOf(problem);
+    }
   }
   return {};
 }

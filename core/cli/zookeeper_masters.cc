@@ -16,6 +16,10 @@ namespace {
 constexpr absl::string_view kLabel = "json.info_";
 
 absl::StatusOr<io::Endpoint> AddressOf(const std::string& content) {
+  absl::string_view replica = content;
+  if (absl::ConsumePrefix(&replica, "log-replica(1)@")) {
+    return io::ParseEndpoint(replica);
+  }
   mesos::v1::MasterInfo info;
   RETURN_IF_ERROR(api::JsonToMessage(content, &info));
   // "master@10.0.0.1:5050"
@@ -48,8 +52,14 @@ ZooKeeperMasters::ZooKeeperMasters(io::Environment& environment,
 ZooKeeperMasters::~ZooKeeperMasters() = default;
 
 void ZooKeeperMasters::OnConnected(int64_t) {
-  session_->GetChildren(url_.path, nullptr,
-                        [this](const auto& names) { OnNames(names); });
+  // A master without a vote does not campaign, but does list its replica.
+  missing_ = 2;
+  lost_ = false;
+  for (const std::string& path : {url_.path, url_.path + "/log_replicas"}) {
+    session_->GetChildren(path, nullptr, [this, path](const auto& names) {
+      OnNames(path, names);
+    });
+  }
 }
 
 void ZooKeeperMasters::OnExpired() {
@@ -62,20 +72,20 @@ void ZooKeeperMasters::OnAuthenticationFailed() {
 }
 
 void ZooKeeperMasters::OnNames(
+    const std::string& path,
     const absl::StatusOr<std::vector<std::string>>& names) {
   if (absl::IsUnavailable(names.status())) return;  // Will reconnect.
-  if (!names.ok() && !absl::IsNotFound(names.status())) {
+  const bool has_candidates = path == url_.path;
+  if (has_candidates && !names.ok() && !absl::IsNotFound(names.status())) {
     return Finish(absl::Status(names.status().code(),
                                absl::StrCat("ZooKeeper, at ", url_.path, ": ",
                                             names.status().message())));
   }
-  missing_ = 1;
-  lost_ = false;
   if (names.ok()) {
     for (const std::string& name : *names) {
-      if (!absl::StartsWith(name, kLabel)) continue;
+      if (has_candidates && !absl::StartsWith(name, kLabel)) continue;
       ++missing_;
-      session_->Get(absl::StrCat(url_.path, "/", name), nullptr,
+      session_->Get(absl::StrCat(path, "/", name), nullptr,
                     [this](const auto& znode) { OnMaster(znode); });
     }
   }

@@ -35,7 +35,8 @@ class ZooKeeperMasters final : public io::CoordinationSession::Listener {
   void OnAuthenticationFailed() override;
 
  private:
-  void OnNames(const absl::StatusOr<std::vector<std::string>>& names);
+  void OnNames(const std::string& path,
+               const absl::StatusOr<std::vector<std::string>>& names);
   void OnMaster(const absl::StatusOr<io::Znode>& znode);
   // Calls `found_` once, at the next turn of the event loop.
   void Finish(absl::StatusOr<std::vector<io::Endpoint>> outcome);

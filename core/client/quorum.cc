@@ -47,6 +47,7 @@ void ReplicaList::Read(const Field& in) {
   in.Required("leader", leader);
   in.Required("store", store);
   in.Required("replicas", replicas);
+  in.Optional("change", change);
 }
 
 void Build::Read(const Field& in) {

@@ -72,6 +72,8 @@ struct ReplicaList {
   std::string leader;
   std::string store;  // "log" or "zookeeper".
   std::vector<Replica> replicas;
+  // Describes the change of the members that is planned or under way, if any.
+  std::string change;
 
   void Read(const Field& in);
 };

@@ -37,6 +37,12 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
   };
   out.StartObject().Key("leader").String(address);
   out.Key("store").String(log == nullptr ? "zookeeper" : "log");
+  if (log != nullptr) {
+    const log::LogStatus status = log->status();
+    if (status.metrics.at("log/members_changing") > 0) {
+      out.Key("change").String(status.explanation);
+    }
+  }
   out.Key("replicas").StartArray();
   for (const log::LogStatus::Peer& replica : ReplicasOf(address, log)) {
     if (replica.member || replica.state != "silent") write(replica);

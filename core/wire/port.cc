@@ -107,11 +107,16 @@ class SharedPort final : public Port {
 
   void BecomeLink(Waiting& waiting) {
     const uint64_t id = waiting.id;
+    const std::string ip = waiting.connection->peer().ip;
     waiting.link = std::make_unique<StreamLink>(std::move(waiting.connection));
     waiting.link->JoinBudget(clock_, budget_);
     waiting.link->Accept(
         absl::string_view(waiting.first).substr(kGreeting.size()),
-        callbacks_.handshake,
+        [this, ip](Handshake peer) {
+          // A detector states no address of its own.
+          if (peer.purpose == Purpose::kDetector) peer.address.ip = ip;
+          return callbacks_.handshake(peer);
+        },
         [this, id](const absl::Status& status) { OnShaken(id, status); });
   }
 

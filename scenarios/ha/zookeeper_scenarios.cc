@@ -229,12 +229,14 @@ SCENARIO(ZooKeeper, DeniesWriting) {
   c.AwaitService();
 }
 
-// A wiped master, which has no vote in the log, is first in line when the
+// An extra master, which has no vote in the log, is first in line when the
 // leader dies. It cannot lead and does not block the masters that can.
 SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
-  Cluster c(
-      world,
-      {.masters = 5, .quorum = 3, .agents = 1, .network = DrawNetwork(world)});
+  Cluster c(world, {.masters = 5,
+                    .spares = 1,
+                    .quorum = 3,
+                    .agents = 1,
+                    .network = DrawNetwork(world)});
   MasterNode& old = c.AwaitLeader(60s);
   c.AwaitRegistered(old, 60s);
   REQUIRE_NOW(old.leads());
@@ -242,9 +244,7 @@ SCENARIO(ZooKeeper, AMasterWithoutAVoteIsPassedOver) {
   for (MasterNode* master : c.masters()) {
     if (master != &old) others.push_back(master);
   }
-  MasterNode& extra = *others[0];
-  extra.LosePower();
-  extra.files().Replace(sim::FileSystem().root());
+  MasterNode& extra = c.AddMaster(3);
   for (MasterNode* master : others) {
     master->Kill();
     world.RunFor(1s);

@@ -282,7 +282,7 @@ SCENARIO(Members, FreshMastersBesideOldOnesFormNothing) {
 }
 
 // If all masters declare the same larger --quorum for a while, the log grows by
-// itself. An absent member is dropped only after a long time.
+// itself. A spare replaces an absent member only after a long time.
 SCENARIO(Members, TheMembersFollowADeclaredQuorum) {
   sim::LogClusterOptions options = Electing(3);
   options.log.member_gone_after = std::chrono::minutes(2);
@@ -298,10 +298,12 @@ SCENARIO(Members, TheMembersFollowADeclaredQuorum) {
   log.Add(3);
   EXPECT_SOON(Leader(log) >= 0 && log.Members(Leader(log)).size() == 5,
               std::chrono::minutes(3));
-  const int leader = Leader(log);
-  const int gone = (leader + 1) % 5;
-  log.Retire(gone);
   log.Add(3);
+  world.RunFor(5s);
+  // The next leader knows from its time as a follower that this is a spare.
+  REQUIRE_SOON(Leader(log) >= 0, 10s);
+  const int gone = Leader(log);
+  log.Retire(gone);
   world.RunFor(std::chrono::seconds(60));
   EXPECT_SOON(Leader(log) >= 0, 10s);
   EXPECT_NOW(Has(log.Members(Leader(log)), gone));

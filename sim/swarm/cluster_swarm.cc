@@ -101,7 +101,8 @@ class ClusterSwarm {
     in_fault_phase_ = false;
     EndMisbehaviour();
     probes_->Stop();
-    if (plan_.at("heal-core") != 0) {
+    if (plan_.at("heal-core") != 0 &&
+        (MembersChange() || !members_.DroppedFounder(MastersForget()))) {
       HealCore();
     } else {
       HealAll();

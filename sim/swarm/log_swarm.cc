@@ -139,7 +139,8 @@ class LogSwarm {
     members_.BeginAbsence(plan_, DisksLie());
     injector_.AwaitAbsence();
     log_.network().SetOptions({});
-    if (plan_.at("heal-core") == 0) {
+    if (plan_.at("heal-core") == 0 ||
+        (!MembersChange() && members_.DroppedFounder(DisksLie()))) {
       HealAll();
       return AskOracle();
     }

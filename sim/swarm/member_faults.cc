@@ -11,6 +11,9 @@ void MemberFaults::AddDiskKinds(const DiskKnobs& knobs) {
   // Incompatible releases could split the log into two majorities with one copy
   // each, where no replica could detect it.
   if (injector_.Injects(knobs.clone)) injector_.KeepCompatible();
+  has_disk_faults_ =
+      injector_.Injects(knobs.wipe) || injector_.Injects(knobs.rollback) ||
+      injector_.Injects(knobs.clone) || injector_.Injects(knobs.damage);
   const auto any = [this](io::Random& random) {
     return static_cast<int>(random.Below(log_.founders));
   };
@@ -60,6 +63,11 @@ void MemberFaults::MistakeQuorum(int i, int quorum) {
   if (mistaken_.erase(i) != 0) return log_.declare(i, right);
   if (mistaken_.size() + 1 == static_cast<size_t>(log_.founders)) return;
   mistaken_.insert(i);
+  // A majority that declares a smaller log gets it, and the disks that lose
+  // data could be a majority of that.
+  if (has_disk_faults_ && std::ssize(mistaken_) >= right) {
+    quorum = std::max(quorum, right);
+  }
   log_.declare(i, quorum == right ? quorum + 1 : quorum);
 }
 
@@ -73,6 +81,13 @@ io::Duration MemberFaults::BeginAbsence(const Plan& plan, bool disks_forget) {
   injector_.BeginAbsence(time);
   may_be_replaced_ = replaceable && time > kBrief && AnyWasAbsent();
   return time;
+}
+
+bool MemberFaults::DroppedFounder(bool disks_forget) const {
+  for (int i = disks_forget ? forgetful() : 0; i < log_.founders; ++i) {
+    if (!log_.disks->Votes(i)) return true;
+  }
+  return false;
 }
 
 bool MemberFaults::AnyWasAbsent() const {

@@ -76,6 +76,9 @@ class MemberFaults {
   // membership.
   bool AnyWasAbsent() const;
   bool may_be_replaced() const { return may_be_replaced_; }
+  // Whether the leader has dropped a founder whose disk keeps its data. A
+  // majority of the founders then need not be one of the members.
+  bool DroppedFounder(bool disks_forget) const;
 
  private:
   FaultInjector& injector_;
@@ -84,6 +87,7 @@ class MemberFaults {
   std::map<int, std::string> lost_;
   std::set<int> mistaken_;  // Replicas that declare a wrong quorum.
   bool may_be_replaced_ = false;
+  bool has_disk_faults_ = false;
 };
 
 }  // namespace quorate::sim

@@ -15,6 +15,8 @@
 #include "core/client/cluster.h"
 #include "core/client/maintenance.h"
 #include "core/json/writer.h"
+#include "core/log/tool/client.h"
+#include "core/log/tool/offline.h"
 #include "core/log/tool/status.h"
 
 namespace quorate::cli::commands {
@@ -67,6 +69,18 @@ Shows the masters' replicated log. 'mesos logs' shows the output of tasks.
                     if the masters' replicas authenticate
 )";
 
+constexpr char kReinitializeUsage[] = R"(usage: mesos reinitialize [flags]
+
+Lets masters whose log was removed or lost go on with an empty one, as the
+cluster that ZooKeeper names. The agents return with their tasks. Quotas,
+weights, the maintenance schedule, tokens and secrets are lost. All masters must
+run.
+
+  --confirm=VALUE   the value that the command prints without this flag
+  --replica_credential=FILE
+                    if the masters' replicas authenticate
+)";
+
 // Scripts pass --all and --replica_credential to any of these commands.
 struct ClusterFlags {
   bool all = false;
@@ -109,6 +123,24 @@ State StateToShow(Session& session) {
   State state = session.Check(FetchState(session));
   WarnAboutMasters(session);
   return state;
+}
+
+// Returns null without a file.
+std::unique_ptr<auth::Security> ReplicaSecurity(
+    Session& session, const std::optional<std::string>& credential_file) {
+  if (!credential_file) return nullptr;
+  const auto text = session.shell().files().Read(*credential_file);
+  if (!text.ok()) {
+    session.Fail(absl::StrCat("cannot read ", *credential_file, ": ",
+                              text.status().message()));
+  }
+  auto config = std::make_shared<auth::Config>();
+  config->replica_credential = auth::Source{*text};
+  auto security =
+      std::make_unique<auth::Security>(session.environment(), config, "");
+  const absl::Status started = security->Start();
+  if (!started.ok()) session.Fail(started.message());
+  return security;
 }
 
 }  // namespace
@@ -216,18 +248,7 @@ void ShowRoles(Session& session) {
 
 void ShowReplicatedLog(Session& session) {
   const ClusterFlags flags = ParseClusterFlags(session, kReplicatedLogUsage);
-  std::optional<auth::Security> security;
-  if (flags.replica_credential) {
-    auto config = std::make_shared<auth::Config>();
-    const auto text = session.shell().files().Read(*flags.replica_credential);
-    if (!text.ok())
-      session.Fail(absl::StrCat("cannot read ", *flags.replica_credential, ": ",
-                                text.status().message()));
-    config->replica_credential = auth::Source{*text};
-    security.emplace(session.environment(), config, "");
-    const absl::Status started = security->Start();
-    if (!started.ok()) session.Fail(started.message());
-  }
+  const auto security = ReplicaSecurity(session, flags.replica_credential);
   const auto masters = session.Check(session.MasterEndpoints());
   std::optional<log_tool::StatusQuestion> question;
   const auto status =
@@ -244,6 +265,31 @@ void ShowReplicatedLog(Session& session) {
   log_tool::WriteStatus(*status, writer);
   writer.EndObject();
   session.Print(session.json() ? Lines{text} : log_tool::StatusLines(*status));
+}
+
+void Reinitialize(Session& session) {
+  log::AdminRequest request;
+  log::Reinitialize& wanted = *request.mutable_reinitialize();
+  std::optional<std::string> credential_file;
+  session.AddFlag(wanted.mutable_confirm(), "confirm");
+  session.AddFlag(&credential_file, "replica_credential");
+  session.Parse({kReinitializeUsage});
+  // Only one master accepts the request, so no host has to be told apart.
+  wanted.set_generation(log_tool::GenerationAt(session.clock().WallNow(), ""));
+  const auto security = ReplicaSecurity(session, credential_file);
+  log_tool::Client replicas(
+      session.environment(),
+      {.servers = session.Check(session.MasterEndpoints()),
+       .authenticator = security ? security->links() : nullptr});
+  const log::AdminReply reply =
+      session.Check(session.Await<absl::StatusOr<log::AdminReply>>(
+          [&](auto done) { replicas.Ask(request, done); }));
+  if (reply.code() != 0) session.Fail(reply.message());
+  session.Print(
+      session.json()
+          ? absl::StrCat(R"({"generation":)", wanted.generation(), "}")
+          : "The cluster has an empty log. The other masters and the agents "
+            "join within seconds; see 'mesos status'.");
 }
 
 }  // namespace quorate::cli::commands

@@ -19,6 +19,7 @@ void ShowTasks(Session& session);
 void ShowFrameworks(Session& session);
 void ShowRoles(Session& session);
 void ShowReplicatedLog(Session& session);
+void Reinitialize(Session& session);
 
 // Asks every master for its view, or only enough of them to find the leader.
 // Unavailable if none answers.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <list>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,12 +16,14 @@
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/network.h"
 #include "core/cli/status/status_view.h"
+#include "core/cli/zookeeper_masters.h"
 #include "core/client/cluster.h"
 #include "core/client/deployments.h"
 #include "core/client/jobs.h"
 #include "core/client/maintenance.h"
 #include "core/client/quorum.h"
 #include "core/client/refusal.h"
+#include "core/election/master_url.h"
 #include "core/json/copy.h"
 
 namespace quorate::cli::commands {
@@ -79,6 +82,31 @@ bool AddFramework(Session& session, const char* name,
   }
   CheckSubscription(state, parts.back());
   return parts.back().health != Health::kUnavailable;
+}
+
+// Asks each server of the ensemble that --master names for a session.
+void AddZooKeeper(Session& session, std::vector<Part>& parts) {
+  const auto url = election::ParseZooKeeperUrl(session.servers().master);
+  if (!url.ok() || url->servers.size() < 2) return;
+  std::list<ZooKeeperMasters> lookups;
+  std::vector<std::string> silent;
+  size_t waiting = url->servers.size();
+  session.Await<bool>([&](auto done) {
+    for (const std::string& server : url->servers) {
+      lookups.emplace_back(
+          session.environment(),
+          election::ZooKeeperUrl{{server}, url->credentials, url->path},
+          session.timeout(), [&, server, done](const auto& masters) {
+            const absl::Status& status = masters.status();
+            if (!status.ok() && !absl::IsNotFound(status) &&
+                !absl::IsPermissionDenied(status)) {
+              silent.push_back(server);
+            }
+            if (--waiting == 0) done(true);
+          });
+    }
+  });
+  parts.push_back(ZooKeeperPart(url->servers.size(), silent));
 }
 
 State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
@@ -163,6 +191,7 @@ void ShowStatus(Session& session) {
   std::vector<Part> parts;
   const State state =
       session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
+  AddZooKeeper(session, parts);
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
     const auto jobs = AskForPart<client::JobSummaryList>(
         session, session.chronos(), "/v1/scheduler/jobs/summary", "jobs",

@@ -29,12 +29,15 @@ std::string SomeOf(std::vector<std::string> names) {
   return absl::StrJoin(names, ", ");
 }
 
-std::string Tolerance(size_t voting, size_t members) {
+std::string Spare(size_t voting, size_t members) {
   const size_t quorum = members / 2 + 1;
-  const size_t spare = voting > quorum ? voting - quorum : 0;
-  return absl::StrCat(voting, " of ", Counted(members, "replica"),
-                      " voting, tolerates ",
-                      spare == 0 ? "no failure" : Counted(spare, "failure"));
+  return voting > quorum ? "tolerates " + Counted(voting - quorum, "failure")
+                         : "tolerates no failure";
+}
+
+std::string Tolerance(size_t voting, size_t members) {
+  return absl::StrCat(voting, " of ", Counted(members, "replica"), " voting, ",
+                      Spare(voting, members));
 }
 
 double Amount(
@@ -63,6 +66,20 @@ Part MastersPart(const std::vector<StatusReport>& reports) {
   part.summary = lines.front().substr(lines.front().find(": ") + 2);
   const auto blank = std::find(lines.begin() + 2, lines.end(), "");
   if (blank != lines.end()) part.details.assign(blank + 1, lines.end());
+  return part;
+}
+
+Part ZooKeeperPart(size_t servers, const std::vector<std::string>& silent) {
+  Part part{"zookeeper"};
+  const size_t serving = servers - silent.size();
+  part.summary = absl::StrCat(serving, " of ", servers, " servers serving, ",
+                              Spare(serving, servers));
+  if (silent.empty()) return part;
+  // A server that serves is part of a majority, whatever this host can reach.
+  part.health = serving == 0 ? Health::kUnavailable : Health::kDegraded;
+  part.details.push_back(
+      absl::StrCat("not serving: ", SomeOf(silent),
+                   "; start ZooKeeper there, or check its network connection"));
   return part;
 }
 
@@ -140,13 +157,14 @@ Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
     part.details.push_back(state == "disk full"
                                ? subject + " has a full disk; make space there"
                                : absl::StrCat(subject, " is ", state));
-    if (state != "silent") continue;
+    if (state != "silent" || !replicas.change.empty()) continue;
     part.details.push_back(
         absl::StrCat("  start it; if its host is lost, correct --peers, start "
-                     "a new one, and "
-                     "run 'mesos-log members replace OLD NEW --server=",
+                     "a new one, and wait for its vote or run 'mesos-log "
+                     "members replace OLD NEW --server=",
                      leader, "'"));
   }
+  if (!replicas.change.empty()) part.details.push_back(replicas.change);
   if (members > 0 && 2 * voting <= members) part.health = Health::kUnavailable;
   part.summary =
       absl::StrCat(leader, " leads; ",

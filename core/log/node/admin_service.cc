@@ -8,12 +8,13 @@
 namespace quorate::log {
 
 AdminService::AdminService(const LogOptions& options, Outbox& outbox,
-                           const ProposerDriver& proposer,
+                           Bootstrap& bootstrap, const ProposerDriver& proposer,
                            MemberChanges& changes, AppendQueue& appends,
                            const LeaderWatch& watch,
                            const StatusReporter& reporter)
     : options_(options),
       outbox_(outbox),
+      bootstrap_(bootstrap),
       proposer_(proposer),
       changes_(changes),
       appends_(appends),
@@ -26,6 +27,15 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
   if (request->has_status()) {
     *reply.mutable_status() = reporter_.StatusProto();
     return Answer(from, id, absl::OkStatus(), std::move(reply));
+  }
+  if (request->has_reinitialize()) {
+    return bootstrap_.OnReinitialize(
+        request->reinitialize(),
+        [this, from, id](const absl::Status& status, const std::string& ask) {
+          AdminReply answer;
+          if (!ask.empty()) answer.set_leader_address(ask);
+          Answer(from, id, status, std::move(answer));
+        });
   }
   if (request->has_append() && !options_.tools_append) {
     return Answer(

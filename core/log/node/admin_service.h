@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "core/log/log_node.h"
 #include "core/log/node/append_queue.h"
+#include "core/log/node/bootstrap.h"
 #include "core/log/node/leader_watch.h"
 #include "core/log/node/member_changes.h"
 #include "core/log/node/outbox.h"
@@ -21,7 +22,7 @@ namespace quorate::log {
 
 class AdminService {
  public:
-  AdminService(const LogOptions& options, Outbox& outbox,
+  AdminService(const LogOptions& options, Outbox& outbox, Bootstrap& bootstrap,
                const ProposerDriver& proposer, MemberChanges& changes,
                AppendQueue& appends, const LeaderWatch& watch,
                const StatusReporter& reporter);
@@ -36,6 +37,7 @@ class AdminService {
 
   const LogOptions& options_;
   Outbox& outbox_;
+  Bootstrap& bootstrap_;
   const ProposerDriver& proposer_;
   MemberChanges& changes_;
   AppendQueue& appends_;

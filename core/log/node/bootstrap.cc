@@ -54,7 +54,35 @@ void Bootstrap::OnTick(io::Instant now) {
   CarryOut(std::move(output));
 }
 
-void Bootstrap::CarryOut(Formation::Output output) {
+void Bootstrap::OnReinitialize(
+    const Reinitialize& request,
+    std::function<void(const absl::Status&, const std::string& ask)> done) {
+  if (!formation_) {
+    const bool is_resent =
+        request.generation() > 0 &&
+        request.generation() == replica_.identity().generation() &&
+        request.confirm() == ShortId(replica_.cluster_id());
+    if (is_resent) return done(absl::OkStatus(), "");
+    return done(absl::AlreadyExistsError(absl::StrCat(
+                    "the replica at ", options_.address.ToString(),
+                    " has a log, of cluster ",
+                    absl::BytesToHexString(replica_.cluster_id()),
+                    ", so nothing was changed; see 'mesos status'")),
+                "");
+  }
+  Formation::Output output;
+  std::string ask;
+  const absl::Status status =
+      formation_->OnReinitialize(request, &ask, &output);
+  if (!status.ok()) return done(status, ask);
+  LOG(WARNING) << "beginning an empty log as generation "
+               << request.generation() << ", at an operator's request";
+  CarryOut(std::move(output),
+           [done = std::move(done)] { done(absl::OkStatus(), ""); });
+}
+
+void Bootstrap::CarryOut(Formation::Output output,
+                         std::function<void()> on_active) {
   SuperblockProto identity = replica_.identity();
   if (output.genesis) {
     identity.set_status(ACTIVE);
@@ -62,7 +90,7 @@ void Bootstrap::CarryOut(Formation::Output output) {
     identity.set_generation(output.genesis->generation);
     *identity.mutable_members() = output.genesis->members;
     formation_.reset();
-    replica_.SaveIdentity(identity, [this] {
+    replica_.SaveIdentity(identity, [this, on_active = std::move(on_active)] {
       on_genesis_();
       LOG(INFO) << "the log of cluster " << ShortId(replica_.cluster_id())
                 << " began with " << applier_.config().members_size()
@@ -70,6 +98,7 @@ void Bootstrap::CarryOut(Formation::Output output) {
                 << (applier_.Votes(replica_.me()) ? "one of them"
                                                   : "not one of them");
       hellos_.Send();
+      if (on_active) on_active();
     });
   } else if (output.pin) {
     identity.set_status(PINNED);

@@ -39,6 +39,12 @@ class Bootstrap {
   void OnHello(const LogMessage& message);
   void OnTick(io::Instant now);
 
+  // See Formation::OnReinitialize. `done` receives OK once the new generation
+  // is durable, or a refusal and possibly the address to ask instead.
+  void OnReinitialize(
+      const Reinitialize& request,
+      std::function<void(const absl::Status&, const std::string& ask)> done);
+
   Explanation Explain() const;
 
   // Implements LogNode::CheckRecord.
@@ -47,7 +53,8 @@ class Bootstrap {
   void AnswerRecord();
 
  private:
-  void CarryOut(Formation::Output output);
+  void CarryOut(Formation::Output output,
+                std::function<void()> on_active = nullptr);
 
   io::Clock& clock_;
   const LogOptions& options_;

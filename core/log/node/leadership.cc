@@ -84,7 +84,7 @@ void Leadership::BeginTermIfElected() {
                              : *proposer_.machine().epoch();
   watch_.OnLeading();
   heartbeats_.Start();
-  changes_.Start(now);
+  changes_.Start(now, peer_table_);
   LOG(INFO) << "leading the log in epoch " << epoch;
   heartbeats_.Send();
   if (options_.builtin_election) {

@@ -61,8 +61,8 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
       reporter_(clock_, options_, peers_, replica_, applier_, peer_table_,
                 catch_up_, bootstrap_, proposer_, changes_, appends_, watch_,
                 gate_, admission_),
-      admin_(options_, outbox_, proposer_, changes_, appends_, watch_,
-             reporter_) {}
+      admin_(options_, outbox_, bootstrap_, proposer_, changes_, appends_,
+             watch_, reporter_) {}
 
 LogNode::Core::~Core() = default;
 

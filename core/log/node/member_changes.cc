@@ -23,7 +23,7 @@ MemberChanges::MemberChanges(const io::Clock& clock, const LogOptions& options,
       step_down_(std::move(step_down)),
       settle_(std::move(settle)) {}
 
-void MemberChanges::Start(io::Instant now) {
+void MemberChanges::Start(io::Instant now, const PeerTable& peers) {
   Membership::Options membership;
   membership.declared_quorum = options_.quorum;
   membership.automatic = options_.automatic_membership;
@@ -32,6 +32,10 @@ void MemberChanges::Start(io::Instant now) {
   membership.address = options_.address.ToString();
   membership_.emplace(replica_.me(), membership, applier_.config(),
                       applier_.config_position(), applier_.applied(), now);
+  for (const auto& [id, facts] : peers.facts()) {
+    membership_->Recall(id, facts.address, facts.first_message,
+                        facts.last_message);
+  }
 }
 
 std::map<uint64_t, LogNode::OnDone> MemberChanges::Stop() {

@@ -16,6 +16,7 @@
 #include "core/log/log_node.h"
 #include "core/log/node/applier.h"
 #include "core/log/node/local_replica.h"
+#include "core/log/node/peer_table.h"
 #include "core/log/node/proposer_driver.h"
 #include "core/log/paxos/membership.h"
 #include "core/log/paxos/types.h"
@@ -34,7 +35,7 @@ class MemberChanges {
                 std::function<void()> settle);
 
   // Begins a term.
-  void Start(io::Instant now);
+  void Start(io::Instant now, const PeerTable& peers);
   // Ends the term, if any. Returns the callbacks of the unanswered requests for
   // the caller to fail.
   [[nodiscard]] std::map<uint64_t, LogNode::OnDone> Stop();
@@ -54,6 +55,7 @@ class MemberChanges {
   void OnPromised(const MemberId& id);
   void OnTick(io::Instant now);
   bool QuorumMismatch() const;
+  bool changing() const { return membership_ && membership_->changing(); }
 
   // These require that this replica leads.
   void OnHeartbeatReply(const LogMessage& message);

@@ -21,7 +21,8 @@ void PeerTable::NoteMessage(const MemberId& from, uint64_t learned_upto) {
             return a.second.last_message < b.second.last_message;
           }));
     }
-    facts = facts_.emplace(from, PeerFacts()).first;
+    facts =
+        facts_.emplace(from, PeerFacts{.first_message = clock_.Now()}).first;
   }
   facts->second.last_message = clock_.Now();
   facts->second.learned_upto = learned_upto;

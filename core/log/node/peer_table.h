@@ -19,6 +19,7 @@
 namespace quorate::log {
 
 struct PeerFacts {
+  io::Instant first_message;
   io::Instant last_message;  // Only admitted messages count.
   io::Instant last_hello;    // A Hello counts even if it was not admitted.
   std::string address;

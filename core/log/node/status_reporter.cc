@@ -1,5 +1,6 @@
 #include "core/log/node/status_reporter.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -92,16 +93,64 @@ Explanation StatusReporter::Explain() const {
       return bootstrap_.Explain();
     case LogStatus::State::kJoining:
       return {"follows the log without a vote: it is not one of its members",
-              ""};
+              MajorityRemedy()};
     case LogStatus::State::kElecting:
-      return {ExplainElecting(), ""};
+      return {ExplainElecting(), MajorityRemedy()};
     case LogStatus::State::kLeading:
       return {changes_.Explain(), ""};
     case LogStatus::State::kFollowing:
       break;
   }
-  return {gate_.handshake().done() ? ExplainFollowing() : ExplainHandshake(),
-          ""};
+  std::string why =
+      gate_.handshake().done() ? ExplainFollowing() : ExplainHandshake();
+  if (why.empty()) return {};
+  return {std::move(why), MajorityRemedy()};
+}
+
+// The result includes this replica, if it is a member.
+std::vector<MemberId> StatusReporter::LinkedMembers() const {
+  std::vector<MemberId> members = applier_.members();
+  std::erase_if(members, [this](const MemberId& id) {
+    return id != replica_.me() && peers_.VersionOf(id) == 0;
+  });
+  return members;
+}
+
+// The result is empty if this replica reaches a majority of the members.
+std::string StatusReporter::MajorityRemedy() const {
+  const size_t members = applier_.config().members_size();
+  if (LinkedMembers().size() >= WriteQuorum(members)) return "";
+  return absl::StrCat(
+      "start the members that do not run: ", WriteQuorum(members), " of ",
+      members,
+      " are needed; if their logs are lost, stop all replicas, run 'mesos-log "
+      "force' on the one that has learned the most, and start the others "
+      "empty");
+}
+
+// Whether the members that run all declare a smaller log of just themselves.
+bool StatusReporter::ShrinkIsDue() const {
+  const int wanted = 2 * options_.quorum - 1;
+  if (!options_.automatic_membership ||
+      wanted >= applier_.config().members_size()) {
+    return false;
+  }
+  const std::vector<MemberId> linked = LinkedMembers();
+  return std::ssize(linked) == wanted &&
+         std::ranges::all_of(linked, [this](const MemberId& id) {
+           const auto facts = peer_table_.facts().find(id);
+           return facts == peer_table_.facts().end() ||
+                  facts->second.declared_quorum == options_.quorum;
+         });
+}
+
+// Scripts stop the next master once this holds, since in Mesos any --quorum
+// recovered masters can serve. So the vote must count and survive a power loss,
+// and the log must not be about to need fewer votes.
+bool StatusReporter::Recovered() const {
+  const uint64_t config = applier_.config_position();
+  return applier_.recovered() && gate_.Voting() &&
+         (config == 0 || replica_.StoredUpto() > config) && !ShrinkIsDue();
 }
 
 std::string StatusReporter::ExplainElecting() const {
@@ -189,16 +238,13 @@ LogStatus::Peer StatusReporter::Describe(const MemberId& id,
 }
 
 std::vector<std::string> LogNode::MetricNames() {
-  return {"log/appends",         "log/base",
-          "log/batches",         "log/checkpoints",
-          "log/damaged",         "log/damaged_found",
-          "log/disk_full",       "log/elections",
-          "log/ensemble_size",   "log/epoch",
-          "log/fetched",         "log/foreign_messages",
-          "log/leading",         "log/learned_upto",
-          "log/members_silent",  "log/quarantined",
-          "log/quorum_mismatch", "log/recovered",
-          "log/repaired",        "log/voting",
+  return {"log/appends",        "log/base",         "log/batches",
+          "log/checkpoints",    "log/damaged",      "log/damaged_found",
+          "log/disk_full",      "log/elections",    "log/ensemble_size",
+          "log/epoch",          "log/fetched",      "log/foreign_messages",
+          "log/leading",        "log/learned_upto", "log/members_changing",
+          "log/members_silent", "log/quarantined",  "log/quorum_mismatch",
+          "log/recovered",      "log/repaired",     "log/voting",
           "log/writes"};
 }
 
@@ -228,10 +274,11 @@ std::map<std::string, double> StatusReporter::Metrics() const {
   set("foreign_messages", static_cast<double>(admission_.foreign_messages()));
   set("leading", proposer_.leading());
   set("learned_upto", static_cast<double>(applier_.applied()));
+  set("members_changing", changes_.changing());
   set("members_silent", static_cast<double>(silent));
   set("quarantined", replica_.quarantined());
   set("quorum_mismatch", changes_.QuorumMismatch());
-  set("recovered", applier_.recovered());
+  set("recovered", Recovered());
   set("repaired", static_cast<double>(catch_up_.repaired()));
   set("voting", gate_.Voting());
   set("writes", static_cast<double>(replica_.disk().writes()));

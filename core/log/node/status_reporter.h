@@ -8,6 +8,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "core/log/log_node.h"
 #include "core/log/node/admission.h"
@@ -49,6 +50,10 @@ class StatusReporter {
   std::string ExplainElecting() const;
   std::string ExplainFollowing() const;
   std::string ExplainHandshake() const;
+  std::vector<MemberId> LinkedMembers() const;
+  std::string MajorityRemedy() const;
+  bool ShrinkIsDue() const;
+  bool Recovered() const;
   LogStatus::Peer Describe(const MemberId& id, const PeerFacts& facts) const;
   std::map<std::string, double> Metrics() const;
 

@@ -59,7 +59,8 @@ void Formation::OnHello(io::Instant now, const MemberId& from,
     return;
   }
   const Config& theirs = hello.members();
-  peers_[from] = {hello.status(), theirs, hello.declared_quorum(), now};
+  peers_[from] = {hello.status(), theirs, hello.declared_quorum(), now,
+                  hello.address()};
   if (hello.status() != ACTIVE || cluster.id.empty()) return OnTick(now, out);
   const bool named = IsMember(theirs, me_);
   if (!pinned_.has_value() && named && !Mutated(Bug::kWipedKeepsId)) {
@@ -119,6 +120,39 @@ void Formation::OnTick(io::Instant now, Output* out) {
 
 void Formation::OnPinned(const Config& members) { pinned_ = members; }
 
+absl::Status Formation::OnReinitialize(const Reinitialize& request,
+                                       std::string* ask, Output* out) const {
+  if (recorded_.value_or("").empty() || pinned_ || discovered_ || forgotten_) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this replica does not wait for a lost log; it is ", Explain().why));
+  }
+  if (const Explanation obstacle = ObstacleSeen(); !obstacle.why.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "all masters must run, each with an empty log: ", obstacle.why, "; ",
+        obstacle.remedy));
+  }
+  if (request.confirm() != ShortId(*recorded_)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this gives up the log of cluster ", absl::BytesToHexString(*recorded_),
+        " for good, with its quotas, weights, maintenance schedule, tokens and "
+        "secrets. If no disk or backup has that log, repeat the command with "
+        "--confirm=",
+        ShortId(*recorded_)));
+  }
+  if (request.generation() == 0) {
+    return absl::InvalidArgumentError(
+        "the request has no generation; check the clock of its sender");
+  }
+  if (const MemberId first = Seen().members(0).id(); first != me_) {
+    *ask = peers_.at(first).address;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the replica at ", *ask, " has to begin the log"));
+  }
+  out->genesis = Output::Genesis{*recorded_, request.generation(), {}};
+  out->genesis->members.add_members()->set_id(me_);
+  return absl::OkStatus();
+}
+
 bool Formation::HasPinned(const Peer& peer, const Config& members) const {
   return peer.status != FORMATTED && SameMembers(peer.members, members);
 }
@@ -155,9 +189,10 @@ Explanation Formation::RecordedObstacle() const {
                              absl::BytesToHexString(discovered_->cluster_id))
               : ", and none of its masters answers"),
       absl::StrCat(
-          "start the masters that hold its log; if all of their disks are "
-          "lost, restore a backup ('mesos-log restore'); to abandon that "
-          "cluster and form a new one, delete ",
+          "start the masters that hold its log; if that is removed or lost, "
+          "restore a backup ('mesos-log restore'), or run 'mesos reinitialize' "
+          "to go on with an empty log and keep the agents and their tasks; to "
+          "abandon those too and form a new cluster, delete ",
           options_.record)};
 }
 

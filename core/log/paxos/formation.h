@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "core/log/paxos/types.h"
 #include "io/clock.h"
 
@@ -69,6 +70,14 @@ class Formation {
   // Reports the id in the cluster record; it is empty if there is none yet.
   void OnRecord(const std::string& cluster_id) { recorded_ = cluster_id; }
 
+  // Begins an empty log as a new generation of the recorded cluster, with this
+  // replica as its only member; the others then join it. All declared replicas
+  // must be present and empty. So that simultaneous requests begin only one
+  // log, all but the replica with the lowest id refuse, and set `ask` to its
+  // address.
+  absl::Status OnReinitialize(const Reinitialize& request, std::string* ask,
+                              Output* out) const;
+
   const std::optional<Config>& pinned() const { return pinned_; }
   // Explains the current state to the operator. The result is never empty.
   Explanation Explain() const;
@@ -79,6 +88,7 @@ class Formation {
     Config members;
     int quorum;
     io::Instant last_hello;
+    std::string address;
   };
 
   // Returns whether the cluster record allows membership in that cluster.

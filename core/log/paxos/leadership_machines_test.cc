@@ -442,6 +442,7 @@ class Changing final : public Actor {
     bool silent = false;
     bool full = false;
     uint64_t damaged = 0;
+    std::string host;
   };
 
   void Lead(const Words& words) {
@@ -454,7 +455,7 @@ class Changing final : public Actor {
                         learned_, now_);
   }
 
-  // "D is down", "D is up quorum 2 with 5 storing 4 damaged 3 silent full"
+  // "D is down", "D is up quorum 2 with 5 storing 4 damaged 3 silent full at C"
   void Set(const Words& words) {
     for (char letter : words[0]) {
       Peer& peer = peers_[letter];
@@ -469,6 +470,8 @@ class Changing final : public Actor {
       if (Has(words, "damaged")) peer.damaged = Number(After(words, "damaged"));
       peer.silent = Has(words, "silent");
       peer.full = Has(words, "full");
+      peer.host =
+          Has(words, "at") ? After(words, "at") : std::string(1, letter);
     }
   }
 
@@ -486,7 +489,7 @@ class Changing final : public Actor {
   void Report(char letter, const Peer& peer) {
     Membership::PeerReport report;
     report.id = Id(letter);
-    report.address = absl::StrCat(std::string(1, letter), ":5050");
+    report.address = absl::StrCat(peer.host, ":5050");
     report.learned_upto = peer.learned.value_or(learned_);
     report.stored_upto =
         peer.stored.value_or(std::min(report.learned_upto, stored_));

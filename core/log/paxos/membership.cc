@@ -27,14 +27,26 @@ std::string Seconds(io::Duration time) {
       std::chrono::duration_cast<std::chrono::seconds>(time).count(), " s");
 }
 
-bool Contains(const std::vector<MemberId>& ids, const MemberId& id) {
+template <typename Ids>
+bool Contains(const Ids& ids, const MemberId& id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-bool SameChange(const std::optional<Membership::Change>& a,
-                const std::optional<Membership::Change>& b) {
-  if (a.has_value() != b.has_value()) return false;
-  return !a || (a->add == b->add && a->remove == b->remove);
+using IdList = google::protobuf::RepeatedPtrField<std::string>;
+
+// Returns the latest ids of `list` and `more`. Those that `change` names remain
+// only if they are in `more`.
+IdList Updated(const IdList& list, const Membership::Change& change,
+               const std::vector<MemberId>& more) {
+  std::vector<MemberId> ids;
+  for (const MemberId& id : list) {
+    if (!Contains(change.add, id) && !Contains(change.remove, id)) {
+      ids.push_back(id);
+    }
+  }
+  ids.insert(ids.end(), more.begin(), more.end());
+  return {ids.end() - std::min<ptrdiff_t>(std::ssize(ids), kMaxRemoved),
+          ids.end()};
 }
 
 }  // namespace
@@ -50,6 +62,11 @@ Membership::Membership(MemberId me, Options options, Config config,
       began_(now),
       promised_({me_}) {}
 
+void Membership::Recall(const MemberId& id, std::string address,
+                        io::Instant first, io::Instant last) {
+  recalled_[id] = {std::move(address), first, last};
+}
+
 void Membership::OnPeer(io::Instant now, const PeerReport& report) {
   if (peers_.count(report.id) == 0) {
     if (peers_.size() >= kMaxReportingPeers) MakeRoom(now);
@@ -60,6 +77,7 @@ void Membership::OnPeer(io::Instant now, const PeerReport& report) {
   if (peer.last_report != io::Instant() && report.learned_upto >= peer.target) {
     peer.caught_up = now;
   }
+  if (peer.last_report == io::Instant()) peer.first_report = now;
   peer.report = report;
   peer.last_report = now;
   peer.target = learned_upto_;
@@ -203,18 +221,14 @@ Config Membership::Changed(const Change& change) const {
     if (!address.empty()) member.set_address(address);
   }
   if (!change.reason.empty()) config.set_reason(change.reason);
-  std::vector<MemberId> removed;
-  for (const MemberId& id : config_.removed()) {
-    if (!Contains(change.add, id)) removed.push_back(id);
+  std::vector<MemberId> removed = change.remove;
+  std::vector<MemberId> automatic;
+  if (change.automatic) {
+    automatic.swap(removed);
+    automatic.insert(automatic.end(), change.add.begin(), change.add.end());
   }
-  if (!change.automatic) {
-    removed.insert(removed.end(), change.remove.begin(), change.remove.end());
-  }
-  const size_t kept = std::min<size_t>(removed.size(), kMaxRemoved);
-  for (auto id = removed.end() - static_cast<ptrdiff_t>(kept);
-       id != removed.end(); ++id) {
-    config.add_removed(*id);
-  }
+  *config.mutable_removed() = Updated(config_.removed(), change, removed);
+  *config.mutable_automatic() = Updated(config_.automatic(), change, automatic);
   return config;
 }
 
@@ -225,25 +239,41 @@ void Membership::Begin(io::Instant now, std::optional<uint64_t> request,
   pending_->target = Changed(change);
   pending_->added = change.add;
   pending_->since = now;
+  planned_.reset();
 }
 
-// Whether a removal has been asked for before and is decided.
-bool Membership::IsRepeated(const Change& change) const {
-  const auto added = [this](const MemberId& id) {
-    return IsMember(config_, id);
+// Whether `config` has the change already, through an earlier request for a
+// removal, or because a leader was quicker than the operator.
+bool Membership::IsRepeated(io::Instant now, const Change& change,
+                            const Config& config) const {
+  const bool was_requested =
+      !change.remove.empty() &&
+      std::ranges::all_of(change.remove, [&](const MemberId& id) {
+        return Contains(config.removed(), id);
+      });
+  const auto added = [&](const MemberId& id) {
+    return IsMember(config, id) &&
+           (was_requested ||
+            (Contains(config.automatic(), id) && Votes(now, id)));
   };
-  const auto removed = [this](const MemberId& id) {
-    return std::count(config_.removed().begin(), config_.removed().end(), id) !=
-           0;
+  const auto dropped = [&](const MemberId& id) {
+    return !IsMember(config, id) && Contains(config.automatic(), id);
   };
-  return !pending_ && !change.remove.empty() &&
-         std::all_of(change.add.begin(), change.add.end(), added) &&
-         std::all_of(change.remove.begin(), change.remove.end(), removed);
+  return change.add.size() + change.remove.size() > 0 &&
+         std::ranges::all_of(change.add, added) &&
+         (was_requested || std::ranges::all_of(change.remove, dropped));
 }
 
 void Membership::Request(io::Instant now, uint64_t id, const Change& change,
                          Output* out) {
-  if (IsRepeated(change)) {
+  if (pending_ && !pending_->request && pending_->step != Step::kPreparing &&
+      IsRepeated(now, change, pending_->target)) {
+    pending_->request = id;
+    pending_->since = now;
+    return;
+  }
+  if (!pending_ && IsRepeated(now, change, config_)) {
+    planned_.reset();
     // The answer may have been lost with a leader that removed itself, so check
     // again whether the removed members may be stopped.
     pending_ = Pending{.request = id,
@@ -409,65 +439,142 @@ bool Membership::QuorumMismatch(io::Instant now) const {
          WriteQuorum(config_.members_size()) != static_cast<size_t>(*declared);
 }
 
-// Returns one step towards the set of all live replicas, if that set has the
-// declared size.
-std::optional<Membership::Change> Membership::NextAutomatic(
-    io::Instant now) const {
-  const std::optional<int> declared = Declared(now);
-  if (declared.value_or(0) == 0) return std::nullopt;
-  std::vector<MemberId> gone;
-  size_t suitable = 0;
+Membership::Contact Membership::ContactWith(const MemberId& id) const {
+  Contact contact;
+  if (auto recalled = recalled_.find(id); recalled != recalled_.end()) {
+    contact = recalled->second;
+  }
+  if (auto peer = peers_.find(id); peer != peers_.end()) {
+    contact.address = peer->second.report.address;
+    contact.last = peer->second.last_report;
+    if (contact.first == io::Instant()) {
+      contact.first = peer->second.first_report;
+    }
+  }
   for (const Member& member : config_.members()) {
-    if (Recent(now, member.id())) {
-      ++suitable;
-      continue;
-    }
-    auto peer = peers_.find(member.id());
-    const io::Instant last_report =
-        peer == peers_.end() ? began_ : peer->second.last_report;
-    if (now - last_report < options_.gone_after) continue;
-    gone.push_back(member.id());
-  }
-  std::vector<MemberId> learners;
-  for (const auto& [id, peer] : peers_) {
-    const bool unwanted =
-        std::count(config_.removed().begin(), config_.removed().end(), id) != 0;
-    if (!IsMember(config_, id) && !unwanted && Fit(now, id)) {
-      learners.push_back(id);
+    if (member.id() == id && contact.address.empty()) {
+      contact.address = member.address();
     }
   }
-  suitable += learners.size();
-  const auto wanted = static_cast<size_t>(2 * *declared - 1);
-  const auto size = static_cast<size_t>(config_.members_size());
-  if (suitable != wanted || wanted > kMaxMembers ||
-      (learners.empty() && gone.empty())) {
-    return std::nullopt;
-  }
-  Change change;
-  change.automatic = true;
-  change.reason = absl::StrCat("all declare --quorum=", *declared);
-  if (!learners.empty() && size < wanted) {
-    change.add = {learners.front()};
-  } else if (!gone.empty() && size > wanted) {
-    change.remove = {gone.front()};
-  } else if (!gone.empty() && !learners.empty()) {
-    change.add = {learners.front()};
-    change.remove = {gone.front()};
-  } else {
-    return std::nullopt;
+  return contact;
+}
+
+// The address only tells what the operator intends. The learner keeps its own
+// id, and has no vote before the present members have chosen the change.
+Membership::Change Membership::SwapsInPlace(
+    const std::vector<MemberId>& absent, std::vector<MemberId> learners) const {
+  Change change{.reason = "a new replica runs at a silent member's address"};
+  for (const MemberId& member : absent) {
+    const std::string address = ContactWith(member).address;
+    const auto learner = std::ranges::find_if(
+        learners,
+        [&](const MemberId& id) { return ContactWith(id).address == address; });
+    if (address.empty() || learner == learners.end()) continue;
+    change.add.push_back(*learner);
+    change.remove.push_back(member);
+    learners.erase(learner);
   }
   return change;
 }
 
-void Membership::ConsiderAutomatic(io::Instant now) {
-  std::optional<Change> next = NextAutomatic(now);
-  if (!SameChange(next, wanted_)) {
-    wanted_ = std::move(next);
-    wanted_since_ = now;
+// A learner that appeared after a member fell silent was started to replace it.
+// One that ran beside it is a spare, and the member may only be rebooting.
+std::optional<Membership::Plan> Membership::EarliestSwap(
+    io::Instant now, const std::vector<MemberId>& absent,
+    const std::vector<MemberId>& learners) const {
+  std::optional<Plan> earliest;
+  for (const MemberId& member : absent) {
+    const io::Instant last = ContactWith(member).last;
+    const io::Instant gone = std::max(last, began_) + options_.gone_after;
+    for (const MemberId& learner : learners) {
+      const bool is_spare = ContactWith(learner).first <= last;
+      const io::Instant due =
+          (is_spare ? std::max(now, gone) : now) + options_.agree_for;
+      if (earliest && earliest->due <= due) continue;
+      earliest = Plan{{.add = {learner},
+                       .remove = {member},
+                       .reason = "a learner replaces a silent member"},
+                      due};
+    }
   }
-  if (!wanted_ || now - wanted_since_ < options_.agree_for) return;
-  Begin(now, std::nullopt, *wanted_);
-  wanted_.reset();
+  return earliest;
+}
+
+// Returns the next step towards the declared number of live members. A member
+// that answers is never dropped.
+std::optional<Membership::Plan> Membership::NextAutomatic(
+    io::Instant now) const {
+  const auto size = static_cast<size_t>(config_.members_size());
+  std::vector<MemberId> absent = MembersOf(config_);
+  std::erase_if(absent, [&](const MemberId& id) { return Recent(now, id); });
+  const size_t live = size - absent.size();
+  if (options_.declared_quorum == 0 || live < WriteQuorum(size)) {
+    return std::nullopt;
+  }
+  std::vector<MemberId> learners;
+  for (const auto& [id, peer] : peers_) {
+    if (!IsMember(config_, id) && !Contains(config_.removed(), id) &&
+        Fit(now, id)) {
+      learners.push_back(id);
+    }
+  }
+  if (absent.empty() && learners.empty()) return std::nullopt;
+  const io::Instant soon = now + options_.plain_after;
+  if (Change swaps = SwapsInPlace(absent, learners); !swaps.add.empty()) {
+    return Plan{std::move(swaps), soon};
+  }
+  const auto wanted = static_cast<size_t>(2 * options_.declared_quorum - 1);
+  if (!Declared(now) || wanted > kMaxMembers) return std::nullopt;
+  const std::string reason =
+      absl::StrCat("all declare --quorum=", options_.declared_quorum);
+  if (size > wanted && live == wanted) {
+    return Plan{{.remove = absent, .reason = reason}, soon};
+  }
+  if (live + learners.size() > wanted) {
+    // A dropped member that has returned must not keep a new one out.
+    std::erase_if(learners, [this](const MemberId& id) {
+      return Contains(config_.automatic(), id);
+    });
+  }
+  if (learners.empty() || live + learners.size() > wanted) return std::nullopt;
+  if (size >= wanted) return EarliestSwap(now, absent, learners);
+  // A silent member may declare the old size.
+  if (!absent.empty() && live + learners.size() < wanted) return std::nullopt;
+  learners.resize(std::min(learners.size(), wanted - size));
+  // Two members would stop at the failure of either.
+  if (size + learners.size() == 2) return std::nullopt;
+  return Plan{{.add = learners, .reason = reason}, soon};
+}
+
+void Membership::ConsiderAutomatic(io::Instant now) {
+  std::optional<Plan> next = NextAutomatic(now);
+  if (!next || !planned_ || next->change.add != planned_->change.add ||
+      next->change.remove != planned_->change.remove) {
+    planned_ = std::move(next);
+  }
+  if (!planned_ || now < planned_->due) return;
+  Change change = std::move(planned_->change);
+  change.automatic = true;
+  Begin(now, std::nullopt, change);
+}
+
+std::string Membership::ExplainPlan(io::Instant now) const {
+  const auto name = [this](std::string* out, const MemberId& id) {
+    const std::string address = ContactWith(id).address;
+    absl::StrAppend(out, ShortId(id), address.empty() ? "" : " at ", address);
+  };
+  const Change& change = planned_->change;
+  std::vector<std::string> steps;
+  if (!change.add.empty()) {
+    steps.push_back("gives a vote to " + absl::StrJoin(change.add, ", ", name));
+  }
+  if (!change.remove.empty()) {
+    steps.push_back("drops " + absl::StrJoin(change.remove, ", ", name));
+  }
+  const auto left = std::chrono::ceil<std::chrono::seconds>(
+      std::max(planned_->due, now) - now);
+  return absl::StrCat("in ", Seconds(left), " the leader ",
+                      absl::StrJoin(steps, " and "));
 }
 
 std::string Membership::Explain(io::Instant now) const {
@@ -478,6 +585,7 @@ std::string Membership::Explain(io::Instant now) const {
     return absl::StrCat("a change of the members is under way",
                         missing.empty() ? "" : ": ", missing);
   }
+  if (planned_) return ExplainPlan(now);
   if (!QuorumMismatch(now)) return "";
   std::vector<std::string> declared = {
       absl::StrCat(ShortId(me_), " --quorum=", options_.declared_quorum)};

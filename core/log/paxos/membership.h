@@ -29,9 +29,10 @@ class Membership {
     int declared_quorum = 1;  // This replica's --quorum.
     // Whether the membership follows the --quorum that all replicas declare.
     bool automatic = true;
-    // A member is dropped automatically only after that long a silence.
+    // A spare replica replaces a member only after that long a silence.
     io::Duration gone_after = std::chrono::minutes(10);
-    // All replicas must declare the same quorum for this long before it counts.
+    // A replica at another address replaces a silent member only if the
+    // conditions for that have held for this long.
     io::Duration agree_for = std::chrono::seconds(30);
     // A report older than this is stale.
     io::Duration recent = std::chrono::seconds(2);
@@ -39,6 +40,9 @@ class Membership {
     // as incomplete.
     io::Duration timeout = std::chrono::seconds(60);
     std::string address;  // This replica's address.
+    // As agree_for, where the operator's intent is plain: all declare another
+    // size, or a new replica answers at a silent member's address.
+    io::Duration plain_after = std::chrono::seconds(5);
   };
 
   // A replica's reply to a heartbeat. The replica need not be a member.
@@ -87,6 +91,9 @@ class Membership {
   Membership(MemberId me, Options options, Config config,
              uint64_t config_position, uint64_t learned_upto, io::Instant now);
 
+  // Reports where and when a replica was heard before this term.
+  void Recall(const MemberId& id, std::string address, io::Instant first,
+              io::Instant last);
   void OnPeer(io::Instant now, const PeerReport& report);
   // That replica has promised the leader's ballot.
   void OnPromised(const MemberId& id);
@@ -98,13 +105,15 @@ class Membership {
   void OnChosenConfig(io::Instant now, uint64_t position, const Config& config,
                       Output* out);
   // Starts a change, whose result is a Finished with this `id`. A removal may
-  // be requested repeatedly.
+  // be requested repeatedly, and so may a change that was made automatically.
   void Request(io::Instant now, uint64_t id, const Change& change, Output* out);
   void OnTick(io::Instant now, Output* out);
 
   const Config& config() const { return config_; }
-  // Returns what the current change waits for, or how --quorum differs from the
-  // membership. Returns "" if there is no problem.
+  // Whether a change is under way, or will begin without a request.
+  bool changing() const { return pending_ || planned_; }
+  // Returns what the current change waits for, which change is planned, or how
+  // --quorum differs from the membership. Returns "" if there is no problem.
   std::string Explain(io::Instant now) const;
   // Whether some live member declares another number of members.
   bool QuorumMismatch(io::Instant now) const;
@@ -112,11 +121,23 @@ class Membership {
  private:
   struct Peer {
     PeerReport report;
+    io::Instant first_report;
     io::Instant last_report;
     // The leader's learned_upto at the time of the peer's last report. The peer
     // has caught up if its next report reaches it.
     uint64_t target = 0;
     std::optional<io::Instant> caught_up;
+  };
+  // The times are zero for a replica that was never heard.
+  struct Contact {
+    std::string address;
+    io::Instant first;
+    io::Instant last;
+  };
+  // An automatic change. It begins at `due`, if it is called for until then.
+  struct Plan {
+    Change change;
+    io::Instant due;
   };
   enum class Step { kPreparing, kProposed, kSettling };
   struct Pending {
@@ -133,7 +154,8 @@ class Membership {
   bool CaughtUp(io::Instant now, const MemberId& id) const;
   bool Fit(io::Instant now, const MemberId& id) const;
   absl::Status Refusal(const Change& change) const;
-  bool IsRepeated(const Change& change) const;
+  bool IsRepeated(io::Instant now, const Change& change,
+                  const Config& config) const;
   Config Changed(const Change& change) const;
   void Begin(io::Instant now, std::optional<uint64_t> request,
              const Change& change);
@@ -148,7 +170,14 @@ class Membership {
   std::string Unsettled() const;
   void Finish(absl::Status status, Output* out);
   void ConsiderAutomatic(io::Instant now);
-  std::optional<Change> NextAutomatic(io::Instant now) const;
+  std::optional<Plan> NextAutomatic(io::Instant now) const;
+  Change SwapsInPlace(const std::vector<MemberId>& absent,
+                      std::vector<MemberId> learners) const;
+  std::optional<Plan> EarliestSwap(io::Instant now,
+                                   const std::vector<MemberId>& absent,
+                                   const std::vector<MemberId>& learners) const;
+  Contact ContactWith(const MemberId& id) const;
+  std::string ExplainPlan(io::Instant now) const;
   // Returns the --quorum of all responsive replicas, if they agree.
   std::optional<int> Declared(io::Instant now) const;
 
@@ -162,9 +191,8 @@ class Membership {
   std::map<MemberId, Peer> peers_;
   std::set<MemberId> promised_;
   std::optional<Pending> pending_;
-  // The change that all replicas' --quorum calls for, and since when.
-  std::optional<Change> wanted_;
-  io::Instant wanted_since_;
+  std::map<MemberId, Contact> recalled_;
+  std::optional<Plan> planned_;
 };
 
 }  // namespace quorate::log

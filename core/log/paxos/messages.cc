@@ -223,6 +223,8 @@ bool IsConfig(const Config& config) {
   if (config.members_size() == 0 || config.members_size() > kMaxMembers ||
       config.window() != 1 || config.reason().size() > kMaxReasonBytes ||
       config.removed_size() > kMaxRemoved ||
+      config.automatic_size() > kMaxRemoved ||
+      !std::ranges::all_of(config.automatic(), IsMemberId) ||
       !std::all_of(config.removed().begin(), config.removed().end(),
                    IsMemberId)) {
     return false;

@@ -22,8 +22,9 @@ using Severity = QuorumReport::Severity;
 
 constexpr char kWait[] = "wait some seconds";
 constexpr char kReplace[] =
-    "start another one in its place, with an empty --work_dir, then 'mesos-log "
-    "members replace OLD NEW'";
+    "start another one in its place, with an empty --work_dir, and wait for "
+    "its "
+    "vote or run 'mesos-log members replace OLD NEW'";
 
 // What a member's state means, and what to do about it. `what` follows the
 // member's name.
@@ -39,7 +40,9 @@ const std::vector<Meaning>& Meanings() {
       {"missing", Severity::kWarning, "does not answer",
        absl::StrCat("start it, or check its network connection; if its "
                     "machine is lost, ",
-                    kReplace)},
+                    kReplace,
+                    "; to do without it, restart the others with a smaller "
+                    "--quorum, or run 'mesos-log members remove ID'")},
       {"behind", Severity::kWarning, "has not caught up with the log",
        "wait for it to catch up; if it does not, check its disk and network"},
       {"not voting", Severity::kWarning, "answers, but does not vote",
@@ -251,8 +254,26 @@ class Reporter {
                     .remedy = meaning->remedy};
     Detail(member, &problem);
     if (member.self && !log_.explanation.empty()) ExplainSelf(&problem);
+    OverrideRemedy(&problem);
     report_.problems.push_back(std::move(problem));
   }
+
+  // The usual remedies change the members. That is needless if the leader is
+  // about to, and impossible without a majority.
+  void OverrideRemedy(Problem* problem) const {
+    const std::string& state = problem->kind;
+    if (state == "missing" && !HasLeader() && !MajorityIsHere()) {
+      problem->remedy = "start it, or check its network connection";
+    } else if (state == "missing" && IsChanging()) {
+      problem->remedy =
+          "start it, unless it is gone for good; " + log_.explanation;
+    } else if ((state == "learner" || state == "misconfigured") &&
+               IsChanging()) {
+      problem->remedy = "wait: " + log_.explanation;
+    }
+  }
+
+  bool IsChanging() const { return Metric("log/members_changing") > 0; }
 
   // A master knows why its own replica does not vote.
   void ExplainSelf(Problem* problem) const {
@@ -289,14 +310,14 @@ class Reporter {
       problem->remedy =
           LacksMembers()
               ? absl::StrCat(
-                    "start the other masters with an empty --work_dir, and "
-                    "give "
-                    "each a vote with 'mesos-log members add ID'; to stay at ",
+                    "start the other masters with an empty --work_dir; they "
+                    "get their votes within seconds, or with 'mesos-log "
+                    "members add ID'; to stay at ",
                     report_.voters, ", start it again with --quorum=", right)
               : absl::StrCat("start it again with --quorum=", right,
                              ", unless the number of masters is being changed: "
-                             "then start all of "
-                             "them with the new one");
+                             "then start all of them with the new one, and the "
+                             "log follows within seconds");
       problem->remedy += ". Without --quorum, the length of --masters decides";
     } else if (const auto* refusal = RefusalAt(member.address);
                state == "foreign" && refusal != nullptr) {
@@ -353,7 +374,7 @@ class Reporter {
     Add(Severity::kCritical, "recovering",
         absl::StrCat("is elected, and does not lead yet",
                      Because(log_.explanation)),
-        has_log || MajorityIsHere()
+        has_log || report_.voters == 0 || MajorityIsHere()
             ? kWait
             : absl::StrCat(kWait, "; then ", StartMajority()));
   }
@@ -451,7 +472,10 @@ class Reporter {
 
   std::string StartMajority() const {
     return absl::StrCat("start the masters that do not run: ", report_.quorum,
-                        " of ", report_.voters, " are needed");
+                        " of ", report_.voters,
+                        " are needed; if their logs are lost, stop all "
+                        "masters, run 'mesos-log force' on the one that has "
+                        "learned the most, and start the others empty");
   }
 
   // Adds the remaining problems that the log reports.

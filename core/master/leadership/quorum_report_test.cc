@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/json/value.h"
+#include "core/master/leadership/foreign_agents.h"
 
 namespace quorate::master {
 namespace {
@@ -463,6 +464,39 @@ TEST(QuorumReport, BeforeThereIsALog) {
             "unavailable/unknown: critical no leader 10.0.0.1:5050, warning "
             "opening 10.0.0.1:5050,");
   EXPECT_EQ(seen.Report().problems[0].remedy, kWaitOnly);
+}
+
+TEST(QuorumReport, APlannedChangeReplacesTheStepsByHand) {
+  Seen seen = Seen::ByTheLeader();
+  seen.log.peers[1].state = "silent";
+  seen.log.peers.push_back(Peer(4, "learner"));
+  seen.log.peers.back().member = false;
+  seen.log.metrics["log/members_changing"] = 1;
+  seen.log.explanation = "in 4 s the leader drops r3";
+  const QuorumReport report = seen.Report();
+  EXPECT_EQ(report.problems.at(0).remedy,
+            "start it, unless it is gone for good; in 4 s the leader drops r3");
+  EXPECT_EQ(report.problems.at(1).remedy, "wait: in 4 s the leader drops r3");
+}
+
+TEST(QuorumReport, AnElectedMasterThatOpensItsDiskNeedsOnlyTime) {
+  Seen seen;
+  seen.leadership_state.phase = LeadershipState::Phase::kRecovering;
+  EXPECT_EQ(seen.Report().problems.at(0).remedy, kWaitOnly);
+}
+
+TEST(QuorumReport, ForeignAgentsAreBoundedAndForgotten) {
+  ForeignAgents agents;
+  const io::Instant now;
+  for (char ip = 'a'; ip <= 'z'; ++ip) agents.Note(now, {ip}, "x");
+  QuorumReport report = Seen::ByTheLeader().Report();
+  agents.AddProblems(now + seconds(30), report);
+  EXPECT_EQ(Brief(report), "healthy/1:");
+  agents.AddProblems(now, report);
+  EXPECT_EQ(Brief(report), "degraded/1: warning foreign agents 10.0.0.1:5050,");
+  EXPECT_EQ(report.problems.at(0).what,
+            "refuses the agents at a, b, c, d, e, f, g, h, i, j and perhaps "
+            "more: they belong to another cluster, 78");
 }
 
 TEST(QuorumReport, AsJson) {

@@ -49,6 +49,16 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
 // Where a task that the master does not have may be.
 enum class Whereabouts { kMayReturn, kGone, kUnreachable, kRemoved, kUnknown };
 
+// A registry that was restored or reinitialized lacks agents that still run
+// tasks. They get time to register, or frameworks would replace those tasks.
+bool AwaitsForgottenAgents(const Context& context) {
+  constexpr io::Duration kTimeToRegister = std::chrono::seconds(90);
+  return context.term.generation() > 0 &&
+         context.options.in_memory_disk == nullptr && context.elected_time &&
+         std::chrono::abs(context.environment.clock().WallNow() -
+                          *context.elected_time) < kTimeToRegister;
+}
+
 Whereabouts WhereaboutsOf(const Context& context, const std::string& agent_id) {
   const auto& recovered = context.cluster.recovered_agents();
   if (agent_id.empty()) {
@@ -61,7 +71,8 @@ Whereabouts WhereaboutsOf(const Context& context, const std::string& agent_id) {
     return Whereabouts::kUnreachable;
   }
   if (registry.gone().count(agent_id) > 0) return Whereabouts::kRemoved;
-  return Whereabouts::kUnknown;
+  return AwaitsForgottenAgents(context) ? Whereabouts::kMayReturn
+                                        : Whereabouts::kUnknown;
 }
 
 struct Asked {

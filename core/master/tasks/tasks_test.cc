@@ -392,6 +392,16 @@ TEST_F(TasksTest, KillOfAnUnknownTaskIsReconciled) {
             R"("REASON_RECONCILIATION","timestamp":1795232281.01}}})");
 }
 
+TEST_F(TasksTest, ANewGenerationWaitsForAgentsThatItDoesNotKnow) {
+  master_.context().term.set_generation(1);
+  framework_.Send(Reconcile("other", "M0-S7"));
+  EXPECT_TRUE(framework_.TakeUpdates().empty());
+  *master_.context().elected_time -= std::chrono::seconds(90);
+  framework_.Send(Reconcile("other", "M0-S7"));
+  EXPECT_EQ(OnlyUpdate(),
+            "TASK_LOST REASON_RECONCILIATION Reconciliation: Task is unknown");
+}
+
 TEST_F(TasksTest, Reconciliation) {
   Run("t1");
   Call implicit;

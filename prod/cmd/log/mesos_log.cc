@@ -33,6 +33,7 @@ For a stopped replica, with --path:
   backup     copy its committed entries to a file
   restore    begin a new generation from a backup
   force      begin a new generation from the only survivor
+  reinitialize  begin an empty generation of a cluster whose log is lost
 
 For a running log, with --server:
   members    list | add ID | remove ID | replace OLD NEW
@@ -181,6 +182,15 @@ std::vector<Command> DirectoryCommands() {
          AddGenerationFlags(f, s);
        },
        RunForce},
+      {"reinitialize",
+       "Begins an empty generation of a cluster whose log is lost",
+       [path](Flags& f, flags::FlagSet& s) {
+         path(f, s);
+         s.Add(&f.cluster, "cluster", "The id that its agents have.")
+             .Required();
+         AddGenerationFlags(f, s);
+       },
+       RunReinitialize},
   };
 }
 

@@ -45,6 +45,7 @@ struct Flags {
   bool json = false;
   std::string replica_credential;
   std::optional<prod::TlsFlags> tls;  // Set for commands that use the network.
+  std::string cluster;
 };
 
 // The authentication that --replica_credential asks for. Ends the process if
@@ -83,6 +84,7 @@ absl::Status RunVerify(const Flags& flags);
 absl::Status RunBackup(const Flags& flags);
 absl::Status RunRestore(const Flags& flags);
 absl::Status RunForce(const Flags& flags);
+absl::Status RunReinitialize(const Flags& flags);
 
 }  // namespace quorate::mesos_log
 

@@ -129,6 +129,27 @@ absl::Status Confirmed(const Flags& flags, const std::string& cluster_id) {
       wanted));
 }
 
+// Calls `write` with a generation that outranks those of earlier times.
+absl::Status BeginGeneration(
+    const Flags& flags, const std::function<absl::StatusOr<log_tool::Forced>(
+                            const log_tool::GenerationFloor&)>& write) {
+  utsname machine = {};
+  if (uname(&machine) != 0) {
+    return absl::InternalError("cannot read the name of this host");
+  }
+  const auto now = std::chrono::system_clock::now();
+  const auto forced =
+      write({.after = flags.after_generation,
+             .preferred = log_tool::GenerationAt(
+                 io::WallTime(now.time_since_epoch()), machine.nodename)});
+  if (!forced.ok()) return forced.status();
+  // The next one on this host must fall into a later second.
+  std::this_thread::sleep_until(std::chrono::floor<std::chrono::seconds>(now) +
+                                std::chrono::seconds(1));
+  ShowForced(flags, *forced);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RunFormat(const Flags& flags) {
@@ -352,21 +373,28 @@ absl::Status RunRestore(const Flags& flags) {
   auto header = log_tool::VerifyBackup(disk, flags.from);
   if (!header.ok()) return header.status();
   RETURN_IF_ERROR(Confirmed(flags, header->cluster_id()));
-  utsname machine = {};
-  if (uname(&machine) != 0) {
-    return absl::InternalError("cannot read the name of this host");
+  return BeginGeneration(flags, [&](const log_tool::GenerationFloor& floor) {
+    return log_tool::Restore(disk, flags.from, flags.path, random, {}, floor);
+  });
+}
+
+absl::Status RunReinitialize(const Flags& flags) {
+  prod::PosixDisk disk;
+  prod::SystemRandom random;
+  const auto cluster_id = log_tool::ParseMemberId(flags.cluster);
+  if (!cluster_id.ok()) {
+    return absl::InvalidArgumentError(
+        "--cluster takes the 32 hexadecimal digits that 'mesos status' shows");
   }
-  const auto now = std::chrono::system_clock::now();
-  auto forced = log_tool::Restore(
-      disk, flags.from, flags.path, random, {},
-      {.after = flags.after_generation,
-       .preferred = log_tool::GenerationAt(io::WallTime(now.time_since_epoch()),
-                                           machine.nodename)});
-  if (!forced.ok()) return forced.status();
-  // The next restore on this host must fall into a later second.
-  std::this_thread::sleep_until(std::chrono::floor<std::chrono::seconds>(now) +
-                                std::chrono::seconds(1));
-  ShowForced(flags, *forced);
+  RETURN_IF_ERROR(Confirmed(flags, *cluster_id));
+  RETURN_IF_ERROR(
+      BeginGeneration(flags, [&](const log_tool::GenerationFloor& floor) {
+        return log_tool::Create(disk, {.cluster_id = *cluster_id}, flags.path,
+                                random, {}, floor);
+      }));
+  Warn(
+      "with ZooKeeper, first delete the znode log_replicas/cluster_id if it "
+      "names another cluster");
   return absl::OkStatus();
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -11,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/security.h"
+#include "core/log/paxos/types.h"
 #include "core/log/tool/client.h"
 #include "core/log/tool/offline.h"
 #include "core/log/tool/status.h"
@@ -83,10 +85,11 @@ class Asker {
       wanted.set_bulk(flags_.bulk);
       wanted.set_reason("mesos-log members");
       for (const std::string& id : add) {
-        wanted.add_add(Resolve(reply->status(), id, /*member=*/false));
+        wanted.add_add(Resolve(reply->status(), id, wanted, /*member=*/false));
       }
       for (const std::string& id : remove) {
-        wanted.add_remove(Resolve(reply->status(), id, /*member=*/true));
+        wanted.add_remove(
+            Resolve(reply->status(), id, wanted, /*member=*/true));
       }
       // Not from inside the client's own callback.
       later_ = environment_.clock().RunAfter(
@@ -151,29 +154,54 @@ class Asker {
     });
   }
 
-  // An id, an unambiguous beginning of one that the replica knows, or the
-  // address of a replica that is a `member`, or is not.
+  // Returns the replicas at `address`, the most plausible ones for a `member`
+  // to remove or for a replica to add. The leader may have been quicker than
+  // the operator, and have made the change already.
+  std::vector<std::string> ReplicasAt(const log::LogStatusProto& status,
+                                      const std::string& address,
+                                      const log::ChangeMembers& change,
+                                      bool member) const {
+    std::map<std::pair<bool, uint64_t>, std::vector<std::string>> by_rank;
+    const auto consider = [&](const std::string& id, uint64_t silent_ms) {
+      if (std::ranges::count(change.add(), id) != 0) return;
+      const bool votes = log::IsMember(status.config(), id);
+      if (votes != member &&
+          std::ranges::count(status.config().automatic(), id) == 0) {
+        return;
+      }
+      by_rank[{member && !votes, member && votes ? 0 : silent_ms}].push_back(
+          id);
+    };
+    if ((servers_.size() == 1 && servers_[0].ToString() == address) ||
+        (status.leader() == status.member_id() &&
+         status.leader_address() == address)) {
+      consider(status.member_id(), 0);
+    }
+    for (const auto& peer : status.peers()) {
+      if (peer.address() != address) continue;
+      consider(peer.id(), peer.has_silent_ms() ? peer.silent_ms() : UINT64_MAX);
+    }
+    if (by_rank.empty()) return {};
+    return by_rank.begin()->second;
+  }
+
+  // Takes an id, an unambiguous beginning of one that the replica knows, or an
+  // address.
   std::string Resolve(const log::LogStatusProto& status,
-                      const std::string& text, bool member) {
+                      const std::string& text, const log::ChangeMembers& change,
+                      bool member) {
     const std::string prefix =
         absl::AsciiStrToLower(absl::StripAsciiWhitespace(text));
-    std::vector<std::string> found;
-    const bool is_asked =
-        (servers_.size() == 1 && servers_[0].ToString() == prefix) ||
-        (status.leader() == status.member_id() &&
-         status.leader_address() == prefix);
-    const bool votes = std::ranges::any_of(
-        status.config().members(),
-        [&](const auto& each) { return each.id() == status.member_id(); });
-    if (absl::StartsWith(Hex(status.member_id()), prefix) ||
-        (is_asked && votes == member)) {
+    std::vector<std::string> found = ReplicasAt(status, prefix, change, member);
+    if (absl::StartsWith(Hex(status.member_id()), prefix)) {
       found.push_back(status.member_id());
     }
     for (const auto& peer : status.peers()) {
-      if (absl::StartsWith(Hex(peer.id()), prefix) ||
-          (peer.address() == prefix && peer.member() == member)) {
-        found.push_back(peer.id());
-      }
+      if (absl::StartsWith(Hex(peer.id()), prefix)) found.push_back(peer.id());
+    }
+    for (const std::string& id : status.config().automatic()) {
+      if (found.empty() && absl::StartsWith(Hex(id), prefix))
+        found.push_back(id);
     }
     if (found.size() == 1 && !prefix.empty()) return found[0];
     const auto whole = log_tool::ParseMemberId(prefix);

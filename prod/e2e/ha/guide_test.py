@@ -1,18 +1,14 @@
 """More and fewer masters as the guide has it, by --quorum alone, under load.
 
 Nobody changes the members by hand: the masters wait until all of them have
-declared the same --quorum for a while, and until one that is away has been
-away for long. So these take minutes.
+declared the same --quorum for some seconds.
 """
 import unittest
 
 from prod.e2e.harness.cluster_under_load import HighAvailabilityTest, begin
 from prod.e2e.harness.harness import await_true
 
-# All have to declare the same for half a minute, for each step.
-GROW_SECONDS = 180
-# And one has to be away for ten minutes.
-SHRINK_SECONDS = 1500
+CHANGE_SECONDS = 60
 
 
 def setUpModule():
@@ -37,7 +33,7 @@ class Guide:
         for master in cluster.masters[3:]:
             master.start(**cluster.election_flags())
         await_true("all five are members",
-                   lambda: len(cluster.members()) == 5, GROW_SECONDS)
+                   lambda: len(cluster.members()) == 5, CHANGE_SECONDS)
         load.await_progress()
 
 
@@ -60,8 +56,6 @@ class GrowingWithZooKeeper(Growing):
 
 
 class Shrinking(Guide, HighAvailabilityTest):
-    """It takes about twelve minutes, most of them waiting."""
-
     def test_five_become_three(self):
         cluster = self.cluster(masters=5, zookeepers=self.zookeepers)
         with self.load(cluster) as load:
@@ -73,7 +67,7 @@ class Shrinking(Guide, HighAvailabilityTest):
                 cluster.retired.append(gone)
             self.roll(cluster, load, quorum=2)
             await_true("three members are left",
-                       lambda: len(cluster.members()) == 3, SHRINK_SECONDS)
+                       lambda: len(cluster.members()) == 3, CHANGE_SECONDS)
             load.await_progress()
             cluster.await_leader().kill()
             load.await_progress()
