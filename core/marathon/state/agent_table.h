@@ -25,6 +25,7 @@ struct KnownAgent {
   // the name of an agent that has left.
   bool registered = false;
   bool listed = false;  // It is also connected, and not suspected.
+  bool deactivated = false;
   // It is deactivated, or has a maintenance window.
   bool has_unavailability = false;
   // It takes no tasks, because it is deactivated or that window is near.
@@ -39,7 +40,7 @@ struct KnownAgent {
 
 class AgentTable {
  public:
-  // At this size, the table forgets the agents that have left.
+  // At this size, the table is emptied and filled anew.
   static constexpr size_t kMaxAgents = 100'000;
   using ById = std::map<std::string, KnownAgent, std::less<>>;
 

@@ -17,7 +17,7 @@ const std::vector<std::string>& AgentAddresses::Get(const io::Endpoint& master,
     addresses_.clear();
     for (const auto& [id, known] : agents.all()) {
       if (addresses_.size() == kMaxAddresses) break;
-      if (known.listed)
+      if (known.listed && !known.deactivated)
         addresses_.push_back(
             absl::StrCat(known.agent->ip, ":", known.agent->port));
     }

@@ -34,7 +34,7 @@ class AgentAddresses {
                  std::function<std::string()> authorization)
       : environment_(environment), authorization_(std::move(authorization)) {}
 
-  // Returns "ip:port" for each connected agent. While `agents` is not detailed,
+  // Returns "ip:port" for each active agent. While `agents` is not detailed,
   // they come from the last good answer of `master`, which is asked again if
   // the pause is over.
   const std::vector<std::string>& Get(const io::Endpoint& master,

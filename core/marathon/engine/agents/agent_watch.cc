@@ -78,6 +78,8 @@ KnownAgent& AgentWatch::Put(const Entry& entry, bool listed) {
   known.registered = true;
   known.listed = listed;
   known.has_unavailability = entry.has_unavailability();
+  known.deactivated = entry.has_unavailability() &&
+                      entry.unavailability().start().nanoseconds() == 0;
   known.closed =
       entry.has_unavailability() &&
       IsInMaintenance(entry.unavailability(), context_.clock.WallNow(),
@@ -89,6 +91,8 @@ KnownAgent& AgentWatch::Put(const Entry& entry, bool listed) {
 // the next one, other apps could fill it ahead of those that run on every
 // agent.
 void AgentWatch::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
+  // A master without the list never says that an agent has left.
+  if (table_.agents_.size() >= AgentTable::kMaxAgents) UnlistAll();
   bool changed = false;
   bool returned = false;
   for (const mesos::v1::Offer& offer : offers.offers()) {
