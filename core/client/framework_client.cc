@@ -34,10 +34,10 @@ absl::string_view Explain(absl::string_view path, absl::string_view error) {
 absl::Status ErrorOf(int status, const Refusal& body) {
   std::string message = text::Escaped(body.message.value_or(""));
   if (!body.deployments.empty()) {
-    return absl::AbortedError(absl::StrCat(
+    message = absl::StrCat(
         "deployment ", text::Escaped(body.deployments[0].id),
         " is still running on the same apps; wait for it, or use --force to "
-        "cancel it"));
+        "cancel it");
   }
   if (!body.detail.empty()) {
     absl::StrAppend(&message, ": ", text::Escaped(body.detail));
@@ -45,10 +45,14 @@ absl::Status ErrorOf(int status, const Refusal& body) {
   for (const RefusedField& detail : body.fields) {
     for (const std::string& error : detail.errors) {
       const absl::string_view path = detail.path;
-      absl::StrAppend(&message, "\n  ", text::Escaped(path), ": ",
+      absl::StrAppend(&message, "\n  ",
+                      path == "/" && !absl::StartsWith(error, "error.")
+                          ? ""
+                          : text::Escaped(path) + ": ",
                       text::Escaped(Explain(path, error)));
     }
   }
+  if (!body.deployments.empty()) return absl::AbortedError(message);
   if (message.empty()) message = absl::StrCat("HTTP status ", status);
   if (status == 404) return absl::NotFoundError(message);
   if (MeansUnavailable(status)) return absl::UnavailableError(message);

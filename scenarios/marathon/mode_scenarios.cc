@@ -431,9 +431,11 @@ SCENARIO(Indexes, ScalingDownKeepsTheOnlyInstanceThatWorks) {
     tasks[each->env["SLOT"]] = each->env["MESOS_TASK_ID"];
   c.Call("DELETE", "/v2/apps/shop/db/tasks/" + tasks["1"]);
   EXPECT_SOON(c.Indexes() == "2", 1min);
-  EXPECT_NOW(
-      StrContains(c.Call("PUT", "/v2/apps/shop/db", "{'instances': 1}").body,
-                  "a lower index is not available"));
+  for (const std::string query : {"?dryRun=true&force=false", ""}) {
+    EXPECT_NOW(StrContains(
+        c.Call("PUT", "/v2/apps/shop/db" + query, "{'instances': 1}").body,
+        "a lower index is not available"));
+  }
   world.RunFor(1min);
   EXPECT_NOW(c.Indexes() == "2");
   c.Call("PUT", "/v2/apps/shop/db?force=true", "{'instances': 1}");

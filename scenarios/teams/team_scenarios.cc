@@ -308,14 +308,21 @@ TeamRequest PutTeamApp(const std::string& id, absl::string_view fields) {
   return {"PUT", StrCat("/v2/apps/", id, "?force=true"), TeamApp(id, fields)};
 }
 
+TeamRequest AsDryRun(TeamRequest request) {
+  request.target += "&dryRun=true";
+  return request;
+}
+
 // How many apps Alice creates until one exceeds the shop's share of `pool`.
-// Returns -1 after any other failure.
+// Returns -1 after any other failure, or if a dry run gets another answer.
 int FillShare(TeamCluster& c, const std::string& prefix,
               absl::string_view fields, absl::string_view pool) {
   for (int count = 0; count <= 100; ++count) {
-    const http::Response response =
-        c.Ask("alice", PutTeamApp(StrCat("shop/", prefix, count), fields));
+    const TeamRequest request =
+        PutTeamApp(StrCat("shop/", prefix, count), fields);
+    const http::Response response = c.Ask("alice", request);
     if (response.status == 201) continue;
+    if (c.Ask("alice", AsDryRun(request)).body != response.body) return -1;
     return StrContains(response.body, StrCat(pool, ": the team shop")) ? count
                                                                        : -1;
   }
@@ -341,6 +348,16 @@ SCENARIO(Teams, WaitingAppsDoNotBlockTheDeploymentsOfOthers) {
   EXPECT_NOW(c.Ask("admin", {"POST", "/v2/apps/shop/web/restart"}).status ==
              200);
   c.Insist("bob", {"GET", "/v2/apps/pay/web"}, R"("tasksRunning":1)");
+}
+
+SCENARIO(Teams, NobodyForcesADeploymentOfOthersApps) {
+  TeamCluster c(world, "Marathon", marathon::NewFactory({}));
+  c.Insist("admin", {"PUT", "/v2/apps",
+                     StrCat("[", TeamApp("shop/a", "'cpus': 99"), ",",
+                            TeamApp("pay/b", "'cpus': 99"), "]")});
+  const TeamRequest forced = PutTeamApp("shop/a", "'cpus': 1");
+  for (const TeamRequest& request : {AsDryRun(forced), forced})
+    EXPECT_NOW(StrContains(c.Ask("alice", request).body, "the apps of others"));
 }
 
 SCENARIO(Teams, DefinitionsAndServicePortsHaveShares) {

@@ -36,9 +36,11 @@ The command succeeds once the new instances have stayed up. If one fails, the
 old ones are kept, and it exits with 3.
 
   --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
-  --strict          refuses a file with a key that would be ignored
+  --strict          refuses a file with a key or value that would be ignored, or
+                    whose change Marathon would accept only with a warning
   --keep-instances  existing apps and pods keep their numbers of instances
-  --replace-root    lets the group "/" delete the apps that it does not list
+  --replace-root    lets the group "/" delete the apps that it does not list,
+                    even if its id comes from a variable
 )";
 
 absl::StatusOr<std::string> ReadDefinitionBytes(Session& session,
@@ -200,15 +202,15 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
 // Keeps a definition that Marathon refuses, or a missing Chronos, from leaving
 // the work half done.
 void CheckAllParts(Session& session, const DeployPlan& plan,
-                   bool replace_root) {
+                   DeployOptions options) {
+  options.dry_run = true;
   for (const DefinitionFile& file : plan.deployments) {
     Session::Client& client = session.marathon();
     std::optional<Deployer> preview;
     const DeployResult result = session.Await<DeployResult>([&](auto done) {
       preview.emplace(
-          session.clock(), client, file,
-          DeployOptions{.dry_run = true, .replace_root = replace_root},
-          [](const std::string&) {}, done);
+          session.clock(), client, file, options, [](const std::string&) {},
+          done);
     });
     if (result.kind != DeployResult::Kind::kError) continue;
     session.Fail(absl::StrCat(file.ids.size() == 1 ? file.ids[0] + ": " : "",
@@ -225,8 +227,7 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
                             const DeployOptions& options,
                             const std::vector<std::string>& warnings) {
   const size_t parts = plan.deployments.size() + plan.jobs.size();
-  if (parts > 1 && !options.dry_run)
-    CheckAllParts(session, plan, options.replace_root);
+  if (parts > 1 && !options.dry_run) CheckAllParts(session, plan, options);
   if (parts == 0) ExitWith(session, {.message = "nothing to change"});
   json::Value::Array results;
   bool succeeded = true;
@@ -272,6 +273,7 @@ void Deploy(Session& session) {
        SIZE_MAX});
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
+  options.strict = strict;
   options.keep_instances = keep_instances;
   const bool is_compose = compose.Takes(paths);
   if (is_compose && !variables.empty())
@@ -294,7 +296,12 @@ void Deploy(Session& session) {
   }
   if (is_compose) definitions = compose.Build(options.dry_run);
   options.uploads = PackLocalFiles(session, definitions);
-  if (is_compose && !options.dry_run) compose.StoreSecrets();
+  if (is_compose) {
+    const DeployPlan plan = {
+        {compose.Request(std::move(definitions), options)}};
+    if (!options.dry_run) compose.StoreSecrets();
+    DeployAll(session, plan, options, warnings);
+  }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
             warnings);
 }

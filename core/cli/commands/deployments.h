@@ -25,8 +25,13 @@ class ChangeFlags {
 
  private:
   Session& session_;
-  DeployOptions options_ = {.verify = true};
+  DeployOptions options_ = {.verify = true, .preview_heeds_locks = true};
 };
+
+// The beginning of the query for a route that verifies by default.
+inline const char* QueryOfVerifiedRoute(const DeployOptions& options) {
+  return options.verify ? "?" : "?verify=false&";
+}
 
 // Prints progress until the deployment ends. Fails if the change is refused.
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,

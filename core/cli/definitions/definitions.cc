@@ -72,22 +72,14 @@ Kind KindOf(const Value& value) {
 }
 
 std::vector<std::string> IgnoredSentences(const Definition& definition) {
-  // A server's answer is a valid definition, with keys that only report.
   const bool is_answer = definition.kind == Kind::kJob
                              ? !definition.value["successCount"].is_null()
-                             : definition.value["version"].AsString().find(
-                                   'T') != absl::string_view::npos;
-  std::vector<std::string> sentences;
-  for (const IgnoredKey& key :
-       FindIgnoredKeys(definition.value, ParserOf(definition.kind))) {
-    if (is_answer && !key.is_misspelt) continue;
-    // In YAML, such keys hold anchors.
-    if (key.path.starts_with("x-")) continue;
-    sentences.push_back(Printable(absl::StrCat(
-        definition.name, ": the key '", key.path.substr(0, 200), "' is ignored",
-        key.suggestion.empty() ? ""
-                               : "; did you mean '" + key.suggestion + "'?")));
-  }
+                             : marathon::HasVersionTime(definition.value);
+  std::vector<std::string> sentences =
+      marathon::DescribeIgnoredKeys(definition.value, ParserOf(definition.kind),
+                                    is_answer, /*searches_format=*/true);
+  for (std::string& each : sentences)
+    each = Printable(absl::StrCat(definition.name, ": ", each));
   return sentences;
 }
 
@@ -223,6 +215,9 @@ absl::StatusOr<std::vector<Definition>> ReadDefinitions(
                 : "",
             Printable(definition.status().message())));
       }
+      definition->id_has_variable = absl::StrContains(
+          (is_list ? written.typed[i] : written.typed)["id"].AsString(),
+          "${var.");
       definition->file = Printable(file);
       definitions.push_back(*std::move(definition));
     }
@@ -258,6 +253,9 @@ absl::StatusOr<DeployPlan> PlanDeploy(std::vector<Definition> definitions) {
   for (const Value& body : bodies) {
     auto file = ReadDefinitionFile(json::ToText(body));
     if (!file.ok()) return file.status();
+    file->names_root &= std::ranges::none_of(definitions, [](const auto& each) {
+      return each.id_has_variable && each.name == "/";
+    });
     plan.deployments.push_back(*std::move(file));
   }
   RETURN_IF_ERROR(OrderJobs(std::move(jobs), plan));

@@ -1,29 +1,15 @@
-// Finds the keys of a definition that its parser ignores, and guesses what was
-// meant. All knowledge of the format comes from watching the parser.
+// The released names of core/marathon/json/ignored_keys.h.
 
 #ifndef QUORATE_CORE_CLI_DEFINITIONS_IGNORED_KEYS_H_
 #define QUORATE_CORE_CLI_DEFINITIONS_IGNORED_KEYS_H_
 
-#include <string>
-#include <vector>
-
-#include "core/json/trace/read_trace.h"
-#include "core/json/value.h"
+#include "core/marathon/json/ignored_keys.h"
 
 namespace quorate::cli {
 
-// Runs a parser over a document.
-using TracingParser = void (*)(const json::Value&, json::ReadTrace&);
-
-struct IgnoredKey {
-  std::string path;          // "healthChecks[0].intervall"
-  std::string suggestion;    // A key beside it, or a path. May be empty.
-  bool is_misspelt = false;  // The suggestion differs by a slip of the pen.
-};
-
-// Returns at most 100. A key whose value is null is not reported.
-std::vector<IgnoredKey> FindIgnoredKeys(const json::Value& document,
-                                        TracingParser parse);
+using marathon::FindIgnoredKeys;
+using marathon::IgnoredKey;
+using marathon::TracingParser;
 
 }  // namespace quorate::cli
 

@@ -28,9 +28,11 @@ http::Request Put(const DefinitionFile& file, const DeployOptions& options,
                   absl::string_view parameter) {
   http::Request request = Get(absl::StrCat(
       file.target, options.keep_instances ? "keepInstances=true&" : "",
-      parameter));
+      options.strict ? "strict=true&" : "", parameter));
   request.method = file.method;
   request.body = file.body;
+  // Marathon tells the command of 3.1 by its absence.
+  request.headers.Set("User-Agent", "mesos");
   return request;
 }
 
@@ -158,7 +160,10 @@ void Deployer::RunLater(Step step) {
 }
 
 void Deployer::Preview() {
-  client_.Read(Put(file_, options_, "dryRun=true"),
+  std::string query = "dryRun=true";
+  if (options_.preview_heeds_locks)
+    query += options_.force ? "&force=true" : "&force=false";
+  client_.Read(Put(file_, options_, query),
                Then(&Deployer::OnPreview, &Deployer::Preview));
 }
 
@@ -170,12 +175,18 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     std::ranges::for_each(changes, print_);
     for (const client::Change& change : dry_run.changes)
       Warn(WarningLines(change));
+    for (const client::Change& each : dry_run.warned) Warn(WarningLines(each));
   }
   if (!options_.replace_root && DeletesFromRoot(file_, dry_run)) {
-    return Finish(
-        Kind::kError,
-        "the file defines the root group '/', and would delete the apps that "
-        "it does not list; correct its id, or add --replace-root");
+    if (!file_.names_root) {
+      return Finish(
+          Kind::kError,
+          "the file defines the root group '/', and would delete the apps that "
+          "it does not list; correct its id, or add --replace-root");
+    }
+    Warn(
+        {"warning: the file defines the root group '/', so it deletes every "
+         "app that it does not list"});
   }
   if (options_.keep_instances &&
       std::ranges::any_of(dry_run.changes, ChangesInstances)) {
@@ -185,8 +196,14 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
   }
   to_upload_.clear();
   for (const client::MissingFiles& files : dry_run.missing_files) {
-    if (!options_.uploads || !options_.uploads->contains(files.digest))
-      continue;
+    if (!options_.uploads || !options_.uploads->contains(files.digest)) {
+      if (!options_.dry_run) continue;  // Marathon refuses it.
+      return Finish(
+          Kind::kError,
+          Printable(absl::StrCat("Marathon does not have the files for '",
+                                 files.container_path, "' of ", files.app_id,
+                                 "; deploy the file with their 'source'")));
+    }
     to_upload_.push_back(files);
     const std::string line = Printable(
         absl::StrCat("upload ", files.container_path, " of ", files.app_id));

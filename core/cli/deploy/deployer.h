@@ -35,13 +35,18 @@ struct DeployOptions {
   bool detach = false;  // Succeeds as soon as the deployment has started.
   // If not empty, nothing is submitted, and this deployment is followed.
   std::string follow = {};
-  // Lets a definition of the root group delete the apps that it does not list.
+  // Lets a definition of the root group delete the apps that it does not list,
+  // without a warning and even without DefinitionFile::names_root.
   bool replace_root = false;
   // Existing apps and pods keep their numbers of instances.
   bool keep_instances = false;
   // The archives of the apps' files, by digest. Those that Marathon lacks are
   // sent first. May be null.
   std::shared_ptr<const std::map<std::string, std::string>> uploads = nullptr;
+  // Has Marathon refuse a change that it would accept with warnings.
+  bool strict = false;
+  // The dry run fails on a lock, as the deployment would, instead of naming it.
+  bool preview_heeds_locks = false;
 };
 
 struct DeployResult {

@@ -29,6 +29,7 @@
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/secret_watch.h"
 #include "core/marathon/engine/supervisor.h"
@@ -114,7 +115,10 @@ class Engine::Core final : public scheduler::Scheduler,
     supervisor.set_coverage(&coverage);
     tracker.Recover();
     reservations.Recover();
+    deployer.set_on_end(
+        std::bind_front(&Projects::OnDeploymentEnded, &projects));
     deployer.Recover();
+    projects.Recover();
     transfers.Recover();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
@@ -147,6 +151,7 @@ class Engine::Core final : public scheduler::Scheduler,
     early_stops.Watch();
     room.Watch();
     demand.Flush();
+    projects.Flush();
     recorder.Flush();
   }
 
@@ -169,6 +174,7 @@ class Engine::Core final : public scheduler::Scheduler,
   Context context;
   FileStore files;
   Recorder recorder{context};
+  Projects projects{context, files};
   scheduler::Driver driver;
   CallQueue calls;
   MessageDispatcher messages;
@@ -325,6 +331,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
                              std::move(state), std::move(abdicate));
   RETURN_IF_ERROR(core->transfers.Load(store.state()));
   RETURN_IF_ERROR(core->operations.Load(store.state()));
+  RETURN_IF_ERROR(core->projects.Load(store.state()));
   core->recorder.Load(store.state());
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
@@ -509,6 +516,8 @@ void Engine::RefreshAgents(std::function<void()> done) {
   core_->agent_watch.Refresh(std::move(done));
 }
 Recorder& Engine::recorder() { return core_->recorder; }
+
+Projects& Engine::projects() { return core_->projects; }
 
 FileStore& Engine::files() { return core_->files; }
 

@@ -46,6 +46,7 @@ class FileStore;
 class NameServers;
 class NamedVolumes;
 class StoredOperations;
+class Projects;
 class Recorder;
 class Transfers;
 class VolumeSurvey;
@@ -97,7 +98,8 @@ class Engine {
   // The version that Submit would give to an edit now; for dry runs.
   Version NextVersion() const;
 
-  // Ends a deployment and leaves the instances as they are. NotFound.
+  // Ends a deployment and leaves the instances as they are. The definitions
+  // that wait for a one-shot app are withdrawn. NotFound.
   absl::Status Cancel(const std::string& deployment_id);
   // Ends a deployment and starts the reverse one. NotFound, or the errors of
   // Revert.
@@ -164,6 +166,7 @@ class Engine {
   StoredOperations& operations();
   Recorder& recorder();
   FileStore& files();
+  Projects& projects();
 
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);

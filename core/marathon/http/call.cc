@@ -6,17 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/certificates/issuer.h"
-#include "core/marathon/engine/takeover.h"
+#include "core/marathon/engine/deployments/takeover.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/files.h"
-#include "core/marathon/http/mount_checks.h"
 #include "core/marathon/http/responses.h"
-#include "core/marathon/http/shares.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
-#include "core/marathon/spec/residency.h"
 #include "core/marathon/views/apps.h"
 #include "core/marathon/views/deployments.h"
 #include "glog/logging.h"
@@ -91,31 +88,14 @@ WarningsById ForCaller(const Call& call, WarningsById warnings) {
   return warnings;
 }
 
-// The error for a cycle of dependencies names all of its apps.
-absl::Status ForCaller(const Call& call, const absl::Status& error) {
-  const std::vector<Problem> problems = ProblemsOf(error);
-  if (problems.size() != 1 || problems[0].path != "/dependencies") return error;
-  return InvalidField(
-      problems[0].path,
-      WithoutOthersIds(call.caller, call.catalog(), problems[0].error));
-}
-
-// A new app must not start on empty volumes beside the data that its id had.
-absl::Status CheckKeptVolumes(const State& state, const RunSpec& created) {
-  const std::string layout = VolumeLayout(created);
-  if (layout.empty()) return absl::OkStatus();
-  for (const auto& list :
-       {state.RetainedOf(created.id), state.ReservationsOf(created.id)}) {
-    for (const Reservation* kept : list) {
-      if (!kept->spec || VolumeLayout(*kept->spec) == layout) continue;
-      return absl::FailedPreconditionError(absl::StrCat(
-          "The data of the deleted ", created.id,
-          " is kept, and this definition would start without it. Make it ",
-          VolumeLayout(*kept->spec),
-          ", or use another id; see 'mesos volume show ", created.id, "'"));
-    }
+// The warnings of admission come first, because only this answer has them.
+WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
+  for (const auto& [id, sentences] : of_admission) {
+    std::vector<std::string>& notes = lasting[id].notes;
+    for (const std::string& each : sentences) std::erase(notes, each);
+    notes.insert(notes.begin(), sentences.begin(), sentences.end());
   }
-  return absl::OkStatus();
+  return lasting;
 }
 
 // With restores=VERSION, the new definition has that version's configuration
@@ -144,20 +124,14 @@ absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
   return change;
 }
 
-absl::StatusOr<Change> Checked(const Call& call, absl::StatusOr<Change> change,
-                               bool force) {
-  if (!change.ok()) return ForCaller(call, change.status());
-  RETURN_IF_ERROR(CheckChange(call, *change));
-  for (const auto& [id, entry] : change->specs) {
-    if (force) RETURN_IF_ERROR(CheckForce(call, id));
-    if (entry.after && !entry.before) {
-      RETURN_IF_ERROR(CheckKeptVolumes(call.state(), *entry.after));
-    }
-  }
-  RETURN_IF_ERROR(CheckNamedMounts(call, *change));
-  RETURN_IF_ERROR(CheckShares(call, *change, force));
-  RETURN_IF_ERROR(CheckFilesAreUploaded(call, *change));
-  return change;
+// The `mesos` of 3.1 does not pass --replace-volumes on. It has no User-Agent,
+// and sends a dry run without `force`, and then a verified change.
+bool IsFromCommand31(const Call& call) {
+  const http::Headers& headers = call.request.headers;
+  return !headers.Has("User-Agent") && !headers.Has("Quorate-UI") &&
+         headers.Get("Accept") == "application/json" &&
+         (call.query.Flag("dryRun") ? !call.query.Last("force")
+                                    : call.query.Flag("verify"));
 }
 
 }  // namespace
@@ -181,20 +155,6 @@ absl::Status CheckChange(const Call& call, const Change& change) {
   return absl::OkStatus();
 }
 
-absl::Status CheckForce(const Call& call, const std::string& id) {
-  const Workload* workload = call.state().FindWorkload(id);
-  if (workload == nullptr || workload->deployment_id.empty())
-    return absl::OkStatus();
-  const Deployment& lock = call.state().deployments.at(workload->deployment_id);
-  if (MayAllOf(call.caller, rights::Right::kDeploy, *lock.plan->change)) {
-    return absl::OkStatus();
-  }
-  return rights::NotAuthorized(
-      absl::StrCat("'", id,
-                   "' is locked by a deployment that also changes the apps of "
-                   "others; wait until it ends"));
-}
-
 std::function<bool(const rights::Caller&)> AudienceFor(rights::Right right,
                                                        std::string id) {
   return [right, id = std::move(id)](const rights::Caller& caller) {
@@ -209,43 +169,80 @@ http::Response DeploymentResult(const Submitted& submitted) {
   });
 }
 
-http::Response Deploy(const Call& call, const RequestEdit& edit,
-                      const Render& render, bool force_by_default) {
+Intent IntentOf(const Call& call, bool force_by_default) {
+  const Query& query = call.query;
+  Intent intent{.dry_run = query.Flag("dryRun"),
+                .verify = query.Flag("verify"),
+                .force = query.Flag("force", force_by_default),
+                .strict = query.Flag("strict"),
+                .replace_volumes = query.Flag("replaceVolumes"),
+                .client_guards_volumes = IsFromCommand31(call)};
+  if (intent.dry_run && !query.Last("force") && !force_by_default)
+    intent.force.reset();
+  return intent;
+}
+
+absl::StatusOr<Admitted> Admit(const Call& call, const RequestEdit& edit,
+                               const Intent& intent) {
   const State& state = call.state();
-  const bool force = call.query.Flag("force", force_by_default);
-  const Edit bound = [&](const Catalog& catalog, Version version) {
-    absl::StatusOr<Change> change =
-        edit({.catalog = catalog,
-              .rules = call.rules,
-              .version = version,
-              .find_version =
-                  [&](const std::string& id, Version earlier) {
-                    return FindVersion(state, id, earlier);
-                  },
-              .changes_since =
-                  [&](Version earlier) { return ChangesSince(state, earlier); },
-              .keep_instances = call.query.Flag("keepInstances")});
-    if (change.ok()) change = AsRestoration(call, *std::move(change));
-    return Checked(call, std::move(change), force);
-  };
-  if (!call.query.Flag("dryRun")) {
-    const bool verify = call.query.Flag("verify");
-    return Acknowledge(call, call.engine.Submit(bound, force, verify), render);
-  }
-  const absl::StatusOr<Change> change =
-      bound(state.catalog, call.engine.NextVersion());
-  if (!change.ok()) return ErrorResponse(change.status());
-  WarningsById warnings =
-      ForCaller(call, FindWarnings(state, *change, IdsSentBy(call, *change)));
-  const Takeover takeover = PlanTakeover(state, *change, /*verify=*/false);
+  const EditContext context{
+      .catalog = state.catalog,
+      .rules = call.rules,
+      .version = call.engine.NextVersion(),
+      .find_version =
+          [&](const std::string& id, Version earlier) {
+            return FindVersion(state, id, earlier);
+          },
+      .changes_since =
+          [&](Version earlier) { return ChangesSince(state, earlier); },
+      .keep_instances = call.query.Flag("keepInstances")};
+  return Admit({call.engine, call.rules, call.caller, intent}, context,
+               [&](const EditContext& noting) {
+                 absl::StatusOr<Change> change = edit(noting);
+                 if (!change.ok()) return change;
+                 for (const auto& [id, entry] : change->specs) {
+                   if (call.Reads(id)) call.affected.insert(id);
+                 }
+                 return AsRestoration(call, *std::move(change));
+               });
+}
+
+http::Response Deploy(const Call& call, const RequestEdit& edit,
+                      const Render& render, const Intent& intent) {
+  absl::StatusOr<Admitted> admitted = Admit(call, edit, intent);
+  if (intent.dry_run)
+    return admitted.ok() ? DryRunResponse(call, *admitted)
+                         : ErrorResponse(admitted.status());
+  // The engine also counts the refusals.
+  const absl::StatusOr<Submitted> submitted = call.engine.Submit(
+      [&](const Catalog&, Version) -> absl::StatusOr<Change> {
+        RETURN_IF_ERROR(admitted.status());
+        return std::move(admitted->change);
+      },
+      intent.force == true, intent.verify);
+  if (!submitted.ok()) return ErrorResponse(submitted.status());
+  return Acknowledge(call, submitted, render, admitted->warnings);
+}
+
+http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
+  const State& state = call.state();
+  const Change& change = admitted.change;
+  WarningsById warnings = Joined(
+      admitted.warnings,
+      ForCaller(call, FindWarnings(state, change, IdsSentBy(call, change))));
+  const Takeover takeover = PlanTakeover(state, change, /*verify=*/false);
   for (const auto& [id, entry] : takeover.abandoned.specs) {
     warnings[id].notes.emplace_back(
         "Stopping it gives up the upgrade that was not promoted, and restores "
         "the earlier definition.");
   }
   http::Response response = ObjectResponse([&](ObjectWriter& out) {
-    WriteDryRun(state, *change, warnings, out);
-    WriteMissingFiles(call, *change, out);
+    WriteDryRun(state, change, warnings, out);
+    WriteMissingFiles(call, change, out);
+    out.PutEachIfAny("warnings", admitted.warnings,
+                     [](const auto& own, ObjectWriter& item) {
+                       item.Put("id", own.first).Put("warnings", own.second);
+                     });
     out.Put("volumeRetentionSeconds",
             call.engine.options().volume_retention / std::chrono::seconds(1));
   });
@@ -257,14 +254,16 @@ http::Response Deploy(const Call& call, const RequestEdit& edit,
 
 http::Response Acknowledge(const Call& call,
                            const absl::StatusOr<Submitted>& submitted,
-                           const Render& render) {
+                           const Render& render,
+                           const SentencesById& of_admission) {
   if (!submitted.ok()) return ErrorResponse(submitted.status());
   PublishWhenDurable(call, submitted->change);
   http::Response response = render(*submitted);
   response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
-  const WarningsById warnings = ForCaller(
-      call,
-      call.warnings.Find(call.state(), IdsSentBy(call, *submitted->change)));
+  const WarningsById warnings = Joined(
+      of_admission,
+      ForCaller(call, call.warnings.Find(call.state(),
+                                         IdsSentBy(call, *submitted->change))));
   for (const std::string& value : WarningHeaders(warnings, /*stored=*/true)) {
     LOG(WARNING) << "answering with the warning " << value;
     response.headers.Add("Warning", value);

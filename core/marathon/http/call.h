@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
+#include "core/marathon/admission/admission.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/http/query.h"
 #include "core/marathon/requests/context.h"
@@ -62,33 +63,44 @@ absl::Status Affect(const Call& call, const std::string& id);
 // id.
 absl::Status AffectDefinition(const Call& call, const json::Value& definition);
 
-// Checks the caller's rights and bounds for a change that is about to be made.
+// Checks the caller's rights and bounds for the reversal of a deployment, which
+// no other check may prevent.
 absl::Status CheckChange(const Call& call, const Change& change);
-
-// Checks that the caller may cancel the deployment that locks `id`, if any.
-absl::Status CheckForce(const Call& call, const std::string& id);
 
 // For EventStream::Publish: the subscribers that have `right` for `id`.
 std::function<bool(const rights::Caller&)> AudienceFor(rights::Right right,
                                                        std::string id);
 
-using RequestEdit = std::function<absl::StatusOr<Change>(const EditContext&)>;
 using Render = std::function<http::Response(const Submitted&)>;
 
 // {"version": ..., "deploymentId": ...}
 http::Response DeploymentResult(const Submitted& submitted);
 
-// Submits `edit` if the caller may, or only describes it if the request has
-// dryRun=true. `render` makes the response to an accepted change.
+// From the parameters dryRun, force, verify, strict and replaceVolumes.
+Intent IntentOf(const Call& call, bool force_by_default = false);
+
+// Runs the admission checks on `edit` of the current catalog.
+absl::StatusOr<Admitted> Admit(const Call& call, const RequestEdit& edit,
+                               const Intent& intent);
+
+http::Response DryRunResponse(const Call& call, const Admitted& admitted);
+
+// Submits `edit` if it is admitted, or only describes it in a dry run.
+// `render` makes the response to an accepted change.
 http::Response Deploy(const Call& call, const RequestEdit& edit,
-                      const Render& render = DeploymentResult,
-                      bool force_by_default = false);
+                      const Render& render, const Intent& intent);
+inline http::Response Deploy(const Call& call, const RequestEdit& edit,
+                             const Render& render = DeploymentResult,
+                             bool force_by_default = false) {
+  return Deploy(call, edit, render, IntentOf(call, force_by_default));
+}
 
 // Publishes the events of an accepted change, and adds the headers
 // Marathon-Deployment-Id and Warning to what `render` returns.
 http::Response Acknowledge(const Call& call,
                            const absl::StatusOr<Submitted>& submitted,
-                           const Render& render = DeploymentResult);
+                           const Render& render = DeploymentResult,
+                           const SentencesById& of_admission = {});
 
 // The warnings of the stored definitions `ids`, including what the load
 // balancers have reported.

@@ -7,38 +7,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/file_store.h"
+#include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
-#include "core/marathon/spec/problem.h"
 #include "core/rights/rules.h"
 #include "core/volume_protocol/files/archive.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
-
-struct MissingUpload {
-  std::string app_id;
-  std::string digest;
-  std::string path;
-};
-
-std::vector<MissingUpload> FindMissingUploads(const Call& call,
-                                              const Change& change) {
-  std::vector<MissingUpload> missing;
-  for (const auto& [id, entry] : change.specs) {
-    if (!entry.after) continue;
-    for (const auto& [digest, path] : UploadsOf(*entry.after)) {
-      if (!call.engine.files().uploads().contains(UploadName(id, digest)) &&
-          !(entry.before && UploadsOf(*entry.before).contains(digest))) {
-        missing.push_back({id, digest, path});
-      }
-    }
-  }
-  return missing;
-}
 
 // Erases as many expendable uploads of the app's own team as `bytes` need.
 // Erases none if that is not enough.
@@ -83,23 +61,10 @@ absl::Status MakeRoomForUpload(const Call& call, size_t bytes) {
 
 }  // namespace
 
-absl::Status CheckFilesAreUploaded(const Call& call, const Change& change) {
-  if (call.query.Flag("dryRun")) return absl::OkStatus();
-  const std::vector<MissingUpload> missing = FindMissingUploads(call, change);
-  if (missing.empty()) return absl::OkStatus();
-  return InvalidField(
-      "/container/volumes",
-      absl::StrCat("Marathon does not have the files for '", missing[0].path,
-                   "' of ", missing[0].app_id,
-                   "; they were never uploaded for this app, or have made room "
-                   "for newer ones. Deploy the "
-                   "file with their 'source' by 'mesos deploy'"));
-}
-
 void WriteMissingFiles(const Call& call, const Change& change,
                        ObjectWriter& out) {
   out.PutEachIfAny(
-      "missingFiles", FindMissingUploads(call, change),
+      "missingFiles", FindMissingUploads(call.engine, change),
       [](const MissingUpload& missing, ObjectWriter& item) {
         item.Put("appId", missing.app_id).Put("containerPath", missing.path);
         item.Put("digest", missing.digest);

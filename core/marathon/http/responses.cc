@@ -9,34 +9,22 @@
 namespace quorate::marathon {
 namespace {
 
-http::Response Unprocessable(absl::string_view message,
-                             const std::vector<Problem>& problems) {
-  std::map<std::string, std::vector<std::string>> by_path;
-  for (const Problem& problem : problems) {
-    by_path[problem.path].push_back(problem.error);
+int HttpStatusFor(absl::StatusCode code, bool names_fields) {
+  switch (code) {
+    case absl::StatusCode::kInvalidArgument:
+      return names_fields ? 422 : 400;
+    case absl::StatusCode::kNotFound:
+      return 404;
+    case absl::StatusCode::kAlreadyExists:
+    case absl::StatusCode::kFailedPrecondition:
+    case absl::StatusCode::kAborted:
+      return 409;
+    case absl::StatusCode::kPermissionDenied:
+    case absl::StatusCode::kResourceExhausted:
+      return 403;
+    default:
+      return 500;
   }
-  http::Response response = ObjectResponse([&](ObjectWriter& out) {
-    out.Put("message", message);
-    out.PutEach("details", by_path, [](const auto& entry, ObjectWriter& item) {
-      item.Put("path", entry.first).Put("errors", entry.second);
-    });
-  });
-  response.status = 422;
-  return response;
-}
-
-http::Response Locked(const absl::Status& status) {
-  http::Response response = ObjectResponse([&](ObjectWriter& out) {
-    out.Put("message",
-            "App is locked by one or more deployments. Override with the "
-            "option '?force=true'. View details at "
-            "'/v2/deployments/<DEPLOYMENT_ID>'.");
-    out.PutEach(
-        "deployments", LockingDeployments(status),
-        [](const std::string& id, ObjectWriter& item) { item.Put("id", id); });
-  });
-  response.status = 409;
-  return response;
 }
 
 }  // namespace
@@ -55,25 +43,22 @@ http::Response MessageResponse(int status, absl::string_view message) {
 }
 
 http::Response ErrorResponse(const absl::Status& status) {
-  switch (status.code()) {
-    case absl::StatusCode::kInvalidArgument: {
-      const std::vector<Problem> problems = ProblemsOf(status);
-      return problems.empty() ? MessageResponse(400, status.message())
-                              : Unprocessable(status.message(), problems);
-    }
-    case absl::StatusCode::kNotFound:
-      return MessageResponse(404, status.message());
-    case absl::StatusCode::kAlreadyExists:
-    case absl::StatusCode::kFailedPrecondition:
-      return MessageResponse(409, status.message());
-    case absl::StatusCode::kAborted:
-      return Locked(status);
-    case absl::StatusCode::kPermissionDenied:
-    case absl::StatusCode::kResourceExhausted:
-      return MessageResponse(403, status.message());
-    default:
-      return MessageResponse(500, status.message());
+  std::map<std::string, std::vector<std::string>> by_path;
+  for (const Problem& problem : ProblemsOf(status)) {
+    by_path[problem.path].push_back(problem.error);
   }
+  http::Response response = ObjectResponse([&](ObjectWriter& out) {
+    out.Put("message", status.message());
+    out.PutEachIfAny(
+        "details", by_path, [](const auto& entry, ObjectWriter& item) {
+          item.Put("path", entry.first).Put("errors", entry.second);
+        });
+    out.PutEachIfAny(
+        "deployments", LockingDeployments(status),
+        [](const std::string& id, ObjectWriter& item) { item.Put("id", id); });
+  });
+  response.status = HttpStatusFor(status.code(), !by_path.empty());
+  return response;
 }
 
 }  // namespace quorate::marathon

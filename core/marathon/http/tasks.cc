@@ -16,7 +16,6 @@
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
-#include "core/marathon/http/shares.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/requests/group_edits.h"
 #include "core/marathon/spec/id.h"
@@ -110,17 +109,14 @@ class Targets {
       if (wipe_)
         return MessageResponse(
             400, "You cannot use scale and wipe at the same time.");
-      const bool force = call_.query.Flag("force");
-      std::vector<std::string> ids;
-      for (const Instance* instance : instances) {
-        const absl::Status allowed =
-            force ? CheckForce(call_, instance->spec->id) : absl::OkStatus();
-        if (!allowed.ok()) return ErrorResponse(allowed);
-        ids.push_back(instance->spec->id);
-      }
-      const absl::Status room = CheckDeploymentShare(call_, ids, force);
-      if (!room.ok()) return ErrorResponse(room);
-      return Acknowledge(call_, engine.KillAndScale(instances, force));
+      const Intent intent = IntentOf(call_);
+      const auto admit = [&](const Change& change) {
+        return Admit(
+                   call_, [&](const EditContext&) { return change; }, intent)
+            .status();
+      };
+      return Acknowledge(
+          call_, engine.KillAndScale(instances, intent.force == true, admit));
     }
     if (wipe_) {
       std::vector<std::string> ids;

@@ -1,15 +1,31 @@
 #include "core/marathon/requests/admission.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "core/marathon/catalog/claims.h"
+#include "core/marathon/json/ignored_keys.h"
+#include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/validation/validate.h"
 
 namespace quorate::marathon {
+namespace {
+
+template <auto Read>
+void TraceReader(const json::Value& definition, json::ReadTrace& trace) {
+  Problems reported_elsewhere;
+  Field field(definition, reported_elsewhere);
+  Read(field.TraceInto(&trace), {});
+}
+
+}  // namespace
 
 void Admission::SetRole(RunSpec& spec, const std::string& path) {
   const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
@@ -33,7 +49,8 @@ void Admission::SetRole(RunSpec& spec, const std::string& path) {
                               "group that holds the definition"));
 }
 
-void Admission::Admit(RunSpec& spec, const std::string& path) {
+void Admission::Admit(RunSpec& spec, const std::string& path,
+                      const json::Value& source) {
   if (malformed()) return;
   if (!admitted_.emplace(spec.id, path).second) {
     invalid_.Add(absl::StrCat(path, "/id"),
@@ -49,25 +66,57 @@ void Admission::Admit(RunSpec& spec, const std::string& path) {
   if (stored && context_.keep_instances) spec.instances = stored->instances;
   if (stored && !ConfigDiffers(spec, *stored)) {
     ValidateInstances(spec, path, invalid_);
-  } else if (SpecToJson(spec).size() > kMaxDefinitionBytes) {
-    invalid_.Add(path,
-                 "a definition may have at most 2 MiB; use 'fetch' for large "
-                 "files");
-  } else {
-    Validate(spec, context_.rules, path, invalid_, patterns_);
-    if (invalid_.empty()) CheckRoutes(spec, path);
+  } else if (!Check(spec, path)) {
+    is_whole_ = false;
   }
-  if (invalid_.empty()) Report(draft_.Put(spec), path);
+  if (is_whole_) Report(draft_.Put(spec), path);
+  if (context_.notes != nullptr) NoteWarnings(spec, path, source);
 }
 
-void Admission::CheckRoutes(const RunSpec& spec, const std::string& path) {
+bool Admission::Check(const RunSpec& spec, const std::string& path) {
+  if (SpecToJson(spec).size() > kMaxDefinitionBytes) {
+    invalid_.Add(
+        path,
+        "a definition may have at most 2 MiB; use 'fetch' for large files");
+    return false;
+  }
+  Validate(spec, context_.rules, path, invalid_, patterns_);
+  const auto is_id = [](const std::string& id) { return ValidateId(id).ok(); };
+  // More ports than this would take long to assign.
+  constexpr size_t kMaxPorts = 4096;
+  return spec.id != kRootId && is_id(spec.id) &&
+         std::ranges::all_of(spec.dependencies, is_id) &&
+         (invalid_.empty() || ServicePorts(spec).size() <= kMaxPorts) &&
+         CheckRoutes(spec, path);
+}
+
+void Admission::NoteWarnings(const RunSpec& spec, const std::string& path,
+                             const json::Value& source) {
+  std::vector<std::string> found = UnknownLabels(spec.labels);
+  for (const auto& [place, text] : malformed_.warnings()) {
+    absl::string_view key = place;
+    if (!absl::ConsumePrefix(&key, path + "/")) continue;
+    found.push_back(
+        absl::StrCat("'", absl::StrReplaceAll(key, {{"/", "."}}), "' ", text));
+  }
+  if (context_.notes->names_unknown_keys) {
+    for (std::string& each : DescribeIgnoredKeys(
+             source, spec.app() ? TraceReader<ReadApp> : TraceReader<ReadPod>,
+             HasVersionTime(source), /*searches_format=*/false))
+      found.push_back(std::move(each));
+  }
+  if (!found.empty()) context_.notes->warnings[spec.id] = std::move(found);
+}
+
+bool Admission::CheckRoutes(const RunSpec& spec, const std::string& path) {
   const size_t routes = CountRoutes(spec);
   routes_ += routes;
   if (routes <= kMaxRoutesOfDefinition && routes_ <= kMaxRoutesOfRequest)
-    return;
+    return true;
   invalid_.Add(absl::StrCat(path, "/labels"),
                "name too many pairs of a virtual host and a path; a definition "
                "may have 5,000 and a request 200,000");
+  return false;
 }
 
 void Admission::CheckReservations(const Change& change) {
@@ -91,6 +140,7 @@ void Admission::CheckReservations(const Change& change) {
 }
 
 void Admission::Report(const absl::Status& status, const std::string& path) {
+  is_whole_ &= status.ok();
   for (const Problem& problem : ProblemsOf(status)) {
     invalid_.Add(absl::StrCat(path, problem.path), problem.error);
   }
@@ -98,13 +148,16 @@ void Admission::Report(const absl::Status& status, const std::string& path) {
 
 absl::StatusOr<Change> Admission::Finish() && {
   if (malformed()) return malformed_.ToStatus("Invalid JSON");
-  if (!invalid_.empty()) return invalid_.ToStatus();
+  if (!is_whole_) return invalid_.ToStatus();
   absl::StatusOr<Change> change = std::move(draft_).Finish(context_.rules);
   // With requirePorts, the host ports are known only once the draft has
   // replaced each port 0.
   if (change.ok()) CheckReservations(*change);
-  if (!invalid_.empty()) return invalid_.ToStatus();
-  return change;
+  Report(change.status(), "");
+  if (invalid_.empty()) return change;
+  if (change.ok() && context_.notes != nullptr)
+    context_.notes->invalid_change = *std::move(change);
+  return invalid_.ToStatus();
 }
 
 }  // namespace quorate::marathon

@@ -1,5 +1,6 @@
 // Takes the definitions of one request into a draft of the catalog, and
-// collects the problems of all of them.
+// collects the problems of all of them. This is the first stage of admission;
+// the checks that need the state of the cluster are in core/marathon/admission.
 
 #ifndef QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_
 #define QUORATE_CORE_MARATHON_REQUESTS_ADMISSION_H_
@@ -38,8 +39,10 @@ class Admission {
   }
 
   // Fills in the role and the network names of `spec`, validates it, and puts
-  // it into the draft. `path` is its position in the request.
-  void Admit(RunSpec& spec, const std::string& path);
+  // it into the draft. `path` is its position in the request, and `source` the
+  // JSON that it was read from, if any.
+  void Admit(RunSpec& spec, const std::string& path,
+             const json::Value& source = {});
 
   // Reports the problems of a Draft method's `status`, relative to `path`.
   void Report(const absl::Status& status, const std::string& path);
@@ -53,7 +56,11 @@ class Admission {
 
  private:
   void SetRole(RunSpec& spec, const std::string& path);
-  void CheckRoutes(const RunSpec& spec, const std::string& path);
+  // Returns whether the draft can hold `spec`, even if it is not valid.
+  bool Check(const RunSpec& spec, const std::string& path);
+  void NoteWarnings(const RunSpec& spec, const std::string& path,
+                    const json::Value& source);
+  bool CheckRoutes(const RunSpec& spec, const std::string& path);
   // Reports the admitted apps whose VolumeLayout `change` would alter.
   void CheckReservations(const Change& change);
 
@@ -63,6 +70,7 @@ class Admission {
   Problems invalid_;
   PatternBudget patterns_;
   size_t routes_ = 0;
+  bool is_whole_ = true;  // The draft has every definition so far.
   std::map<std::string, std::string> admitted_;  // Id to path in the request.
 };
 

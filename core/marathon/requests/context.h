@@ -8,14 +8,30 @@
 #define QUORATE_CORE_MARATHON_REQUESTS_CONTEXT_H_
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/marathon/catalog/catalog.h"
 #include "core/marathon/catalog/change.h"
 #include "core/marathon/spec/rules.h"
 
 namespace quorate::marathon {
+
+using SentencesById = std::map<std::string, std::vector<std::string>>;
+
+// What an edit finds besides its result.
+struct EditNotes {
+  // Whether unknown keys get warnings. Many clients send some with every
+  // request.
+  bool names_unknown_keys = false;
+  // The values that it has discarded, and the labels that have no effect.
+  SentencesById warnings;
+  // If definitions are readable but not valid, the change that they ask for.
+  // It serves to find further problems, and must never be applied.
+  std::optional<Change> invalid_change;
+};
 
 struct EditContext {
   const Catalog& catalog;
@@ -30,6 +46,8 @@ struct EditContext {
   // Whether an existing app or pod keeps its number of instances, whatever the
   // request says.
   bool keep_instances = false;
+
+  EditNotes* notes = nullptr;  // May be null.
 };
 
 }  // namespace quorate::marathon

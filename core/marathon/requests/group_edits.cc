@@ -31,7 +31,7 @@ class GroupReader {
   // A member of the group with its position in the request.
   struct Member {
     RunSpec spec;
-    std::string path;
+    Field field;
   };
   struct Subgroup {
     std::string id;
@@ -74,9 +74,10 @@ void GroupReader::ApplySettings(const Field& field, const std::string& id) {
   group.id = id;
   if (const Field list = field["dependencies"]; list.present()) {
     group.dependencies = ReadDependencies(list, id);
-    for (const std::string& other : group.dependencies) {
-      CheckId(other, list.path());
-    }
+    // The draft is still searched for cycles, which needs valid ids.
+    std::erase_if(group.dependencies, [&](const std::string& other) {
+      return !CheckId(other, list.path());
+    });
   }
   field["enforceRole"].Read(group.enforce_role);
   if (group.enforce_role && (id == kRootId || ParentId(id) != kRootId)) {
@@ -92,10 +93,10 @@ std::vector<GroupReader::Member> GroupReader::ReadMembers(
   const ReadOptions options = {.id_base = id, .dependency_base = id};
   std::vector<Member> members;
   for (const Field& app : field["apps"].Items()) {
-    members.push_back({ReadApp(app, options), app.path()});
+    members.push_back({ReadApp(app, options), app});
   }
   for (const Field& pod : field["pods"].Items()) {
-    members.push_back({ReadPod(pod, options), pod.path()});
+    members.push_back({ReadPod(pod, options), pod});
   }
   return members;
 }
@@ -153,8 +154,8 @@ void GroupReader::Apply(const Field& field, const std::string& id) {
   }
   RemoveUnlisted(field, id, specs, groups);
   for (Member& member : members) {
-    if (CheckChild(member.spec.id, id, member.path)) {
-      admission_.Admit(member.spec, member.path);
+    if (CheckChild(member.spec.id, id, member.field.path())) {
+      admission_.Admit(member.spec, member.field.path(), member.field.value());
     }
   }
   for (const Subgroup& group : subgroups) Apply(group.field, group.id);

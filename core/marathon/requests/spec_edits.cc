@@ -98,13 +98,13 @@ absl::Status Update(const EditContext& context, Admission& admission,
     return RestoreVersion(context, admission, id, update);
   }
   RunSpec spec = ReadMerged(admission, id, update, stored.get());
-  admission.Admit(spec, update.path());
+  admission.Admit(spec, update.path(), update.value());
   return absl::OkStatus();
 }
 
 absl::StatusOr<Change> Create(const EditContext& context, Admission& admission,
-                              RunSpec& spec) {
-  admission.Admit(spec, "");
+                              RunSpec& spec, const Value& body) {
+  admission.Admit(spec, "", body);
   const RunSpecPtr stored = context.catalog.FindSpec(spec.id);
   if (stored && !admission.malformed()) {
     return absl::AlreadyExistsError(
@@ -120,7 +120,7 @@ absl::StatusOr<Change> CreateApp(const EditContext& context, const Value& body,
                                  RunSpec* as_sent) {
   Admission admission(context);
   RunSpec spec = ReadApp(admission.Open(body));
-  absl::StatusOr<Change> change = Create(context, admission, spec);
+  absl::StatusOr<Change> change = Create(context, admission, spec, body);
   spec.version = context.version;
   if (as_sent != nullptr) *as_sent = std::move(spec);
   return change;
@@ -149,7 +149,7 @@ absl::StatusOr<Change> CreatePod(const EditContext& context,
                                  const Value& body) {
   Admission admission(context);
   RunSpec spec = ReadPod(admission.Open(body));
-  return Create(context, admission, spec);
+  return Create(context, admission, spec, body);
 }
 
 absl::StatusOr<Change> UpdatePod(const EditContext& context,
@@ -160,7 +160,7 @@ absl::StatusOr<Change> UpdatePod(const EditContext& context,
     return absl::InvalidArgumentError(absl::StrCat(
         "'", id, "' does not match the definition's id '", spec.id, "'"));
   }
-  admission.Admit(spec, "");
+  admission.Admit(spec, "", body);
   return std::move(admission).Finish();
 }
 

@@ -8,6 +8,8 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -81,6 +83,8 @@ class State : public DeploymentRecords, public VolumeRecords {
   // The roles that the master refuses Marathon, with its reasons. Not stored.
   std::map<std::string, std::string> refused_roles;
   AgentTable agents;
+  // The names of the masters' secrets, if they have told them. Not stored.
+  std::optional<std::set<std::string>> stored_secrets;
 
  private:
   std::unordered_map<std::string, Instance*> by_task_;

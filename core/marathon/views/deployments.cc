@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/marathon/engine/deployments/canaries.h"
+#include "core/marathon/engine/deployments/preconditions.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/planner/plan.h"
@@ -163,13 +164,7 @@ void WriteDryRun(const State& state, const Change& change,
   out.PutEach("groups", groups, [](const auto& group, ObjectWriter& item) {
     item.Put("id", group.first).Put("change", group.second);
   });
-  std::set<std::string> locks;
-  for (const auto& [id, entry] : change.specs) {
-    const Workload* workload = state.FindWorkload(id);
-    if (workload != nullptr && !workload->deployment_id.empty()) {
-      locks.insert(workload->deployment_id);
-    }
-  }
+  const std::set<std::string> locks = LocksOf(state, change);
   out.Put("lockedBy", std::vector<std::string>(locks.begin(), locks.end()));
 }
 

@@ -16,7 +16,10 @@
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/json/text.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/shortages.h"
 
 namespace quorate::marathon {
 namespace {
@@ -92,23 +95,8 @@ void NoteMissedVolumes(const RunSpec& spec, std::vector<std::string>& notes) {
   }
 }
 
-// An agent without CDI files starts such a task, and refuses others with GPUs.
 void NoteSharedGpus(const RunSpec& spec, std::vector<std::string>& notes) {
-  bool may_share = false;
-  if (const App* app = spec.app()) {
-    const auto& container = app->container;
-    may_share =
-        app->resources.gpus > 0 &&
-        (!container || !container->image || container->privileged ||
-         std::ranges::any_of(container->parameters, [](const auto& each) {
-           return each.first == "device" || each.first == "privileged";
-         }));
-  } else {
-    for (const PodContainer& each : spec.pod()->containers) {
-      may_share |= each.resources.gpus > 0 && !each.image;
-    }
-  }
-  if (!may_share) return;
+  if (InstanceResources(spec).gpus == 0) return;
   notes.emplace_back(
       "On an agent without CDI files, it starts with no GPU of its own; check "
       "that QUORATE_GPUS is set in its tasks.");
@@ -177,6 +165,8 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
   WarningsById found;
   for (const std::string& id : ids) {
     if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
+      for (std::string& each : UnknownLabels(spec->labels))
+        notes[id].push_back(std::move(each));
       NoteMissedVolumes(*spec, notes[id]);
       NoteSharedGpus(*spec, notes[id]);
       found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
@@ -186,7 +176,45 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
   return found;
 }
 
-// Adds the refused roles to `linted`, and leaves out the empty entries.
+// Says whether `spec` gets the data of a deleted definition with its id.
+void NoteKeptVolumes(const State& state, const RunSpec& spec,
+                     std::vector<std::string>& notes) {
+  if (!HasPersistentVolumes(spec)) return;
+  const std::string layout = VolumeLayout(spec);
+  std::set<std::string> seen;
+  for (const Reservation* kept : state.RetainedOf(spec.id)) {
+    const std::string other = VolumeLayout(*kept->spec);
+    if (!seen.insert(other).second) continue;
+    notes.push_back(
+        other == layout
+            ? absl::StrCat("It starts with the data from before its deletion. "
+                           "To start afresh, run 'mesos volume delete ",
+                           spec.id,
+                           "' after deleting it, or give Marathon "
+                           "--volume_retention_seconds=0.")
+            : absl::StrCat("It runs without the kept data of the deleted ",
+                           spec.id, ", which was ", other,
+                           ". To return to that, delete it and run 'mesos "
+                           "volume restore ",
+                           spec.id, " --instance=", kept->id, "'."));
+  }
+}
+
+// The command stores the new secrets of a Compose file after its dry run.
+void NoteMissingSecrets(const State& state, const RunSpec& spec,
+                        bool is_pending, std::vector<std::string>& notes) {
+  constexpr size_t kMaxNamed = 10;
+  if (is_pending && IsComposeService(spec)) return;
+  std::set<std::string> named;
+  for (const auto& [key, source] : spec.secrets) {
+    if (named.size() < kMaxNamed && LacksSecret(state, spec, source) &&
+        named.insert(source).second)
+      notes.push_back(MissingSecretText(source));
+  }
+}
+
+// Adds what depends on the cluster to `linted`, and leaves out the empty
+// entries.
 WarningsById Completed(const State& state, const Change& pending,
                        const std::vector<std::string>& ids,
                        const WarningsById& linted) {
@@ -195,6 +223,9 @@ WarningsById Completed(const State& state, const Change& pending,
     const RunSpecPtr spec = Overlay(state.catalog, pending).FindSpec(id);
     if (!spec) continue;
     Warnings warnings = linted.at(id);
+    NoteMissingSecrets(state, *spec, pending.specs.contains(id),
+                       warnings.notes);
+    NoteKeptVolumes(state, *spec, warnings.notes);
     if (warnings.obstacle.empty()) {
       warnings.obstacle = RoleObstacle(state, spec->role);
       warnings.awaits_role = !warnings.obstacle.empty();

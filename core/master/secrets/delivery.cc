@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/security.h"
+#include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 
 namespace quorate::master {
@@ -77,14 +78,7 @@ absl::Status CheckAccess(const Context& context, const wire::RunTask& run,
         absl::StrCat("a stored secret of the scope '", scope,
                      "' is not for a task of the scope '", own, "'; ", remedy));
   }
-  const auto& acls = context.security->settings().acls();
-  if (acls == nullptr) return absl::OkStatus();
-  std::optional<std::string> principal;
-  if (!run.framework_info().principal().empty()) {
-    principal = run.framework_info().principal();
-  }
-  return auth::Check(auth::Approver(acls, std::move(principal)),
-                     {{auth::Action::kUseSecrets, std::string(scope)}});
+  return CheckSecretAcl(context, run.framework_info(), name);
 }
 
 absl::StatusOr<std::string> ValueFor(const Context& context,
@@ -106,6 +100,20 @@ absl::StatusOr<std::string> ValueFor(const Context& context,
 
 }  // namespace
 
+absl::Status CheckSecretAcl(const Context& context,
+                            const mesos::v1::FrameworkInfo& framework,
+                            absl::string_view name) {
+  const auto& acls = context.security->settings().acls();
+  if (acls == nullptr) return absl::OkStatus();
+  std::optional<std::string> principal;
+  if (!framework.principal().empty()) {
+    principal = framework.principal();
+  }
+  return auth::Check(
+      auth::Approver(acls, std::move(principal)),
+      {{auth::Action::kUseSecrets, std::string(auth::ScopeOfSecret(name))}});
+}
+
 void AttachSecrets(const Context& context, const AgentPeer& agent,
                    const std::string& role, wire::RunTask& run) {
   if (context.keyring == nullptr) return;
@@ -123,8 +131,11 @@ void AttachSecrets(const Context& context, const AgentPeer& agent,
     if (!access.ok()) {
       answer.set_absence(std::string(access.message()));
     } else if (stored == secrets.end()) {
-      answer.set_absence(
-          absl::StrCat("it is not stored; run `mesos secret set ", name, "`"));
+      answer.set_absence(absl::StrCat(
+          "it is not stored; run `mesos secret set ", name, "`",
+          secrets.contains(name + kDeletedSuffix)
+              ? ", or undo its deletion with `mesos secret restore`"
+              : ""));
     } else if (auto value = ValueFor(context, agent, stored->second, room);
                value.ok()) {
       room -= value->size();

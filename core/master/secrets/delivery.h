@@ -13,6 +13,11 @@ namespace quorate::master {
 
 inline constexpr size_t kMaxSecretBytesPerTask = 2 << 20;
 
+// Whether the ACLs let `framework` use the secret `name`.
+absl::Status CheckSecretAcl(const Context& context,
+                            const mesos::v1::FrameworkInfo& framework,
+                            absl::string_view name);
+
 // Adds to `run` an answer for each secret that its task refers to. Adds nothing
 // in a cluster that has neither a key nor secrets. `role` is the task's.
 void AttachSecrets(const Context& context, const AgentPeer& agent,

@@ -1,12 +1,17 @@
 #include "core/master/secrets/secret_routes.h"
 
 #include <algorithm>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/security.h"
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
+#include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/rekey.h"
 #include "core/master/state/events.h"
@@ -18,6 +23,21 @@ namespace {
 using http::Request;
 using http::Responder;
 using http::Response;
+
+// A new leader waits this long too, since its registry may be from a backup.
+constexpr io::Duration kPruneInterval = std::chrono::hours(1);
+constexpr int kMaxPrunedAtOnce = 500;
+
+size_t ValueBytes(const Keyring::Secret& secret) {
+  return secret.sealed().size() - auth::Cipher::kTagBytes;
+}
+
+mesos::v1::TimeInfo ExpiryOf(const Keyring::Secret& deleted) {
+  mesos::v1::TimeInfo time;
+  time.set_nanoseconds(deleted.updated().nanoseconds() +
+                       std::chrono::nanoseconds(kSecretRetention).count());
+  return time;
+}
 
 std::string NameInPath(const Request& request) {
   constexpr absl::string_view kRoute = "/secrets/";
@@ -72,7 +92,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
                       });
   };
   add("GET", "/secrets",
-      "Lists the stored secrets that the caller may manage, without values.",
+      "Lists the stored secrets that the caller may manage, without values. "
+      "With `deleted=true`, those that can be restored.",
       &SecretRoutes::List);
   add("POST", "/secrets",
       "Encrypts all stored secrets with the first key of --secrets_key. "
@@ -80,18 +101,30 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       &SecretRoutes::Rekey);
   add("PUT", "/secrets/*", "Stores the body as the secret of this name.",
       &SecretRoutes::Set);
-  add("DELETE", "/secrets/*", "Deletes the secret of this name.",
+  add("DELETE", "/secrets/*",
+      "Deletes the secret of this name. It can be restored for a week, unless "
+      "`purge=true` is given.",
       &SecretRoutes::Delete);
+  add("POST", "/secrets/*", "Restores the deleted secret of this name.",
+      &SecretRoutes::Restore);
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
       "Stored secrets whose key is not in this master's --secrets_key.",
       [this] { return static_cast<double>(CountUnreadable()); });
 }
 
+void SecretRoutes::Start() {
+  prune_ = context_.clock().RunAfter(kPruneInterval, [this] {
+    Prune();
+    Start();
+  });
+}
+
 size_t SecretRoutes::CountUnreadable() const {
   return std::ranges::count_if(
       context_.registry->state().secrets(), [this](const auto& entry) {
-        return !context_.keyring->Has(entry.second.key_id());
+        return !IsDeletedSecret(entry.first) &&
+               !context_.keyring->Has(entry.second.key_id());
       });
 }
 
@@ -116,9 +149,10 @@ absl::Status SecretRoutes::CheckStorable(const std::string& name,
   count(name, bytes);
   for (const auto& [other, size] : pending_) count(other, size);
   for (const auto& [other, secret] : context_.registry->state().secrets()) {
+    if (IsDeletedSecret(other)) continue;
     RETURN_IF_ERROR(context_.keyring->CheckReadable(secret));
     if (other == name) continue;
-    count(other, secret.sealed().size() - auth::Cipher::kTagBytes);
+    count(other, ValueBytes(secret));
   }
   RETURN_IF_ERROR(CheckWithin(own, kTeamLimit, "The scope '" + team + "'"));
   return CheckWithin(all, kClusterLimit, "A cluster");
@@ -145,6 +179,7 @@ void SecretRoutes::Set(const Request& request, Responder responder) {
       pending_.emplace(pending_.end(), name, request.body.size());
   ApplyAndRespond(context_, std::move(operation), std::move(responder),
                   [this, pending](const absl::Status& outcome) {
+                    watchers_.OnChanged(pending->first);
                     pending_.erase(pending);
                     return OutcomeResponse(outcome);
                   });
@@ -156,32 +191,160 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
                                      responder)) {
     return responder.Send(*std::move(refusal));
   }
+  const auto& secrets = context_.registry->state().secrets();
+  const auto purge = request.query.find("purge");
+  const bool purges = purge != request.query.end();
+  if (purges && purge->second != "true") {
+    return responder.Send(
+        Response::Text(400, "'purge' must be true or absent"));
+  }
+  std::list<std::string> names = {name};
+  if (purges) names.push_front(name + kDeletedSuffix);
   // Even a deletion of nothing would be an entry that older masters exit on.
-  if (!context_.registry->state().secrets().contains(name)) {
+  names.remove_if([&](const auto& each) { return !secrets.contains(each); });
+  if (names.empty()) {
     return responder.Send(Response::Text(
         404, "No secret has this name; `mesos secret list` shows the names"));
   }
+  if (purges) return Destroy(std::move(names), std::move(responder));
+  Rename(secrets.at(name), name + kDeletedSuffix, request,
+         std::move(responder));
+}
+
+void SecretRoutes::Restore(const Request& request, Responder responder) {
+  const std::string name = NameInPath(request);
+  if (auto refusal = AuthorizeChange(context_, request, "RESTORE_SECRET", name,
+                                     responder)) {
+    return responder.Send(*std::move(refusal));
+  }
+  if (!request.body.empty()) {
+    return responder.Send(Response::Text(
+        400, "POST restores a secret; use PUT to store a value"));
+  }
+  const auto& secrets = context_.registry->state().secrets();
+  if (secrets.contains(name) || IsPending(name)) {
+    return responder.Send(Response::Text(
+        409, "This secret has a value, which a restore would overwrite"));
+  }
+  const auto deleted = secrets.find(name + kDeletedSuffix);
+  if (deleted == secrets.end()) {
+    return responder.Send(
+        Response::Text(404,
+                       "No deleted secret of this name is kept; see `mesos "
+                       "secret list --deleted`"));
+  }
+  absl::Status status = context_.keyring->Open(deleted->second).status();
+  status.Update(CheckStorable(name, ValueBytes(deleted->second)));
+  if (!status.ok()) return responder.Send(ErrorResponse(status));
+  Rename(deleted->second, name, request, std::move(responder));
+}
+
+bool SecretRoutes::IsPending(const std::string& name) const {
+  return std::ranges::any_of(
+      pending_, [&](const auto& each) { return each.first == name; });
+}
+
+void SecretRoutes::Rename(Keyring::Secret secret, const std::string& name,
+                          const Request& request, Responder responder) {
+  const absl::StatusOr<std::string> value = context_.keyring->Open(secret);
+  const std::string former = std::exchange(*secret.mutable_name(), name);
+  const int64_t updated = secret.updated().nanoseconds();
+  secret.set_updater(*request.principal);
+  *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
+  if (value.ok()) {
+    const absl::Status sealed =
+        context_.keyring->Seal(*value, context_.environment.random(), secret);
+    if (!sealed.ok()) return responder.Send(ErrorResponse(sealed));
+  }
+  const auto pending =
+      pending_.emplace(pending_.end(), name, ValueBytes(secret));
   registry::Operation operation;
-  operation.set_delete_secret(name);
-  ApplyAndRespond(context_, std::move(operation), std::move(responder),
-                  OutcomeResponse);
+  *operation.mutable_put_secret()->mutable_secret() = std::move(secret);
+  const auto shared = std::make_shared<Responder>(std::move(responder));
+  context_.registry->Apply(
+      std::move(operation),
+      [this, pending, former, updated, shared](const absl::Status& outcome) {
+        pending_.erase(pending);
+        if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
+        // A value that was stored meanwhile has no copy, and counts as later.
+        const auto& secrets = context_.registry->state().secrets();
+        std::list<std::string> copied;
+        if (!IsPending(former) && secrets.contains(former) &&
+            secrets.at(former).updated().nanoseconds() == updated) {
+          copied.push_back(former);
+        }
+        Destroy(std::move(copied), std::move(*shared));
+        Prune();
+      });
+}
+
+void SecretRoutes::Destroy(std::list<std::string> names, Responder responder) {
+  if (names.empty()) return responder.Send(OutcomeResponse(absl::OkStatus()));
+  registry::Operation operation;
+  operation.set_delete_secret(names.front());
+  const std::string name = NameBeforeDeletion(names.front());
+  names.pop_front();
+  const auto shared = std::make_shared<Responder>(std::move(responder));
+  context_.registry->Apply(
+      std::move(operation),
+      [this, name, names, shared](const absl::Status& outcome) {
+        if (!RegistryWriter::IsDurable(outcome))
+          return shared->Send(ErrorResponse(outcome));
+        watchers_.OnChanged(name);
+        Destroy(names, std::move(*shared));
+      });
+}
+
+void SecretRoutes::Prune() {
+  std::multimap<int64_t, std::pair<std::string, size_t>, std::greater<>>
+      by_expiry;
+  for (const auto& [name, secret] : context_.registry->state().secrets()) {
+    if (IsDeletedSecret(name) && !IsPending(name))
+      by_expiry.insert(
+          {ExpiryOf(secret).nanoseconds(), {name, ValueBytes(secret)}});
+  }
+  const int64_t now = MakeTime(context_.clock().WallNow()).nanoseconds();
+  const auto fits = [](Amount& used, size_t bytes, Amount limit) {
+    used = {used.secrets + 1, used.bytes + bytes};
+    return CheckWithin(used, limit, "").ok();
+  };
+  Amount all;
+  std::map<std::string, Amount> teams;
+  int pruned = 0;
+  for (const auto& [expiry, entry] : by_expiry) {
+    const auto& [name, bytes] = entry;
+    if (expiry > now &&
+        fits(teams[name.substr(0, name.find('/'))], bytes, kTeamLimit) &&
+        fits(all, bytes, kClusterLimit)) {
+      continue;
+    }
+    if (++pruned > kMaxPrunedAtOnce) return;
+    registry::Operation operation;
+    operation.set_delete_secret(name);
+    // The next pass repeats an operation that fails.
+    context_.registry->Apply(std::move(operation), [](const absl::Status&) {});
+  }
 }
 
 void SecretRoutes::List(const Request& request, Responder responder) {
   std::string body;
   json::JsonWriter writer(&body);
-  writer.StartObject().Key("secrets").StartArray();
+  const auto query = request.query.find("deleted");
+  const bool deleted = query != request.query.end() && query->second == "true";
+  writer.StartObject().Key(deleted ? "deleted" : "secrets").StartArray();
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
+    if (IsDeletedSecret(name) != deleted) continue;
     if (request.approver != nullptr &&
         !request.approver->Allows(auth::Action::kManageSecrets,
                                   auth::ScopeOfSecret(name))) {
       continue;
     }
-    writer.StartObject().Key("name").String(name);
+    writer.StartObject().Key("name").String(NameBeforeDeletion(name));
     writer.Key("updated").String(TimeText(secret.updated()));
     writer.Key("updater").String(secret.updater());
     writer.Key("key").String(secret.key_id());
     writer.Key("readable").Bool(context_.keyring->Has(secret.key_id()));
+    if (deleted) writer.Key("expires").String(TimeText(ExpiryOf(secret)));
     writer.EndObject();
   }
   writer.EndArray().EndObject();

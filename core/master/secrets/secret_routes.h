@@ -1,5 +1,5 @@
-// The routes below /secrets, which set, list, delete and re-encrypt the stored
-// secrets. None of them returns a value.
+// The routes below /secrets, which set, list, delete, restore and re-encrypt
+// the stored secrets. None of them returns a value.
 
 #ifndef QUORATE_CORE_MASTER_SECRETS_SECRET_ROUTES_H_
 #define QUORATE_CORE_MASTER_SECRETS_SECRET_ROUTES_H_
@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "core/master/http/dispatch.h"
+#include "core/master/secrets/watchers.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -21,6 +22,7 @@ class SecretRoutes {
     size_t secrets = 0;
     size_t bytes = 0;
   };
+  // Deleted secrets have the same limits, and are counted separately.
   static constexpr Amount kClusterLimit = {10000, 64 << 20};
   // For the names with the same first component, so that one team cannot fill
   // the store.
@@ -29,19 +31,35 @@ class SecretRoutes {
   // Both outlive this object.
   SecretRoutes(Context& context, Dispatch& dispatch);
 
+  // Begins to destroy the deleted secrets that expire. This master leads.
+  void Start();
+
   // The number of stored secrets whose key this master lacks.
   size_t CountUnreadable() const;
+
+  SecretWatchers& watchers() { return watchers_; }
 
  private:
   void Set(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);
   void Delete(const http::Request& request, http::Responder responder);
+  void Restore(const http::Request& request, http::Responder responder);
   void Rekey(const http::Request& request, http::Responder responder);
   absl::Status CheckStorable(const std::string& name, size_t bytes) const;
+  bool IsPending(const std::string& name) const;
+  // Stores `secret` as `name`, and then removes it under its present name.
+  void Rename(registry::Registry::Secret secret, const std::string& name,
+              const http::Request& request, http::Responder responder);
+  // Removes the stored names in order, and stops at an error.
+  void Destroy(std::list<std::string> names, http::Responder responder);
+  // Destroys the deleted secrets that have expired or exceed a limit.
+  void Prune();
 
   Context& context_;
+  SecretWatchers watchers_{context_};
   // The names and sizes of the values that wait for the registry.
   std::list<std::pair<std::string, size_t>> pending_;
+  io::Timer prune_;
 };
 
 }  // namespace quorate::master

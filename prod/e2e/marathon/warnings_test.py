@@ -7,7 +7,7 @@ import unittest
 from unittest import mock
 
 from prod.e2e.harness.harness import await_true
-from prod.e2e.marathon.fixture import FAILED, MarathonTest, sleeper
+from prod.e2e.marathon.fixture import ERROR, FAILED, MarathonTest, sleeper
 
 ACLS = {"register_frameworks": [
     {"principals": {"type": "NONE"}, "roles": {"values": ["team"]}}]}
@@ -16,6 +16,22 @@ ACLS = {"register_frameworks": [
 def exposed(app_id, **labels):
     return sleeper(app_id, instances=0, labels={
         "HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": "shop.test", **labels})
+
+
+def spoilt(value):
+    """Yields copies of `value` in which one part has an extreme value."""
+    if isinstance(value, dict):
+        for key in value:
+            yield from ({**value, key: each} for each in spoilt(value[key]))
+    elif isinstance(value, list):
+        yield from ([], value * 2)
+        for i, item in enumerate(value):
+            for each in spoilt(item):
+                yield value[:i] + [each] + value[i + 1:]
+    elif isinstance(value, str):
+        yield from ("", "/", "../..", "a/" * 5000)
+    else:
+        yield from (-1, 2**31 - 1)
 
 
 class WarningsTest(MarathonTest):
@@ -85,6 +101,95 @@ class WarningsTest(MarathonTest):
             "parameters": [{"key": "link", "value": "db:db"}]}})
         self.assertRegex(self.warning("POST", "/v2/apps", linked),
                          "/b is stored but cannot run: .*link")
+
+    def test_a_discarded_value_is_named_even_if_nothing_changes(self):
+        app = sleeper("a", instances=0, container={
+            "type": "MESOS", "portMappings": [{"containerPort": 8099}]})
+        text = "/a: 'container.portMappings' is ignored"
+        self.assertIn(text, self.deploy_file(app, "--strict", status=ERROR))
+        self.call("GET", "/v2/apps/a", status=404)
+        self.assertEqual(self.deploy_file(app).count(text), 1)
+        self.assertIn(text, self.deploy_file(app))
+
+    def test_a_port_that_no_agent_offers_is_named(self):
+        app = sleeper("db", requirePorts=True, portDefinitions=[{"port": 5432}])
+        text = "no agent offers the host port 5432; add 5432 to"
+        await_true("Marathon knows the agents",
+                   lambda: text in self.deploy_file(app, "--dry-run"))
+        self.assertIn(text, self.deploy_file(app, "--detach"))
+        self.assertIn(text, self.mesos("apps"))
+        self.assertIn(text, self.mesos("why", "/db"))
+        self.assertIn("use --force", self.deploy_file(
+            sleeper("db"), "--dry-run", status=ERROR))
+        self.deploy_file(sleeper("db"), "--dry-run", "--force")
+
+    def test_a_dry_run_refuses_files_that_nobody_can_upload(self):
+        app = sleeper("a", container={"type": "MESOS", "volumes": [{
+            "containerPath": "conf", "mode": "RO",
+            "external": {"provider": "files", "name": "sha256:" + "0" * 64}}]})
+        for flags in ["--dry-run"], []:
+            self.assertIn("does not have the files for 'conf'",
+                          self.deploy_file(app, *flags, status=ERROR))
+
+    def test_a_project_keeps_its_host_paths_and_uploads(self):
+        def deploy(data, *flags, **options):
+            (folder / "compose.yaml").write_text(
+                "name: wiki\nservices:\n  db: {image: 127.0.0.1:1/unused,"
+                " scale: 0, network_mode: host,"
+                f" volumes: ['{data}:/data', './conf:/conf:ro']}}\n")
+            return self.mesos("deploy", str(folder), *flags, **options)
+
+        folder = self.audit.parent / "wiki"
+        (folder / "conf").mkdir(parents=True)
+        (folder / "conf/a").write_text("a")
+        deploy("/srv/rows")
+        (folder / "conf/a").unlink()
+        for flags in ["--dry-run"], []:
+            self.assertRegex(
+                deploy("/srv/row", *flags, status=ERROR),
+                "keeps /data in /srv/rows.*\n.*/conf was uploaded before")
+        deploy("/srv/row", "--replace-volumes")
+
+    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+    def test_the_command_of_3_1_can_still_replace_a_volume(self):
+        def service(volume):
+            return sleeper(
+                "/shop/db", labels={"QUORATE_COMPOSE_SERVICE": "db"},
+                container={"type": "MESOS", "volumes": [{
+                    "containerPath": "data", "mode": "RW",
+                    "external": {"name": volume}}]})
+
+        self.deploy_file(service("rows"))
+        self.assertIn("new, empty volume",
+                      self.deploy_file(service("row"), status=ERROR))
+        for query in "dryRun=true", "force=false&verify=true":
+            request = ("PUT", "/v2/apps/shop/db?" + query, service("row"))
+            self.call(*request, 409, Accept="application/json",
+                      User_Agent="curl")
+            self.call(*request, 200, Accept="application/json")
+
+    def test_the_checks_cope_with_definitions_that_are_not_valid(self):
+        app = exposed("a", QUORATE_COMPOSE_SERVICE="a", HAPROXY_0_PORT="81")
+        app.update(
+            networks=[{"mode": "container/bridge"}], dependencies=["/b"],
+            container={"type": "MESOS", "portMappings": [
+                {"containerPort": 1, "hostPort": 2, "servicePort": 3}
+            ], "volumes": [
+                {"containerPath": "a", "mode": "RW", "hostPath": "/srv"},
+                {"containerPath": "b", "mode": "RW",
+                 "external": {"name": "b", "provider": "local"}}]})
+        pod = {"id": "p", "scaling": {"instances": 0}, "containers": [{
+            "name": "c", "resources": {"cpus": 1, "mem": 32},
+            "exec": {"command": {"shell": "true"}},
+            "endpoints": [{"name": "e", "hostPort": 1}]}]}
+        group = {"dependencies": ["/c"], "apps": [app], "pods": [pod]}
+        self.deploy("PUT", "/v2/groups/g", group)
+        target = "/v2/groups/g?force=true&strict=true"
+        for body in spoilt(group):
+            dry = self.call("PUT", target + "&dryRun=true", body)
+            if dry.status != 200:
+                self.assertEqual(self.call("PUT", target, body, 422).text,
+                                 dry.text)
 
     def test_a_refused_role_is_named(self):
         cause = "the master refuses Marathon the role 'team'"

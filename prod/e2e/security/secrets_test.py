@@ -137,9 +137,46 @@ class SecretsTest(SecuredClusterTest):
         name = json.loads(app)["app"]["secrets"]["secret0"]["source"]
         self.assertNotIn(VALUE, app)
         self.assertEqual(self.mesos(*deploy, KEY=VALUE), "nothing to change\n")
-        self.assertIn("is used by /blog/web,",
-                      self.mesos("secret", "delete", name, status=1))
+        self.check_that_a_deletion_can_be_undone(name)
+
+    def check_that_a_deletion_can_be_undone(self, name):
+        done = self.run_client("mesos", "secret", "delete", name,
+                               MESOS_MASTER=self.layout.url)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, "is used by /blog/web,.*secret restore")
+        self.assertNotIn(name, self.mesos("secret", "list"))
+        deleted = ("secret", "list", "--deleted")
+        self.assertIn(name, self.mesos(*deleted))
+        self.assertNotIn(name, self.mesos(*deleted, login="guest"))
+        restore = ("secret", "restore", name)
+        self.mesos(*restore, login="guest", status=1)
+        self.mesos(*restore)
+        self.assertIn("would overwrite", self.mesos(*restore, status=1))
         self.mesos("secret", "delete", name, "--force")
+        self.mesos("secret", "delete", name, "--purge")
+        self.assertIn("No deleted secret", self.mesos(*restore, status=1))
+
+    def test_an_app_warns_as_soon_as_its_secret_is_deleted(self):
+        def change(method, warns, body=None):
+            self.ask(self.master, "/secrets/wiki/key", self.admin, method,
+                     body).check()
+            await_true("the warning follows the secret", lambda: warns == (
+                remedy in self.marathon("/v2/quorate/apps/wiki")), seconds=10)
+
+        remedy = "mesos secret set wiki/key"
+        path = self.folder / "wiki.compose.yaml"
+        path.write_text(
+            "name: wiki\nsecrets: {key: {external: true}}\nservices:\n"
+            "  web: {image: unused, scale: 0, network_mode: host,"
+            " secrets: [key]}\n")
+        deploy = ("deploy", str(path),
+                  f"--marathon=127.0.0.1:{self.layout.marathon_port}")
+        self.assertIn(remedy, self.mesos(*deploy, "--strict", status=1))
+        self.assertIn(remedy, self.mesos(*deploy))
+        change("PUT", False, "x")
+        change("DELETE", True)
+        change("POST", False)
+        change("DELETE", True)
 
     def start_app(self, name):
         self.marathon("/v2/apps", "POST", {
@@ -219,7 +256,7 @@ class SecretsTest(SecuredClusterTest):
         self.cluster.await_leader()
 
     def check_that_a_used_secret_stays(self):
-        delete = ("secret", "delete", "shop/db")
+        delete = ("secret", "delete", "shop/db", "--purge")
         users = "is used by /shop/pod, /shop/web, job:shop-report,"
         self.assertIn(users, self.mesos(*delete, status=1))
         # The new versions find no room, so the old instances stay.

@@ -1,4 +1,4 @@
-#include "core/cli/definitions/ignored_keys.h"
+#include "core/marathon/json/ignored_keys.h"
 
 #include <deque>
 #include <map>
@@ -7,10 +7,11 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/flags/text.h"
 
-namespace quorate::cli {
+namespace quorate::marathon {
 namespace {
 
 using json::Value;
@@ -97,7 +98,9 @@ std::map<std::string, std::string> ExploreFormat(TracingParser parse) {
 
 class KeyFinder {
  public:
-  KeyFinder(const Value& document, TracingParser parse) : parse_(parse) {
+  KeyFinder(const Value& document, TracingParser parse, bool searches_format)
+      : parse_(parse) {
+    if (!searches_format) places_.emplace();
     parse(document, trace_);
     Visit(document, "");
   }
@@ -146,7 +149,28 @@ class KeyFinder {
 
 std::vector<IgnoredKey> FindIgnoredKeys(const Value& document,
                                         TracingParser parse) {
-  return KeyFinder(document, parse).found();
+  return KeyFinder(document, parse, /*searches_format=*/true).found();
 }
 
-}  // namespace quorate::cli
+std::vector<std::string> DescribeIgnoredKeys(const Value& document,
+                                             TracingParser parse,
+                                             bool is_answer,
+                                             bool searches_format) {
+  const KeyFinder finder(document, parse, searches_format);
+  std::vector<std::string> clauses;
+  for (const IgnoredKey& key : finder.found()) {
+    // In YAML, keys with "x-" hold anchors.
+    if ((is_answer && !key.is_misspelt) || key.path.starts_with("x-")) continue;
+    clauses.push_back(absl::StrCat(
+        "the key '", key.path.substr(0, 200), "' is ignored",
+        key.suggestion.empty() ? ""
+                               : "; did you mean '" + key.suggestion + "'?"));
+  }
+  return clauses;
+}
+
+bool HasVersionTime(const Value& definition) {
+  return absl::StrContains(definition["version"].AsString(), 'T');
+}
+
+}  // namespace quorate::marathon

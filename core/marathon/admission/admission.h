@@ -1,0 +1,56 @@
+// Decides whether a requested change may be deployed. Every route that changes
+// definitions asks here, in a dry run too; admission.cc has the list of checks.
+//
+//   absl::StatusOr<Admitted> admitted = Admit(applicant, context, edit);
+
+#ifndef QUORATE_CORE_MARATHON_ADMISSION_ADMISSION_H_
+#define QUORATE_CORE_MARATHON_ADMISSION_ADMISSION_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/marathon/admission/intent.h"
+#include "core/marathon/engine/engine.h"
+#include "core/marathon/requests/context.h"
+#include "core/rights/caller.h"
+
+namespace quorate::marathon {
+
+// Who asks which Marathon, and how.
+struct Applicant {
+  Engine& engine;
+  const SpecRules& rules;
+  const rights::Caller& caller;
+  const Intent& intent;
+};
+
+struct Admitted {
+  Change change;
+  // These may also concern definitions that `change` leaves as they are.
+  SentencesById warnings;
+};
+
+// Reads and validates the definitions of a request.
+using RequestEdit = std::function<absl::StatusOr<Change>(const EditContext&)>;
+
+// Evaluates `edit` and checks its change; it changes no state. The error has
+// the code and the message of the first refusal, and ProblemsOf names the
+// others. A caller who lacks a right learns nothing else about the cluster.
+absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
+                               const RequestEdit& edit);
+
+struct MissingUpload {
+  std::string app_id;
+  std::string digest;
+  std::string path;
+};
+
+// The files that a client must upload between its dry run and its deployment.
+std::vector<MissingUpload> FindMissingUploads(Engine& engine,
+                                              const Change& change);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ADMISSION_ADMISSION_H_

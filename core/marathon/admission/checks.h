@@ -1,0 +1,24 @@
+// The checks that have a file of their own. admission.cc says what each is for.
+
+#ifndef QUORATE_CORE_MARATHON_ADMISSION_CHECKS_H_
+#define QUORATE_CORE_MARATHON_ADMISSION_CHECKS_H_
+
+#include "core/marathon/admission/review.h"
+
+namespace quorate::marathon {
+
+// mounts.cc
+void CheckReplacedVolumes(Review& review);
+void CheckRemovedMounts(Review& review);
+void CheckEarlierWriters(Review& review);
+void CheckWritersTogether(Review& review);
+void CheckServicesLeftOut(Review& review);
+
+// shares.cc
+void CheckMemoryShare(Review& review);
+void CheckPortShare(Review& review);
+void CheckDeploymentShare(Review& review);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ADMISSION_CHECKS_H_

@@ -1,0 +1,42 @@
+// What a request asks for besides its definitions.
+
+#ifndef QUORATE_CORE_MARATHON_ADMISSION_INTENT_H_
+#define QUORATE_CORE_MARATHON_ADMISSION_INTENT_H_
+
+#include <optional>
+#include <set>
+#include <string>
+
+namespace quorate::marathon {
+
+// What the files of a Compose project say that its definitions do not.
+struct ProjectIntent {
+  // The full names of what the project expects to exist.
+  std::set<std::string> external_volumes;
+  std::set<std::string> external_secrets;
+  // The ids of the deployed services that are no longer in the files, whether
+  // or not the change removes them.
+  std::set<std::string> orphans;
+  // The ids of the deployed services whose profiles are not selected.
+  std::set<std::string> other_profiles;
+};
+
+struct Intent {
+  bool dry_run = false;
+  bool verify = false;
+  // Only a dry run may leave this open. It then passes if either value would.
+  std::optional<bool> force = false;
+  // Warnings refuse the request.
+  bool strict = false;
+  // An app may leave the volume that has its data.
+  bool replace_volumes = false;
+  // The client refuses to replace the volumes of Compose services by itself.
+  bool client_guards_volumes = false;
+  // Set if the request deploys a project. That refuses some changes that the
+  // routes of apps, pods and groups have to accept with a warning.
+  std::optional<ProjectIntent> project;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ADMISSION_INTENT_H_

@@ -1,0 +1,256 @@
+// The changes of mounts that are usually accidents, and cost data.
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
+#include "core/marathon/admission/checks.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+
+namespace quorate::marathon {
+namespace {
+
+using absl::StrCat;
+
+// A named volume, or a path of the agent.
+struct DataSource {
+  bool is_named = false;
+  std::string name;
+  auto operator<=>(const DataSource&) const = default;
+};
+
+// Each source has one of its mounts, and a writable one if there is any. Only a
+// Compose service stays with the agent that has its host paths.
+std::map<DataSource, const VolumeSpec*> DataMountsOf(const RunSpec& spec) {
+  std::map<DataSource, const VolumeSpec*> mounts;
+  for (const VolumeSpec& volume : VolumesOf(spec)) {
+    const bool named = IsNamed(volume);
+    if (!named && (volume.host_path.empty() || !IsComposeService(spec) ||
+                   IsSystemPath(volume.host_path)))
+      continue;
+    const VolumeSpec*& mount = mounts[{
+        named, named ? FullName(spec, *volume.external) : volume.host_path}];
+    if (mount == nullptr || mount->read_only) mount = &volume;
+  }
+  return mounts;
+}
+
+// The mounts of `spec` whose sources `other` lacks.
+auto MountsOnlyOf(const RunSpec& spec, const RunSpec& other) {
+  auto mounts = DataMountsOf(spec);
+  for (const auto& [source, mount] : DataMountsOf(other)) mounts.erase(source);
+  return mounts;
+}
+
+// The named volumes that `spec`, which may be null, expects to have to itself.
+std::set<std::string> WrittenAloneBy(const RunSpecPtr& spec) {
+  std::set<std::string> names;
+  if (!spec) return names;
+  for (const VolumeSpec& volume : VolumesOf(*spec)) {
+    if (IsExclusive(volume) && !RunsOnce(*spec))
+      names.insert(FullName(*spec, *volume.external));
+  }
+  return names;
+}
+
+// The definitions that begin to write to each named volume.
+std::map<std::string, std::vector<RunSpecPtr>> NewWriters(
+    const Review& review) {
+  std::map<std::string, std::vector<RunSpecPtr>> writers;
+  for (const SpecChange& entry : review.defined) {
+    const std::set<std::string> before = WrittenAloneBy(entry.before);
+    for (const std::string& name : WrittenAloneBy(entry.after)) {
+      if (!before.contains(name)) writers[name].push_back(entry.after);
+    }
+  }
+  return writers;
+}
+
+// Compose has no key for sharing. Two services of one name are the same file
+// under two project names.
+bool AreDistinctServices(const RunSpec& a, const RunSpec& b) {
+  return IsComposeService(a) && IsComposeService(b) &&
+         ComposeSourceOf(a).service != ComposeSourceOf(b).service;
+}
+
+bool RunSameProgram(const RunSpec& a, const RunSpec& b) {
+  const App &one = *a.app(), &other = *b.app();
+  return one.cmd == other.cmd && one.args == other.args && a.env == b.env &&
+         one.container->image == other.container->image &&
+         one.container->parameters == other.container->parameters;
+}
+
+// A directory that is missing or empty on the user's machine becomes a volume.
+void CheckLostUploads(Review& review, const SpecChange& entry) {
+  std::set<std::string> uploaded;
+  for (const VolumeSpec& volume : VolumesOf(*entry.before)) {
+    if (IsFiles(volume)) uploaded.insert(volume.container_path);
+  }
+  for (const auto& [source, mount] : DataMountsOf(*entry.after)) {
+    if (source.is_named && uploaded.contains(mount->container_path) &&
+        (absl::StrContains(source.name, "/local.d/") ||
+         absl::StrContains(source.name, "/home.d/"))) {
+      review.Object(entry.after->id,
+                    StrCat(mount->container_path,
+                           " was uploaded before, and is now missing or empty; "
+                           "restore the files, or add --replace-volumes"));
+    }
+  }
+}
+
+// A database that was renamed, or has a variant in another profile, must not
+// start beside its former self. A deployment that deletes the writer of a named
+// volume stops it first.
+void CheckBesideLeftOut(Review& review, const RunSpec& old, bool is_orphan) {
+  if (old.instances == 0) return;
+  const auto theirs = DataMountsOf(old);
+  for (const auto& [id, entry] : review.change.specs) {
+    if (!entry.after || (entry.before && entry.before->instances > 0)) continue;
+    for (const auto& [source, own] : DataMountsOf(*entry.after)) {
+      const auto other = theirs.find(source);
+      const bool can_stop_first = source.is_named && is_orphan;
+      if (other == theirs.end() || own->read_only || other->second->read_only ||
+          (!is_orphan &&
+           own->container_path != other->second->container_path) ||
+          (can_stop_first && review.change.specs.contains(old.id)))
+        continue;
+      review.Object(
+          id,
+          StrCat("It would write to ", source.name, " beside ", old.id, "; ",
+                 can_stop_first ? "add --remove-orphans to stop that first"
+                                : "run 'mesos stop " + old.id + "' first",
+                 is_orphan ? "" : ", or deploy both"));
+    }
+  }
+}
+
+}  // namespace
+
+// CheckRemovedMounts refuses all of this for a project.
+void CheckReplacedVolumes(Review& review) {
+  if (review.intent.replace_volumes || review.intent.project) return;
+  for (const auto& [before, after] : review.defined) {
+    const bool is_service = IsComposeService(*after);
+    if (!before || (is_service && review.intent.client_guards_volumes))
+      continue;
+    const VolumeCopy* left = nullptr;
+    for (const auto& [source, mount] : MountsOnlyOf(*before, *after)) {
+      if (left == nullptr && source.is_named &&
+          !(is_service && mount->read_only))
+        left = review.state.FindVolume(source.name);
+    }
+    if (left == nullptr) continue;
+    for (const auto& [source, mount] : MountsOnlyOf(*after, *before)) {
+      if (!source.is_named || !review.state.CopiesOf(source.name).empty())
+        continue;
+      review.Refuse(absl::FailedPreconditionError(
+          StrCat(after->id, " has its data in the volume ", left->name,
+                 ", and would start on the new, empty volume ", source.name,
+                 ". Correct the name, or first run 'mesos volume create ",
+                 source.name, " --host=", left->agent->hostname, "'")));
+    }
+  }
+}
+
+void CheckRemovedMounts(Review& review) {
+  if (review.intent.replace_volumes) return;
+  const bool is_project = review.intent.project.has_value();
+  for (const SpecChange& entry : review.defined) {
+    if (!entry.before) continue;
+    for (const auto& [source, mount] :
+         MountsOnlyOf(*entry.before, *entry.after)) {
+      const bool is_unwritten =
+          source.is_named && review.state.CopiesOf(source.name).empty();
+      if (mount->read_only || (is_unwritten && !is_project)) continue;
+      review.Object(
+          entry.after->id,
+          StrCat("It keeps ", mount->container_path, " in ", source.name,
+                 ", and would start without that data; restore the mount",
+                 is_project ? ", or add --replace-volumes"
+                            : " unless that is intended"));
+    }
+    if (is_project) CheckLostUploads(review, entry);
+  }
+}
+
+// A stopped writer counts, since it may be started at any time. So does one
+// that another deployment has yet to remove.
+void CheckEarlierWriters(Review& review) {
+  const auto writers = NewWriters(review);
+  if (writers.empty() || Mutated(NamedBug("marathon.second_writer_admitted")))
+    return;
+  for (const auto& [id, workload] : review.state.workloads) {
+    RunSpecPtr other = review.state.catalog.FindSpec(id);
+    if (!other) other = workload.active;
+    const std::set<std::string> earlier = WrittenAloneBy(other);
+    if (review.change.specs.contains(id))
+      other = review.change.specs.at(id).after;
+    for (const std::string& name : WrittenAloneBy(other)) {
+      if (!earlier.contains(name) || !writers.contains(name)) continue;
+      for (const RunSpecPtr& spec : writers.at(name)) {
+        // An import creates the apps one by one, without instances.
+        if (spec->id == id || AreDistinctServices(*spec, *other) ||
+            (spec->instances == 0 && review.state.CopiesOf(name).empty()))
+          continue;
+        review.Refuse(absl::FailedPreconditionError(StrCat(
+            spec->id, " would write to the volume ", name, " beside ",
+            review.caller.May(rights::Right::kRead, id) ? id
+                                                        : "another team's app",
+            ". Delete that app first, which keeps the volume. If both may "
+            "write at once, ",
+            IsComposeService(*spec) && IsComposeService(*other)
+                ? "give the services different names"
+                : "set external.shared in one of the mounts")));
+        break;
+      }
+    }
+  }
+}
+
+void CheckWritersTogether(Review& review) {
+  // The comparison of all pairs must stay cheap.
+  constexpr size_t kMaxCompared = 100;
+  for (const auto& [name, writers] : NewWriters(review)) {
+    for (size_t i = 1; i < std::min(writers.size(), kMaxCompared); ++i) {
+      const RunSpec& spec = *writers[i];
+      const RunSpecPtr& first =
+          *std::ranges::find_if(writers, [&](const RunSpecPtr& other) {
+            return !AreDistinctServices(spec, *other) ||
+                   RunSameProgram(spec, *other);
+          });
+      if (first == writers[i]) continue;
+      review.Warn(
+          spec.id,
+          StrCat(
+              "It writes to the volume ", name, " beside ", first->id,
+              ", which would damage a database; give each its own volume, or ",
+              IsComposeService(spec)
+                  ? "use one service with replicas"
+                  : "set external.shared in one of the mounts"));
+    }
+  }
+}
+
+void CheckServicesLeftOut(Review& review) {
+  if (!review.intent.project) return;
+  const Catalog& catalog = review.state.catalog;
+  for (const std::string& id : review.intent.project->orphans) {
+    CheckBesideLeftOut(review, *catalog.FindSpec(id), /*is_orphan=*/true);
+    if (review.change.specs.contains(id)) continue;
+    review.Warn(id,
+                "It is not among the services, and keeps running; "
+                "--remove-orphans deletes it, and keeps its volumes");
+  }
+  for (const std::string& id : review.intent.project->other_profiles)
+    CheckBesideLeftOut(review, *catalog.FindSpec(id), /*is_orphan=*/false);
+}
+
+}  // namespace quorate::marathon
