@@ -23,6 +23,14 @@ class WebTest(fixture.BrowserTest):
     def test_an_app_is_corrected_scaled_and_rolled_back(self):
         self.walk("scaleAndRollBack", marathon=self.marathon)
 
+    def test_each_failed_change_is_rolled_back_and_shown(self):
+        self.walk("typoIsRolledBack", marathon=self.marathon,
+                  fault=str(self.folder / "fault"))
+
+    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+    def test_a_swapped_volume_is_refused_and_a_removed_one_confirmed(self):
+        self.walk("guardedVolume", marathon=self.marathon)
+
     def test_editing_an_app_keeps_the_settings_that_the_form_hides(self):
         self.walk("editKeepsHiddenSettings", marathon=self.marathon)
 

@@ -69,6 +69,7 @@ export const urls = {
     `${urls.spec(kind, id)}${kind === "app" ? "/" : "::"}versions`,
   version: (kind: Kind, id: string, version: string) =>
     `${urls.versions(kind, id)}/${encodeURIComponent(version)}`,
+  rollback: (id: string) => `v2/quorate/rollback${encodeId(id)}`,
   promote: (id: string) => `v2/quorate/promote${encodeId(id)}`,
   delay: (id: string) => `v2/queue${encodeId(id)}/delay`,
 };
@@ -100,20 +101,36 @@ export function withoutVersion(definition: Definition): Definition {
   return Object.fromEntries(own);
 }
 
+interface Refusal {
+  message?: string;
+  details?: string | { path: string; errors: string[] }[];
+  deployments?: unknown;
+  /** Set by `reviewAndDeploy`. */
+  warnings?: string;
+}
+
+const refusalOf = (error: HttpError) => (error.body ?? {}) as Refusal;
+
 export function problemsOf(error: HttpError): Problem[] {
-  const details = (error.body as { details?: unknown } | undefined)?.details;
-  if (error.status === 409 && error.message.includes("already exists")) {
-    return [{ field: "id", path: "id", message: error.message }];
+  const { message = "", details } = refusalOf(error);
+  if (error.status === 409 && message.includes("already exists")) {
+    return [{ field: "id", path: "id", message }];
   }
   if (!Array.isArray(details)) return [];
-  return (details as { path: string; errors: string[] }[]).map(({ path, errors }) => ({
+  // Except with 422, the message is itself the first problem.
+  const first = error.status === 422 || isLocked(error) ? [] : [{ path: "/", errors: [message] }];
+  return [...first, ...details].map(({ path, errors }) => ({
     field: /\w+/.exec(path)?.[0] ?? "",
     path: path.replace(/^\/(?=.)/, ""),
     message: errors.join("; "),
   }));
 }
 
+export function isLocked(error: HttpError): boolean {
+  return refusalOf(error).deployments !== undefined;
+}
+
 export function forcible(error: HttpError): string | undefined {
-  const locked = (error.body as { deployments?: unknown } | undefined)?.deployments;
-  return locked ? "A deployment is still in progress. Continuing cancels it." : undefined;
+  if (isLocked(error)) return "A deployment is still in progress. Continuing cancels it.";
+  return refusalOf(error).warnings;
 }

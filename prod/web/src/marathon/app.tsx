@@ -33,13 +33,13 @@ function Actions({ app, kind }: { app: Summary; kind: Kind }) {
   if (!useMayChange("app", id)) return null;
   return (
     <>
-      {isHeld && (
-        <Button kind="primary" onClick={() => askToPromote(id)}>
+      {isHeld && deploymentId && (
+        <Button kind="primary" onClick={() => askToPromote(id, deploymentId)}>
           Promote
         </Button>
       )}
       {isHeld && deploymentId && (
-        <Button onClick={() => askToEnd(deploymentId, true)}>Roll back</Button>
+        <Button onClick={() => askToEnd(deploymentId, id, true)}>Roll back</Button>
       )}
       <Button kind={isHeld ? "" : "primary"} onClick={() => askToScale(kind, id, instances)}>
         Scale

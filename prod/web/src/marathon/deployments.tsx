@@ -4,7 +4,8 @@ import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Meter, Page, Status, Time, When } from "../ui/parts";
-import { Deployment, links, Summary } from "./api";
+import { Deployment, links, Summary, urls } from "./api";
+import { deploy } from "./changes";
 import { askToPromote } from "./dialogs";
 import { HealthBar } from "./health";
 
@@ -18,7 +19,8 @@ interface Progress {
 /** Each deployment that is shown makes a request of its own. */
 const MAX_SHOWN = 20;
 
-export function askToEnd(id: string, rollBack: boolean): void {
+export function askToEnd(id: string, subject: string, rollBack: boolean): void {
+  const url = withQuery(urls.rollback(subject), { deployment: id });
   ask({
     title: rollBack ? "Roll this deployment back?" : "Stop this deployment?",
     body: rollBack ? (
@@ -27,12 +29,18 @@ export function askToEnd(id: string, rollBack: boolean): void {
         this one created are deleted, and their persistent volumes are kept for a limited time.
       </p>
     ) : (
-      <p>The new definitions stay, but instances that have not been replaced keep running.</p>
+      <p>
+        The new definitions stay, but instances that have not been replaced keep running. Those
+        definitions that still wait for a one-shot app, such as a migration, are withdrawn.
+      </p>
     ),
     verb: rollBack ? "Roll back" : "Stop",
     danger: true,
     done: rollBack ? "Rolling back" : "Stopped the deployment",
-    run: () => send("DELETE", withQuery(`v2/deployments/${id}`, { force: !rollBack })),
+    run: () =>
+      rollBack
+        ? deploy({ id: subject, method: "POST", url }, false)
+        : send("DELETE", withQuery(`v2/deployments/${id}`, { force: true })),
   });
 }
 
@@ -60,10 +68,10 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
         </span>
         {mayChange && (
           <>
-            <Button kind="small" onClick={() => askToEnd(id, true)}>
+            <Button kind="small" onClick={() => askToEnd(id, first, true)}>
               Roll back
             </Button>
-            <Button kind="small danger" onClick={() => askToEnd(id, false)}>
+            <Button kind="small danger" onClick={() => askToEnd(id, first, false)}>
               Stop
             </Button>
           </>
@@ -81,7 +89,7 @@ function DeploymentCard({ deployment }: { deployment: Deployment }) {
               <a href={links.app(action.id)}>{action.id}</a>
               <Status state={action.status} />
               {mayChange && action.canary?.state === "held" && (
-                <Button kind="small primary" onClick={() => askToPromote(action.id)}>
+                <Button kind="small primary" onClick={() => askToPromote(action.id, id)}>
                   Promote
                 </Button>
               )}

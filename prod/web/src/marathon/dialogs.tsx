@@ -5,18 +5,21 @@ import { navigate } from "../lib/route";
 import { ask } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Definition, forcible, Kind, links, urls, withoutVersion } from "./api";
+import { deploy, reviewAndDeploy, watch } from "./changes";
 
 const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
 
-export function replace(kind: Kind, id: string, definition: object, force: boolean): Promise<void> {
-  return send("PUT", withQuery(urls.spec(kind, id), { force, partialUpdate: false }), definition);
+export function replace(kind: Kind, id: string, body: object, anyway: boolean): Promise<void> {
+  const url = withQuery(urls.spec(kind, id), { partialUpdate: false });
+  return reviewAndDeploy({ id, method: "PUT", url, body, editor: ["apps", id, "edit"] }, anyway);
 }
 
 async function scale(kind: Kind, id: string, instances: number, force: boolean): Promise<void> {
   const url = urls.spec(kind, id);
-  if (kind === "app") return send("PATCH", withQuery(url, { force }), { instances });
+  if (kind === "app") return deploy({ id, method: "PATCH", url, body: { instances } }, force);
   const pod = withoutVersion(await get<Definition>(url));
-  return replace(kind, id, { ...pod, scaling: { kind: "fixed", instances } }, force);
+  const body = { ...pod, scaling: { kind: "fixed", instances } };
+  return deploy({ id, method: "PUT", url, body }, force);
 }
 
 export function askToScale(kind: Kind, id: string, instances: number): void {
@@ -51,17 +54,18 @@ export function askToRestart(id: string): void {
     verb: "Restart",
     done: `Restarting ${id}`,
     forcible,
-    run: (_, force) => send("POST", withQuery(`${urls.spec("app", id)}/restart`, { force })),
+    run: (_, force) =>
+      deploy({ id, method: "POST", url: `${urls.spec("app", id)}/restart` }, force),
   });
 }
 
-export function askToPromote(id: string): void {
+export function askToPromote(id: string, deployment: string): void {
   ask({
     title: `Promote the canaries of ${id}?`,
     body: <p>The upgrade continues, and replaces all remaining instances.</p>,
     verb: "Promote",
     done: `Promoted ${id}`,
-    run: () => send("POST", urls.promote(id)),
+    run: () => send("POST", urls.promote(id)).then(() => watch({ id, deployment })),
   });
 }
 
@@ -78,7 +82,7 @@ function askToRemove(url: string, id: string, consequence: string): void {
     danger: true,
     done: `Destroying ${id}`,
     run: async () => {
-      await send("DELETE", withQuery(url, { force: true }));
+      await deploy({ id, method: "DELETE", url }, true);
       navigate(links.group(parentOf(id)));
     },
   });
@@ -110,8 +114,10 @@ export function askToScaleGroup(id: string): void {
     verb: "Scale",
     done: `Scaling ${id}`,
     forcible,
-    run: (input, force) =>
-      send("PUT", withQuery(urls.group(id), { force }), { scaleBy: Number(input("factor")) }),
+    run: (input, force) => {
+      const body = { scaleBy: Number(input("factor")) };
+      return deploy({ id, method: "PUT", url: urls.group(id), body }, force);
+    },
   });
 }
 

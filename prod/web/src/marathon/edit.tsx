@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { HttpError, send } from "../lib/http";
+import { HttpError } from "../lib/http";
 import { useLive } from "../lib/live";
 import { navigate, useParam } from "../lib/route";
 import { toast } from "../ui/actions";
@@ -7,6 +7,7 @@ import { Editor } from "../ui/editor";
 import { Notice, Page, Pending } from "../ui/parts";
 import { crumbsOf, Definition, forcible, links, problemsOf, urls, withoutVersion } from "./api";
 import { useSummary } from "./app";
+import { definitionOf, reviewAndDeploy } from "./changes";
 import { replace } from "./dialogs";
 import { App, AppForm, fitsForm, FORM_FIELDS } from "./form";
 
@@ -21,21 +22,25 @@ function checkSameId(definition: App, id: string): void {
   throw new HttpError("The ID cannot change", 422, { details: [{ path: "/id", errors }] });
 }
 
-async function create(app: App): Promise<void> {
-  await send("POST", "containers" in app ? "v2/pods" : "v2/apps", app);
-  const id = absolute(app.id);
-  toast(`Created ${id}`);
+async function create(app: App, anyway: boolean): Promise<void> {
+  const id = absolute(typeof app.id === "string" ? app.id : "");
+  const url = "containers" in app ? "v2/pods" : "v2/apps";
+  await reviewAndDeploy({ id, method: "POST", url, body: app, editor: ["new"] }, anyway);
+  toast(`Creating ${id}`);
   navigate(links.app(id));
 }
 
 export function NewAppPage() {
   const [group] = useParam("group");
+  const [from] = useParam("from");
+  const failed = definitionOf(from);
   return (
     <Page title="New App" crumbs={crumbsOf(`${group}/`)}>
       <Editor<App>
         {...SHARED}
-        initial={{ id: group && `${group}/`, cpus: 0.1, mem: 128, instances: 1 }}
-        form={(draft) => <AppForm draft={draft} isNew />}
+        key={from}
+        initial={failed ?? { id: group && `${group}/`, cpus: 0.1, mem: 128, instances: 1 }}
+        form={failed && !fitsForm(failed) ? undefined : (draft) => <AppForm draft={draft} isNew />}
         verb="Create"
         cancel={links.group(group)}
         save={create}
@@ -46,6 +51,7 @@ export function NewAppPage() {
 
 export function EditPage({ id }: { id: string }) {
   const summary = useSummary(id);
+  const [from] = useParam("from");
   // The version that was current when the page opened: a later one must not replace the draft.
   const [opened, setOpened] = useState(summary.data);
   if (!opened && summary.data) setOpened(summary.data);
@@ -67,13 +73,14 @@ export function EditPage({ id }: { id: string }) {
       {kind && stored.data ? (
         <Editor<App>
           {...SHARED}
-          initial={withoutVersion(stored.data)}
+          key={from}
+          initial={definitionOf(from) ?? withoutVersion(stored.data)}
           form={kind === "app" ? (draft) => <AppForm draft={draft} /> : undefined}
           verb="Deploy"
           cancel={links.app(id)}
-          save={async (definition, force) => {
+          save={async (definition, anyway) => {
             checkSameId(definition, id);
-            await replace(kind, id, definition, force);
+            await replace(kind, id, definition, anyway);
             navigate(links.app(id));
           }}
         />

@@ -9,6 +9,7 @@ import { clusterUis, Shell } from "../ui/shell";
 import { Deployment, useInfo } from "./api";
 import { AppPage } from "./app";
 import { AppsPage } from "./apps";
+import { Outcomes } from "./changes";
 import { DeploymentsPage } from "./deployments";
 import { EditPage, NewAppPage } from "./edit";
 import { VolumesPage } from "./volumes_page";
@@ -65,6 +66,7 @@ function App() {
           <p>The instances are shown as they were last known. If this lasts, check the masters.</p>
         </Notice>
       )}
+      <Outcomes />
       <Content />
     </Shell>
   );

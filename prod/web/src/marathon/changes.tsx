@@ -1,0 +1,139 @@
+/** Starts verified deployments, as `mesos deploy` does, and shows how they end. */
+
+import { useEffect } from "preact/hooks";
+import { HttpError, open, Params, toError, withQuery } from "../lib/http";
+import { useLive } from "../lib/live";
+import { href } from "../lib/route";
+import { Store, useStore } from "../lib/store";
+import { Button, toast } from "../ui/actions";
+import { Notice } from "../ui/parts";
+import { isLocked, problemsOf } from "./api";
+
+export interface Change {
+  /** The app, pod or group. */
+  id: string;
+  method: string;
+  url: string;
+  body?: object;
+  /** The page that can edit `body` again after a failure. */
+  editor?: string[];
+}
+
+interface Started extends Omit<Change, "method" | "url"> {
+  deployment: string;
+}
+
+interface Outcome {
+  state: "running" | "succeeded" | "failed" | "cancelled";
+  reason?: string;
+  rollbackId?: string;
+}
+
+// The list outlasts a reload. The definitions do not, since they may hold passwords.
+const STORAGE_KEY = `deployments ${location.pathname}`;
+const started = new Store(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "[]") as Started[]);
+started.subscribe(() =>
+  sessionStorage.setItem(STORAGE_KEY, JSON.stringify(started.value, ["id", "deployment"])),
+);
+
+/** What the user has been told, and so overrides by continuing. */
+const told = { lock: false, warnings: "" };
+
+async function submit(change: Change, force: boolean, params?: Params): Promise<Response> {
+  try {
+    return await open(withQuery(change.url, { force, verify: true, ...params }), {
+      method: change.method,
+      headers: { "Content-Type": "application/json" },
+      body: change.body ? JSON.stringify(change.body) : null,
+    });
+  } catch (thrown) {
+    const error = toError(thrown);
+    told.lock = isLocked(error);
+    const all = problemsOf(error).map(({ message }) => message);
+    throw new HttpError(all.join("; ") || error.message, error.status, error.body);
+  }
+}
+
+export function watch(change: Started): void {
+  started.set([...started.value.filter(({ id }) => id !== change.id), change]);
+}
+
+/** Resolves once the deployment has started. */
+export async function deploy(change: Change, force: boolean): Promise<void> {
+  const deployment = (await submit(change, force)).headers.get("Marathon-Deployment-Id");
+  if (!deployment) throw new Error("Marathon's answer names no deployment. Check the app.");
+  watch({ ...change, deployment });
+}
+
+/** Like `deploy`, but first throws any warnings that the user has yet to accept. */
+export async function reviewAndDeploy(change: Change, anyway: boolean): Promise<void> {
+  if (!anyway) Object.assign(told, { lock: false, warnings: "" });
+  await submit(change, told.lock, { dryRun: true });
+  // What only a strict run refuses is a warning.
+  let warnings = "";
+  await submit(change, told.lock, { dryRun: true, strict: true }).catch((error: HttpError) => {
+    if (error.status !== 422) throw error;
+    warnings = error.message;
+  });
+  if (warnings && warnings !== told.warnings) {
+    told.warnings = warnings;
+    throw new HttpError(warnings, 409, { warnings });
+  }
+  await deploy(change, told.lock);
+}
+
+/** The definition that this page has sent in that deployment. */
+export function definitionOf(deployment: string): object | undefined {
+  return started.value.find((change) => change.deployment === deployment)?.body;
+}
+
+function dismiss(deployment: string): void {
+  started.set(started.value.filter((change) => change.deployment !== deployment));
+}
+
+function useOutcome(deployment: string | undefined) {
+  return useLive<Outcome>(deployment && `v2/quorate/deployments/${deployment}`, { gap: 500 });
+}
+
+function rollbackText(rollback: Outcome | undefined): string {
+  if (!rollback || rollback.state === "running") return "The change is being rolled back.";
+  if (rollback.state === "succeeded") return "The change was rolled back.";
+  return `The rollback did not finish. ${rollback.reason ?? ""}`;
+}
+
+function Report({ change }: { change: Started }) {
+  const { id, deployment, editor } = change;
+  const { data, error } = useOutcome(deployment);
+  const rollback = useOutcome(data?.rollbackId).data;
+  useEffect(() => {
+    if (data?.state === "succeeded") toast(`The change of ${id} is deployed`);
+    else if (data?.state === "cancelled") toast(`The change of ${id} was cancelled`, "warn");
+    else return;
+    dismiss(deployment);
+  }, [data?.state, id, deployment]);
+  if (data?.state !== "failed" && (!error || error.transient)) return null;
+  return (
+    <Notice tone="bad" title={`The change of ${id} has ${data ? "failed" : "an unknown outcome"}`}>
+      <p>{data?.reason ?? error?.message}</p>
+      {data && <p>{data.rollbackId ? rollbackText(rollback) : "The change stays in place."}</p>}
+      <div class="line">
+        {editor && <a href={href(editor, { from: deployment })}>Correct it</a>}
+        <a href={href(["events"])}>Show the events</a>
+        <Button kind="small" onClick={() => dismiss(deployment)}>
+          Dismiss
+        </Button>
+      </div>
+    </Notice>
+  );
+}
+
+/** A failure stays on every page until it is dismissed or its app is changed again. */
+export function Outcomes() {
+  return (
+    <>
+      {useStore(started).map((change) => (
+        <Report key={change.deployment} change={change} />
+      ))}
+    </>
+  );
+}
