@@ -158,6 +158,43 @@ SCENARIO(Secrets, ReachOnlyTheirScopeThroughFailoversAndARotation) {
   EXPECT_SOON(held.ok() && (*held)->children.empty(), 5min);
 }
 
+SCENARIO(Secrets, ADeletedOneIsWithheldUntilItIsRestored) {
+  ProtectedCluster c(world);
+  c.Insist({"PUT", "/secrets/shop/db", "value"});
+  if (world.seed() % 2 == 0) c.SetAllKeys(KeyLine('2'));
+  c.FailDuring({"DELETE", "/secrets/shop/db"});
+  c.Insist({"DELETE", "/secrets/shop/db"});
+  // It blocks nothing, even if its key is missing.
+  c.Insist({"PUT", "/secrets/shop/other", "other"});
+  c.Insist({"POST", "/secrets"}, R"("remaining":0)");
+  c.SetAllKeys(KeyLine('2') + KeyLine('1'));
+  c.Insist({"POST", "/secrets"});
+  c.SetAllKeys(KeyLine('2'));
+
+  c.Deploy("/shop/web", "shop/db");
+  c.Deploy("/shop/sly", "shop/db (deleted)");
+  c.Insist({"GET", "/v2/apps/shop/web"}, "mesos secret restore");
+  c.Insist({"GET", "/v2/apps/shop/sly"}, "TASK_FAILED");
+  const std::vector<std::string>& seen = c.passwords["/shop/web"];
+  EXPECT_SAFE(seen.empty() && c.passwords["/shop/sly"].empty());
+  c.Insist({"POST", "/secrets/shop/db"});
+  EXPECT_SOON(!seen.empty() && seen.back() == "value", 5min);
+}
+
+SCENARIO(Secrets, ADeletedOneExpiresAfterAWeek) {
+  ProtectedCluster c(world);
+  for (const char* target : {"/secrets/a/1", "/secrets/a/2", "/secrets/a/3"}) {
+    for (sim::MasterNode* master : c.cluster.masters())
+      master->clock().JumpWall(6 * 24h);
+    c.Insist({"PUT", target, "value"});
+    c.Insist({"DELETE", target});
+  }
+  world.RunFor(10s);
+  const json::Value list = c.Insist({"GET", "/secrets?deleted=true"});
+  EXPECT_NOW(list["deleted"].items().size() == 2 &&
+             list["deleted"].items()[0]["name"].AsString() == "a/2");
+}
+
 SCENARIO(Secrets, AWrongKeyOrAnAnonymousAgentIsExplained) {
   ProtectedCluster c(world);
   c.Insist({"PUT", "/secrets/shop/db", "value"});

@@ -1,7 +1,7 @@
-// Swarm.Secrets: secrets are set and rekeyed, and apps use them, while all
-// servers have faults. No task or health check gets a value that was replaced
-// before its app was deployed, or none. No value reaches a persistent disk, and
-// the agent holds none after the last task.
+// Swarm.Secrets: secrets are set, deleted, restored and rekeyed, and apps use
+// them, while all servers have faults. No task or health check gets a value
+// that was replaced before its app was deployed, or none. No value reaches a
+// persistent disk, and the agent holds none after the last task.
 
 #include <array>
 #include <map>
@@ -17,6 +17,8 @@ namespace quorate::scenarios {
 namespace {
 
 constexpr int kSecrets = 3;
+// Only this further secret is deleted, so that the apps can start.
+constexpr int kDeletedSecret = kSecrets;
 constexpr int kLiveApps = 4;
 constexpr char kValuePrefix[] = "correct horse ";
 
@@ -27,13 +29,17 @@ sim::Plan DrawSecretPlan(uint64_t seed) {
   plan.Add({"set-secret", Kind::kWork, 50 + random->Below(500), 0, 10000});
   plan.Add({"rekey", Kind::kWork, random->Below(200), 0, 10000});
   plan.Add({"deploy", Kind::kWork, 30 + random->Below(150), 0, 10000});
+  plan.Add({"delete-secret", Kind::kWork, random->Below(400), 0, 10000});
   return plan;
 }
 
 class SecretSwarm {
  public:
   SecretSwarm(sim::World& world, const sim::Plan& plan)
-      : world_(world), c_(world), faults_(world, c_.cluster, plan) {}
+      : world_(world),
+        c_(world),
+        faults_(world, c_.cluster, plan),
+        deletes_(plan.at("delete-secret") > 0) {}
 
   void Run() {
     c_.SetAllKeys(KeyLine('1') + KeyLine('2'));
@@ -42,15 +48,23 @@ class SecretSwarm {
       c_.Insist(query);
       secrets_[i].acknowledged.insert(query.body);
     }
+    if (deletes_) c_.Insist(NewValue(kDeletedSecret));
     faults_.Add(c_.nodes());
     faults_.Recur("set-secret", [this](io::Random& random) { Set(random); });
     faults_.Recur("rekey", [this](io::Random& random) { Rekey(random); });
     faults_.Recur("deploy", [this](io::Random& random) { Deploy(random); });
+    faults_.Recur("delete-secret",
+                  [this](io::Random& random) { Delete(random); });
     faults_.Run();
     c_.AwaitAnswers();
     AwaitChecks();
     c_.Insist({"DELETE", "/v2/groups/?force=true"});
     for (int i = 0; i < kSecrets; ++i) AwaitDelivery(i);
+    if (deletes_) {
+      c_.Insist({"DELETE", "/secrets/" + NameOf(kDeletedSecret)});
+      c_.Insist({"POST", "/secrets/" + NameOf(kDeletedSecret)});
+      AwaitDelivery(kDeletedSecret);
+    }
     CheckValues();
     CheckNothingIsLeft();
   }
@@ -87,8 +101,8 @@ class SecretSwarm {
     return DeploymentOf(id, NameOf(secret), kCommandCheck);
   }
 
-  void Set(io::Random& random) {
-    const size_t index = random.Below(kSecrets);
+  void Set(io::Random& random) { Set(random.Below(kSecrets)); }
+  void Set(size_t index) {
     Secret& secret = secrets_[index];
     const Query query = NewValue(index);
     c_.SendToLeader(query,
@@ -97,6 +111,14 @@ class SecretSwarm {
                       secret.acknowledged.insert(value);
                       secret.replaced.insert(older.begin(), older.end());
                     });
+  }
+
+  // Whatever their order, the last value must remain restorable.
+  void Delete(io::Random& random) {
+    if (random.Below(2) == 0) Set(kDeletedSecret);
+    c_.SendToLeader({random.Below(3) == 0 ? "POST" : "DELETE",
+                     "/secrets/" + NameOf(kDeletedSecret)},
+                    [](const http::Response&) {});
   }
 
   // Races a change with the rekeying, and gives the next one something to do.
@@ -175,7 +197,8 @@ class SecretSwarm {
   sim::World& world_;
   ProtectedCluster c_;
   sim::NodeFaults faults_;
-  std::array<Secret, kSecrets> secrets_;
+  const bool deletes_;
+  std::array<Secret, kSecrets + 1> secrets_;
   std::map<std::string, App> apps_;
   int values_ = 0;
   int rekeys_ = 0;

@@ -21,8 +21,9 @@ namespace {
 
 constexpr char kSecretUsage[] =
     R"(usage: mesos secret set [--file=PATH] SCOPE/SECRET
-       mesos secret list [SCOPE]
-       mesos secret delete [--force] SCOPE/SECRET
+       mesos secret list [--deleted] [SCOPE]
+       mesos secret delete [--purge] [--force] SCOPE/SECRET
+       mesos secret restore SCOPE/SECRET
        mesos secret rekey
 
 The masters keep secrets encrypted, and give shop/password only to tasks in the
@@ -32,13 +33,17 @@ A task gets the value when it starts. No command shows a value.
 set stores the exact bytes of standard input, up to 512 KiB. On a terminal it
 asks for one line.
 
+delete withholds the value from new tasks at once. For a week, restore brings
+it back, and list --deleted shows it.
+
 rekey encrypts all secrets with the first key of the masters' --secrets_key.
 
 flags of set
   --file=PATH  reads the value from this file
 
 flags of delete
-  --force      deletes a secret although an app, a pod or a job names it
+  --purge      destroys the value, also that of an earlier deletion
+  --force      does not check whether an app, a pod or a job names it
 )";
 
 // Reads at most one byte more than a secret may have.
@@ -75,13 +80,36 @@ void SetSecret(Session& session, const std::string& name,
   }
 }
 
-void ListSecrets(Session& session, absl::string_view scope) {
+struct DeletedSecrets {
+  static constexpr char kSubject[] = "the master's list of deleted secrets";
+
+  // No value if the master is of release 3.1 or earlier, and keeps none.
+  std::optional<std::vector<client::Secret>> secrets;
+
+  void Read(const client::Field& in) { in.Optional("deleted", secrets); }
+};
+
+std::optional<std::vector<client::Secret>> FetchSecrets(Session& session,
+                                                        bool deleted) {
+  if (deleted) {
+    return session
+        .Check(session.AskMaster<DeletedSecrets>(
+            {.target = "/secrets?deleted=true"}))
+        .secrets;
+  }
+  return session
+      .Check(session.AskMaster<client::SecretList>({.target = "/secrets"}))
+      .secrets;
+}
+
+void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
   scope = absl::StripSuffix(absl::StripPrefix(scope, "/"), "/");
-  const auto all = session.Check(
-      session.AskMaster<client::SecretList>({.target = "/secrets"}));
+  const auto all = FetchSecrets(session, deleted);
+  if (!all)
+    session.Fail("the leading master keeps no deleted secrets; upgrade it");
   json::Value::Array shown;
-  Table table({{"NAME"}, {"UPDATED"}, {"BY"}, {"KEY"}});
-  for (const client::Secret& secret : all.secrets) {
+  Table table({{"NAME"}, {deleted ? "DELETED" : "UPDATED"}, {"BY"}, {"KEY"}});
+  for (const client::Secret& secret : *all) {
     const absl::string_view name = secret.name;
     if (!scope.empty() && !auth::ScopeIncludes(scope, name)) continue;
     shown.push_back(secret.source);
@@ -96,18 +124,38 @@ void ListSecrets(Session& session, absl::string_view scope) {
                table.Lines());
 }
 
-// No command can bring a value back, and its absence shows only at a launch.
-void FailIfSecretIsUsed(Session& session, const std::string& name) {
-  const auto all = session.Check(
-      session.AskMaster<client::SecretList>({.target = "/secrets"}));
+// The absence of a secret shows only at a launch. Returns a warning if it is in
+// use, and fails if its value would then be lost.
+std::string CheckUseOfSecret(Session& session, const std::string& name,
+                             bool purge) {
   // The master refuses that deletion, and knows the cause.
-  if (std::ranges::count(all.secrets, name, &client::Secret::name) == 0) return;
+  if (std::ranges::count(*FetchSecrets(session, /*deleted=*/false), name,
+                         &client::Secret::name) == 0)
+    return "";
   const std::set<std::string> users = FindUsersOfSecret(session, name);
-  if (users.empty()) return;
-  session.Fail(absl::StrCat(name, " is used by ",
-                            Printable(absl::StrJoin(users, ", ")),
-                            ", whose next start would fail; remove it from "
-                            "there first, or add --force"));
+  if (users.empty()) return "";
+  const std::string use =
+      absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
+                   ", whose next start");
+  if (purge || !FetchSecrets(session, /*deleted=*/true)) {
+    session.Fail(use +
+                 " would fail; remove it from there first, or add --force");
+  }
+  return absl::StrCat("warning: ", use,
+                      " will fail; for a week, 'mesos secret restore ", name,
+                      "' brings it back");
+}
+
+void DeleteSecret(Session& session, const std::string& name, bool purge,
+                  bool force) {
+  const std::string warning =
+      force ? "" : CheckUseOfSecret(session, name, purge);
+  session.Show(session.Check(session.MasterJson(
+                   {.method = "DELETE",
+                    .target = absl::StrCat("/secrets/", name,
+                                           purge ? "?purge=true" : "")})),
+               {"deleted " + name});
+  if (!warning.empty()) session.Note(warning);
 }
 
 // Each step is short, and may be repeated at another leader.
@@ -149,12 +197,18 @@ void RunSecretCommand(Session& session) {
   session.AddFlag(&path, "file");
   bool force = false;
   session.AddFlag(&force, "force");
+  bool purge = false;
+  session.AddFlag(&purge, "purge");
+  bool deleted = false;
+  session.AddFlag(&deleted, "deleted");
   // Parse would quote a word too many, which may be a value.
   const std::vector<std::string> words =
       session.Parse({kSecretUsage, 1, SIZE_MAX});
   const std::string& verb = words[0];
-  if (force && verb != "delete")
-    session.FailUsage("only 'secret delete' takes --force");
+  if ((force || purge) && verb != "delete")
+    session.FailUsage("only 'secret delete' takes --force and --purge");
+  if (deleted && verb != "list")
+    session.FailUsage("only 'secret list' takes --deleted");
   if (verb == "set" && words.size() > 2) {
     session.FailUsage(
         "other users can see a command line, so give the value on standard "
@@ -165,19 +219,21 @@ void RunSecretCommand(Session& session) {
   }
   if (path) session.FailUsage("only 'secret set' takes --file");
   if (verb == "list" && words.size() <= 2) {
-    return ListSecrets(session, words.size() == 2 ? words[1] : "");
+    return ListSecrets(session, words.size() == 2 ? words[1] : "", deleted);
   }
   if (verb == "delete" && words.size() == 2) {
+    return DeleteSecret(session, CheckedName(session, words[1]), purge, force);
+  }
+  if (verb == "restore" && words.size() == 2) {
     const std::string name = CheckedName(session, words[1]);
-    if (!force) FailIfSecretIsUsed(session, name);
-    return session.Show(
-        session.Check(session.MasterJson(
-            {.method = "DELETE", .target = "/secrets/" + name})),
-        {"deleted " + name});
+    return session.Show(session.Check(session.MasterJson(
+                            {.method = "POST", .target = "/secrets/" + name})),
+                        {"restored " + name});
   }
   if (verb == "rekey" && words.size() == 1) return Rekey(session);
   session.FailUsage(
-      "expected set SCOPE/SECRET, list, delete SCOPE/SECRET or rekey");
+      "expected set SCOPE/SECRET, list, delete SCOPE/SECRET, restore "
+      "SCOPE/SECRET or rekey");
 }
 
 }  // namespace quorate::cli::commands

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/key_file.h"
 #include "core/auth/secret.h"
+#include "core/master/secrets/deleted.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
@@ -79,10 +80,13 @@ absl::Status Keyring::Seal(absl::string_view value, io::Random& random,
 
 absl::StatusOr<std::string> Keyring::Open(const Secret& secret) const {
   RETURN_IF_ERROR(CheckReadable(secret));
-  std::optional<std::string> value = cipher_->Open(
-      {Find(secret.key_id())->bytes, secret.nonce(), secret.name()},
-      secret.sealed());
-  if (value) return *std::move(value);
+  // A secret that was deleted while its key was missing is sealed as before.
+  for (const std::string& name :
+       {secret.name(), NameBeforeDeletion(secret.name())}) {
+    std::optional<std::string> value = cipher_->Open(
+        {Find(secret.key_id())->bytes, secret.nonce(), name}, secret.sealed());
+    if (value) return *std::move(value);
+  }
   return absl::FailedPreconditionError(
       "the stored value fails its integrity check; set the secret again");
 }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/master/auth/protected_changes.h"
+#include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 #include "io/status_macros.h"
 
@@ -19,6 +20,12 @@ namespace {
 constexpr size_t kRekeyStepBytes = 256 << 10;
 constexpr size_t kRekeyStepSecrets = 100;
 
+// Deletion is the remedy for a secret that cannot be read.
+bool NeedsRekeying(const Keyring& keyring, const Keyring::Secret& secret) {
+  return !keyring.IsCurrent(secret) &&
+         (!IsDeletedSecret(secret.name()) || keyring.Open(secret).ok());
+}
+
 absl::StatusOr<std::vector<registry::Operation>> NextRekeyStep(
     Context& context) {
   std::vector<registry::Operation> operations;
@@ -27,7 +34,7 @@ absl::StatusOr<std::vector<registry::Operation>> NextRekeyStep(
   for (const auto& [name, secret] : context.registry->state().secrets()) {
     if (bytes >= kRekeyStepBytes || operations.size() == kRekeyStepSecrets)
       break;
-    if (keyring.IsCurrent(secret)) continue;
+    if (!NeedsRekeying(keyring, secret)) continue;
     const absl::StatusOr<std::string> value = keyring.Open(secret);
     if (!value.ok()) {
       return absl::FailedPreconditionError(
@@ -62,9 +69,12 @@ class Rekeying : public std::enable_shared_from_this<Rekeying> {
     if (operations->empty()) return Succeed();
     pending_ = operations->size();
     for (registry::Operation& operation : *operations) {
+      const bool counts =
+          !IsDeletedSecret(operation.put_secret().secret().name());
       context_.registry->Apply(
           std::move(operation),
-          [self = shared_from_this()](const absl::Status& outcome) {
+          [self = shared_from_this(), counts](const absl::Status& outcome) {
+            if (counts && outcome.ok()) ++self->rekeyed_;
             self->OnApplied(outcome);
           });
     }
@@ -73,7 +83,6 @@ class Rekeying : public std::enable_shared_from_this<Rekeying> {
  private:
   // NotFound means that the secret was set or deleted meanwhile.
   void OnApplied(const absl::Status& outcome) {
-    if (outcome.ok()) ++rekeyed_;
     if (!RegistryWriter::IsDurable(outcome)) error_ = outcome;
     if (--pending_ > 0) return;
     if (!error_.ok()) return Fail(error_);
@@ -83,7 +92,7 @@ class Rekeying : public std::enable_shared_from_this<Rekeying> {
   void Succeed() {
     const auto remaining = std::ranges::count_if(
         context_.registry->state().secrets(), [this](const auto& entry) {
-          return !context_.keyring->IsCurrent(entry.second);
+          return NeedsRekeying(*context_.keyring, entry.second);
         });
     answered_ = true;
     responder_.Send(http::Response::Json(absl::StrCat(
