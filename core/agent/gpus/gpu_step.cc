@@ -88,21 +88,9 @@ absl::StatusOr<GpuAssignment> AssignGpus(io::Disk& disk,
   return result;
 }
 
-bool SeesHostDevices(const ContainerConfig& config) {
-  if (!HasImage(config.container)) return true;
-  const auto& docker = config.container.docker();
-  return docker.privileged() ||
-         std::ranges::any_of(docker.parameters(), [](const auto& parameter) {
-           return parameter.key() == "device" ||
-                  parameter.key() == "privileged";
-         });
-}
-
 // Hosts that were set up before GPUs were assigned rely on this fallback.
 void WarnOfUnassignedGpus(const std::string& id, const char* cause) {
-  LOG(WARNING) << "container " << id
-               << " shares the host's GPUs instead of getting its own: "
-               << cause;
+  LOG(WARNING) << "container " << id << " gets no GPU of its own: " << cause;
 }
 
 void ApplyAssignment(GpuAssignment assignment, Launch& launch) {
@@ -157,7 +145,7 @@ void GpuStep::Prepare(Launch& launch, Done done) {
 
 void GpuStep::TryToAssign(Launch& launch, size_t count, const Done& done) {
   queue_.Run(
-      [this, id = launch.config.id, sees_host = SeesHostDevices(launch.config),
+      [this, id = launch.config.id,
        count](io::Disk& disk) -> absl::StatusOr<GpuAssignment> {
         absl::StatusOr<std::vector<Gpu>> gpus = ReadGpus(disk, options_.files);
         if (gpus.ok()) {
@@ -167,7 +155,7 @@ void GpuStep::TryToAssign(Launch& launch, size_t count, const Done& done) {
         } else {
           LOG(WARNING) << gpus.status().message();
         }
-        if (count > 0 && known_.empty() && sees_host) {
+        if (count > 0 && known_.empty()) {
           WarnOfUnassignedGpus(id, "no CDI file describes them");
           return GpuAssignment();
         }

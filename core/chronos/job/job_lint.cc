@@ -19,11 +19,7 @@ std::vector<std::string> LintJob(const JobDefinition& job) {
         {"a job starts about once a second at most, so a shorter period "
          "produces missed runs; use PT1S or more"});
   }
-  if (job.gpus() > 0 &&
-      (job.container().image().empty() ||
-       std::ranges::any_of(job.container().parameters(), [](const auto& each) {
-         return each.key() == "device" || each.key() == "privileged";
-       }))) {
+  if (job.gpus() > 0) {
     add(
         {"on an agent without CDI files, it starts with no GPU of its own; "
          "check that QUORATE_GPUS is set in its tasks"});

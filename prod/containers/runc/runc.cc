@@ -84,15 +84,6 @@ uint64_t MaxOpenFiles() {
   return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_max : 0;
 }
 
-bool LacksX32() {
-  constexpr int kX32Bit = 0x40000000;
-  // A seccomp filter of this process could answer the call by killing it.
-  return Architecture() == "amd64" &&
-         absl::StrContains(ReadSmallFile("/proc/self/status").value_or(""),
-                           "\nSeccomp:\t0") &&
-         syscall(kX32Bit | SYS_getpid) < 0 && errno == ENOSYS;
-}
-
 // On the hybrid layout, runc moves a container to the top of the unified
 // hierarchy, out of the cgroup that measures and kills it. The container stays
 // where it is if runc does not see that hierarchy.
@@ -190,8 +181,8 @@ class Runc final : public io::ContainerRuntime {
         choice_(std::move(choice)),
         crun_root_(absl::StrCat(runtime_dir, "/crun-", BootId())),
         containers_(containers),
-        host_{Architecture(), BoundingSet(),  std::move(init),
-              Hostname(),     MaxOpenFiles(), LacksX32()} {}
+        host_{Architecture(), BoundingSet(), std::move(init), Hostname(),
+              MaxOpenFiles()} {}
 
   absl::StatusOr<io::RuntimeHost> Host() override {
     absl::Status status = FindTool(choice_.program).status();

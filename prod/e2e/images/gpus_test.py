@@ -143,6 +143,7 @@ class Gpus(unittest.TestCase):
 
     def test_without_cdi_files_a_task_uses_the_devices_of_the_host(self):
         self.assertEqual("gpu0 gpu1 []", self.output(1))
+        self.assertEqual("[]", self.output(1, container=mesos(BUSYBOX)))
         container = docker(BUSYBOX)
         container["docker"]["parameters"] = [
             {"key": "device", "value": "/dev/zero:/dev/gpu0"}]
@@ -153,7 +154,6 @@ class Gpus(unittest.TestCase):
             return self.agent.refusal("true", resources=self.offered(1),
                                       container=mesos(BUSYBOX))
 
-        self.assertIn("describe 0 GPUs", refusal())
         for text, cause in (
             ("kind: [", "gpus.yaml"),
             (SPEC.replace("  env:", "  netDevices:"), "'netDevices'"),
@@ -169,6 +169,8 @@ class Gpus(unittest.TestCase):
             "kind": "example.com/gpu", "devices": [
                 {"name": "1", "containerEdits": {"deviceNodes": [node]}}]}))
         self.assertEqual(SECOND, self.output(1, container=mesos(BUSYBOX)))
+        self.assertIn("describe 1 GPUs", self.agent.refusal(
+            "true", resources=self.offered(2), container=mesos(BUSYBOX)))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,7 @@
 """Containers with images on a real agent, with runc, skopeo and overlayfs."""
+import base64
+import platform
+import struct
 import subprocess
 import unittest
 
@@ -192,6 +195,22 @@ class Confinement(unittest.TestCase):
                 ),
             ),
         )
+
+    @unittest.skipUnless(platform.machine() == "x86_64", "needs x86-64")
+    def test_a_program_that_probes_for_x32_is_not_killed(self):
+        # An ELF file that calls x32's getpid(), and then exit(0).
+        code = bytes.fromhex("b827000040 0f05 b83c000000 31ff 0f05")
+        base, headers = 0x400000, 120
+        size = headers + len(code)
+        program = base64.b64encode(
+            struct.pack("<16sHHIQQQI6H", b"\x7fELF\2\1\1", 2, 62, 1,
+                        base + headers, 64, 0, 0, 64, 56, 1, 0, 0, 0)
+            + struct.pack("<II6Q", 1, 5, 0, base, base, size, size, 4096)
+            + code).decode()
+        self.assertEqual("0", AGENT.output(
+            f"echo {program} | busybox base64 -d > /probe; "
+            "busybox chmod +x /probe; /probe; echo $?",
+            container=mesos(BUSYBOX)))
 
     def test_only_a_privileged_container_may_mount(self):
         script = "mount -t tmpfs none /tmp 2>/dev/null; echo $?; " + STATUS
