@@ -204,6 +204,7 @@ TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
        "'container.image'"},
       {"'image':'i'", "'container.image'"},
       {"'shedule':'R//P1D'", "did you mean 'schedule'?"},
+      {"'cronExpression':'0 3 * * *'", "did you mean 'cron'?"},
       {"'Corn':'@daily'", "did you mean 'cron'?"},
       {"'parent':['b']", "did you mean 'parents'?"},
       {"'a':", "not valid JSON"}};
@@ -219,6 +220,14 @@ TEST(ApiTest, BadJobIsRefusedWithItsFieldAndChangesNothing) {
     EXPECT_TRUE(absl::StrContains(response.body, cause)) << response.body;
   }
   EXPECT_EQ(e.stored(), before);
+}
+
+TEST(ApiTest, KeysThatNameNoScheduleOrImageAreIgnored) {
+  TestEngine e;
+  const http::Response response = e.Call("POST", "/iso8601", R"({
+      "name":"a", "command":"x", "scheduler":"airflow", "cronitor":"d3x0c1",
+      "docker":false, "container":{"privileged":false}})");
+  EXPECT_EQ(response.status, 204) << response.body;
 }
 
 TEST(ApiTest, PathsMethodsAndContentTypes) {

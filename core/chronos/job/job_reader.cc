@@ -259,6 +259,12 @@ void RefuseMisspeltTrigger(const JsonField& root) {
             : flags::Nearest(lower, {"schedule", "cron", "parents"},
                              /*max_edits=*/key.size() > 5 ? 2 : 1);
     if (!meant) continue;
+    // Such as "scheduler": "airflow", which tools add for their own use.
+    const absl::string_view text = root.value()[key].AsString();
+    if (lower.starts_with(*meant) && lower != *meant && *meant != "parents" &&
+        !text.empty() && text.find_first_of(" /@:") == text.npos) {
+      continue;
+    }
     root.Fail(absl::StrCat(
         "the key ", Quoted(key),
         " is unknown, so the job would run at once; did you mean '", *meant,

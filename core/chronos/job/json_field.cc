@@ -43,7 +43,7 @@ std::vector<std::string> JsonField::KeysWithValues() const {
     const bool empty = member.is_array() || member.is_object()
                            ? member.items().empty() && member.members().empty()
                            : JsonField(member, status_).blank();
-    if (!empty) keys.push_back(key);
+    if (!empty && member.AsBool(true)) keys.push_back(key);
   }
   return keys;
 }

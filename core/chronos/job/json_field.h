@@ -38,9 +38,11 @@ class JsonField {
 
   bool present() const { return !value_.is_null(); }
 
+  const json::Value& value() const { return value_; }
+
   JsonField operator[](absl::string_view key) const;
   std::vector<JsonField> Items() const;
-  // The keys of the members that are neither null nor empty.
+  // The keys of the members that are not null, false or empty.
   std::vector<std::string> KeysWithValues() const;
 
   // Refuses NUL, which no command line or environment can carry.

@@ -52,7 +52,8 @@ VolumeSpec ReadPodVolume(const Field& field) {
   const Field secret = field["secret"];
   const Field persistent = field["persistent"];
   // It would otherwise be an ephemeral volume, and lose its files.
-  if (field["external"].present())
+  if (!host.present() && !secret.present() && !persistent.present() &&
+      field["external"].present())
     field["external"].Fail(
         "is only for apps and jobs; a pod keeps data in a 'persistent' volume");
   if (host.present() + secret.present() + persistent.present() > 1) {
