@@ -47,6 +47,18 @@ std::set<std::string> ProgramWords(const RunSpec& spec) {
   return words;
 }
 
+// True if half of the words of one program are also in the other. Interrupting
+// an app with data costs more, so its words must all be the same.
+bool LooksRenamed(const RunSpec& removed, const RunSpec& added) {
+  const std::set<std::string> before = ProgramWords(removed);
+  const std::set<std::string> after = ProgramWords(added);
+  if (HasPersistentVolumes(removed)) return before == after;
+  const auto shared = std::ranges::count_if(
+      before, [&](const auto& word) { return after.contains(word); });
+  return shared > 0 &&
+         2 * shared >= std::min(std::ssize(before), std::ssize(after));
+}
+
 // False if `spec` has a network of its own, or shows that it listens on a port
 // that Marathon assigns.
 bool MayBindOwnPort(const RunSpec& spec) {
@@ -73,13 +85,11 @@ std::vector<RunSpecPtr> PortRivalsOf(State& state, const Workload& workload) {
   const Deployment& deployment = state.deployments.at(workload.deployment_id);
   const auto& specs = deployment.plan->change->specs;
   if (specs.at(workload.id).before) return {};
-  const std::set<std::string> words = ProgramWords(*workload.active);
-  const auto is_shared = [&](const auto& word) { return words.contains(word); };
   std::vector<RunSpecPtr> rivals;
   for (const Workload* removed : StoppedLater(state, deployment)) {
     const RunSpecPtr& spec = specs.at(removed->id).before;
     if (spec && MayBindOwnPort(*spec) &&
-        std::ranges::any_of(ProgramWords(*spec), is_shared)) {
+        LooksRenamed(*spec, *workload.active)) {
       rivals.push_back(spec);
     }
   }
