@@ -13,6 +13,7 @@
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
+#include "core/client/principals.h"
 #include "core/hosts/endpoints.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
@@ -285,8 +286,12 @@ void Session::FindAtMasters(Framework& framework) {
     search_error_ = list.status();
   }
   const char* name = framework.service.name;
-  const absl::StatusOr<std::string> url = TrustedFrameworkUrl(
+  absl::StatusOr<std::string> url = TrustedFrameworkUrl(
       *frameworks_, absl::AsciiStrToLower(name), !authorization_.empty());
+  if (!url.ok() &&
+      client::AcceptsAnyPrincipal(
+          MasterJson({.target = "/flags"}).value_or(json::Value())))
+    url = FrameworkUrl(*frameworks_, absl::AsciiStrToLower(name));
   if (!url.ok()) return Note(url.status().message());
   if (url->empty()) return;
   const absl::Status opened = Open(framework, *url);

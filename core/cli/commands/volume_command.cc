@@ -32,7 +32,8 @@ The persistent volumes of a deleted APP are kept, by default for a week.
   show APP|NAME     shows a named volume, or each volume of an app or a pod
   create NAME       creates a named volume on --host; an app creates its own,
                     but a job does not
-  restore APP       creates a deleted app or pod again, with its data
+  restore APP       creates a deleted app or pod again, with its data; with
+                    --instance, as it was defined when that instance ran
   delete APP|NAME   destroys a named volume, or the kept volumes of a deleted
                     app or pod, for good; with --force, also a named volume of
                     an app that has no task, which then starts empty
@@ -300,9 +301,10 @@ void RunVolumeCommand(Session& session) {
   const std::string& verb = words.front();
   const bool restores = verb == "restore";
   const bool deletes = verb == "delete";
-  if (((flags.instance || flags.copy || flags.kind) && !deletes) ||
+  if (((flags.copy || flags.kind) && !deletes) ||
       ((!options.verify || options.detach || options.wait) && !restores) ||
-      ((options.dry_run || options.force) && !restores && !deletes)) {
+      ((options.dry_run || options.force || flags.instance) && !restores &&
+       !deletes)) {
     session.FailUsage(
         absl::StrCat("one of the flags does not apply to ", Printable(verb)));
   }
@@ -320,9 +322,13 @@ void RunVolumeCommand(Session& session) {
   if (flags.host) return CreateVolume(session, id, *flags.host);
   if (deletes) return PurgeVolumes(session, id, flags, options);
   if (!restores) session.FailUsage("there is no verb " + Printable(verb));
+  const std::string query =
+      flags.instance ? "instance=" + http::PercentEncode(*flags.instance) + "&"
+                     : "";
   ExitWith(
       session,
-      RunDeployment(session, {VolumesPath(id) + "::restore?", "", {id}, "POST"},
+      RunDeployment(session,
+                    {VolumesPath(id) + "::restore?" + query, "", {id}, "POST"},
                     options));
 }
 

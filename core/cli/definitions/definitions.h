@@ -21,6 +21,7 @@ struct Definition {
   std::string file;
   json::Value value;
   std::vector<std::string> ignored;  // A sentence for each ignored key.
+  bool id_has_variable = false;
 };
 
 // `bytes` hold JSON or YAML, as the extension of `file` says; without one, JSON

@@ -33,6 +33,7 @@ absl::StatusOr<DefinitionFile> ReadDefinitionFile(absl::string_view text) {
         "the definition needs a top-level \"id\" that is a non-empty string");
   }
   file.ids = {marathon::ResolveId(value["id"].AsString())};
+  file.names_root = value["id"].AsString() == "/";
   const std::string path = client::IdPath(file.ids.front());
   if (!value["containers"].is_null()) {
     file.target = absl::StrCat("/v2/pods", path, "?");

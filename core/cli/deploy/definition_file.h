@@ -20,6 +20,8 @@ struct DefinitionFile {
   std::vector<std::string> ids;
   // Another method makes this a change such as a restart or a deletion.
   std::string method = "PUT";
+  // The id is written as "/", and did not become that through a variable.
+  bool names_root = false;
 };
 
 // `text` holds an app, an array of apps, a pod (it has `containers`), a group

@@ -148,12 +148,24 @@ http::Response RestoreVolumes(const Call& call) {
           return absl::AlreadyExistsError(absl::StrCat(
               call.id, " exists; only a deleted app or pod can be restored"));
         }
-        const ReservationList kept = call.state().RetainedOf(call.id);
+        ReservationList kept = call.state().RetainedOf(call.id);
         if (kept.empty()) return NoneKept(call.id);
         const auto version = [](const auto* each) {
           return each->spec->version;
         };
-        RunSpec spec = *std::ranges::max(kept, {}, version)->spec;
+        const std::optional<std::string> instance = call.query.Last("instance");
+        const auto chosen =
+            instance ? std::ranges::find(kept, *instance, &Reservation::id)
+                     : std::ranges::max_element(kept, {}, version);
+        if (chosen == kept.end()) {
+          return absl::NotFoundError(
+              absl::StrCat(call.id, " has no kept volumes of an instance '",
+                           *instance, "'"));
+        }
+        RunSpec spec = *(*chosen)->spec;
+        std::erase_if(kept, [layout = VolumeLayout(spec)](const auto* each) {
+          return VolumeLayout(*each->spec) != layout;
+        });
         // No instance is to start on an empty volume.
         spec.instances =
             std::min(spec.instances, static_cast<int>(kept.size()));

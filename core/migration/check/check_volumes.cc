@@ -78,6 +78,7 @@ class VolumeChecker {
   void CheckResident(const Resident& resident, const std::string& host);
 
   const Export& file_;
+  const Source marathon_ = client::As<Source>(file_.marathon);
   const marathon::Catalog& accepted_;
   Findings& out_;
   std::set<absl::string_view> spec_ids_;
@@ -123,8 +124,14 @@ void VolumeChecker::CheckKinds(const std::vector<client::DiskUse>& resources,
 
 void VolumeChecker::CheckResident(const Resident& resident,
                                   const std::string& host) {
-  const bool has_app = resident.framework_id ==
-                           client::As<Source>(file_.marathon).framework_id &&
+  if (std::ranges::count(marathon_.released, resident.id) > 0) {
+    return out_.Warn(StrCat("reservation ", resident.id, " on ", host),
+                     "its app was deleted or its volumes were replaced, so it "
+                     "is not imported",
+                     "before its agent moves, use 'mesos volume restore' and "
+                     "export again, or 'mesos volume delete'");
+  }
+  const bool has_app = resident.framework_id == marathon_.framework_id &&
                        spec_ids_.contains(resident.app_id);
   const auto [first, is_first] = host_of_resident_.emplace(resident.id, host);
   if (!is_first) {

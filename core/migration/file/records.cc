@@ -35,6 +35,7 @@ void Source::Read(const client::Field& in) {
   in.Optional("address", address);
   in.Optional("frameworkId", framework_id);
   in.Optional("api", api);
+  in.Optional("released", released);
 }
 
 void ServerRecord::Read(const client::Field& in) {

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/client/decode.h"
@@ -17,6 +18,9 @@ struct Source {
   std::string address;  // URLs, of which the first has answered.
   std::string framework_id;
   std::string api = "/scheduler";  // Only for Chronos.
+  // The instances whose volumes Marathon will destroy, such as those of a
+  // deleted app.
+  std::vector<std::string> released;
 
   void Read(const client::Field& in);
 };

@@ -206,6 +206,7 @@ void Planner::EnforcedRoles() {
 // instead of starting with empty ones.
 void Planner::Residents() {
   const auto exported = VolumesOfInstances(file_);
+  const auto source = client::As<Source>(file_.marathon);
   const auto present = VolumesOfInstances(cluster_);
   Index specs = IndexBy(cluster_.apps, "id");
   specs.merge(IndexBy(cluster_.pods, "id"));
@@ -222,8 +223,8 @@ void Planner::Residents() {
       continue;
     }
     for (const Resident& resident : ResidentsOf(*total)) {
-      if (resident.framework_id !=
-          client::As<Source>(file_.marathon).framework_id) {
+      if (resident.framework_id != source.framework_id ||
+          std::ranges::count(source.released, resident.id) > 0) {
         continue;
       }
       Resources::Protos protos;

@@ -217,12 +217,16 @@ absl::Status AddDeployments(absl::string_view body, Export& out) {
 absl::Status AddIdleResidents(absl::string_view body, Export& out) {
   Export::Records reservations;
   RETURN_IF_ERROR(ReadList(body, "reservations", Into(reservations, "appId")));
+  Value::Array released;
   for (const Value& record : reservations) {
     const auto each = client::Decode<client::Reservation>(record);
     RETURN_IF_ERROR(each.status());
+    if (each->is_released()) released.emplace_back(each->instance_id);
     if (each->in_use || each->is_released()) continue;
     out.instances.push_back(With(record, "id", Value(each->instance_id)));
   }
+  if (!released.empty())
+    out.marathon = With(out.marathon, "released", Value(std::move(released)));
   return absl::OkStatus();
 }
 

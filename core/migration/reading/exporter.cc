@@ -12,6 +12,7 @@
 #include "core/client/apps.h"
 #include "core/client/cluster.h"
 #include "core/client/framework_client.h"
+#include "core/client/principals.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/migration/definitions/definitions.h"
@@ -230,7 +231,7 @@ const Value* Exporter::FindFramework(absl::string_view name, Service& service) {
     const std::string principal =
         client::As<client::Framework>(*named[0]).principal;
     if (service.authorization.empty() || principal.empty() ||
-        principal == name) {
+        principal == name || client::AcceptsAnyPrincipal(export_.cluster)) {
       service.origins = origins_of(*named[0]);
     }
   }

@@ -74,8 +74,8 @@ class VolumesTest(fixture.MarathonTest):
         broken = {"id": "/db", "apps": [fixture.sleeper("web", cmd="exit 1")]}
         self.mesos("deploy", "-", definition=broken, status=fixture.FAILED)
         root = {"id": "/", "apps": [], "groups": []}
-        self.assertIn("--replace-root",
-                      self.deploy_file(root, status=fixture.ERROR))
+        self.assertIn("--replace-root", self.deploy_file(
+            {**root, "id": "${var.id}"}, "--var=id=/", status=fixture.ERROR))
         self.mesos("volume", "delete", "db/store", status=fixture.ERROR)
         self.await_volumes(["a"])
 

@@ -455,10 +455,13 @@ SCENARIO(MarathonVolumes, ADeletedAppComesBackWithItsData) {
   s.Delete();
   const std::string typo =
       absl::StrReplaceAll(s.app.ToJson(), {{"data", "date"}});
-  EXPECT_NOW(absl::StrContains(
-      s.Ask("POST", TestApp::IsPod(s.app.id) ? "/v2/pods" : "/v2/apps", typo)
-          .body,
-      "would start without it"));
+  EXPECT_NOW(
+      absl::StrContains(s.Ask("POST",
+                              TestApp::IsPod(s.app.id) ? "/v2/pods?dryRun=true"
+                                                       : "/v2/apps?dryRun=true",
+                              typo)
+                            .body,
+                        "runs without the kept data"));
   s.app.size = 2;
   s.Deploy(s.app);
   EXPECT_NOW(s.Running() == running && s.marathon.volumes().used() == 3);
@@ -477,6 +480,19 @@ SCENARIO(MarathonVolumes, AKeptVolumeIsDestroyedWhenItExpires) {
   EXPECT_NOW(
       s.Ask("POST", "/v2/quorate/volumes" + s.app.id + "::restore").status ==
       404);
+}
+
+SCENARIO(MarathonVolumes, WithoutRetentionADeletionFreesTheVolumeAtOnce) {
+  VolumeSetup s(world, 1, StoreOrPod(world),
+                {.engine = {.volume_retention = 0s}});
+  const std::string first = *s.Running().begin();
+  s.marathon.volumes().MayRelease(first);
+  s.Ask("DELETE",
+        (TestApp::IsPod(s.app.id) ? "/v2/pods" : "/v2/apps") + s.app.id);
+  REQUIRE_SOON(s.marathon.state() && s.marathon.state()->deployments.empty(),
+               1min);
+  s.Deploy(s.app);
+  EXPECT_NOW(s.Runs(s.app) && !s.Running().contains(first));
 }
 
 SCENARIO(MarathonVolumes, AnInstanceIsResizedWithItsData) {

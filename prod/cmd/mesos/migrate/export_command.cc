@@ -35,9 +35,10 @@ The file has one JSON record on each line. Only its owner may read it, because
 definitions may hold passwords. A part that cannot be read is recorded in the
 file, and the exit status is then 3.
 
-Your credential also goes to Marathon and Chronos. Name them with --marathon and
---chronos unless their principals are 'marathon' and 'chronos'. Agents get it
-only if the masters cannot read their flags for you, as Mesos' cannot.
+Your credential also goes to Marathon and Chronos. If the masters authenticate
+frameworks, name them with --marathon and --chronos unless their principals are
+'marathon' and 'chronos'. Agents get it only if the masters cannot read their
+flags for you, as Mesos' cannot.
 
 flags
   --force                     replaces FILE if it exists
