@@ -22,6 +22,19 @@ ComposeService& AnyService(ComposeFile& file, io::Random& random) {
   return found == file.end() ? file.at("web") : found->second;
 }
 
+void EditPolicies(ComposeService& service, io::Random& random) {
+  const auto edits = [&random] { return random.Below(3) != 0; };
+  if (edits() && !service.has_volume)
+    service.replicas = OneOf(random, {0, 2, 3, 4});
+  if (edits()) service.order = OneOf(random, {"", "start-first", "stop-first"});
+  if (edits()) service.parallelism = OneOf(random, {0, 0, 1, 2});
+  if (edits()) {
+    service.restart =
+        OneOf(random, {"", "no", "always", "unless-stopped", "on-failure",
+                       "on-failure:3", "on-failure:5", "on-failure:10"});
+  }
+}
+
 std::string ImageOf(const std::string& name, const ComposeService& service) {
   return absl::StrCat("registry.test/", name, ":", service.release);
 }
@@ -101,23 +114,15 @@ void ComposeAuthor::Edit(ComposeFile& file, io::Random& random) {
       ReleaseMigration(file);
       break;
     case 2:
-    case 3:
-      if (!service.has_volume) service.replicas = OneOf(random, {0, 2, 3, 4});
-      break;
-    case 4:
       service.has_health_check = !service.has_health_check;
       break;
+    case 3:
+    case 4:
     case 5:
-      service.restart =
-          OneOf(random, {"", "no", "always", "unless-stopped", "on-failure",
-                         "on-failure:3", "on-failure:5", "on-failure:10"});
-      break;
-    case 6:
-      service.order = OneOf(random, {"", "start-first", "stop-first"});
-      service.parallelism = OneOf(random, {0, 0, 1, 2});
+      AddOrRemove(file, random);
       break;
     default:
-      AddOrRemove(file, random);
+      EditPolicies(service, random);
   }
 }
 
@@ -130,17 +135,20 @@ void ComposeAuthor::AddOrRemove(ComposeFile& file, io::Random& random) {
   ComposeService added = {.release = ++last_release_,
                           .port = name == "api" ? 8002 : 0,
                           .has_volume = name == "db"};
-  // Nothing depends on a new service, so this makes no cycle.
+  // A new service gets dependencies or a dependant. Both could make a cycle.
   for (const auto& [other, service] : file) {
     if (other != kMigrationService && random.Below(2) == 0)
       added.depends_on.insert(other);
   }
+  if (added.depends_on.empty() && random.Below(3) != 0)
+    file.at("web").depends_on.insert(name);
   file[name] = added;
 }
 
 ComposeService& ComposeAuthor::Release(ComposeFile& file, io::Random& random) {
   ComposeService& service = AnyService(file, random);
   service.release = ++last_release_;
+  if (random.Below(2) == 0) EditPolicies(service, random);
   return service;
 }
 

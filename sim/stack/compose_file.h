@@ -44,7 +44,8 @@ class ComposeAuthor {
   ComposeFile FirstFile();
   // Makes one change, after which the file is still correct.
   void Edit(ComposeFile& file, io::Random& random);
-  // Returns a service other than the migration, with a new image.
+  // Returns a service other than the migration, with a new image and perhaps
+  // new policies.
   ComposeService& Release(ComposeFile& file, io::Random& random);
   // Returns a new migration, and gives web a new image that needs it.
   ComposeService& ReleaseMigration(ComposeFile& file);

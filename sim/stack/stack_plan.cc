@@ -60,7 +60,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"app-modes", Kind::kWork, 30, 40},
     {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 20, 15},
-    {"compose", Kind::kOption, 50},
+    {"compose", Kind::kOption, 40},
     {"edit-project", Kind::kWork, 90, 80},
     {"bad-release", Kind::kWork, 70, 40},
     {"bad-migration", Kind::kWork, 40, 30},

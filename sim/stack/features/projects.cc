@@ -92,7 +92,7 @@ class Projects final : public Feature {
   void ReleaseCrash(io::Random& random) {
     const std::optional<ComposeFile> before = deployed_;
     ComposeFile file = file_;
-    const uint64_t seconds = random.Below(16);
+    const uint64_t seconds = random.Below(30);
     author_.Release(file, random).script =
         absl::StrCat("sleep ", seconds, "; exit 1");
     stack_.transcript.Add("the next release crashes after ", seconds, " s");
