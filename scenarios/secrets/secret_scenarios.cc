@@ -177,7 +177,7 @@ SCENARIO(Secrets, ADeletedOneIsWithheldUntilItIsRestored) {
   c.Insist({"GET", "/v2/apps/shop/sly"}, "TASK_FAILED");
   const std::vector<std::string>& seen = c.passwords["/shop/web"];
   EXPECT_SAFE(seen.empty() && c.passwords["/shop/sly"].empty());
-  c.Insist({"POST", "/secrets/shop/db"});
+  c.Insist({"PUT", "/secrets/shop/db?restore=true"});
   EXPECT_SOON(!seen.empty() && seen.back() == "value", 5min);
 }
 

@@ -61,8 +61,8 @@ class SecretSwarm {
     c_.Insist({"DELETE", "/v2/groups/?force=true"});
     for (int i = 0; i < kSecrets; ++i) AwaitDelivery(i);
     if (deletes_) {
-      c_.Insist({"DELETE", "/secrets/" + NameOf(kDeletedSecret)});
-      c_.Insist({"POST", "/secrets/" + NameOf(kDeletedSecret)});
+      c_.Insist(Deletion());
+      c_.Insist(Restoration());
       AwaitDelivery(kDeletedSecret);
     }
     CheckValues();
@@ -88,6 +88,13 @@ class SecretSwarm {
     return absl::StrCat("shop/s", secret);
   }
   static std::string IdOf(size_t app) { return absl::StrCat("/shop/app", app); }
+
+  static Query Deletion() {
+    return {"DELETE", "/secrets/" + NameOf(kDeletedSecret)};
+  }
+  static Query Restoration() {
+    return {"PUT", Deletion().target + "?restore=true"};
+  }
 
   Query NewValue(size_t secret) {
     const std::string value = absl::StrCat(kValuePrefix, ++values_);
@@ -116,8 +123,7 @@ class SecretSwarm {
   // Whatever their order, the last value must remain restorable.
   void Delete(io::Random& random) {
     if (random.Below(2) == 0) Set(kDeletedSecret);
-    c_.SendToLeader({random.Below(3) == 0 ? "POST" : "DELETE",
-                     "/secrets/" + NameOf(kDeletedSecret)},
+    c_.SendToLeader(random.Below(3) == 0 ? Restoration() : Deletion(),
                     [](const http::Response&) {});
   }
 

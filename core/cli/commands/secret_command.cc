@@ -80,6 +80,9 @@ void SetSecret(Session& session, const std::string& name,
   }
 }
 
+constexpr char kKeepsNoSecrets[] =
+    "the leading master keeps no deleted secrets; upgrade it";
+
 struct DeletedSecrets {
   static constexpr char kSubject[] = "the master's list of deleted secrets";
 
@@ -105,8 +108,7 @@ std::optional<std::vector<client::Secret>> FetchSecrets(Session& session,
 void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
   scope = absl::StripSuffix(absl::StripPrefix(scope, "/"), "/");
   const auto all = FetchSecrets(session, deleted);
-  if (!all)
-    session.Fail("the leading master keeps no deleted secrets; upgrade it");
+  if (!all) session.Fail(kKeepsNoSecrets);
   json::Value::Array shown;
   Table table({{"NAME"}, {deleted ? "DELETED" : "UPDATED"}, {"BY"}, {"KEY"}});
   for (const client::Secret& secret : *all) {
@@ -226,9 +228,11 @@ void RunSecretCommand(Session& session) {
   }
   if (verb == "restore" && words.size() == 2) {
     const std::string name = CheckedName(session, words[1]);
-    return session.Show(session.Check(session.MasterJson(
-                            {.method = "POST", .target = "/secrets/" + name})),
-                        {"restored " + name});
+    if (!FetchSecrets(session, /*deleted=*/true)) session.Fail(kKeepsNoSecrets);
+    return session.Show(
+        session.Check(session.MasterJson(
+            {.method = "PUT", .target = "/secrets/" + name + "?restore=true"})),
+        {"restored " + name});
   }
   if (verb == "rekey" && words.size() == 1) return Rekey(session);
   session.FailUsage(

@@ -39,6 +39,11 @@ mesos::v1::TimeInfo ExpiryOf(const Keyring::Secret& deleted) {
   return time;
 }
 
+bool HasTrueParameter(const Request& request, const std::string& name) {
+  const auto found = request.query.find(name);
+  return found != request.query.end() && found->second == "true";
+}
+
 std::string NameInPath(const Request& request) {
   constexpr absl::string_view kRoute = "/secrets/";
   const size_t route = request.path.find(kRoute.data());
@@ -99,14 +104,14 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       "Encrypts all stored secrets with the first key of --secrets_key. "
       "With `step`, only the next part; repeat it until `remaining` is 0.",
       &SecretRoutes::Rekey);
-  add("PUT", "/secrets/*", "Stores the body as the secret of this name.",
+  add("PUT", "/secrets/*",
+      "Stores the body as the secret of this name. With `restore=true` and no "
+      "body, undoes its deletion.",
       &SecretRoutes::Set);
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
       "`purge=true` is given.",
       &SecretRoutes::Delete);
-  add("POST", "/secrets/*", "Restores the deleted secret of this name.",
-      &SecretRoutes::Restore);
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
       "Stored secrets whose key is not in this master's --secrets_key.",
@@ -159,6 +164,8 @@ absl::Status SecretRoutes::CheckStorable(const std::string& name,
 }
 
 void SecretRoutes::Set(const Request& request, Responder responder) {
+  if (HasTrueParameter(request, "restore"))
+    return Restore(request, std::move(responder));
   const std::string name = NameInPath(request);
   if (auto refusal =
           AuthorizeChange(context_, request, "SET_SECRET", name, responder)) {
@@ -192,9 +199,8 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
     return responder.Send(*std::move(refusal));
   }
   const auto& secrets = context_.registry->state().secrets();
-  const auto purge = request.query.find("purge");
-  const bool purges = purge != request.query.end();
-  if (purges && purge->second != "true") {
+  const bool purges = HasTrueParameter(request, "purge");
+  if (!purges && request.query.contains("purge")) {
     return responder.Send(
         Response::Text(400, "'purge' must be true or absent"));
   }
@@ -218,8 +224,7 @@ void SecretRoutes::Restore(const Request& request, Responder responder) {
     return responder.Send(*std::move(refusal));
   }
   if (!request.body.empty()) {
-    return responder.Send(Response::Text(
-        400, "POST restores a secret; use PUT to store a value"));
+    return responder.Send(Response::Text(400, "A restore takes no value"));
   }
   const auto& secrets = context_.registry->state().secrets();
   if (secrets.contains(name) || IsPending(name)) {
@@ -329,8 +334,7 @@ void SecretRoutes::Prune() {
 void SecretRoutes::List(const Request& request, Responder responder) {
   std::string body;
   json::JsonWriter writer(&body);
-  const auto query = request.query.find("deleted");
-  const bool deleted = query != request.query.end() && query->second == "true";
+  const bool deleted = HasTrueParameter(request, "deleted");
   writer.StartObject().Key(deleted ? "deleted" : "secrets").StartArray();
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
     if (IsDeletedSecret(name) != deleted) continue;
