@@ -152,6 +152,18 @@ std::map<std::string, int> DependencyLevels(const Catalog& catalog,
   return levels;
 }
 
+std::vector<std::string> DependantsAmong(const Catalog& catalog,
+                                         std::vector<std::string> ids,
+                                         const std::string& needed) {
+  const Change none;
+  Search search(Overlay(catalog, none),
+                [&](const std::string& id) { return id == needed; });
+  std::erase_if(ids, [&](const std::string& id) {
+    return search.Level({Node::Kind::kSpec, id}) == 0;
+  });
+  return ids;
+}
+
 std::vector<std::string> FindDependencyCycle(const Catalog& catalog,
                                              const Change& change) {
   // A new cycle passes through a new definition or through changed edges.

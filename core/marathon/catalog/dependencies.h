@@ -2,7 +2,7 @@
 //
 // A definition depends on the ids in its own `dependencies` and in those of its
 // ancestor groups. The id of a group stands for all definitions below it, and
-// an id that does not exist stands for nothing. Both functions visit only the
+// an id that does not exist stands for nothing. The functions visit only the
 // part of the graph that is reachable from the change.
 
 #ifndef QUORATE_CORE_MARATHON_CATALOG_DEPENDENCIES_H_
@@ -23,6 +23,12 @@ namespace quorate::marathon {
 // among themselves in the old graph. `change` has not been applied yet.
 std::map<std::string, int> DependencyLevels(const Catalog& catalog,
                                             const Change& change);
+
+// Those of the definitions `ids` that wait for `needed` in a deployment,
+// directly or through others.
+std::vector<std::string> DependantsAmong(const Catalog& catalog,
+                                         std::vector<std::string> ids,
+                                         const std::string& needed);
 
 // The definitions on one cycle that `change` would introduce, in order. Empty
 // if it introduces none.

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"
@@ -47,18 +49,6 @@ bool StartsConfiguration(const Workload* workload, const RunSpecPtr& spec) {
           SpecChange{workload->active, spec}.Restarts());
 }
 
-std::vector<const Workload*> MigrationsWithin(const State& state,
-                                              const std::string& id) {
-  std::vector<const Workload*> found;
-  for (auto it = state.workloads.lower_bound(id);
-       it != state.workloads.end() && it->first.starts_with(id); ++it) {
-    const RunSpecPtr spec = state.catalog.FindSpec(it->first);
-    if (spec && RunsOnce(*spec) && IsWithin(spec->id, id))
-      found.push_back(&it->second);
-  }
-  return found;
-}
-
 // A configuration needs the migration as it was defined at its own time, or a
 // later one. Stopping the migration or rolling it back does not waive that.
 bool IsOwed(const Workload& migration, const Change& change, Version config) {
@@ -71,11 +61,12 @@ bool IsOwed(const Workload& migration, const Change& change, Version config) {
   }
   const auto later = migration.versions.upper_bound(config);
   if (later == migration.versions.begin()) return false;
-  const Version needed = std::prev(later)->second->last_config_change_at;
-  return std::ranges::any_of(migration.versions, [&](const auto& each) {
-    return each.second->last_config_change_at == needed &&
-           IsDueToRun(migration, each.second);
-  });
+  const RunSpec& needed = *std::prev(later)->second;
+  return needed.last_config_change_at > migration.completed_config &&
+         std::ranges::any_of(migration.versions, [&](const auto& each) {
+           return IsDueToRun(migration, each.second) &&
+                  !ConfigDiffers(*each.second, needed);
+         });
 }
 
 absl::Status SkipsMigration(const std::string& id, const Workload& migration) {
@@ -90,17 +81,32 @@ absl::Status SkipsMigration(const std::string& id, const Workload& migration) {
                        : "wait for it, or roll its deployment back"));
 }
 
+// Indirect dependencies count too, except for a new configuration of an app
+// outside a project, whose releases need not have to do with theirs.
 absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
-  std::map<std::string, std::vector<const Workload*>> within;
+  const Catalog& catalog = state.catalog;
+  std::set<std::tuple<std::string, Version, bool>> checked;
   for (const auto& [id, entry] : change.specs) {
     if (!StartsConfiguration(state.FindWorkload(id), entry.after)) continue;
-    for (const std::string& needed :
-         PrerequisitesOf(state.catalog, change, *entry.after)) {
-      if (!within.contains(needed))
-        within[needed] = MigrationsWithin(state, needed);
-      for (const Workload* migration : within[needed]) {
-        if (IsOwed(*migration, change, entry.after->last_config_change_at))
-          return SkipsMigration(id, *migration);
+    const Version config = entry.after->last_config_change_at;
+    const bool only_direct =
+        config == change.version && !IsComposeService(*entry.after);
+    std::vector<std::string> ids =
+        PrerequisitesOf(catalog, change, *entry.after);
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (!checked.emplace(ids[i], config, only_direct).second) continue;
+      const RunSpecPtr named = catalog.FindSpec(ids[i]);
+      for (const RunSpecPtr& spec :
+           named ? std::vector{named} : catalog.SpecsBelow(ids[i])) {
+        const Workload& needed = *state.FindWorkload(spec->id);
+        if (RunsOnce(*spec) && IsOwed(needed, change, config))
+          return SkipsMigration(id, needed);
+        const auto changed = change.specs.find(spec->id);
+        const RunSpecPtr next =
+            changed == change.specs.end() ? spec : changed->second.after;
+        if (next && !only_direct)
+          std::ranges::move(PrerequisitesOf(catalog, change, *next),
+                            std::back_inserter(ids));
       }
     }
   }
@@ -186,6 +192,17 @@ absl::Status CheckStepsHaveRun(const State& state, const Change& change) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status CheckReversible(const State& state, const DeploymentPlan& plan) {
+  if (plan.rollback_of.empty()) return absl::OkStatus();
+  for (const auto& [id, entry] : plan.change->specs) {
+    if (!IsDueToRun(*state.FindWorkload(id), entry.before)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("Undoing this rollback would skip the one-shot app ", id,
+                     "; deploy the definitions again instead"));
+  }
+  return CheckStartedDefinitions(state, Inverse(*plan.change));
 }
 
 }  // namespace quorate::marathon

@@ -34,6 +34,9 @@ Change WaitingDefinitions(const State& state, const DeploymentPlan& plan);
 // Refuses a change that would start a definition without its migration.
 absl::Status CheckStepsHaveRun(const State& state, const Change& change);
 
+// The same for the rollback of `plan`, which runs no migration.
+absl::Status CheckReversible(const State& state, const DeploymentPlan& plan);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_MIGRATIONS_H_
