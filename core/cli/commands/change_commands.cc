@@ -6,14 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/names.h"
-#include "core/cli/commands/view_commands.h"
-#include "core/cli/deploy/lines.h"
+#include "core/cli/commands/older_marathon.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
@@ -44,7 +42,8 @@ label QUORATE_RESTARTED_AT.
 constexpr char kStopUsage[] = R"(usage: mesos stop [flags] NAME
 
 Scales an app or a pod to 0 and keeps its definition; 'mesos scale' starts it
-again. For a job, ends its current runs and keeps its schedule.
+again. For a Compose project, stops all its services until 'mesos start'. For a
+job, ends its current runs and keeps its schedule.
 
 )";
 
@@ -57,12 +56,15 @@ for a time; see 'mesos volume'. A job that is the parent of others needs
   --group           NAME is a group or a Compose project; deletes all its apps
 )";
 
-constexpr char kRollbackUsage[] = R"(usage: mesos rollback [flags] APP [VERSION]
+constexpr char kRollbackUsage[] =
+    R"(usage: mesos rollback [flags] NAME [VERSION]
 
-Undoes the running deployment of an app or a pod. If there is none, deploys the
-previous definition, or the VERSION that 'mesos history' shows, with the current
-number of instances. If Marathon keeps no volumes of deleted apps, undoing the
-creation of one that has some needs --force.
+Undoes the running deployment of an app, a pod or a Compose project. If there is
+none, deploys the previous version, or the VERSION that 'mesos history' shows.
+The number of instances stays, unless a project's file has changed it. The
+rollback goes on without this command; see 'mesos operations'. If Marathon keeps
+no volumes of deleted apps, undoing the creation of one that has some needs
+--force.
 
 )";
 
@@ -83,13 +85,10 @@ Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
                          options));
 }
 
-[[noreturn]] void ReplaceDefinition(Session& session, const Workload& app,
-                                    const json::Value& definition,
-                                    const DeployOptions& options,
-                                    const std::string& query = "") {
-  SubmitChange(session, app, "PUT",
-               (app.is_pod() ? "?" : "?partialUpdate=false&") + query,
-               json::ToText(definition), options);
+[[noreturn]] void ReplacePod(Session& session, const Workload& app,
+                             const json::Value& definition,
+                             const DeployOptions& options) {
+  SubmitChange(session, app, "PUT", "?", json::ToText(definition), options);
 }
 
 json::Value StoredPod(Session& session, const Workload& pod) {
@@ -102,9 +101,8 @@ json::Value StoredPod(Session& session, const Workload& pod) {
                                int64_t instances,
                                const DeployOptions& options) {
   if (app.is_pod()) {
-    ReplaceDefinition(session, app,
-                      WithInstances(StoredPod(session, app), instances),
-                      options);
+    ReplacePod(session, app, WithInstances(StoredPod(session, app), instances),
+               options);
   }
   SubmitChange(session, app, "PATCH", "?",
                absl::StrCat("{\"instances\":", instances, "}"), options);
@@ -118,48 +116,6 @@ json::Value StoredPod(Session& session, const Workload& pod) {
   }
   ExitWith(session, {.message = options.dry_run ? "dry run: nothing was changed"
                                                 : effect});
-}
-
-// Fails if undoing the running deployment `id` would bring back a version that
-// has been rolled back or, without `force`, destroy persistent volumes.
-void CheckUndo(Session& session, const std::string& id, bool force) {
-  const std::string path = "/deployments/" + http::PercentEncode(id);
-  const auto progress =
-      session.Check(session.AskMarathon<client::DeploymentProgress>(
-          {.target = "/v2/quorate" + path}));
-  if (!progress.rollback_of.empty()) {
-    session.Fail(absl::StrCat(
-        "deployment ", id,
-        " is a rollback already; wait for it, or name a VERSION with --force"));
-  }
-  const auto deployment = session.Check(
-      session.AskMarathon<client::DeploymentPlan>({.target = "/v2" + path}));
-  std::vector<std::string> residents;
-  for (const client::Step& step : deployment.steps) {
-    for (const client::StepAction& action : step.actions) {
-      if (!absl::StartsWith(action.name, "Start")) continue;
-      const Workload created = {
-          action.is_pod ? Workload::Kind::kPod : Workload::Kind::kApp,
-          Printable(action.id)};
-      const auto removal = session.Check(session.AskMarathon<client::DryRun>(
-          {.method = "DELETE", .target = created.Path() + "?dryRun=true"}));
-      for (const client::Change& change : removal.changes) {
-        if (change.DestroysVolumes()) {
-          residents.push_back(created.id);
-          continue;
-        }
-        for (const std::string& line : WarningLines(change))
-          session.Progress(line);
-      }
-    }
-  }
-  if (residents.empty()) return;
-  const std::string loss = absl::StrCat(
-      "undoing deployment ", id, " deletes ", absl::StrJoin(residents, ", "),
-      " and destroys ", residents.size() == 1 ? "its" : "their",
-      " persistent volumes");
-  if (!force) session.Fail(loss + "; add --force to do that");
-  session.Progress("warning: " + loss);
 }
 
 // The oldest run that was started by hand after the run `previous`.
@@ -217,18 +173,22 @@ void Restart(Session& session) {
   if (!app.is_pod()) {
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
-  ReplaceDefinition(
-      session, app,
-      WithLabel(StoredPod(session, app), "QUORATE_RESTARTED_AT",
-                marathon::FormatTimestamp(session.clock().WallNow())),
-      flags.options());
+  ReplacePod(session, app,
+             WithLabel(StoredPod(session, app), "QUORATE_RESTARTED_AT",
+                       marathon::FormatTimestamp(session.clock().WallNow())),
+             flags.options());
 }
 
 void Stop(Session& session) {
   ChangeFlags flags(session);
   const auto words =
       session.Parse({ChangeFlags::Usage(kStopUsage).c_str(), 1, 1});
-  const Workload workload = session.Check(FindWorkload(session, words[0]));
+  const absl::StatusOr<Workload> found = FindWorkload(session, words[0]);
+  if (!found.ok())
+    SwitchProject(session,
+                  FindProjectInstead(session, words[0], found.status()), "stop",
+                  flags.options());
+  const Workload& workload = *found;
   if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
   DeleteAtChronos(session,
                   "/v1/scheduler/task/kill/" + http::PercentEncode(workload.id),
@@ -268,32 +228,37 @@ void Rollback(Session& session) {
   ChangeFlags flags(session);
   const auto words =
       session.Parse({ChangeFlags::Usage(kRollbackUsage).c_str(), 1, 2});
-  const Workload app = FindApp(session, words[0]);
-  const std::string running = Printable(app.app().deployment_id);
-  if (running.empty() || words.size() > 1) {
-    const json::Value target = session.Check(RollbackTarget(
-        FetchVersions(session, app), words.size() > 1 ? words[1] : ""));
-    const std::string version =
-        http::PercentEncode(client::As<client::Definition>(target).version);
-    // A forced change must be a new configuration to take an upgrade over.
-    ReplaceDefinition(
-        session, app, target, flags.options(),
-        running.empty() ? absl::StrCat("restores=", version, "&") : "");
-  }
-  CheckUndo(session, running, flags.options().force);
-  session.Progress(
-      absl::StrCat("undo deployment ", running, ", with all that it changes"));
-  if (flags.options().dry_run) {
-    ExitWith(session, {.message = "dry run: nothing was changed"});
-  }
-  const auto answer = session.Check(session.AskMarathon<client::AcceptedChange>(
-      {.method = "DELETE",
-       .target = "/v2/deployments/" + http::PercentEncode(running)}));
-  const std::string id = Printable(answer.deployment_id);
-  if (id.empty()) session.Fail("Marathon's answer names no deployment");
-  if (!flags.options().detach) FollowDeployment(session, id, flags.options());
+  const std::string version = words.size() > 1 ? words[1] : "";
+  const auto project = FindProject(session, words[0]);
+  if (!absl::IsNotFound(project.status())) session.Check(project);
+  const bool is_project =
+      project.ok() && ExpandServiceName(session, words[0]) == words[0];
+  const Workload app =
+      is_project ? Workload{.id = project->id} : FindApp(session, words[0]);
+  std::string target = "/v2/quorate/rollback" + client::IdPath(app.id);
+  const auto answer = session.AskMarathon<client::RollbackChoice>(
+      {.target = version.empty()
+                     ? target
+                     : target + "?version=" + http::PercentEncode(version)});
+  if (absl::IsNotFound(answer.status()) && !is_project)
+    RollBackAsClient(session, app, version, flags.options());
+  const auto choice = session.Check(answer);
+  if (!choice.obstacle.empty()) session.Fail(Printable(choice.obstacle));
+  const bool undoes = !choice.deployment.empty();
+  session.Progress(Printable(undoes ? "undo deployment " + choice.deployment +
+                                          ", with all that it changes"
+                                    : "return to version " + choice.version +
+                                          " of " + app.id));
+  absl::StrAppend(
+      &target, QueryOfVerifiedRoute(flags.options()),
+      undoes ? "deployment=" : "version=",
+      http::PercentEncode(undoes ? choice.deployment : choice.version), "&");
   ExitWith(session,
-           {.message = "deployment " + id + " started", .deployment_id = id});
+           RunDeployment(
+               session,
+               {target, "",
+                is_project ? project->services : std::vector{app.id}, "POST"},
+               flags.options()));
 }
 
 void RunJob(Session& session) {

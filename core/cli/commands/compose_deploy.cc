@@ -6,12 +6,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/deployments.h"
+#include "core/cli/commands/older_marathon.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/client/apps.h"
 #include "core/client/credentials.h"
+#include "core/client/projects.h"
 #include "core/client/volumes.h"
 #include "core/json/copy.h"
+#include "core/marathon/json/object.h"
 
 namespace quorate::cli::commands {
 
@@ -39,7 +43,7 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
   session.AddListFlag(&load_.profiles, "compose_profile");
   session.AddListFlag(&load_.services, "service");
   session.AddFlag(&load_.with_dependencies, "deps");
-  session.AddFlag(&options_.remove_orphans, "remove_orphans");
+  session.AddFlag(&remove_orphans_, "remove_orphans");
   session.AddFlag(&options_.replace_volumes, "replace_volumes");
   session.AddFlag(&options_.registry, "registry");
   session.AddFlag(&builder_, "builder");
@@ -61,7 +65,7 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
     load_.files.insert(load_.files.end(), found.begin(), found.end());
   }
   const bool has_flags =
-      print_ || options_.remove_orphans || options_.replace_volumes ||
+      print_ || remove_orphans_ || options_.replace_volumes ||
       !load_.with_dependencies ||
       !(load_.name + options_.registry + builder_).empty() ||
       load_.env_files.size() + load_.profiles.size() + load_.services.size() >
@@ -117,10 +121,6 @@ void ComposeDeploy::InspectCluster() {
 // The translation warns about what the master does not tell this user.
 void ComposeDeploy::InspectMaster() {
   compose::ClusterState& cluster = options_.cluster;
-  const auto agents =
-      session_.AskMaster<compose::AgentPorts>({.target = "/slaves"});
-  if (agents.ok() && !agents->ranges.empty())
-    cluster.host_ports = agents->ranges;
   if (project_.root["secrets"].is_null() && project_.root["configs"].is_null())
     return;
   const auto list =
@@ -164,8 +164,6 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     return Definition{kind, std::string(value["id"].AsString()),
                       load_.files.front(), value};
   };
-  if (!translation_.group.is_null())
-    return {define(Definition::Kind::kGroup, translation_.group)};
   std::vector<Definition> apps;
   apps.reserve(translation_.apps.size());
   for (const json::Value& app : translation_.apps)
@@ -192,6 +190,37 @@ std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
   // A build can take long enough for others to change the project.
   if (!options_.built.empty()) InspectCluster();
   return Definitions();
+}
+
+DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
+                                      const DeployOptions& options) {
+  DefinitionFile file;
+  translation_.apps.clear();
+  for (Definition& service : services) {
+    file.ids.push_back(service.name);
+    translation_.apps.push_back(std::move(service.value));
+  }
+  const std::string id = "/" + compose::IdSegment(project_.name);
+  const std::string path = client::ProjectList::kPath + id;
+  const auto stored = session_.Marathon({.target = path});
+  if (absl::IsNotFound(stored.status()))
+    return ProjectAsApps(session_, id, translation_, options_, remove_orphans_);
+  session_.Check(stored);
+  file.target =
+      absl::StrCat(path, QueryOfVerifiedRoute(options),
+                   options_.replace_volumes ? "replaceVolumes=true&" : "");
+  file.body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
+    const auto put = [&](const char* key, const auto& names) {
+      out.Put(key, std::vector(names.begin(), names.end()));
+    };
+    out.Key("services").Raw(json::ToText(json::Value(translation_.apps)));
+    put("otherServices", translation_.other_services);
+    put("optionalServices", translation_.optional_services);
+    put("externalVolumes", translation_.external_volumes);
+    put("externalSecrets", translation_.external_secrets);
+    out.Put("removeOrphans", remove_orphans_);
+  });
+  return file;
 }
 
 void ComposeDeploy::StoreSecrets() {

@@ -10,6 +10,7 @@
 #include "core/cli/commands/session.h"
 #include "core/cli/compose/translate.h"
 #include "core/cli/definitions/definitions.h"
+#include "core/cli/deploy/deployer.h"
 
 namespace quorate::cli::commands {
 
@@ -30,6 +31,10 @@ class ComposeDeploy {
   // Builds and pushes the images, and returns the definitions that use them.
   // A dry run builds nothing, and assumes that the images have not changed.
   std::vector<Definition> Build(bool dry_run);
+  // The one request that deploys the project. `services` are the result of
+  // Build, with their files packed.
+  DefinitionFile Request(std::vector<Definition> services,
+                         const DeployOptions& options);
   // Stores the secrets that the cluster lacks.
   void StoreSecrets();
 
@@ -44,6 +49,7 @@ class ComposeDeploy {
   compose::LoadOptions load_;
   compose::TranslateOptions options_;
   std::string builder_;
+  bool remove_orphans_ = false;
   bool print_ = false;
 
   compose::Report report_;

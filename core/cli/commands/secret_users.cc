@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/client/projects.h"
 #include "core/client/refusal.h"
 #include "core/client/secret_references.h"
 
@@ -83,6 +84,28 @@ class SecretUserSearch {
       std::set<std::string> running;
       for (const auto& each : pod.instances) running.insert(each.spec_path);
       SearchVersions(pod.spec, running);
+    }
+    SearchProjects();
+  }
+
+  // A rollback needs the secrets of the version to which it returns.
+  void SearchProjects() {
+    const auto list = session_.AskMarathon<client::ProjectList>(
+        {.target = client::ProjectList::kPath});
+    if (!list.ok()) {
+      if (!absl::IsNotFound(list.status()) &&
+          !client::NobodyListens(list.status()))
+        doubt_.Update(list.status());
+      return;
+    }
+    for (const client::Project& project : list->projects) {
+      for (const client::ProjectVersion& version : project.versions) {
+        for (const std::string& secret : version.secrets) {
+          if (version.number != project.version && Matches({secret}))
+            users_.insert(
+                absl::StrCat("version ", version.number, " of ", project.id));
+        }
+      }
     }
   }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/job_views.h"
@@ -46,8 +47,8 @@ Shows the state, the definition and the tasks of an app, a pod or a job. With
 
 constexpr char kHistoryUsage[] = R"(usage: mesos history [flags] NAME
 
-Lists the versions of an app or a pod with what each changed, or the recent runs
-of a job.
+Lists the versions of an app, a pod or a Compose project with what each changed,
+or the recent runs of a job.
 )";
 
 constexpr char kWhyUsage[] = R"(usage: mesos why [flags] NAME
@@ -175,8 +176,12 @@ void ShowWorkload(Session& session) {
 }
 
 void ShowHistory(Session& session) {
-  const Workload workload = session.Check(
-      FindWorkload(session, session.Parse({kHistoryUsage, 1, 1})[0]));
+  const std::string word = session.Parse({kHistoryUsage, 1, 1})[0];
+  const absl::StatusOr<Workload> found = FindWorkload(session, word);
+  if (!found.ok())
+    return ShowProjectHistory(
+        session, FindProjectInstead(session, word, found.status()));
+  const Workload& workload = *found;
   if (workload.is_job()) {
     const auto runs = session.Check(FetchRuns(session, workload));
     return session.Show(runs.source, RunLines(runs));

@@ -6,6 +6,7 @@
 #include "core/marathon/http/certificates.h"
 #include "core/marathon/http/files.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/projects.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::marathon {
@@ -91,6 +92,15 @@ constexpr Route kRoutes[] = {
     {"GET", "/v2/quorate/apps", h::ListSummaries, kReadBelow},
     {"GET", "/v2/quorate/apps{id}", h::ListSummaries, kReadBelow},
     {"GET", "/v2/quorate/deployments/{name}", h::GetProgress, kReadSome},
+    {"GET", "/v2/quorate/projects", h::ListProjects, kReadBelow},
+    {"POST", "/v2/quorate/projects{id}::stop", h::StopProject, kDeployId,
+     kDryRun},
+    {"POST", "/v2/quorate/projects{id}::start", h::StartProject, kDeployId,
+     kDryRun},
+    {"GET", "/v2/quorate/projects{id}", h::ListProjects, kReadBelow},
+    {"PUT", "/v2/quorate/projects{id}", h::PutProject, kDeployId, kEdit},
+    {"GET", "/v2/quorate/rollback{id}", h::GetRollback, kReadId},
+    {"POST", "/v2/quorate/rollback{id}", h::PostRollback, kDeployId, kDryRun},
     {"POST", "/v2/quorate/promote{id}", h::Promote, kDeployId},
     {"POST", "/v2/quorate/rebalance", h::PostRebalance, kDeployId, kEdit},
     {"POST", "/v2/quorate/rebalance{id}", h::PostRebalance, kDeployId, kEdit},

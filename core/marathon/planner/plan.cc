@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 
@@ -46,6 +47,13 @@ std::set<std::string> NewHostClaims(const Change& change) {
   return all;
 }
 
+bool OnlyStopsServices(const Change& change) {
+  return std::ranges::all_of(change.specs, [](const auto& entry) {
+    const RunSpecPtr& spec = entry.second.after;
+    return spec && spec->instances == 0 && IsComposeService(*spec);
+  });
+}
+
 }  // namespace
 
 std::string Action::Name() const {
@@ -72,6 +80,8 @@ std::vector<Step> Plan(const Catalog& catalog, const Change& change,
   std::map<int, Step, std::greater<>> first_stops, last_stops;
   Step starts;
   std::map<int, Step> updates;
+  // A project stops its dependants first.
+  const int direction = OnlyStopsServices(change) ? -1 : 1;
   for (const auto& [id, entry] : change.specs) {
     const int level = levels.at(id);
     const bool is_pod = (entry.after ? entry.after : entry.before)->pod();
@@ -81,7 +91,7 @@ std::vector<Step> Plan(const Catalog& catalog, const Change& change,
       continue;
     }
     if (!entry.before) starts.push_back({Action::Type::kStart, id, is_pod});
-    updates[level].push_back(
+    updates[direction * level].push_back(
         {entry.Restarts() ? Action::Type::kRestart : Action::Type::kScale, id,
          is_pod});
   }

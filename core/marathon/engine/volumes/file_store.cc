@@ -1,11 +1,11 @@
 #include "core/marathon/engine/volumes/file_store.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/deployments/rollback_target.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/storage/keys.h"
 
@@ -14,19 +14,9 @@ namespace {
 
 constexpr Version kInUse = Version::max();
 
-// The latest configuration before the current one. A rollback restores
-// `last_config_change_at`, so versions that were rolled back do not count.
-RunSpecPtr RollbackTargetOf(const Workload& workload, const RunSpec& current) {
-  for (const auto& [version, spec] : std::views::reverse(workload.versions)) {
-    if (spec->last_config_change_at < current.last_config_change_at &&
-        ConfigDiffers(*spec, current))
-      return spec;
-  }
-  return nullptr;
-}
-
 // For each upload that is named, the latest version that names it, or kInUse.
-std::map<std::string, Version> LastUsesOfUploads(const State& state) {
+std::map<std::string, Version> LastUsesOfUploads(
+    const State& state, const FileStore::ListUsers& others) {
   std::map<std::string, Version> uses;
   const auto add = [&uses](const RunSpecPtr& spec, bool in_use) {
     if (!spec) return;
@@ -57,6 +47,7 @@ std::map<std::string, Version> LastUsesOfUploads(const State& state) {
   for (const auto& [id, deployment] : state.deployments)
     add_change(*deployment.plan->change, true);
   for (const ChangePtr& change : state.changes) add_change(*change, false);
+  if (others) others(add);
   return uses;
 }
 
@@ -95,7 +86,8 @@ void FileStore::Erase(const std::string& name) {
 }
 
 std::vector<std::string> FileStore::Expendable() const {
-  std::map<std::string, Version> uses = LastUsesOfUploads(context_.state);
+  std::map<std::string, Version> uses =
+      LastUsesOfUploads(context_.state, other_users_);
   std::vector<std::string> names;
   for (const auto& [name, upload] : uploads_) {
     if (uses.contains(name) ? uses.at(name) != kInUse
@@ -108,7 +100,8 @@ std::vector<std::string> FileStore::Expendable() const {
 }
 
 void FileStore::Collect() {
-  const std::map<std::string, Version> uses = LastUsesOfUploads(context_.state);
+  const std::map<std::string, Version> uses =
+      LastUsesOfUploads(context_.state, other_users_);
   for (const std::string& name : Expendable()) {
     if (!uses.contains(name)) Erase(name);
   }

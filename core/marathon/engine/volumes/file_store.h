@@ -6,8 +6,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/marathon/engine/context.h"
@@ -32,6 +34,12 @@ class FileStore {
   // Both arguments outlive this object.
   FileStore(Context& context, const store::Store& store);
 
+  // `list` names the definitions that are kept outside the State. The uploads
+  // of one that is not `in_use` may give way to new ones.
+  using AddUser = std::function<void(const RunSpecPtr&, bool in_use)>;
+  using ListUsers = std::function<void(const AddUser&)>;
+  void set_other_users(ListUsers list) { other_users_ = std::move(list); }
+
   // By UploadName.
   const std::map<std::string, Upload>& uploads() const { return uploads_; }
   // Null unless it is durable. Valid until control returns to the event loop.
@@ -52,6 +60,7 @@ class FileStore {
   Context& context_;
   const store::Store& store_;
   std::map<std::string, Upload> uploads_;
+  ListUsers other_users_;
   io::Timer collection_;
 };
 

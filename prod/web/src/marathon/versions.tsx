@@ -1,11 +1,12 @@
 import { diffLines } from "diff";
 import * as format from "../lib/format";
+import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useParam } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Status, Tabs, When } from "../ui/parts";
 import { Definition, forcible, Kind, urls, withoutVersion } from "./api";
-import { replace } from "./dialogs";
+import { deploy } from "./changes";
 
 const CONTEXT_LINES = 3;
 
@@ -49,7 +50,8 @@ function Changes({
   const base = isRollback ? current : previous;
   const after = useLive<Definition>(urls.version(kind, id, version), { gap: Infinity });
   const before = useLive<Definition>(base && urls.version(kind, id, base), { gap: Infinity });
-  const rollBack = (definition: Definition) =>
+  const url = withQuery(urls.rollback(id), { version, keepInstances: false });
+  const rollBack = () =>
     ask({
       title: `Roll ${id} back?`,
       body: (
@@ -61,7 +63,7 @@ function Changes({
       verb: "Roll back",
       done: `Rolling ${id} back`,
       forcible,
-      run: (_, force) => replace(kind, id, withoutVersion(definition), force),
+      run: (_, force) => deploy({ id, method: "POST", url }, force),
     });
   const tabs = [
     { value: "change", label: "What it changed" },
@@ -78,7 +80,7 @@ function Changes({
       />
       {definition && version !== current && (
         <div class="actions">
-          <Button onClick={() => rollBack(definition)}>Roll back to this version</Button>
+          <Button onClick={rollBack}>Roll back to this version</Button>
         </div>
       )}
     </>

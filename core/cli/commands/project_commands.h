@@ -1,0 +1,35 @@
+// The commands that act on a whole Compose project.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_PROJECT_COMMANDS_H_
+#define QUORATE_CORE_CLI_COMMANDS_PROJECT_COMMANDS_H_
+
+#include <string>
+
+#include "core/cli/commands/session.h"
+#include "core/cli/deploy/deployer.h"
+#include "core/client/projects.h"
+
+namespace quorate::cli::commands {
+
+void ShowProjects(Session& session);
+void StartProject(Session& session);
+
+// NotFound unless `word` names a project that the user may read.
+absl::StatusOr<client::Project> FindProject(Session& session,
+                                            const std::string& word);
+
+// The project that `word` names, after the search for an app or a job has ended
+// with `error`. Fails with that error if there is none.
+client::Project FindProjectInstead(Session& session, const std::string& word,
+                                   const absl::Status& error);
+
+void ShowProjectHistory(Session& session, const client::Project& project);
+
+// `verb` is "stop" or "start".
+[[noreturn]] void SwitchProject(Session& session,
+                                const client::Project& project,
+                                const char* verb, const DeployOptions& options);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_PROJECT_COMMANDS_H_

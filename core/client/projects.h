@@ -1,0 +1,81 @@
+// Marathon's Compose projects, and its choice of a rollback.
+
+#ifndef QUORATE_CORE_CLIENT_PROJECTS_H_
+#define QUORATE_CORE_CLIENT_PROJECTS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/client/decode.h"
+
+namespace quorate::client {
+
+struct ProjectVersion {
+  int64_t number = 0;
+  std::string time;
+  bool interrupted = false;
+  int64_t previous = 0;              // 0 unless it is kept.
+  std::vector<std::string> changed;  // The services that differ from that one.
+  std::vector<std::string> secrets;
+
+  void Read(const Field& in) {
+    in.Required("version", number);
+    in.Required("time", time);
+    in.Required("interrupted", interrupted);
+    in.Optional("previous", previous);
+    in.Optional("changed", changed);
+    in.Required("secrets", secrets);
+  }
+};
+
+struct Project {
+  std::string id;
+  std::string status;
+  std::vector<std::string> services;
+  int64_t instances = 0;
+  int64_t available = 0;
+  int64_t version = 0;                   // 0 during the first deployment.
+  std::vector<ProjectVersion> versions;  // The newest comes first.
+  json::Value source;
+
+  void Read(const Field& in) {
+    in.Required("id", id);
+    in.Required("status", status);
+    in.Required("services", services);
+    in.Required("instances", instances);
+    in.Required("available", available);
+    in.Optional("version", version);
+    in.Required("versions", versions);
+    in.Read(source);
+  }
+};
+
+// Marathon 3.1 answers 404.
+struct ProjectList {
+  static constexpr char kSubject[] = "Marathon's list of projects";
+  static constexpr char kPath[] = "/v2/quorate/projects";
+
+  std::vector<Project> projects;
+
+  void Read(const Field& in) { in.Required("projects", projects); }
+};
+
+// /v2/quorate/rollback/ID. Exactly one field is set.
+struct RollbackChoice {
+  static constexpr char kSubject[] = "Marathon's choice of a rollback";
+
+  std::string deployment;
+  std::string version;
+  std::string obstacle;
+
+  void Read(const Field& in) {
+    in.Optional("deployment", deployment);
+    in.Optional("obstacle", obstacle);
+    in.RequiredIf(deployment.empty() && obstacle.empty(), "version", version);
+  }
+};
+
+}  // namespace quorate::client
+
+#endif  // QUORATE_CORE_CLIENT_PROJECTS_H_

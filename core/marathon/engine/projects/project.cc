@@ -1,0 +1,50 @@
+#include "core/marathon/engine/projects/project.h"
+
+#include <memory>
+
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
+
+namespace quorate::marathon {
+
+const ProjectVersion* Project::Find(int64_t number) const {
+  const auto it = versions.find(number);
+  return it == versions.end() ? nullptr : &it->second;
+}
+
+std::string ProjectOf(const RunSpecPtr& spec) {
+  if (!spec || !IsComposeService(*spec) || ParentId(spec->id) == kRootId)
+    return "";
+  return std::string(ParentId(spec->id));
+}
+
+Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project) {
+  Catalog::Specs services;
+  for (const RunSpecPtr& spec : catalog.SpecsBelow(project)) {
+    if (ProjectOf(spec) == project) services[spec->id] = spec;
+  }
+  return services;
+}
+
+std::vector<std::string> DifferingServices(const Catalog::Specs& a,
+                                           const Catalog::Specs& b) {
+  std::vector<std::string> ids;
+  for (const auto& [id, spec] : a) {
+    if (!b.contains(id) || spec->instances != b.at(id)->instances ||
+        ConfigDiffers(*spec, *b.at(id)))
+      ids.push_back(id);
+  }
+  for (const auto& [id, spec] : b) {
+    if (!a.contains(id)) ids.push_back(id);
+  }
+  return ids;
+}
+
+RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {
+  if (spec->instances == instances) return spec;
+  auto scaled = std::make_shared<RunSpec>(*spec);
+  scaled->instances = instances;
+  return scaled;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,59 @@
+// A Compose project is the services of one group. The catalog has their
+// definitions, and a Project has what they were before.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECT_H_
+#define QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/marathon/catalog/catalog.h"
+
+namespace quorate::marathon {
+
+using InstanceCounts = std::map<std::string, int>;  // By the service's id.
+
+struct ProjectVersion {
+  // The version that this one has replaced, or 0. It is never an interrupted
+  // one, and may no longer be kept.
+  int64_t previous = 0;
+  io::WallTime time;
+  // Its deployment was cancelled or has failed, and was not rolled back.
+  bool interrupted = false;
+  // They have the numbers of instances that were deployed, whatever was scaled
+  // or stopped since.
+  Catalog::Specs services;
+  size_t bytes = 0;  // Not stored.
+};
+
+struct Project {
+  // Null unless that version is kept.
+  const ProjectVersion* Find(int64_t number) const;
+
+  std::map<int64_t, ProjectVersion> versions;  // Numbered from 1.
+  int64_t current = 0;  // 0 until the first deployment has ended.
+  // While deployments run: the version that a rollback restores, and the
+  // numbers of instances that a file has changed.
+  int64_t restoring = 0;
+  InstanceCounts requested;
+  InstanceCounts stopped;  // What ran when the project was stopped.
+};
+
+// The id of the project of `spec`, which may be null. Empty if it has none.
+std::string ProjectOf(const RunSpecPtr& spec);
+
+Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project);
+
+// The ids that are in only one of the two, or whose definitions or numbers of
+// instances differ.
+std::vector<std::string> DifferingServices(const Catalog::Specs& a,
+                                           const Catalog::Specs& b);
+
+RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECT_H_

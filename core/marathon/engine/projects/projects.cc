@@ -1,0 +1,301 @@
+#include "core/marathon/engine/projects/projects.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/project.pb.h"
+#include "core/marathon/engine/recorder.h"
+#include "core/marathon/json/stored.h"
+#include "core/marathon/spec/file_mounts.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr absl::string_view kProjectPrefix = "project:";
+constexpr absl::string_view kVersionPrefix = "project-version:";
+
+std::string VersionKey(const std::string& id, int64_t number) {
+  return absl::StrCat(kVersionPrefix, id, "@", number);
+}
+
+absl::Status UnreadableProject(const std::string& key) {
+  return absl::DataLossError(
+      absl::StrCat("cannot load Marathon's record '", key, "'"));
+}
+
+// False for a version that the next rollback needs.
+bool IsDispensable(const Project& project, int64_t number) {
+  const ProjectVersion* current = project.Find(project.current);
+  return current == nullptr ||
+         (number != project.current && number != current->previous);
+}
+
+bool HasAllUploads(const FileStore& files, const ProjectVersion& version) {
+  for (const auto& [id, spec] : version.services) {
+    for (const auto& [digest, path] : UploadsOf(*spec)) {
+      if (!files.uploads().contains(UploadName(id, digest))) return false;
+    }
+  }
+  return true;
+}
+
+// The services as they would be if the running upgrades were rolled back.
+Catalog::Specs ServicesBeforeDeployments(const State& state,
+                                         const std::string& project) {
+  Catalog::Specs services = ServicesOf(state.catalog, project);
+  for (const std::string& running : DeploymentsOf(state, project)) {
+    const DeploymentPlan& plan = *state.deployments.at(running).plan;
+    if (!plan.rollback_of.empty()) continue;
+    for (const auto& [id, entry] : plan.change->specs) {
+      services.erase(id);
+      if (ProjectOf(entry.before) == project) services[id] = entry.before;
+    }
+  }
+  return services;
+}
+
+// `services` with the numbers of instances of `base`, except those that a file
+// has changed.
+Catalog::Specs WithoutScaling(Catalog::Specs services,
+                              const ProjectVersion& base,
+                              const InstanceCounts& requested) {
+  for (auto& [id, spec] : services) {
+    if (base.services.contains(id) &&
+        !(requested.contains(id) && requested.at(id) == spec->instances))
+      spec = ScaledTo(spec, base.services.at(id)->instances);
+  }
+  return services;
+}
+
+}  // namespace
+
+std::set<std::string> DeploymentsOf(const State& state,
+                                    const std::string& project) {
+  std::set<std::string> ids;
+  const std::string prefix = project + "/";
+  for (auto it = state.workloads.lower_bound(prefix);
+       it != state.workloads.end() && it->first.starts_with(prefix); ++it) {
+    const std::string& id = it->second.deployment_id;
+    if (id.empty()) continue;
+    const auto& [before, after] =
+        state.deployments.at(id).plan->change->specs.at(it->first);
+    if (ProjectOf(before) == project || ProjectOf(after) == project)
+      ids.insert(id);
+  }
+  return ids;
+}
+
+Projects::Projects(Context& context, FileStore& files)
+    : context_(context), files_(files) {
+  files.set_other_users([this](const FileStore::AddUser& add) {
+    for (const auto& [id, project] : projects_) {
+      for (const auto& [number, version] : project.versions) {
+        for (const auto& [service, spec] : version.services)
+          add(spec, !IsDispensable(project, number));
+      }
+    }
+  });
+}
+
+absl::Status Projects::Load(const store::State& stored) {
+  for (const auto& [key, bytes] : store::WithPrefix(stored, kProjectPrefix)) {
+    records::Project record;
+    if (!record.ParseFromString(bytes)) return UnreadableProject(key);
+    Project& project = projects_[key.substr(kProjectPrefix.size())];
+    project.current = record.current();
+    project.restoring = record.restoring();
+    for (const auto& count : record.requested())
+      project.requested[count.id()] = count.instances();
+    for (const auto& count : record.stopped())
+      project.stopped[count.id()] = count.instances();
+  }
+  for (const auto& [key, bytes] : store::WithPrefix(stored, kVersionPrefix)) {
+    records::ProjectVersion record;
+    if (!record.ParseFromString(bytes)) return UnreadableProject(key);
+    const std::string id =
+        key.substr(0, key.find('@')).substr(kVersionPrefix.size());
+    ProjectVersion& version = projects_[id].versions[record.number()];
+    version = {.previous = record.previous(),
+               .time = io::WallTime(std::chrono::nanoseconds(record.time())),
+               .interrupted = record.interrupted()};
+    for (const std::string& text : record.services()) {
+      const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(text);
+      if (!spec.ok()) return UnreadableProject(key);
+      version.services[(*spec)->id] = *spec;
+      version.bytes += SizeOf(**spec);
+    }
+  }
+  return absl::OkStatus();
+}
+
+void Projects::Recover() {
+  for (const auto& [id, spec] : context_.state.catalog.specs())
+    projects_.try_emplace(ProjectOf(spec));
+  projects_.erase("");
+  for (const auto& [id, project] : projects_) {
+    due_[id] = false;
+    if (!project.versions.empty()) continue;
+    Catalog::Specs services = ServicesBeforeDeployments(context_.state, id);
+    if (!services.empty()) AddVersion(id, std::move(services), false);
+  }
+  Flush();
+}
+
+const Project& Projects::Get(const std::string& id) const {
+  static const auto* const kNone = new Project;
+  return projects_.contains(id) ? projects_.at(id) : *kNone;
+}
+
+void Projects::OnDeploy(const std::string& id, const Change& change) {
+  for (const auto& [service, entry] : change.specs) {
+    if (entry.before && entry.after &&
+        entry.before->instances != entry.after->instances)
+      projects_[id].requested[service] = entry.after->instances;
+  }
+  due_.try_emplace(id);
+}
+
+void Projects::OnStop(const std::string& id, const Change& change) {
+  for (const auto& [service, entry] : change.specs)
+    projects_[id].stopped[service] = entry.before->instances;
+  due_.try_emplace(id);
+}
+
+void Projects::OnRollback(const std::string& id, int64_t version) {
+  projects_[id].restoring = version;
+  due_.try_emplace(id);
+}
+
+void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
+                                 DeploymentOutcome::Result result) {
+  for (const auto& [service, entry] : plan.change->specs) {
+    for (const RunSpecPtr& spec : {entry.before, entry.after}) {
+      const std::string id = ProjectOf(spec);
+      if (id.empty()) continue;
+      due_[id] = result != DeploymentOutcome::Result::kSucceeded;
+      if (!plan.rollback_of.empty()) projects_[id].restoring = 0;
+    }
+  }
+}
+
+void Projects::Flush() {
+  for (const auto& [id, interrupted] : std::exchange(due_, {})) {
+    const bool is_idle = DeploymentsOf(context_.state, id).empty();
+    if (is_idle) Settle(id, interrupted);
+    DropVersions(id);
+    if (is_idle && projects_.at(id).versions.empty()) {
+      projects_.erase(id);
+      context_.journal.Erase(absl::StrCat(kProjectPrefix, id));
+    } else {
+      Save(id);
+    }
+  }
+}
+
+void Projects::Settle(const std::string& id, bool interrupted) {
+  Project& project = projects_[id];
+  Catalog::Specs services = ServicesOf(context_.state.catalog, id);
+  const InstanceCounts requested = std::exchange(project.requested, {});
+  std::erase_if(project.stopped, [&](const auto& each) {
+    return !services.contains(each.first) ||
+           services.at(each.first)->instances > 0;
+  });
+  for (const int64_t number :
+       {std::exchange(project.restoring, 0), project.current}) {
+    const ProjectVersion* known = project.Find(number);
+    if (known != nullptr &&
+        DifferingServices(WithoutScaling(services, *known, requested),
+                          known->services)
+            .empty()) {
+      project.current = number;
+      return;
+    }
+  }
+  if (services.empty()) {
+    project.current = 0;
+    return;
+  }
+  if (const ProjectVersion* current = project.Find(project.current))
+    services = WithoutScaling(std::move(services), *current, requested);
+  AddVersion(id, std::move(services), interrupted);
+}
+
+void Projects::AddVersion(const std::string& id, Catalog::Specs services,
+                          bool interrupted) {
+  Project& project = projects_.at(id);
+  const ProjectVersion* replaced = project.Find(project.current);
+  ProjectVersion version = {
+      .previous = replaced != nullptr && replaced->interrupted
+                      ? replaced->previous
+                      : project.current,
+      .time = context_.clock.WallNow(),
+      .interrupted = interrupted,
+      .services = std::move(services)};
+  project.current =
+      project.versions.empty() ? 1 : project.versions.rbegin()->first + 1;
+  records::ProjectVersion record;
+  record.set_number(project.current);
+  record.set_previous(version.previous);
+  record.set_time(version.time.time_since_epoch() /
+                  std::chrono::nanoseconds(1));
+  record.set_interrupted(interrupted);
+  for (const auto& [service, spec] : version.services) {
+    record.add_services(EncodeSpec(*spec));
+    version.bytes += SizeOf(*spec);
+  }
+  context_.journal.Put(VersionKey(id, project.current),
+                       record.SerializeAsString());
+  project.versions[project.current] = std::move(version);
+  context_.recorder->Add(
+      {id, interrupted ? history::kind::kNotDeployed : history::kind::kDeployed,
+       absl::StrCat("version ", project.current, " of the project",
+                    interrupted ? " was interrupted" : " is in effect")});
+}
+
+void Projects::DropVersions(const std::string& id) {
+  Project& project = projects_[id];
+  const ProjectVersion* current = project.Find(project.current);
+  const size_t limit =
+      context_.options.max_definition_bytes / kPartOfDefinitionBytes;
+  size_t bytes = 0, largest = 0;
+  for (const auto& [number, version] : project.versions) bytes += version.bytes;
+  for (auto it = project.versions.begin(); it != project.versions.end();) {
+    const auto& [number, version] = *it;
+    if (IsDispensable(project, number) &&
+        (current == nullptr || project.versions.size() > kMaxVersions ||
+         bytes > limit || !HasAllUploads(files_, version))) {
+      bytes -= version.bytes;
+      context_.journal.Erase(VersionKey(id, number));
+      it = project.versions.erase(it);
+    } else {
+      largest = std::max(largest, version.bytes);
+      ++it;
+    }
+  }
+  // Like an app, a project counts toward its team's share with its largest
+  // version. The current one is counted already.
+  context_.state.sizes.SetGroup(
+      id + "/@versions", current == nullptr ? 0 : largest - current->bytes);
+}
+
+void Projects::Save(const std::string& id) {
+  const Project& project = projects_.at(id);
+  records::Project record;
+  record.set_current(project.current);
+  record.set_restoring(project.restoring);
+  const auto write = [](const InstanceCounts& counts, auto& field) {
+    for (const auto& [service, instances] : counts) {
+      records::Project::Count& count = *field.Add();
+      count.set_id(service);
+      count.set_instances(instances);
+    }
+  };
+  write(project.requested, *record.mutable_requested());
+  write(project.stopped, *record.mutable_stopped());
+  context_.journal.Put(absl::StrCat(kProjectPrefix, id),
+                       record.SerializeAsString());
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,228 @@
+#include "core/marathon/http/projects.h"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/http/call.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/json/read.h"
+#include "core/marathon/requests/admission.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/views/apps.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+std::set<std::string> ReadNameSet(const Field& field) {
+  std::vector<std::string> names;
+  field.Read(names);
+  return {names.begin(), names.end()};
+}
+
+RunSpec ReadProjectService(const Field& field, const std::string& project) {
+  return ReadApp(field, {.id_base = project, .dependency_base = project});
+}
+
+struct ProjectRequest {
+  ProjectIntent intent;
+  std::set<std::string> removed;
+};
+
+// Decides on the deployed services that the request does not define.
+ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
+  // With a misspelt otherServices, removeOrphans would remove too much.
+  constexpr absl::string_view kKeys[] = {"services",         "otherServices",
+                                         "optionalServices", "removeOrphans",
+                                         "externalVolumes",  "externalSecrets"};
+  for (const auto& [key, field] : body.Members()) {
+    if (std::ranges::count(kKeys, key) == 0)
+      field.Fail("is not a key of a project; those are " +
+                 absl::StrJoin(kKeys, ", "));
+  }
+  ProjectRequest request = {
+      {.external_volumes = ReadNameSet(body["externalVolumes"]),
+       .external_secrets = ReadNameSet(body["externalSecrets"])}};
+  const std::set<std::string> others = ReadNameSet(body["otherServices"]);
+  const std::set<std::string> optional = ReadNameSet(body["optionalServices"]);
+  bool removes_orphans = false;
+  body["removeOrphans"].Read(removes_orphans);
+  Catalog::Specs left = ServicesOf(call.catalog(), call.id);
+  std::set<std::string> sent;
+  for (const Field& item : body["services"].Items()) {
+    const RunSpec spec = ReadProjectService(item, call.id);
+    if (ParentId(spec.id) != call.id)
+      item["id"].Fail("must be directly below " + call.id);
+    if (!IsComposeService(spec))
+      item["labels"].Fail(
+          "must have QUORATE_COMPOSE_SERVICE, with the service's name");
+    sent.insert(ComposeSourceOf(spec).service);
+    left.erase(spec.id);
+  }
+  if (sent.empty()) body["services"].Fail("must have at least one service");
+  for (const auto& [id, spec] : left) {
+    const std::string name = ComposeSourceOf(*spec).service;
+    if (sent.contains(name)) {
+      request.removed.insert(id);  // Its service no longer has this step.
+    } else if (optional.contains(name)) {
+      request.intent.other_profiles.insert(id);
+    } else if (!others.contains(name)) {
+      request.intent.orphans.insert(id);
+      if (removes_orphans) request.removed.insert(id);
+    }
+  }
+  return request;
+}
+
+http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
+                            const Render& render) {
+  if (ServicesOf(call.catalog(), call.id).empty())
+    return MessageResponse(404,
+                           absl::StrCat("There is no project '", call.id, "'"));
+  Intent intent = IntentOf(call);
+  intent.verify = call.query.Flag("verify", true);
+  return Deploy(
+      call,
+      [&](const EditContext& context) {
+        return Scale(context.catalog, counts, context.version);
+      },
+      render, intent);
+}
+
+bool HasNoInstances(const Catalog::Specs& services) {
+  return std::ranges::all_of(
+      services, [](const auto& each) { return each.second->instances == 0; });
+}
+
+void WriteProjectVersion(const Call& call, const Project& project,
+                         int64_t number, ObjectWriter& out) {
+  const ProjectVersion& version = project.versions.at(number);
+  out.Put("version", number).Put("time", version.time);
+  out.Put("interrupted", version.interrupted);
+  if (const ProjectVersion* previous = project.Find(version.previous)) {
+    out.Put("previous", version.previous);
+    out.Put("changed", DifferingServices(version.services, previous->services));
+  }
+  std::set<std::string> secrets;
+  for (const auto& [id, spec] : version.services) {
+    for (const auto& [name, source] : spec->secrets) secrets.insert(source);
+  }
+  out.Put("secrets", std::vector(secrets.begin(), secrets.end()));
+  if (call.query.Last("embed") != "definitions") return;
+  out.PutEach("definitions", version.services,
+              [](const auto& each, ObjectWriter& item) {
+                WriteVersionedSpec(*each.second, item);
+              });
+}
+
+void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
+  const Project& project = call.engine.projects().Get(id);
+  const Catalog::Specs services = ServicesOf(call.catalog(), id);
+  const std::set<std::string> running = DeploymentsOf(call.state(), id);
+  std::vector<std::string> ids;
+  int wanted = 0, available = 0;
+  bool lacks_instances = false;
+  bool interrupted = false;
+  for (const auto& [service, spec] : services) {
+    const Workload& workload = *call.state().FindWorkload(service);
+    const int own = workload.instances.Count(Availability::kAvailable) +
+                    workload.instances.Count(Availability::kLeaving);
+    ids.push_back(service);
+    wanted += workload.Wanted(*spec);
+    available += own;
+    interrupted |= workload.instances.Live(Config::kOutdated) > 0;
+    lacks_instances |= own < workload.Wanted(*spec);
+  }
+  out.Put("id", id).Put("status", !running.empty()           ? "Deploying"
+                                  : HasNoInstances(services) ? "Stopped"
+                                  : lacks_instances          ? "Degraded"
+                                  : interrupted              ? "Interrupted"
+                                                             : "Running");
+  out.Put("services", ids).Put("instances", wanted).Put("available", available);
+  out.Put("deployments", std::vector(running.begin(), running.end()));
+  if (project.current != 0) out.Put("version", project.current);
+  out.PutEach("versions", std::views::reverse(project.versions),
+              [&](const auto& each, ObjectWriter& item) {
+                WriteProjectVersion(call, project, each.first, item);
+              });
+}
+
+}  // namespace
+
+http::Response ListProjects(const Call& call) {
+  std::set<std::string> ids;
+  for (const RunSpecPtr& spec : call.catalog().SpecsBelow(call.id)) {
+    const std::string id = ProjectOf(spec);
+    if (!id.empty() && call.Reads(id)) ids.insert(id);
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("projects", ids,
+                [&](const std::string& id, ObjectWriter& item) {
+                  WriteProject(call, id, item);
+                });
+  });
+}
+
+http::Response PutProject(const Call& call) {
+  Problems problems;
+  const ProjectRequest request =
+      ReadProjectRequest(call, Field(call.body, problems));
+  if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  Intent intent = IntentOf(call);
+  intent.verify = call.query.Flag("verify", true);
+  intent.client_guards_volumes = false;
+  intent.project = request.intent;
+  return Deploy(
+      call,
+      [&](const EditContext& context) {
+        Admission admission(context);
+        for (const std::string& id : request.removed)
+          admission.draft().RemoveSpec(id);
+        for (const json::Value& item : call.body["services"].items()) {
+          const std::string id = ResolveId(item["id"].AsString(), call.id);
+          RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
+          admission.Admit(spec, id, item);
+        }
+        return std::move(admission).Finish();
+      },
+      [&](const Submitted& submitted) {
+        call.engine.projects().OnDeploy(call.id, *submitted.change);
+        return DeploymentResult(submitted);
+      },
+      intent);
+}
+
+http::Response StopProject(const Call& call) {
+  InstanceCounts counts;
+  for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id))
+    counts[id] = 0;
+  return ScaleProject(call, counts, [&](const Submitted& submitted) {
+    call.engine.projects().OnStop(call.id, *submitted.change);
+    return DeploymentResult(submitted);
+  });
+}
+
+http::Response StartProject(const Call& call) {
+  const Catalog::Specs services = ServicesOf(call.catalog(), call.id);
+  InstanceCounts counts = call.engine.projects().Get(call.id).stopped;
+  std::erase_if(counts, [&](const auto& each) {
+    return !services.contains(each.first) ||
+           services.at(each.first)->instances > 0;
+  });
+  if (counts.empty() && !services.empty() && HasNoInstances(services)) {
+    return MessageResponse(409,
+                           absl::StrCat("The services of ", call.id,
+                                        " were stopped one by one; scale them, "
+                                        "or deploy the project again"));
+  }
+  return ScaleProject(call, counts, DeploymentResult);
+}
+
+}  // namespace quorate::marathon::handlers

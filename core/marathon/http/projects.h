@@ -1,0 +1,25 @@
+// The routes of Compose projects, and of rollbacks.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_PROJECTS_H_
+#define QUORATE_CORE_MARATHON_HTTP_PROJECTS_H_
+
+#include "core/http/message.h"
+
+namespace quorate::marathon {
+
+struct Call;
+
+namespace handlers {
+
+http::Response ListProjects(const Call& call);
+http::Response PutProject(const Call& call);
+http::Response StopProject(const Call& call);
+http::Response StartProject(const Call& call);
+
+http::Response GetRollback(const Call& call);
+http::Response PostRollback(const Call& call);
+
+}  // namespace handlers
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_PROJECTS_H_

@@ -1,0 +1,262 @@
+// Rolls an app, a pod or a project back: undoes its running deployment, or else
+// deploys an earlier version. Either way the result is a stored deployment.
+//
+// A request that names its deployment or version can safely be repeated. One
+// that names neither goes further back each time, so a client that retries
+// first asks which it would be.
+
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/marathon/engine/deployments/rollback_target.h"
+#include "core/marathon/engine/operations/operations.h"
+#include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/http/call.h"
+#include "core/marathon/http/projects.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/requests/admission.h"
+#include "core/marathon/requests/authorization.h"
+#include "core/marathon/spec/modes.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+// Exactly one of the two is set.
+struct RollbackChoice {
+  std::string deployment;
+  std::string version;
+};
+
+absl::Status NoVersionToRestore(const Call& call, const std::string& version) {
+  return absl::NotFoundError(
+      absl::StrCat(call.id,
+                   version.empty() ? " has no earlier definition"
+                                   : " has no version '" + version + "'",
+                   "; 'mesos history ", call.id, "' lists the versions"));
+}
+
+std::set<std::string> DeploymentsToUndo(const Call& call) {
+  const Workload* workload = call.state().FindWorkload(call.id);
+  if (workload != nullptr && !workload->deployment_id.empty())
+    return {workload->deployment_id};
+  return DeploymentsOf(call.state(), call.id);
+}
+
+// A service keeps its number of instances unless the two versions differ in it.
+// A stopped project is started, as by any deployment.
+Catalog::Specs RestoredServices(const Call& call, const Project& project,
+                                const ProjectVersion& version) {
+  const Catalog::Specs& current = project.Find(project.current)->services;
+  Catalog::Specs services = version.services;
+  for (auto& [id, spec] : services) {
+    const RunSpecPtr live = call.catalog().FindSpec(id);
+    if (!live || !current.contains(id) ||
+        current.at(id)->instances != spec->instances)
+      continue;
+    spec = ScaledTo(spec, live->instances == 0 && project.stopped.contains(id)
+                              ? project.stopped.at(id)
+                              : live->instances);
+  }
+  return services;
+}
+
+// Empty if there is none.
+std::string PreviousVersion(const Call& call) {
+  if (const RunSpecPtr spec = call.catalog().FindSpec(call.id)) {
+    const RunSpecPtr target =
+        RollbackTargetOf(*call.state().FindWorkload(call.id), *spec);
+    return target ? FormatTimestamp(target->version) : "";
+  }
+  const Project& project = call.engine.projects().Get(call.id);
+  const Catalog::Specs live = ServicesOf(call.catalog(), call.id);
+  int64_t number = project.current;
+  while (const ProjectVersion* version = project.Find(number)) {
+    if (number != project.current &&
+        !DifferingServices(RestoredServices(call, project, *version), live)
+             .empty())
+      return absl::StrCat(number);
+    number = version->previous;
+  }
+  return "";
+}
+
+// After a cancelled rollback, the next one would go two versions back.
+absl::Status CheckLastRollbackEnded(const Call& call) {
+  Catalog::Specs specs = ServicesOf(call.catalog(), call.id);
+  if (const RunSpecPtr own = call.catalog().FindSpec(call.id))
+    specs[call.id] = own;
+  for (const auto& [id, spec] : specs) {
+    for (const auto& [key, each] :
+         call.state().FindWorkload(id)->instances.all()) {
+      if (each.decommissioned ||
+          each.spec->last_config_change_at <= spec->last_config_change_at)
+        continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the last rollback did not finish; complete it with 'mesos restart ",
+          id, "', or name a VERSION"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
+  const auto deployment = call.query.Last("deployment");
+  const auto version = call.query.Last("version");
+  if ((deployment && version) || deployment == "" || version == "")
+    return absl::InvalidArgumentError(
+        "Name one deployment or one version, or leave both parameters out");
+  if (deployment || version)
+    return RollbackChoice{deployment.value_or(""), version.value_or("")};
+  const std::set<std::string> running = DeploymentsToUndo(call);
+  if (running.size() > 1) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(call.id, " has ", running.size(),
+                     " running deployments; roll their services back one by "
+                     "one, or name a VERSION with --force"));
+  }
+  if (!running.empty()) return RollbackChoice{.deployment = *running.begin()};
+  RETURN_IF_ERROR(CheckLastRollbackEnded(call));
+  const std::string previous = PreviousVersion(call);
+  if (previous.empty()) return NoVersionToRestore(call, "");
+  return RollbackChoice{.version = previous};
+}
+
+absl::Status CheckRollbackKeepsData(const Call& call, const Change& change) {
+  if (call.query.Flag("force") ||
+      call.engine.options().volume_retention > io::Duration::zero())
+    return absl::OkStatus();
+  for (const auto& [id, entry] : change.specs) {
+    if (entry.after || !HasPersistentVolumes(*entry.before)) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the rollback deletes ", id,
+        " and destroys its persistent volumes; add --force to do that"));
+  }
+  return absl::OkStatus();
+}
+
+// The change that undoes the deployment `id`. It is empty if a rollback of that
+// deployment has begun already.
+absl::StatusOr<Change> PlanUndo(const Call& call, const std::string& id) {
+  if (!DeploymentsToUndo(call).contains(id)) {
+    const DeploymentOutcome* outcome = call.state().FindOutcome(id);
+    if (outcome != nullptr && !outcome->rollback_id.empty()) return Change();
+    return absl::NotFoundError(
+        absl::StrCat("deployment ", id, " of ", call.id,
+                     " is not running; roll back to a version instead"));
+  }
+  const DeploymentPlan& plan = *call.state().deployments.at(id).plan;
+  if (!MayAllOf(call.caller, rights::Right::kDeploy, *plan.change))
+    return rights::NotAuthorized(
+        "the deployment also changes the apps of others; wait until it ends");
+  if (!plan.rollback_of.empty() || call.engine.operations().IsRollback(id)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "deployment ", id,
+        " is a rollback already; wait for it, or name a VERSION with --force"));
+  }
+  RETURN_IF_ERROR(CheckChange(call, Inverse(*plan.change)));
+  RETURN_IF_ERROR(CheckRollbackKeepsData(call, Inverse(*plan.change)));
+  return Revert(call.catalog(), *plan.change, call.engine.NextVersion());
+}
+
+http::Response UndoDeployment(const Call& call, const std::string& id) {
+  absl::StatusOr<Change> change = PlanUndo(call, id);
+  if (!change.ok()) return ErrorResponse(change.status());
+  if (call.query.Flag("dryRun"))
+    return DryRunResponse(call, {*std::move(change)});
+  if (const DeploymentOutcome* outcome = call.state().FindOutcome(id)) {
+    http::Response response = ObjectResponse([&](ObjectWriter& out) {
+      out.Put("deploymentId", outcome->rollback_id);
+    });
+    response.headers.Set("Marathon-Deployment-Id", outcome->rollback_id);
+    return response;
+  }
+  const absl::StatusOr<Submitted> submitted = call.engine.RollBack(id);
+  if (submitted.ok())
+    call.engine.operations().TrackRollback(call.id, submitted->deployment_id);
+  return Acknowledge(call, submitted);
+}
+
+// Deploys `wanted`, and removes the project's other services. A definition gets
+// its former configuration time back, so a migration does not run again. Only a
+// new configuration can take over a running upgrade, though.
+absl::StatusOr<Change> RestoreDefinitions(const Call& call,
+                                          const EditContext& context,
+                                          const Catalog::Specs& wanted) {
+  Admission admission(context);
+  for (const auto& [id, spec] : ServicesOf(context.catalog, call.id)) {
+    if (!wanted.contains(id)) admission.draft().RemoveSpec(id);
+  }
+  for (const auto& [id, earlier] : wanted) {
+    RunSpec spec = *earlier;
+    admission.Admit(spec, id);
+  }
+  absl::StatusOr<Change> change = std::move(admission).Finish();
+  RETURN_IF_ERROR(change.status());
+  RETURN_IF_ERROR(CheckRollbackKeepsData(call, *change));
+  for (auto& [id, entry] : change->specs) {
+    if (!entry.Restarts() ||
+        !(RunsOnce(*entry.after) ||
+          call.state().FindWorkload(id)->deployment_id.empty()))
+      continue;
+    auto spec = std::make_shared<RunSpec>(*entry.after);
+    spec->last_config_change_at = wanted.at(id)->last_config_change_at;
+    entry.after = std::move(spec);
+  }
+  return change;
+}
+
+http::Response RestoreEarlierVersion(const Call& call,
+                                     const std::string& name) {
+  const RunSpecPtr app = call.catalog().FindSpec(call.id);
+  const Project& project = call.engine.projects().Get(call.id);
+  int64_t number = 0;
+  const auto edit = [&](const EditContext& context) -> absl::StatusOr<Change> {
+    if (!app && absl::SimpleAtoi(name, &number) && project.Find(number))
+      return RestoreDefinitions(
+          call, context,
+          RestoredServices(call, project, *project.Find(number)));
+    RunSpecPtr earlier =
+        context.find_version(call.id, ParseTimestamp(name).value_or(Version()));
+    if (!earlier) return NoVersionToRestore(call, name);
+    if (call.query.Flag("keepInstances", true))
+      earlier = ScaledTo(earlier, app->instances);
+    return RestoreDefinitions(call, context, {{call.id, earlier}});
+  };
+  Intent intent = IntentOf(call);
+  intent.verify = call.query.Flag("verify", true);
+  return Deploy(
+      call, edit,
+      [&](const Submitted& submitted) {
+        if (!app) call.engine.projects().OnRollback(call.id, number);
+        call.engine.operations().TrackRollback(call.id,
+                                               submitted.deployment_id);
+        return DeploymentResult(submitted);
+      },
+      intent);
+}
+
+}  // namespace
+
+http::Response GetRollback(const Call& call) {
+  const absl::StatusOr<RollbackChoice> choice = ChooseRollback(call);
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutIfSet("obstacle", choice.status().message());
+    if (!choice.ok()) return;
+    out.PutIfSet("deployment", choice->deployment);
+    out.PutIfSet("version", choice->version);
+  });
+}
+
+http::Response PostRollback(const Call& call) {
+  const absl::StatusOr<RollbackChoice> choice = ChooseRollback(call);
+  if (!choice.ok()) return ErrorResponse(choice.status());
+  return choice->version.empty() ? UndoDeployment(call, choice->deployment)
+                                 : RestoreEarlierVersion(call, choice->version);
+}
+
+}  // namespace quorate::marathon::handlers

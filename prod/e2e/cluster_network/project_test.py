@@ -1,0 +1,150 @@
+"""Compose projects as a whole, also beside the programs of 3.1."""
+
+import os
+import subprocess
+import unittest
+from unittest import mock
+
+from prod.e2e.cluster_network import network_test
+from prod.e2e.cluster_network.fixture import NetworkCluster
+from prod.e2e.formats import released
+from prod.e2e.harness import cluster_on_hosts
+from prod.e2e.harness.harness import await_true
+from prod.e2e.images.registry import Registry, busybox_layer
+
+setUpModule = network_test.setUpModule
+
+# The registry is on the loopback interface of one agent.
+FILE = """x-common: &common
+  image: $IMAGE
+  command: sleep 600
+  init: true
+  deploy:
+    placement: {constraints: [node.hostname == $AGENT]}
+    labels: {QUORATE_DEPLOY_MIN_UPTIME_SECONDS: 1, QUORATE_DRAIN_SECONDS: 0}
+volumes: {rows: {}, other: {}}
+secrets: {key: {environment: RELEASE}}
+services:
+  db: {<<: *common, volumes: ["${ROWS:-rows}:/data"]}
+  migrate:
+    <<: *common
+    command: sh -c '${FIRST:-true} && echo $RELEASE >> /data/schema'
+    volumes: ["rows:/data"]
+    depends_on: [db]
+  web:
+    <<: *common
+    volumes: ["./page:/page:ro"]
+    secrets: [key]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+"""
+
+
+def programs_of_3_1():
+    return mock.patch.object(cluster_on_hosts, "BINARIES",
+                             released.programs(released.VERSION_3_1))
+
+
+class ProjectTest(unittest.TestCase):
+    def setUp(self):
+        os.environ["MESOS_CONTAINERIZERS"] = "mesos,docker"
+        self.net = net = NetworkCluster(self.addCleanup)
+        with network_test.inside(net.agents[0].host):
+            registry = Registry(net.folder / "registry")
+            self.addCleanup(registry.stop)
+            self.image = registry.push("busybox", [busybox_layer()])
+        self.folder = net.folder / "shop"
+        self.folder.mkdir()
+
+    def mesos(self, line, status=0, **variables):
+        verb, *words = line.split()
+        result = subprocess.run(
+            self.net.agents[0].host.argv(self.net.mesos(verb) + words),
+            env={**os.environ, "IMAGE": self.image, "AGENT": self.net.ip,
+                 **variables}, cwd=self.folder, text=True, timeout=120,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT)
+        self.assertEqual(result.returncode, status, result.stdout)
+        return result.stdout
+
+    def deploy(self, release, flags="", status=0, more="", **variables):
+        (self.folder / "compose.yaml").write_text(FILE + more)
+        (self.folder / "page").write_text(release + " ")
+        return self.mesos("deploy . " + flags, status, RELEASE=release,
+                          **variables)
+
+    def assert_serves(self, release, schema):
+        self.assertEqual(self.mesos("exec web cat /page /run/secrets/key"),
+                         f"{release} {release}")
+        self.assertEqual(self.mesos("exec db cat /data/schema").split(),
+                         schema.split())
+
+    def tasks(self):
+        return {task["appId"]: task["id"]
+                for task in self.net.call("GET", "/v2/tasks")["tasks"]}
+
+    def restart_marathon(self):
+        self.net.marathon.stop(5)
+        self.net.marathon = self.net.start_framework("marathon", 8080,
+                                                     "/v2/apps")
+
+    def test_it_is_deployed_rolled_back_and_stopped_as_a_whole(self):
+        self.deploy("one")
+        database = self.tasks()["/shop/db"]
+        self.deploy("two", more="  tool: *common\n")
+        self.assertRegex(self.deploy("bad", status=3, FIRST="false"),
+                         "(?s)--remove-orphans.*the rollback succeeded")
+        self.assertRegex(self.mesos("history shop"), r"CHANGE\n +2 .* current "
+                         r".*/shop/migrate, /shop/tool, /shop/web\n +1 ")
+        self.assertIn("delete /shop/tool",
+                      self.mesos("rollback shop --dry-run"))
+        self.mesos("rollback shop --detach")
+        self.restart_marathon()
+        self.mesos("operations follow rollback-1")
+        self.assert_serves("one", "one two")
+        self.assertEqual(self.tasks()["/shop/db"], database)
+        self.assertRegex(self.mesos("projects"), r"/shop +Running +1 +3 +2/2")
+        self.assertIn("no earlier", self.mesos("rollback shop", 1))
+        self.assertIn("version 2 of the project", self.mesos("events /shop"))
+
+        self.deploy("slow", "--detach", FIRST="sleep 600")
+        self.assertIn("undo deployment", self.mesos("rollback shop"))
+        self.mesos("stop shop")
+        self.assertEqual(self.tasks(), {})
+        self.mesos("start shop")
+        self.assert_serves("one", "one two")
+
+    def test_a_stack_of_3_1_becomes_a_project_and_survives_a_3_1_leader(self):
+        with programs_of_3_1():
+            self.restart_marathon()
+            self.deploy("one")
+        before = self.tasks()
+        self.deploy("one")
+        self.restart_marathon()
+        self.deploy("one")
+        self.assertEqual(self.tasks(), before)
+        self.deploy("two")
+        self.mesos("rollback shop")
+        self.assert_serves("one", "one two")
+
+        with programs_of_3_1():
+            self.restart_marathon()
+        self.assertIn("--replace-volumes",
+                      self.deploy("one", status=1, ROWS="other"))
+        self.deploy("three", more="  tool: *common\n")
+        self.assertIn("delete /shop/tool",
+                      self.deploy("three", "--remove-orphans"))
+        self.deploy("slow", "--detach", FIRST="sleep 600")
+        self.assertIn("undo deployment", self.mesos("rollback web"))
+        self.mesos("rollback web")
+        self.assert_serves("one", "one two three")
+
+        self.restart_marathon()
+        await_true("what 3.1 has deployed is a version", lambda: self.mesos(
+            "projects").split()[-4:-2] == ["Running", "3"])
+        self.mesos("rollback shop 2")
+        self.assert_serves("two", "one two three")
+        self.assertEqual(self.tasks()["/shop/db"], before["/shop/db"])
+
+
+if __name__ == "__main__":
+    unittest.main()

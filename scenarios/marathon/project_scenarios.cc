@@ -1,0 +1,431 @@
+// Compose projects, rollbacks, and the rule that no migration is skipped.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
+#include "core/volume_protocol/files/archive.h"
+#include "scenarios/marathon/marathon_cluster.h"
+#include "scenarios/scenario.h"
+#include "sim/provisioning/remote.h"
+#include "sim/provisioning/steps.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using absl::StrCat;
+using absl::StrContains;
+
+struct ShopService {
+  std::string name;
+  int v = 1;
+  std::string fields = {};  // Each begins with a comma, as do `labels`.
+  std::string labels = {};
+  std::string command = "sleep 1000000";
+
+  std::string Json() const {
+    return absl::Substitute(
+        "{'id':'/shop/$0','cpus':0.1,'mem':16,'cmd':'$1','env':{'V':'$2'},"
+        "'labels':{'QUORATE_COMPOSE_SERVICE':'$0'$3}$4}",
+        name, command, v, labels, fields);
+  }
+};
+
+ShopService ShopMigration(int v, const std::string& command) {
+  return {"migrate", v, "", ",'QUORATE_MODE':'once'", command};
+}
+
+// The front depends on the migration only through the web service.
+std::vector<ShopService> ShopRelease(int v, const std::string& migration,
+                                     const std::string& of_web = "") {
+  return {ShopMigration(v, migration),
+          {"web", v, ",'dependencies':['/shop/migrate']" + of_web},
+          {"front", v, ",'dependencies':['/shop/web']"}};
+}
+
+class ProjectCluster : public MarathonCluster {
+ public:
+  explicit ProjectCluster(sim::World& world,
+                          const marathon::MarathonOptions& options = {})
+      : MarathonCluster(world, 2, options), simulation_(world) {}
+
+  void AllowVolumes(sim::Remote& remote) {
+    for (sim::AgentNode* agent : cluster.agents()) {
+      agent->ChangeFlags([&](agent::AgentOptions& flags) {
+        sim::AddProvisioningSteps(*agent, remote, {}, &flags);
+      });
+      agent->Kill();
+      agent->Restart();
+    }
+    cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  }
+
+  http::Response Deploy(const std::vector<ShopService>& services,
+                        const std::string& fields = "",
+                        const std::string& query = "") {
+    const auto write = [](std::string* out, const ShopService& each) {
+      *out += each.Json();
+    };
+    return Call("PUT", "/v2/quorate/projects/shop" + query,
+                StrCat("{'services':[", absl::StrJoin(services, ",", write),
+                       "]", fields, "}"));
+  }
+  http::Response Post(const std::string& path) {
+    return Call("POST", "/v2/quorate/" + path);
+  }
+  http::Response Scale(const std::string& name, int count) {
+    return Call("PATCH", StrCat("/v2/apps/shop/", name, "?force=true"),
+                StrCat("{'instances':", count, "}"));
+  }
+  void Cancel(const http::Response& started) {
+    Call("DELETE", StrCat("/v2/deployments/", IdIn(started), "?force=true"));
+  }
+
+  // Waits until no deployment runs. Returns "ok", or what went wrong.
+  std::string Await(const http::Response& started) {
+    const std::string id = IdIn(started);
+    if (id.empty()) return started.body;
+    if (!simulation_.RunUntil(
+            [&] {
+              return state().FindOutcome(id) && state().deployments.empty();
+            },
+            5min))
+      return "it does not end";
+    return Succeeded(id) ? "ok" : state().FindOutcome(id)->reason;
+  }
+  void Finish(const http::Response& started) {
+    if (const std::string result = Await(started); result != "ok")
+      simulation_.FailStuck(result);
+  }
+  void FailOver() {
+    Get("/v2/leader");  // What has happened so far is durable then.
+    sim::Node& leader = marathon.AwaitLeader();
+    leader.Kill();
+    leader.Restart();
+    simulation_.RunFor(30s);
+  }
+
+  json::Value Shop() {
+    return Get("/v2/quorate/projects/shop")["projects"][size_t{0}];
+  }
+  // Such as "Running 2/3", for the second version of three that are kept.
+  std::string Standing() {
+    const json::Value shop = Shop();
+    return StrCat(shop["status"].AsString(), " ", shop["version"].AsDouble(),
+                  "/", shop["versions"].items().size());
+  }
+  // Such as "db1 web2 web2".
+  std::string Instances() {
+    std::vector<std::string> all;
+    for (const std::string name : {"db", "front", "tool", "web"}) {
+      for (RunningCommand* each : Running("/shop/" + name))
+        all.push_back(name + each->env["V"]);
+    }
+    std::ranges::sort(all);
+    return absl::StrJoin(all, " ");
+  }
+
+  static std::string IdIn(const http::Response& response) {
+    return response.headers.Get("Marathon-Deployment-Id").value_or("");
+  }
+
+ private:
+  sim::World& simulation_;
+};
+
+SCENARIO(Project, EachRollbackTakesAllOfItFurtherBack) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy({{"db"}, {"web"}, {"tool"}}));
+  c.Finish(
+      c.Deploy({{"db"}, {"web", 2}, {"front", 2}}, ",'removeOrphans':true"));
+  EXPECT_NOW(StrContains(c.Await(c.Deploy({{"web", 3, "", "", "exit 7"}})),
+                         "status 7"));
+  c.Finish(c.Deploy({{"front", 2, ",'instances':2"}}));
+  c.Finish(c.Scale("web", 2));
+  c.Finish(c.Call("PATCH", "/v2/apps/shop/web", "{'env':{'V':'4'}}"));
+  c.FailOver();
+  EXPECT_NOW(c.Standing() == "Running 4/4");
+  for (const char* expected : {"db1 front2 front2 web2 web2",
+                               "db1 front2 web2 web2", "db1 tool1 web1 web1"}) {
+    const http::Response rollback = c.Post("rollback/shop");
+    c.FailOver();
+    c.Finish(rollback);
+    EXPECT_NOW(c.Instances() == expected);
+  }
+  EXPECT_NOW(c.Standing() == "Running 1/4");
+  EXPECT_NOW(StrContains(c.Post("rollback/shop").body, "no earlier"));
+  EXPECT_NOW(c.Post("rollback/shop?version=9").status == 404);
+  for (int attempt = 0; attempt < 2; ++attempt)
+    c.Finish(c.Post("rollback/shop?version=2"));
+  EXPECT_NOW(c.Instances() == "db1 front2 web2 web2" &&
+             c.Starts("/shop/db").size() == 1);
+  c.Finish(c.Call("DELETE", "/v2/groups/shop"));
+  EXPECT_NOW(c.Shop().is_null());
+  c.Finish(c.Deploy({{"db"}}));
+  c.FailOver();
+  EXPECT_NOW(c.Standing() == "Running 1/1");
+}
+
+SCENARIO(Project, OnlyOrphansAndFormerStepsAreRemoved) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy({{"db"}, {"web"}, {"tool"}}));
+  c.Put("/shop/own", "'instances':0");
+  c.Put("/shop/step",
+        "'instances':0,'labels':{'QUORATE_COMPOSE_SERVICE':'web'}");
+  const std::string partial = ",'otherServices':['db']";
+  const std::string preview =
+      c.Deploy({{"web", 2}}, partial, "?dryRun=true").body;
+  EXPECT_NOW(StrContains(preview, "--remove-orphans") &&
+             !StrContains(preview, "/shop/db"));
+  EXPECT_NOW(c.Deploy({{"web", 2}}, partial, "?strict=true").status == 422);
+  c.Finish(c.Deploy({{"web", 2}}, partial));
+  EXPECT_NOW(c.Instances() == "db1 tool1 web2" &&
+             !c.state().catalog.FindSpec("/shop/step"));
+  c.Finish(c.Deploy({{"web", 2}}, partial + ",'removeOrphans':true"));
+  EXPECT_NOW(c.Instances() == "db1 web2" &&
+             c.state().catalog.FindSpec("/shop/own"));
+
+  EXPECT_NOW(c.Deploy({}, ",'removeOrphans':true").status == 422);
+  EXPECT_NOW(StrContains(
+      c.Deploy({{"web"}}, ",'otherService':['db'],'removeOrphans':true").body,
+      "is not a key"));
+  EXPECT_NOW(StrContains(c.Deploy({{"../pay/web"}}).body, "directly below"));
+  const std::string both =
+      c.Deploy({{"web", 3, ",'disk':-1"}, {"db", 3, ",'gpus':-1"}, {"tool"}})
+          .body;
+  EXPECT_NOW(StrContains(both, "/shop/web/disk") &&
+             StrContains(both, "/shop/db/gpus"));
+  EXPECT_NOW(c.Standing() == "Running 4/4");
+}
+
+SCENARIO(Project, ItStopsAndStartsInOrderWithoutMigratingAgain) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy(ShopRelease(1, "true")));
+  c.Finish(c.Deploy({{"tool"}}));
+  c.Finish(c.Deploy(ShopRelease(2, "true")));
+  c.Finish(c.Scale("web", 2));
+  c.Finish(c.Scale("tool", 0));
+  c.on_change = [&] {
+    EXPECT_NOW(c.Count("/shop/front") == 0 || c.Count("/shop/web") == 2);
+  };
+  for (int attempt = 0; attempt < 2; ++attempt)
+    c.Finish(c.Post("projects/shop::stop"));
+  c.FailOver();
+  EXPECT_NOW(c.Instances().empty() && c.Standing() == "Stopped 3/3");
+  c.Finish(c.Post("projects/shop::start"));
+  EXPECT_NOW(c.Instances() == "front2 web2 web2");
+  c.Finish(c.Post("projects/shop::stop"));
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Instances() == "front1 web1 web1" &&
+             c.Starts("/shop/migrate").size() == 2);
+  EXPECT_NOW(c.Post("projects/pay::stop").status == 404);
+}
+
+SCENARIO(Project, TenVersionsKeepTheirUploads) {
+  marathon::MarathonOptions options;
+  options.engine.max_versions = 2;
+  sim::Remote remote;
+  ProjectCluster c(world, options);
+  c.AllowVolumes(remote);
+  const std::string files = "/v2/quorate/files/shop/web";
+  std::vector<std::string> digests;
+  for (int v = 1; v <= 11; ++v) {
+    const http::Response upload = c.Call(
+        "POST", files, volumes::EncodeArchive({{"", {.data = StrCat(v)}}}));
+    digests.emplace_back(json::Parse(upload.body).value()["digest"].AsString());
+    c.Finish(c.Deploy(
+        {{"web", v,
+          absl::Substitute(
+              ",'container':{'type':'MESOS','volumes':[{'containerPath':'conf',"
+              "'mode':'RO','external':{'provider':'files','name':'$0'}}]}",
+              digests.back())}}));
+  }
+  c.FailOver();
+  world.RunFor(11min);
+  EXPECT_NOW(c.Standing() == "Running 11/10");
+  EXPECT_NOW(c.Call("GET", StrCat(files, "/", digests[0])).status == 404);
+  c.Finish(c.Post("rollback/shop?version=2"));
+  EXPECT_NOW(c.Instances() == "web2");
+}
+
+SCENARIO(Rollback, ItUndoesADeploymentOnceAndCanBeCancelled) {
+  ProjectCluster c(world);
+  const std::string slowly = ",'QUORATE_DEPLOY_MIN_UPTIME_SECONDS':'60'";
+  for (int v = 1; v <= 3; ++v) c.Finish(c.Deploy({{"web", v, "", slowly}}));
+  const std::string stuck = c.IdIn(c.Deploy({{"web", 4, ",'disk':1e7"}}));
+  EXPECT_NOW(c.Get("/v2/quorate/rollback/shop")["deployment"].AsString() ==
+             stuck);
+  const http::Response undo = c.Post("rollback/shop?deployment=" + stuck);
+  c.Finish(undo);
+  EXPECT_NOW(c.IdIn(c.Post("rollback/shop?deployment=" + stuck)) ==
+             c.IdIn(undo));
+  EXPECT_NOW(c.Standing() == "Running 3/3" &&
+             c.Starts("/shop/web").size() == 3);
+
+  const http::Response rollback = c.Post("rollback/shop");
+  c.FailOver();
+  EXPECT_NOW(StrContains(c.Post("rollback/shop").body, "a rollback already"));
+  EXPECT_NOW(
+      c.Call("DELETE", "/v2/quorate/operations/shop?operation=rollback-2")
+          .status == 200);
+  EXPECT_NOW(StrContains(c.Await(rollback), "cancelled"));
+  EXPECT_SOON(c.Instances() == "web3", 1min);
+  EXPECT_NOW(c.Standing() == "Interrupted 2/3");
+  EXPECT_NOW(
+      StrContains(c.Post("rollback/shop").body, "mesos restart /shop/web"));
+}
+
+SCENARIO(Rollback, AnAppGoesBackThroughPoliciesAndPastFailures) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy({{"web", 1, "", ",'note':'a'"}}));
+  c.Await(c.Deploy({{"web", 9, "", "", "exit 7"}}));
+  for (const char* note : {",'note':'b'", ",'note':'c'", ",'note':'d'"})
+    c.Finish(c.Deploy({{"web", 2, "", note}}));
+  c.Finish(c.Scale("web", 2));
+  for (const char* note : {"c", "b", "a"}) {
+    EXPECT_NOW(c.Instances() == "web2 web2");
+    c.Finish(c.Post("rollback/shop/web"));
+    EXPECT_NOW(c.workload("/shop/web").active->labels.at("note") == note);
+  }
+  EXPECT_NOW(c.Instances() == "web1 web1" &&
+             c.Post("rollback/shop/web").status == 404);
+}
+
+SCENARIO(Rollback, OnlyForceDestroysAVolume) {
+  marathon::MarathonOptions options;
+  options.engine.volume_retention = 0s;
+  ProjectCluster c(world, options);
+  c.Put("/shop/db",
+        "'role':'shop','cpus':99,'container':{'type':'MESOS','volumes':[{"
+        "'containerPath':'data','mode':'RW','persistent':{'size':8}}]}");
+  for (const char* query : {"", "?dryRun=true"})
+    EXPECT_NOW(StrContains(c.Post(StrCat("rollback/shop/db", query)).body,
+                           "destroys its persistent volumes"));
+  c.Finish(c.Post("rollback/shop/db?force=true"));
+}
+
+SCENARIO(OneShot, ACancellationWithdrawsWhatWaitsForIt) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy(ShopRelease(1, "true")));
+  const http::Response upgrade = c.Deploy(ShopRelease(2, "sleep 20; exit 7"));
+  c.Cancel(upgrade);
+  EXPECT_NOW(StrContains(c.Await(upgrade), "are withdrawn"));
+  c.FailOver();
+  for (const char* name : {"web", "front"})
+    c.Call("DELETE", StrCat("/v2/apps/shop/", name, "/tasks"));
+  world.RunFor(30s);
+  EXPECT_NOW(c.Instances() == "front1 web1" &&
+             c.Starts("/shop/web").size() == 2);
+  EXPECT_NOW(StrContains(c.Await(c.Deploy(ShopRelease(2, "sleep 20; exit 7"))),
+                         "has not succeeded"));
+  c.Finish(c.Deploy(ShopRelease(3, "true")));
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Standing() == "Running 1/3" && c.Instances() == "front1 web1");
+}
+
+SCENARIO(OneShot, UndoingItsRollbackDoesNotSkipIt) {
+  ProjectCluster c(world);
+  const http::Response first =
+      c.Deploy(ShopRelease(1, R"(trap \u0027\u0027 TERM; sleep 999)"));
+  EXPECT_SOON(c.Count("/shop/migrate") == 1, 30s);
+  const http::Response rollback =
+      c.Call("DELETE", "/v2/deployments/" + c.IdIn(first));
+  EXPECT_NOW(c.Call("DELETE", "/v2/deployments/" + c.IdIn(rollback)).status ==
+             409);
+  c.Finish(rollback);
+  EXPECT_NOW(c.Starts("/shop/web").empty());
+}
+
+SCENARIO(OneShot, ARecreatedDependantWaitsForIt) {
+  sim::Remote remote;
+  ProjectCluster c(world);
+  c.AllowVolumes(remote);
+  const std::string volume =
+      ",'role':'shop','container':{'type':'MESOS','volumes':[{'containerPath':"
+      "'data','mode':'RW','persistent':{'size':8}}]}";
+  c.Finish(c.Deploy(ShopRelease(1, "true", volume)));
+  c.Finish(c.Call("DELETE", "/v2/apps/shop/web"));
+  const auto failing = ShopRelease(2, "sleep 20; exit 7", volume);
+  c.Deploy(failing);
+  c.Call("DELETE", "/v2/apps/shop/front");
+  EXPECT_NOW(StrContains(c.Deploy(failing, "", "?force=true").body,
+                         "has not succeeded"));
+  world.RunFor(1min);
+  EXPECT_NOW(c.Instances().empty() && c.Starts("/shop/web").size() == 1);
+  EXPECT_NOW(c.state().RetainedOf("/shop/web").size() == 1);
+  c.Finish(c.Deploy(ShopRelease(3, "true", volume)));
+  EXPECT_NOW(c.Instances() == "front3 web3" &&
+             c.state().reservations.size() == 1);
+}
+
+void InterfereWith(ProjectCluster& c, const std::vector<ShopService>& release,
+                   uint64_t how, const std::string& id) {
+  const std::string lock = "/v2/deployments/" + c.workload(id).deployment_id;
+  const std::string app = "/v2/apps" + id;
+  // To delete or replace what a stopped service depends on is the way to do
+  // without a migration on purpose.
+  if ((how == 4 || how == 9) &&
+      std::ranges::any_of(c.state().catalog.specs(), [](const auto& each) {
+        return each.second->instances == 0;
+      }))
+    return;
+  if (how == 0) c.Call("DELETE", lock + "?force=true");
+  if (how == 1) c.Call("DELETE", lock);
+  if (how == 2) c.Call("PATCH", app + "?force=true", "{'instances':0}");
+  if (how == 3) c.Call("PATCH", app + "?force=true", "{'instances':2}");
+  if (how == 4) c.Call("DELETE", app);
+  if (how == 5) c.Call("POST", app + "/restart?force=true");
+  if (how == 6) c.Deploy(release, "", "?force=true");
+  if (how == 7) c.Post("projects/shop::stop?force=true");
+  if (how == 8) c.Post("projects/shop::start?force=true");
+  if (how == 9) c.Post("rollback" + id);
+  if (how == 10) c.FailOver();
+}
+
+// Each seed interferes with several failing releases, in other ways.
+SCENARIO(OneShot, NoRequestSkipsAFailingMigration) {
+  sim::Remote remote;
+  ProjectCluster c(world);
+  c.AllowVolumes(remote);
+  const auto random = world.NewRandom("requests");
+  const std::string volume =
+      random->Below(2) == 0 ? ""
+                            : ",'role':'shop','container':{'type':'MESOS','"
+                              "volumes':[{'containerPath':"
+                              "'data','mode':'RW','persistent':{'size':8}}]}";
+  const auto failing = ShopRelease(2, "sleep 40; exit 7", volume);
+  std::string done;
+  c.on_change = [&] {
+    // Without the web service, the front depends on nothing.
+    if (StrContains(c.Instances(), StrContains(done, "4:web") ? "web2" : "2"))
+      world.FailStuck(c.Instances() + " run after" + done);
+  };
+  const auto interfere = [&](uint64_t how, const std::string& name) {
+    absl::StrAppend(&done, " ", how, ":", name);
+    InterfereWith(c, failing, how, "/shop/" + name);
+  };
+  for (int round = 0; round < 5 && !world.failure(); ++round) {
+    c.Await(c.Call("DELETE", "/v2/groups/shop?force=true"));
+    done.clear();
+    if (random->Below(3) > 0)
+      c.Finish(c.Deploy(ShopRelease(1, "true", volume)));
+    if (random->Below(3) == 0) interfere(4, "web");
+    interfere(6, "");
+    for (int i = 0; i < 4; ++i) {
+      const bool pauses = random->Below(2) == 0;
+      if (pauses) world.RunFor(random->Between(0s, 15s));
+      const uint64_t how = random->Below(11);
+      interfere(how, failing[random->Below(3)].name);
+    }
+    EXPECT_SOON(c.state().deployments.empty(), 5min);
+    for (const char* name : {"front", "web"}) interfere(3, name);
+    world.RunFor(15s);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
