@@ -179,6 +179,7 @@ client::Operation FollowOperation(Session& session, const std::string& id,
 
 client::Operation RunOnMaster(Session& session, json::Value::Object body,
                               const Following& how) {
+  const bool leaves = body.contains("leave");
   const http::Request request{
       .method = "POST",
       .target = kMasterOperations,
@@ -187,6 +188,8 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
   const auto started = ThroughFailover(
       session, [&] { return session.AskMaster<client::Operation>(request); });
   const int status = client::HttpStatusOf(started.status());
+  // An earlier request has removed the host since the caller saw it listed.
+  if (status == 404 && leaves) return {.state = "succeeded"};
   if (status == 405) return Unsupported(kOlderLeader);
   if (status == 501)
     return Unsupported(std::string(started.status().message()));
