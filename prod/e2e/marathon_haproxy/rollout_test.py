@@ -118,6 +118,24 @@ class RolloutTest(BridgeTest):
         self.command_line("drain", first, "--reactivate")
         self.assertIn("All agents are active", self.command_line("drain"))
 
+    def test_a_rollback_is_listed_and_can_be_cancelled(self):
+        for seconds in 600, 601:
+            self.deploy("PUT", "/v2/apps/web",
+                        sleeper("/web", cmd=f"exec sleep {seconds}"))
+        tasks = self.task_ids("web")
+        for agent in self.agents:
+            self.command_line("drain", agent, "--deactivate")
+            self.addCleanup(self.command_line, "drain", agent, "--reactivate")
+        self.mesos("rollback", "/web", "--detach")
+        listed = json.loads(self.command_line("operations", "--json"))
+        [rollback] = (each for each in listed["operations"]
+                      if each["state"] == "running")
+        self.assertEqual(rollback["kind"], "rollback")
+        self.assertIn("cancelled",
+                      self.mesos("operations", "cancel", rollback["id"]))
+        self.assertEqual(self.get("/v2/deployments"), [])
+        self.assertEqual(self.task_ids("web"), tasks)
+
     def test_wrong_requests_for_a_drain_are_refused(self):
         agent = {"agent": self.agents[0]}
         for body, status, text in (

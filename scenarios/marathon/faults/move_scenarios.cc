@@ -234,6 +234,24 @@ SCENARIO(VolumeMoves, AMoveIsCancelledAtEveryStep) {
               10min);
 }
 
+// A named volume belongs to no app, so it goes on protecting its host.
+SCENARIO(StoredDrain, TheKeptVolumeOfADeletedAppCausesAWarning) {
+  MoveSetup s(world);
+  REQUIRE_NOW(s.home != nullptr);
+  EXPECT_NOW(s.Ask("DELETE", "/v2/apps/db/store") == 200);
+  world.RunFor(30s);
+  const io::Endpoint master = s.cluster.AwaitLeader(60s).address();
+  s.client.Call(
+      master, "POST", "/maintenance/drains",
+      absl::StrCat(R"({"mark_gone": true, "agent": ")", s.home->id(), "\"}"));
+  world.RunFor(30s);
+  const std::string list =
+      s.client.Call(master, "GET", "/maintenance/drains").body;
+  EXPECT_NOW(absl::StrContains(list, s.named ? "refused" : "succeeded"));
+  EXPECT_NOW(absl::StrContains(
+      list, s.named ? "named volume /db/rows" : "warning: the kept"));
+}
+
 // Marathon's failover ends the move, so the drain must start another one.
 SCENARIO(StoredDrain, AVolumeIsMovedBeforeItsHostIsRetired) {
   MoveSetup s(world);

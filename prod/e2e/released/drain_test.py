@@ -1,0 +1,58 @@
+"""Today's drain and rebalancing beside servers of the latest release."""
+
+import shutil
+import unittest
+
+from prod.e2e.formats import released
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.marathon import fixture
+from prod.local import cluster as local
+
+
+class MixedReleasesTest(fixture.MarathonTest):
+    def command(self, *words, **expected):
+        return self.mesos(*words, f"--master={HOST}:{self.master}", **expected)
+
+    def restart_from(self, masters, marathons):
+        cluster = self.cluster
+        marathon = cluster.frameworks[0]
+        for process, program in ((marathon, marathons / "marathon"),
+                                 (cluster.masters[0],
+                                  masters / "mesos-master")):
+            process.stop(10)
+            (cluster.bin / program.name).unlink()
+            shutil.copy(program, cluster.bin)
+        cluster.start_master(0)
+        cluster.await_leader()
+        cluster.await_agents()
+        marathon.launch(cluster.bin, cluster.layout.url)
+        await_true("Marathon serves", marathon.serves)
+        await_true("Marathon has confirmed its instances", lambda: not
+                   self.get("/v2/quorate/apps")["apps"][0].get("reason"))
+
+    def places(self):
+        return [task["slaveId"]
+                for task in self.get("/v2/apps/web/tasks")["tasks"]]
+
+    def test_each_mix_moves_instances_and_keeps_the_stored_drains(self):
+        self.master = self.cluster.layout.master_port(0)
+        old, new = released.programs(released.LATEST), RUNFILES / "prod"
+        self.deploy("PUT", "/v2/apps/web", fixture.sleeper(
+            "/web", instances=2, constraints=[["rack", "GROUP_BY"]]))
+        agent = self.places()[0]
+        for mix in (new, new), (old, new), (old, old), (new, old):
+            self.restart_from(*mix)
+            self.command("drain", agent, "--no-kill")
+            self.assertNotIn(agent, self.places())
+            self.assertIn("is drained", self.command("drain", agent))
+            self.command("drain", agent, "--reactivate")
+            self.assertIn("spread evenly", self.command("rebalance"))
+            self.assertIn(agent, self.places())
+            self.command("operations")
+        stored = local.get_json(self.master, "/maintenance/drains")
+        self.assertEqual([each["state"] for each in stored["operations"]],
+                         ["succeeded", "succeeded", "unsupported", "succeeded"])
+
+
+if __name__ == "__main__":
+    unittest.main()
