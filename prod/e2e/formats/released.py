@@ -1,4 +1,4 @@
-"""The programs of a released commit, for tests of upgrades."""
+"""The sources and programs of a released commit."""
 
 import os
 import pathlib
@@ -12,26 +12,37 @@ VERSION_2 = "04fff84"
 # Names a directory that has the programs of that commit.
 VARIABLE = "QUORATE_RELEASED_PROGRAMS"
 VERSION_3 = "6e3436c6"
-_VARIABLES = {VERSION_2: VARIABLE, VERSION_3: VARIABLE + "_3"}
+VERSION_3_1 = LATEST = "0fcd6efc"
+_VARIABLES = {VERSION_2: VARIABLE, VERSION_3: VARIABLE + "_3",
+              VERSION_3_1: VARIABLE + "_3_1"}
+# In a test's runfiles, this file is a link into the checkout.
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # Bazel points HOME to a temporary directory.
 _HOME = pwd.getpwuid(os.getuid()).pw_dir
 _CACHE = pathlib.Path(_HOME, ".cache/quorate/releases")
 
 
-def _build(commit: str, directory: pathlib.Path) -> pathlib.Path:
-    # In a test's runfiles, this file is a link into the checkout.
-    checkout = pathlib.Path(__file__).resolve().parents[3]
-    source, programs = directory / "source", directory / "programs"
-    subprocess.run(["git", "clone", "--quiet", "--no-checkout", checkout,
-                    source], check=True)
+def check_out(commit: str, source: pathlib.Path) -> pathlib.Path:
+    subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout",
+                    CHECKOUT, source], check=True)
     subprocess.run(["git", "checkout", "--quiet", commit], cwd=source,
                    check=True)
+    return source
+
+
+def bazel(source: pathlib.Path, *arguments: str) -> str:
+    """Runs Bazel in a release's checkout, with its files beside that."""
     variables = {name: value for name, value in os.environ.items()
                  if not name.startswith(("TEST_", "RUNFILES_"))}
-    subprocess.run(
-        ["bazel", "--batch", "--output_base=%s/bazel" % directory, "build",
-         "--curses=no", "//prod:all_programs"], cwd=source, check=True,
-        env={**variables, "HOME": _HOME})
+    return subprocess.check_output(
+        ["bazel", "--batch", "--output_base=%s/bazel" % source.parent,
+         *arguments], cwd=source, text=True, env={**variables, "HOME": _HOME})
+
+
+def _build(commit: str, directory: pathlib.Path) -> pathlib.Path:
+    source = check_out(commit, directory / "source")
+    bazel(source, "build", "--curses=no", "//prod:all_programs")
+    programs = directory / "programs"
     programs.mkdir()
     for file in (source / "bazel-bin/prod").iterdir():
         if file.is_file() and "." not in file.name:
@@ -53,3 +64,16 @@ def programs(commit: str = VERSION_2) -> pathlib.Path:
         with tempfile.TemporaryDirectory(dir=_CACHE) as directory:
             _build(commit, pathlib.Path(directory)).rename(cached)
     return cached
+
+
+def packages(commit: str, directory: pathlib.Path) -> list[pathlib.Path]:
+    """The commit's Debian packages, as its own scripts make them. Their version
+    is that of testing.Build with the serial number 1."""
+    source = check_out(commit, directory / "source")
+    for program in programs(commit).iterdir():
+        (source / "prod" / program.name).symlink_to(program)
+    subprocess.run(
+        [sys.executable, "-c", "import pathlib; from prod.deb import testing; "
+         "testing.Build(pathlib.Path.cwd().parent).packages"],
+        cwd=source, check=True, env={**os.environ, "PYTHONPATH": str(source)})
+    return sorted(directory.glob("*.deb"))

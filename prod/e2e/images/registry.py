@@ -119,9 +119,9 @@ class Registry:
     """A registry over plain HTTP. A private one needs USER and PASSWORD."""
 
     def __init__(self, folder: pathlib.Path, private: bool = False,
-                 bind: str = HOST) -> None:
+                 bind: str = HOST, port: int = 0) -> None:
         folder.mkdir()
-        port = free_base_port(1)
+        port = port or free_base_port(1)
         self.address = "%s:%d" % (HOST, port)
         self._folder = folder
         config: dict[str, Any] = {

@@ -175,6 +175,14 @@ class Machine:
              "lowerdir=%s,upperdir=%s/upper,workdir=%s/work"
              % (source, changes, changes))
 
+    def mount_disk(self, path: str) -> None:
+        """Keeps `path` off the overlay, where each launch of an agent would
+        copy its image. Call it before the machine starts."""
+        disk = self._directory / "data", self.root / path.lstrip("/")
+        for directory in disk:
+            directory.mkdir()
+        _run("mount", "--bind", *disk)
+
     def upload(self, files: list[pathlib.Path], path: str = "/root") -> None:
         directory = self.root / path.lstrip("/")
         directory.mkdir(exist_ok=True)

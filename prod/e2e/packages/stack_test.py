@@ -87,11 +87,7 @@ class StackTest(unittest.TestCase):
         host = machine.Machine(name, LAYERS, self.directory / name)
         self.addCleanup(host.close)
         self.addCleanup(support.save_journal, self, host)
-        # On the machine's overlay, each launch would copy its image.
-        disk = self.directory / name / "data", host.root / "var/lib/mesos-agent"
-        for path in disk:
-            path.mkdir()
-        subprocess.run(["mount", "--bind", *disk], check=True)
+        host.mount_disk("/var/lib/mesos-agent")
         host.boot(self.network.host(name, f"10.0.0.{number}").path)
         host.upload([BUILD.tarball, self.pebble.ca_file, self.pebble.root_file])
         host.run(f"""tar -xf quorate-*.tar.gz; quorate-*/install.sh

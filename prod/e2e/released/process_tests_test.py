@@ -1,0 +1,104 @@
+"""Runs the process tests of the latest release against today's programs.
+
+The tests, their harness and the manual's examples come from Git, unchanged.
+Each of the release's targets becomes a case here.
+"""
+
+import concurrent.futures
+import fnmatch
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+from xml.etree import ElementTree
+
+from prod.e2e.formats import released
+from prod.e2e.harness.harness import RUNFILES
+from prod.e2e.released import corrected
+
+SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
+FAILED_CASE = re.compile(r"^(?:FAIL|ERROR): \w+ \(([\w.]+)\)", re.M)
+
+
+def targets_of(source):
+    """Yields the label, the tags and the command of each process test."""
+    def path(label):
+        return label.removeprefix("//").replace(":", "/")
+
+    def values(rule, name):
+        return [e.get("value") for e in rule.findall(f"list[@name='{name}']/*")]
+
+    listing = released.bazel(
+        source, "query", "--noshow_progress", "--output=xml",
+        "kind(sh_test, //prod/e2e/... + //prod/examples/...)")
+    for rule in ElementTree.fromstring(listing):
+        words = [re.sub(r"\$\(location (.*)\)", lambda m: path(m[1]), word)
+                 for word in values(rule, "args")]
+        yield (rule.get("name"), values(rule, "tags"),
+               [source / path(values(rule, "srcs")[0]), *words])
+
+
+def add_todays_outputs(source):
+    """Makes the checkout look like runfiles, with what Bazel has built today."""
+    for repository in RUNFILES.parent.iterdir():
+        if repository.is_dir() and repository != RUNFILES:
+            (source.parent / repository.name).symlink_to(repository)
+    (source / "external").symlink_to(RUNFILES / "external")
+    for file in RUNFILES.rglob("*"):
+        name = file.relative_to(RUNFILES)
+        if (file.is_file() and name.parts[0] != "external"
+                and not (released.CHECKOUT / name).exists()):
+            (source / name).parent.mkdir(parents=True, exist_ok=True)
+            (source / name).symlink_to(file)
+
+
+def run(source, command):
+    scratch = tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR"))
+    os.chmod(scratch, 0o755)
+    # A pipe would stay open as long as a process that the test has left.
+    with tempfile.TemporaryFile("w+", errors="replace") as output:
+        status = subprocess.call(
+            command, cwd=source, stdout=output, stderr=output, timeout=3600,
+            env={**os.environ, "TEST_TMPDIR": scratch, "HOME": scratch,
+                 "TEST_SRCDIR": str(source.parent)})
+        output.seek(0)
+        return status, output.read()
+
+
+class ReleasedTarget(unittest.TestCase):
+    def __init__(self, label="", result=None):
+        super().__init__("check")
+        self.label, self.result = label, result
+
+    def __str__(self):
+        return self.label
+
+    def check(self):
+        status, output = self.result.result()
+        if "NOTHING WAS TESTED" in output:
+            self.skipTest(output)
+        failed = set(FAILED_CASE.findall(output))
+        self.assertEqual(bool(status), bool(failed), output)
+        expected = {case for case in corrected.WRONG_RESULTS
+                    if f"({case})" in output}
+        self.assertEqual(failed - set(corrected.OWN_PAGES), expected, output)
+
+
+def load_tests(loader, *_):
+    directory = pathlib.Path(
+        unittest.enterModuleContext(tempfile.TemporaryDirectory()))
+    directory.chmod(0o755)
+    source = released.check_out(released.LATEST, directory / RUNFILES.name)
+    targets = list(targets_of(source))
+    add_todays_outputs(source)
+    # Slow tests share the host's caches, or need all of its cores.
+    pool = unittest.enterModuleContext(concurrent.futures.ThreadPoolExecutor(
+        1 if SLOW else 2 * os.cpu_count()))
+    return unittest.TestSuite(
+        ReleasedTarget(label, pool.submit(run, source, command))
+        for label, tags, command in targets
+        if ("slow" in tags) == SLOW and any(
+            fnmatch.fnmatch(label, pattern)
+            for pattern in loader.testNamePatterns or ["*"]))
