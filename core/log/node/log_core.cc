@@ -312,8 +312,8 @@ void LogNode::Core::DispatchReply(const LogMessage& message) {
       peer_table_.NoteHeartbeatReply(from, message.heartbeat_reply());
       // A learner counts only after its Hello has shown the join token.
       if (peer_table_.AwaitsHello(from) && !applier_.Votes(from)) return;
+      if (proposer_.leading()) changes_.OnHeartbeatReply(message);
       if (!heartbeats_.IsCurrent(message.heartbeat_reply())) return;
-      changes_.OnHeartbeatReply(message);
       return heartbeats_.OnReply(from, message.heartbeat_reply());
     case LogMessage::kPreVoteReply:
       return watch_.OnPreVoteReply(from, message.pre_vote_reply());

@@ -98,6 +98,8 @@ bool MemberChanges::QuorumMismatch() const {
 
 void MemberChanges::OnHeartbeatReply(const LogMessage& message) {
   const HeartbeatReply& reply = message.heartbeat_reply();
+  const Ballot& ballot = proposer_.machine().ballot();
+  if (FromProto(reply.ballot()) != ballot) return;
   Membership::PeerReport report;
   report.id = message.from();
   report.address = reply.address();
@@ -107,6 +109,9 @@ void MemberChanges::OnHeartbeatReply(const LogMessage& message) {
   report.silent = reply.silent();
   report.disk_full = reply.disk_full();
   report.damaged = reply.damaged();
+  report.outbid = ballot < FromProto(reply.promised());
+  if (report.outbid && changing())
+    proposer_.NoteRound(reply.promised().round());
   membership_->OnPeer(clock_.Now(), report);
 }
 
@@ -127,6 +132,11 @@ void MemberChanges::CarryOut(Membership::Output output) {
     auto change = requests_.extract(finished.id);
     CHECK(!change.empty());
     change.mapped()(finished.status);
+  }
+  if (output.reelect) {
+    return step_down_(absl::AbortedError(
+        "the log's new members have promised a higher ballot, so the change "
+        "needs an election"));
   }
   if (output.resign && proposer_.leading()) {
     step_down_(absl::FailedPreconditionError(

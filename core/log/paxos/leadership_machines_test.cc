@@ -443,6 +443,7 @@ class Changing final : public Actor {
     bool full = false;
     uint64_t damaged = 0;
     std::string host;
+    bool outbid = false;
   };
 
   void Lead(const Words& words) {
@@ -470,6 +471,7 @@ class Changing final : public Actor {
       if (Has(words, "damaged")) peer.damaged = Number(After(words, "damaged"));
       peer.silent = Has(words, "silent");
       peer.full = Has(words, "full");
+      peer.outbid = Has(words, "outbid");
       peer.host =
           Has(words, "at") ? After(words, "at") : std::string(1, letter);
     }
@@ -497,6 +499,7 @@ class Changing final : public Actor {
     report.silent = peer.silent;
     report.disk_full = peer.full;
     report.damaged = peer.damaged;
+    report.outbid = peer.outbid;
     membership_->OnPeer(now_, report);
   }
 
@@ -532,6 +535,7 @@ class Changing final : public Actor {
                           finished.status.ToString()));
     }
     if (out.resign) ShowAt("resigns");
+    if (out.reelect) ShowAt("steps down");
   }
 
   void Explain() {

@@ -111,6 +111,20 @@ bool Membership::Votes(io::Instant now, const MemberId& id) const {
   return !report.silent && !report.disk_full;
 }
 
+// Returns whether the replica votes, and can do so in this leader's ballot.
+bool Membership::Follows(io::Instant now, const MemberId& id) const {
+  return Votes(now, id) && (id == me_ || !peers_.at(id).report.outbid);
+}
+
+bool Membership::NeedsElection(io::Instant now) const {
+  const Config& target = pending_->target;
+  const size_t quorum = WriteQuorum(target.members_size());
+  return Count(target, std::bind_front(&Membership::Votes, this, now)) >=
+             quorum &&
+         Count(target, std::bind_front(&Membership::Follows, this, now)) <
+             quorum;
+}
+
 bool Membership::CaughtUp(io::Instant now, const MemberId& id) const {
   if (id == me_) return true;
   auto peer = peers_.find(id);
@@ -304,8 +318,8 @@ std::string Membership::Unprepared(io::Instant now) const {
     return absl::StrCat("only ", promised, " of the ", members,
                         " new members have promised to follow this leader");
   }
-  const size_t voting =
-      Count(target, [this, now](const MemberId& id) { return Votes(now, id); });
+  const size_t voting = Count(
+      target, [this, now](const MemberId& id) { return Follows(now, id); });
   if (voting < WriteQuorum(members)) {
     return absl::StrCat("only ", voting, " of the ", members,
                         " new members answer and vote: start them, or choose "
@@ -363,6 +377,8 @@ void Membership::Prepare(io::Instant now, Output* out) {
   if (missing.empty() || Mutated(Bug::kConfigUnprepared)) {
     out->propose = pending_->target;
     pending_->step = Step::kProposed;
+  } else if (!pending_->request && NeedsElection(now)) {
+    out->reelect = true;
   } else if (now - pending_->since > options_.timeout) {
     Finish(absl::DeadlineExceededError(
                absl::StrCat("the members were not changed: ", missing)),

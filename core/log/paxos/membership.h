@@ -56,6 +56,9 @@ class Membership {
     bool silent = false;  // True if the replica does not vote.
     bool disk_full = false;
     uint64_t damaged = 0;
+    // True if it has promised a higher ballot, perhaps to a candidate that
+    // lost. It is alive, but does not vote for this leader.
+    bool outbid = false;
   };
 
   struct Change {
@@ -85,6 +88,8 @@ class Membership {
     std::vector<Finished> finished;
     // The leader has been removed and is no longer needed.
     bool resign = false;
+    // An automatic change needs replicas that are outbid, and so an election.
+    bool reelect = false;
   };
 
   // Created once the leader's epoch is chosen. `learned_upto` is the leader's.
@@ -151,6 +156,8 @@ class Membership {
 
   bool Recent(io::Instant now, const MemberId& id) const;
   bool Votes(io::Instant now, const MemberId& id) const;
+  bool Follows(io::Instant now, const MemberId& id) const;
+  bool NeedsElection(io::Instant now) const;
   bool CaughtUp(io::Instant now, const MemberId& id) const;
   bool Fit(io::Instant now, const MemberId& id) const;
   absl::Status Refusal(const Change& change) const;

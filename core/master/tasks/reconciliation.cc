@@ -49,17 +49,25 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
 // Where a task that the master does not have may be.
 enum class Whereabouts { kMayReturn, kGone, kUnreachable, kRemoved, kUnknown };
 
-// A registry that was restored or reinitialized lacks agents that still run
-// tasks. They get time to register, or frameworks would replace those tasks.
-bool AwaitsForgottenAgents(const Context& context) {
+// A registry that was restored or removed lacks agents that still run tasks.
+// They get time to register, or frameworks would replace those tasks.
+bool AwaitsForgottenAgents(const Context& context, const Framework& framework) {
   constexpr io::Duration kTimeToRegister = std::chrono::seconds(90);
-  return context.term.generation() > 0 &&
-         context.options.in_memory_disk == nullptr && context.elected_time &&
+  if (context.options.in_memory_disk != nullptr) return false;
+  // Without any agent, no replacement could run. The agents of a framework from
+  // an earlier master may be waiting for `mesos-log reinitialize`.
+  const registry::RegistryState& registry = context.registry->state();
+  if (registry.admitted().empty() && registry.unreachable().empty() &&
+      registry.gone().empty() && !framework.id.starts_with(context.id())) {
+    return true;
+  }
+  return context.term.generation() > 0 && context.elected_time &&
          std::chrono::abs(context.environment.clock().WallNow() -
                           *context.elected_time) < kTimeToRegister;
 }
 
-Whereabouts WhereaboutsOf(const Context& context, const std::string& agent_id) {
+Whereabouts WhereaboutsOf(const Context& context, const Framework& framework,
+                          const std::string& agent_id) {
   const auto& recovered = context.cluster.recovered_agents();
   if (agent_id.empty()) {
     return recovered.empty() ? Whereabouts::kUnknown : Whereabouts::kMayReturn;
@@ -71,8 +79,8 @@ Whereabouts WhereaboutsOf(const Context& context, const std::string& agent_id) {
     return Whereabouts::kUnreachable;
   }
   if (registry.gone().count(agent_id) > 0) return Whereabouts::kRemoved;
-  return AwaitsForgottenAgents(context) ? Whereabouts::kMayReturn
-                                        : Whereabouts::kUnknown;
+  return AwaitsForgottenAgents(context, framework) ? Whereabouts::kMayReturn
+                                                   : Whereabouts::kUnknown;
 }
 
 struct Asked {
@@ -87,7 +95,7 @@ void Answer(Context& context, Framework& framework, const Asked& asked) {
   }
   MasterStatus status{.task_id = asked.task_id};
   if (!asked.agent_id.empty()) status.agent_id = asked.agent_id;
-  Whereabouts whereabouts = WhereaboutsOf(context, asked.agent_id);
+  Whereabouts whereabouts = WhereaboutsOf(context, framework, asked.agent_id);
   const Task* unreachable = framework.unreachable_tasks.Find(asked.task_id);
   if (unreachable != nullptr) {
     whereabouts = Whereabouts::kUnreachable;
@@ -209,7 +217,7 @@ void ReconcileOperations(Context& context, Framework& framework,
     if (operation.has_resource_provider_id()) {
       *status.mutable_resource_provider_id() = operation.resource_provider_id();
     }
-    switch (WhereaboutsOf(context, operation.agent_id().value())) {
+    switch (WhereaboutsOf(context, framework, operation.agent_id().value())) {
       case Whereabouts::kMayReturn:
         status.set_state(mesos::v1::OPERATION_RECOVERING);
         break;

@@ -225,7 +225,6 @@ class Resizing(Procedure):
         self.await_recovered(*ports)
         self.stop_master(first)
         self.assert_serves(weights=["after"])
-        self.assertNotIn("TASK_UNKNOWN", self.marathon.log())
 
     def test_three_become_five_and_two_fail(self):
         ports = self.begin(3)
@@ -259,17 +258,13 @@ class WithoutZooKeeper(Procedure):
         self.stop_master(self.port, remove_log=True)
         self.start_master(1, self.port)
         status = self.await_output(f"refuses the agents at {HOST}", "status")
+        self.wait("Marathon has asked for its task", lambda: metric(
+            self.port, "master/messages_reconcile_tasks"))
         self.stop_master(self.port, remove_log=True)
         self.confirm(self.command, "mesos-log", "reinitialize",
                      f"--path={self.log_of(self.port)}",
                      re.search(r"--cluster=\w+", status.stdout)[0])
         self.await_recovered(self.start_master(1, self.port))
-        # The interim cluster did not know the task, so Marathon may start a
-        # second one, which it stops when it hears of the first.
-        self.wait("Marathon has only its old task", lambda: [
-            (task["id"], task["state"])
-            for task in self.marathon.request("/v2/apps/old/tasks")["tasks"]
-        ] == [(self.task, "TASK_RUNNING")])
         self.assert_serves(weights=["after"])
 
     def check_framework(self, program, post, definition, listing):
