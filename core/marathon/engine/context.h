@@ -44,6 +44,8 @@ struct Context {
   std::function<void(const Event&)> observer;
   scheduler::LaunchFailures launch_failures = {};
   Recorder* recorder = nullptr;  // Null outside an Engine.
+  // The touched workloads whose running instances have adopted new settings.
+  std::set<std::string> reconfigured = {};
 };
 
 }  // namespace quorate::marathon

@@ -34,6 +34,8 @@ void Supervisor::Evaluate(Workload& workload) {
   // it. Without a deployment, as after a cancelled one, the catalog's applies.
   if (workload.deployment_id.empty())
     Activate(context_, workload, context_.state.catalog.FindSpec(workload.id));
+  if (context_.reconfigured.erase(workload.id) > 0)
+    tracker_.OnReconfigured(workload);
   if (coverage_ != nullptr) coverage_->Select(workload);
 
   // 2. Stop instances. All later steps count those that remain.

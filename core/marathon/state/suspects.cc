@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/marathon/spec/lost_hosts.h"
+#include "core/marathon/spec/encoding.h"
 
 namespace quorate::marathon {
 namespace {
@@ -26,10 +26,20 @@ bool IsSuspect(const Instance& instance) {
 
 }  // namespace
 
+EarlyReplacement EarlyReplacementOf(const Instance& instance) {
+  const RunSpec& spec = *instance.spec;
+  const bool holds_data = IsComposeService(spec) &&
+                          !instance.tasks.front().unmounted_volumes.empty() &&
+                          ImageVolumesOf(spec) != ImageVolumes::kDiscard &&
+                          LostHostPolicyOf(spec).on_suspicion !=
+                              LostHostPolicy::OnSuspicion::kReplace;
+  return holds_data ? EarlyReplacement::kNone : EarlyReplacementOf(spec);
+}
+
 int CountSuspects(const InstanceSet& instances) {
   const auto takes_capacity = [](const Instance& instance) {
     return IsSuspect(instance) &&
-           EarlyReplacementOf(*instance.spec) != EarlyReplacement::kAll;
+           EarlyReplacementOf(instance) != EarlyReplacement::kAll;
   };
   return static_cast<int>(InactiveWhere(instances, takes_capacity).size());
 }

@@ -7,9 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "core/marathon/spec/lost_hosts.h"
 #include "core/marathon/state/instance_set.h"
 
 namespace quorate::marathon {
+
+// That of its definition, unless the launch of a Compose service has shown that
+// it keeps data in a VOLUME of its image.
+EarlyReplacement EarlyReplacementOf(const Instance& instance);
 
 // The inactive instances that are only suspected. They probably still run, so
 // they count toward the maximum capacity, unless their policy exempts them.

@@ -5,6 +5,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/spec/lost_hosts.h"
+#include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
 namespace {
@@ -16,8 +17,8 @@ constexpr io::Duration kProbation = std::chrono::seconds(1);
 
 }  // namespace
 
-bool AllowsSurplus(const RunSpec& spec) {
-  return EarlyReplacementOf(spec) != EarlyReplacement::kNone;
+bool AllowsSurplus(const Instance& instance) {
+  return EarlyReplacementOf(instance) != EarlyReplacement::kNone;
 }
 
 Suspicions::Suspicions(io::Clock& clock, const AgentTable& agents,
@@ -63,7 +64,7 @@ Suspicions::Assessment Suspicions::Assess(const Instance& instance) const {
     return {.suspicion = Suspicion::kLost, .inactive = true};
   }
   return {.suspicion = Suspicion::kSuspected,
-          .inactive = instance.inactive || AllowsSurplus(*instance.spec)};
+          .inactive = instance.inactive || AllowsSurplus(instance)};
 }
 
 bool Suspicions::IsOnProbation(const Instance& instance) {

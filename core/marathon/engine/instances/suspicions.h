@@ -18,7 +18,7 @@
 namespace quorate::marathon {
 
 // True if a replacement may run beside an instance that is only suspected.
-bool AllowsSurplus(const RunSpec& spec);
+bool AllowsSurplus(const Instance& instance);
 
 class Suspicions {
  public:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -149,6 +150,14 @@ void Tracker::SetEvacuating(Instance& instance, bool evacuating) {
 void Tracker::SetMoveRequested(Instance& instance, bool requested) {
   Update(instance, [&] { instance.move_requested = requested; });
   context_.journal.Save(instance);
+}
+
+void Tracker::OnReconfigured(Workload& workload) {
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (instance.suspicion != Suspicion::kNone) suspicions_.ReassessSoon();
+    if (instance.unreachable_since && instance.confirmed)
+      ArmTimeout(*workload.instances.Find(id));
+  }
 }
 
 void Tracker::OnSubscribed() {
@@ -337,8 +346,8 @@ bool Tracker::NoteSilence(Instance& instance, int limit,
                           const Verdict& verdict) {
   const bool was_silent = instance.unanswered_probes > 0;
   if (!verdict.host_silent && !was_silent) return false;
-  const bool spared = verdict.host_silent && (survey_.most_hosts_silent() ||
-                                              AllowsSurplus(*instance.spec));
+  const bool spared = verdict.host_silent &&
+                      (survey_.most_hosts_silent() || AllowsSurplus(instance));
   Update(instance, [&] {
     instance.unanswered_probes =
         verdict.host_silent ? instance.unanswered_probes + 1 : 0;
@@ -540,10 +549,13 @@ void Tracker::CheckInvariants(Invariants& check) const {
 
 void ReconfigureInstances(Context& context, Workload& workload) {
   InstanceSet& instances = workload.instances;
+  std::map<Version, bool> differs;  // Each comparison copies the definitions.
   for (const auto& [id, stored] : instances.all()) {
-    if (!instances.IsCurrent(stored) ||
-        !ConfigDiffers(*stored.spec, *workload.active))
-      continue;
+    if (!instances.IsCurrent(stored)) continue;
+    const auto [known, is_new] = differs.try_emplace(stored.spec->version);
+    if (is_new) known->second = ConfigDiffers(*stored.spec, *workload.active);
+    if (!known->second) continue;
+    context.reconfigured.insert(workload.id);
     Instance& instance = *instances.Find(id);
     instances.Update(instance, [&] {
       instance.spec = workload.active;

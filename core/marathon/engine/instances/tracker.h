@@ -41,6 +41,8 @@ class Tracker final : private HealthMonitor::Listener {
 
   // A task that belongs to no instance is killed.
   void OnStatus(const mesos::v1::TaskStatus& status);
+  // Applies a new policy to the instances whose hosts are already silent.
+  void OnReconfigured(Workload& workload);
   void OnSubscribed();
   // Makes every instance unconfirmed.
   void OnDisconnected();
