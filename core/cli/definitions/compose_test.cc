@@ -503,6 +503,9 @@ TEST_F(ComposeTest, OnlyAChangeOfTheContainerNeedsNewInstances) {
         "deploy: {placement: {max_replicas_per_node: 1}}"})
     EXPECT_TRUE(replaces("", keys)) << keys;
   EXPECT_TRUE(replaces("ports: ['81:80']", "ports: ['81:90']"));
+  EXPECT_FALSE(
+      replaces("volumes: ['./d:/d']", "volumes: ['./d:/d'], scale: 2"));
+  EXPECT_TRUE(replaces("volumes: ['./d:/d'], scale: 2", "volumes: ['./d:/d']"));
   EXPECT_TRUE(replaces("labels: [QUORATE_IMAGE_VOLUMES=discard]", ""));
 }
 

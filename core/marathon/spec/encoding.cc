@@ -47,14 +47,21 @@ std::string RouteLabel(size_t index, const char* name) {
   return absl::StrCat("HAPROXY_", index, "_", name);
 }
 
-std::string TextIn(const Labels& labels, absl::string_view name) {
-  if (labels.empty()) return "";
-  const auto label = labels.find(std::string(name));
-  return label == labels.end() ? "" : label->second;
+// Every launch and evaluation reads labels. Labels::find would allocate a key,
+// which costs more than a scan of a few names.
+const std::string& TextIn(const Labels& labels, absl::string_view name) {
+  constexpr size_t kMaxScanned = 12;
+  static const auto* const kNoText = new std::string;
+  const auto label = labels.size() > kMaxScanned
+                         ? labels.find(std::string(name))
+                         : std::ranges::find_if(labels, [&](const auto& each) {
+                             return each.first == name;
+                           });
+  return label == labels.end() ? *kNoText : label->second;
 }
 
 std::optional<int> NumberIn(const RunSpec& spec, const char* name) {
-  const std::string text = TextIn(spec.labels, name);
+  const std::string& text = TextIn(spec.labels, name);
   return text.empty() ? std::nullopt : FindLabelRule(name)->Parse(text);
 }
 

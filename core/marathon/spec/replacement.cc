@@ -38,13 +38,14 @@ bool RoutesLeaveFirstPort(const Service& before, const Service& after) {
          });
 }
 
-// `shared` decides whether a writer takes a lock, and is nothing to a reader.
-std::vector<Mount> LaunchedMounts(std::vector<Mount> mounts) {
-  for (Mount& mount : mounts) {
-    if (auto* named = std::get_if<Mount::NamedVolume>(&mount.source))
-      named->shared |= mount.read_only;
-  }
-  return mounts;
+// A writer that is not `shared` takes a lock at its launch. Shared writers
+// ignore that lock, so its holder can stay when they join it.
+bool ServesAs(Mount launched, const Mount& wanted) {
+  auto* old = std::get_if<Mount::NamedVolume>(&launched.source);
+  const auto* next = wanted.As<Mount::NamedVolume>();
+  if (old != nullptr && next != nullptr && (next->shared || wanted.read_only))
+    old->shared = next->shared;
+  return launched == wanted;
 }
 
 // Only a launch shows whether the image passes this check.
@@ -61,7 +62,7 @@ bool NeedsNewInstances(const RunSpec& before, const RunSpec& after) {
   const Service old = DecodeService(before);
   const Service next = DecodeService(after);
   return old.task != next.task || old.mode != next.mode ||
-         LaunchedMounts(old.mounts) != LaunchedMounts(next.mounts) ||
+         !std::ranges::equal(old.mounts, next.mounts, ServesAs) ||
          LaunchedPorts(old) != LaunchedPorts(next) ||
          RoutesLeaveFirstPort(old, next) || StartsToRequireMounts(old, next);
 }
