@@ -97,6 +97,9 @@ class AdmissionCluster : public MarathonCluster {
     Expect(kAppsRoute + query, "[" + apps + "]", parts);
   }
   void ExpectWarning(const std::string& apps, const std::string& text) {
+    ExpectOfApps(apps, {"ok", text}, "strict=true&");
+  }
+  void ExpectFlaw(const std::string& apps, const std::string& text) {
     ExpectOfApps(apps, {"422", text}, "strict=true&");
     ExpectOfApps(apps, {"ok", text});
   }
@@ -157,6 +160,40 @@ SCENARIO(Admission, AProjectRefusesWhatAnAppIsWarnedOf) {
            {"ok", "/shop/sql: It is not among"});
 }
 
+SCENARIO(Admission, AProjectTakesNoPublishedPort) {
+  AdmissionCluster c(world);
+  const auto publishing = [](const char* name, int port,
+                             const char* group = "external") {
+    return PlainApp(
+        name, absl::Substitute(
+                  ", 'labels': {'QUORATE_COMPOSE_SERVICE': '$0', "
+                  "'HAPROXY_GROUP': '$1'}, 'portDefinitions': [{'port': $2}]",
+                  name, group, port));
+  };
+  const auto expect = [&](const std::string& first, const std::string& second,
+                          const std::vector<std::string>& parts) {
+    c.Expect(kProjectRoute, StrCat("{'services': [", first, ",", second, "]}"),
+             parts);
+  };
+  c.Put("/other",
+        "'labels': {'HAPROXY_GROUP': 'external'}, 'portDefinitions': [{'port': "
+        "81}]");
+  expect(publishing("a", 81), publishing("b", 82),
+         {"409", "port 81 is already published by /other"});
+  expect(publishing("a", 83), publishing("b", 82), {"ok"});
+  expect(publishing("a", 82), publishing("b", 83), {"ok"});
+  expect(publishing("a", 82), publishing("c", 83), {"409", "--remove-orphans"});
+  expect(publishing("a", 81, "inner"), publishing("b", 83), {"ok"});
+}
+
+SCENARIO(Admission, ThePlainDryRunOfAProjectMeetsALock) {
+  AdmissionCluster c(world);
+  c.ExpectOfApps(ComposeApp("web", kNoSuchRack), {"ok"});
+  EXPECT_NOW(c.Call("PUT", StrCat(kProjectRoute, "dryRun=true"),
+                    "{'services': [" + ComposeApp("web") + "]}")
+                 .status == 409);
+}
+
 SCENARIO(Admission, OneAnswerNamesAllProblems) {
   AdmissionCluster c(world);
   c.ExpectOfApps(PlainApp("db", OnVolume("rows")) + "," +
@@ -166,8 +203,8 @@ SCENARIO(Admission, OneAnswerNamesAllProblems) {
       "/v2/groups/shop?strict=true&",
       StrCat("{'apps': [", PlainApp("db", OnVolume("row") + ", 'mem': -1"), ",",
              PlainApp("logs", OnVolume("logs")), ",",
-             PlainApp("copy", OnVolume("logs") + kFixedPort), "]}"),
-      {"422", "/apps(0)/mem", "empty volume", "beside /shop/logs", "5432"});
+             PlainApp("copy", OnVolume("logs") + ", 'memory': 1"), "]}"),
+      {"422", "/apps(0)/mem", "empty volume", "beside /shop/logs", "'memory'"});
   c.ExpectOfApps(PlainApp("a", ", 'mem': -1, 'dependencies': ['/shop/b']") +
                      "," + PlainApp("b", ", 'dependencies': ['/shop/a']"),
                  {"422", "/mem", "cyclic"});
@@ -184,19 +221,19 @@ SCENARIO(Admission, DiscardedValuesAndMissingPortsAreNamed) {
   const std::string port = ", 'portDefinitions': [{'port': 10081}]";
   // The second request changes nothing.
   for (int i = 0; i < 2; ++i)
-    c.ExpectWarning(PlainApp("a", idle + mapping),
-                    "'container.portMappings' is ignored");
-  c.ExpectWarning(PlainApp("a", bridge + port), "'portDefinitions' is ignored");
-  c.ExpectWarning(PlainApp("a", bridge + ", 'requirePorts': true"),
-                  "'requirePorts' is ignored");
-  c.ExpectWarning(
+    c.ExpectFlaw(PlainApp("a", idle + mapping),
+                 "'container.portMappings' is ignored");
+  c.ExpectFlaw(PlainApp("a", bridge + port), "'portDefinitions' is ignored");
+  c.ExpectFlaw(PlainApp("a", bridge + ", 'requirePorts': true"),
+               "'requirePorts' is ignored");
+  c.ExpectFlaw(
       PlainApp(
           "a",
           idle +
               ", 'healthChecks': [{'protocol': 'TCP', 'ignoreHttp1xx': true}]"),
       "ignoreHttp1xx' is ignored");
-  c.ExpectWarning(PlainApp("a", idle + ", 'labels': {'QUORATE_MOD': 'once'}"),
-                  "QUORATE_MOD");
+  c.ExpectFlaw(PlainApp("a", idle + ", 'labels': {'QUORATE_MOD': 'once'}"),
+               "QUORATE_MOD");
   c.ExpectOfApps(PlainApp("a", idle + ", 'memory': 1"),
                  {"422", "did you mean 'mem'"}, "strict=true&");
   c.ExpectOfApps(PlainApp("a", bridge + mapping + port), {"ok"},

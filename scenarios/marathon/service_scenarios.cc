@@ -1,11 +1,13 @@
 // The policies of Compose services, in the definitions that 3.1 wrote for them.
 
+#include <memory>
 #include <set>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/agent/containerizer/launch_step.h"
 #include "core/cli/workloads/workload_views.h"
 #include "core/client/deployments.h"
 #include "core/json/copy.h"
@@ -16,7 +18,7 @@ namespace quorate::scenarios {
 namespace {
 
 constexpr char kShopWeb[] = "/shop/web";
-constexpr char kStopsFirst[] =
+constexpr char kServiceStopsFirst[] =
     "'upgradeStrategy': {'minimumHealthCapacity': 0, 'maximumOverCapacity': 0}";
 
 // Returns the id of the verified deployment.
@@ -65,7 +67,7 @@ SCENARIO(Service, RunningInstancesAdoptPoliciesAndRoutes) {
   const auto routes = [&] {
     return json::ToText(c.Get("/v2/quorate/services"));
   };
-  DeployService(world, c, kShopWeb, kStopsFirst,
+  DeployService(world, c, kShopWeb, kServiceStopsFirst,
                 "'HAPROXY_0_VHOST': 'old.test'");
   const std::string labels =
       "'HAPROXY_0_VHOST': 'new.test', 'QUORATE_DRAIN_SECONDS': '60'";
@@ -120,6 +122,29 @@ SCENARIO(Service, ALongerDeadlineFinishesTheUpgradeThatMissedIt) {
   EXPECT_NOW(c.Count(kShopWeb) == 2 && c.Count(kShopWeb, "2") == 2);
 }
 
+SCENARIO(Service, ANewPolicyHoldsACancelledUpgradeAtItsCanariesAgain) {
+  MarathonCluster c(world);
+  const std::string canary = "'QUORATE_CANARY_INSTANCES': '1'";
+  DeployService(world, c, kShopWeb, "'instances': 3, 'env': {'V': '1'}",
+                canary);
+  const std::string next = "'instances': 3, 'env': {'V': '2'}";
+  const std::string upgrade = PutService(c, kShopWeb, next, canary);
+  world.RunFor(30s);
+  c.Call("DELETE", "/v2/deployments/" + upgrade + "?force=true");
+  world.RunFor(30s);
+  const std::string policy =
+      PutService(c, kShopWeb, next, canary + ", 'team': 'a'");
+  world.RunFor(1min);
+  EXPECT_NOW(c.state().deployments.contains(policy) &&
+             c.Count(kShopWeb, "1") >= 2);
+  c.Call("POST", "/v2/quorate/promote/shop/web");
+  EXPECT_SOON(c.Succeeded(policy), 2min);
+  EXPECT_NOW(c.Count(kShopWeb) == 3 && c.Count(kShopWeb, "2") == 3);
+  const size_t starts = c.Starts(kShopWeb).size();
+  DeployService(world, c, kShopWeb, next, canary);
+  EXPECT_NOW(c.Starts(kShopWeb).size() == starts);
+}
+
 SCENARIO(Service, OneThatHasEndedRunsAgainOnlyIfItsPolicySaysSo) {
   MarathonCluster c(world);
   const std::string command = "'cmd': 'sleep 20'";
@@ -136,7 +161,7 @@ SCENARIO(Service, SingleReplicasTakeDifferentHosts) {
   MarathonCluster c(world, /*agents=*/4);
   std::set<std::string> hosts;
   for (const char* id : {"/shop/a", "/shop/b", "/shop/c", "/blog/a"}) {
-    DeployService(world, c, id, kStopsFirst);
+    DeployService(world, c, id, kServiceStopsFirst);
     for (RunningCommand* each : c.Running(id)) hosts.insert(each->env["HOST"]);
   }
   EXPECT_NOW(hosts.size() == 4);
@@ -146,9 +171,56 @@ SCENARIO(Service, OneWithoutDataLeavesADeadHostWithinSeconds) {
   MarathonCluster c(world, /*agents=*/3, ReplacingOnSuspicion());
   const size_t replicas = world.seed() % 2 == 0 ? 1 : 6;
   DeployService(world, c, kShopWeb,
-                absl::StrCat(kStopsFirst, ", 'instances': ", replicas));
+                absl::StrCat(kServiceStopsFirst, ", 'instances': ", replicas));
   c.Running(kShopWeb).at(0)->agent->LosePower();
   EXPECT_SOON(c.Starts(kShopWeb).size() == (replicas == 1 ? 2 : 8), 15s);
+}
+
+// Reports what the runtime's step does for an image such as that of Redis.
+class UnmountedVolumeStep final : public agent::LaunchStep {
+ public:
+  Stage stage() const override { return Stage::kRuntime; }
+  void Prepare(agent::Launch& launch, Done done) override {
+    launch.unmounted_volumes = "/data";
+    done(absl::OkStatus());
+  }
+};
+
+SCENARIO(Service, DataInAnImagesVolumeWaitsForItsHostUntilALabelGivesItUp) {
+  MarathonCluster c(world, /*agents=*/3, ReplacingOnSuspicion());
+  for (sim::AgentNode* node : c.cluster.agents()) {
+    node->ChangeFlags([](agent::AgentOptions& flags) {
+      flags.launch_steps.emplace_back(
+          [](auto&&...) { return std::make_unique<UnmountedVolumeStep>(); });
+    });
+    node->Kill();
+    node->Restart();
+  }
+  world.RunFor(1min);
+  DeployService(world, c, kShopWeb, kServiceStopsFirst);
+  c.Running(kShopWeb).at(0)->agent->LosePower();
+  world.RunFor(30s);
+  EXPECT_NOW(c.Starts(kShopWeb).size() == 1);
+  PutService(c, kShopWeb, kServiceStopsFirst,
+             world.seed() % 2 == 0 ? "'QUORATE_LOST_HOST': 'replace'"
+                                   : "'QUORATE_IMAGE_VOLUMES': 'discard'");
+  EXPECT_SOON(c.Starts(kShopWeb).size() == 2, 10s);
+}
+
+SCENARIO(Service, AnUnreachableInstanceFollowsANewTimeout) {
+  MarathonCluster c(world);
+  const auto waits = [](int seconds) {
+    return absl::StrCat(
+        "'unreachableStrategy': {'expungeAfterSeconds': 9999, "
+        "'inactiveAfterSeconds': ",
+        seconds, "}");
+  };
+  DeployService(world, c, kShopWeb, waits(9000));
+  c.Running(kShopWeb).at(0)->agent->LosePower();
+  world.RunFor(3min);
+  EXPECT_NOW(c.Starts(kShopWeb).size() == 1);
+  PutService(c, kShopWeb, waits(1));
+  EXPECT_SOON(c.Starts(kShopWeb).size() == 2, 10s);
 }
 
 SCENARIO(Service, OneThatWaitsForItsHostIsNotShownAsHealthy) {

@@ -36,8 +36,7 @@ The command succeeds once the new instances have stayed up. If one fails, the
 old ones are kept, and it exits with 3.
 
   --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
-  --strict          refuses a file with a key or value that would be ignored, or
-                    whose change Marathon would accept only with a warning
+  --strict          refuses a file with a key or value that would be ignored
   --keep-instances  existing apps and pods keep their numbers of instances
   --replace-root    lets the group "/" delete the apps that it does not list,
                     even if its id comes from a variable

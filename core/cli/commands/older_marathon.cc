@@ -26,19 +26,19 @@ struct ServiceData {
     name = marathon::ComposeSourceOf(spec).service;
     for (const Mount& mount : marathon::MountsOf(spec)) {
       if (mount.As<Mount::Upload>()) uploads.insert(mount.target);
-      if (mount.As<Mount::NamedVolume>()) volumes.insert(mount.target);
-      if (mount.read_only) continue;
-      if (const auto* volume = mount.As<Mount::NamedVolume>())
-        written.insert(volume->name);
+      const auto* volume = mount.As<Mount::NamedVolume>();
       const auto* host = mount.As<Mount::HostPath>();
-      if (host != nullptr && !marathon::IsSystemPath(host->path))
-        written.insert(host->path);
+      if (!volume && (!host || marathon::IsSystemPath(host->path))) continue;
+      const std::string& source = volume ? volume->name : host->path;
+      mounted.insert(source);
+      if (!mount.read_only) written.insert(source);
+      if (volume) volumes.insert(mount.target);
     }
   }
 
   marathon::RunSpec spec;
   std::string name;
-  std::set<std::string> written;           // Volumes and host paths.
+  std::set<std::string> mounted, written;  // Volumes and host paths.
   std::set<std::string> uploads, volumes;  // Their targets.
 };
 
@@ -122,7 +122,7 @@ DefinitionFile ProjectAsApps(Session& session, const std::string& group,
     const ServiceData old(app.source);
     if (const auto it = sent.find(app.id); it != sent.end()) {
       if (!options.replace_volumes &&
-          (!std::ranges::includes(it->second.written, old.written) ||
+          (!std::ranges::includes(it->second.mounted, old.written) ||
            Intersect(it->second.volumes, old.uploads)))
         session.Fail(app.id +
                      " would start without its data or files; restore the "

@@ -1,5 +1,6 @@
 #include "core/marathon/admission/admission.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -8,6 +9,7 @@
 #include "core/marathon/engine/deployments/preconditions.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/requests/authorization.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/state/shortages.h"
 
@@ -29,9 +31,10 @@ void CheckRightToForce(Review& review) {
   }
 }
 
-// A dry run precedes the uploads, and answers with the list of them.
+// A dry run precedes the uploads, and answers with the list of them. A
+// rollback has nothing to upload.
 void CheckUploads(Review& review) {
-  if (review.intent.dry_run) return;
+  if (review.intent.dry_run && !review.intent.is_rollback) return;
   for (const MissingUpload& missing :
        FindMissingUploads(review.engine, review.change)) {
     review.Refuse(InvalidField(
@@ -62,18 +65,13 @@ void CheckExternalSecrets(Review& review) {
   if (!review.intent.project) return;
   for (const SpecChange& entry : review.defined) {
     for (const auto& [key, source] : entry.after->secrets) {
-      if (review.intent.project->external_secrets.contains(source) &&
-          (!review.state.stored_secrets ||
-           LacksSecret(review.state, *entry.after, source)))
+      if (!review.intent.project->external_secrets.contains(source)) continue;
+      // A master of 3.1 does not say which secrets it has.
+      if (!review.state.stored_secrets)
         review.Warn(entry.after->id, MissingSecretText(source));
+      if (LacksSecret(review.state, *entry.after, source))
+        review.Lint(entry.after->id, MissingSecretText(source));
     }
-  }
-}
-
-void CheckHostPorts(Review& review) {
-  for (const SpecChange& entry : review.defined) {
-    const std::string text = MissingPortsText(review.state, *entry.after);
-    if (!text.empty()) review.Object(entry.after->id, text);
   }
 }
 
@@ -81,8 +79,12 @@ void CheckPersistentVolumes(Review& review) {
   review.Refuse(KeepsVolumes(review.change));
 }
 
+bool MayBeForced(const Intent& intent) {
+  return intent.force.value_or(!intent.project);
+}
+
 void CheckLocks(Review& review) {
-  if (review.intent.force == false)
+  if (!MayBeForced(review.intent))
     review.Refuse(CheckUnlocked(review.state, review.change));
 }
 
@@ -91,7 +93,7 @@ void CheckOneShots(Review& review) {
 }
 
 void CheckIndexes(Review& review) {
-  if (review.intent.force == false)
+  if (!MayBeForced(review.intent))
     review.Refuse(KeepsWorkingIndexes(review.state, review.change));
 }
 
@@ -106,17 +108,20 @@ using AdmissionCheck = void (*)(Review&);
 // These follow the validation and the caller's rights. They also run if the
 // validation has failed, so that one answer names all that must be corrected.
 constexpr AdmissionCheck kDefinitionChecks[] = {
-    CheckReplacedVolumes,  // No app swaps its volume for a new, empty one,
-    CheckRemovedMounts,    // or starts without its data.
-    CheckEarlierWriters,   // No volume gets a second writer: later,
-    CheckWritersTogether,  // in the same change,
-    CheckServicesLeftOut,  // or because a service was renamed.
-    CheckExternalVolumes,  // The cluster has the volumes,
-    CheckExternalSecrets,  // the secrets,
-    CheckHostPorts,        // the fixed ports
-    CheckUploads,          // and the files that the definitions name.
-    CheckMemoryShare,      // A team keeps to its share of Marathon's memory
-    CheckPortShare,        // and of the service ports.
+    CheckReplacedVolumes,   // No app swaps its volume for a new, empty one,
+    CheckRemovedMounts,     // starts without its data,
+    CheckInheritedVolumes,  // or gets that of a deleted app unawares.
+    CheckRestoredMounts,    // No rollback returns to a deleted volume.
+    CheckEarlierWriters,    // No volume gets a second writer: later,
+    CheckWritersTogether,   // in the same change,
+    CheckServicesLeftOut,   // or because a service was renamed.
+    CheckExternalVolumes,   // The cluster has the volumes,
+    CheckExternalSecrets,   // the secrets,
+    CheckHostPorts,         // the fixed ports
+    CheckUploads,           // and the files that the definitions name.
+    CheckPublishedPorts,    // No other app has a port that a service publishes.
+    CheckMemoryShare,       // A team keeps to its share of Marathon's memory
+    CheckPortShare,         // and of the service ports.
 };
 
 // These decide whether a valid change can be deployed now.
@@ -129,6 +134,22 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
     CheckDeploymentShare,     // The team may start another deployment,
     CheckRunningDeployments,  // and so may Marathon.
 };
+
+// New settings finish an upgrade that was stopped halfway. A version with
+// canaries may spread only by a promotion, so its upgrade starts again.
+void RepeatUnfinishedCanaries(const State& state, Change& change) {
+  for (auto& [id, entry] : change.specs) {
+    if (!entry.before || !entry.after || entry.Restarts()) continue;
+    const Workload& workload = *state.FindWorkload(id);
+    if (workload.canary || workload.instances.Live(Config::kOutdated) == 0 ||
+        !UpgradePolicyOf(*entry.after).canaries ||
+        !ConfigDiffers(*entry.before, *entry.after))
+      continue;
+    auto spec = std::make_shared<RunSpec>(*entry.after);
+    spec->last_config_change_at = change.version;
+    entry.after = std::move(spec);
+  }
+}
 
 // The error for a cycle of dependencies names all of its apps.
 absl::Status WithOwnIds(const Applicant& applicant, const absl::Status& error) {
@@ -158,6 +179,7 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
                 applicant.engine.options().mesos_user);
   if (!allowed.ok()) return valid.ok() ? allowed : valid;
 
+  RepeatUnfinishedCanaries(applicant.engine.state(), change);
   Review review(applicant, change);
   review.Refuse(valid);
   for (const AdmissionCheck check : kDefinitionChecks) check(review);
@@ -165,7 +187,7 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
     for (const AdmissionCheck check : kDeploymentChecks) check(review);
   }
   for (const auto& [id, sentences] : notes.warnings) {
-    for (const std::string& each : sentences) review.Warn(id, each);
+    for (const std::string& each : sentences) review.Lint(id, each);
   }
   absl::StatusOr<SentencesById> warnings = std::move(review).Verdict();
   if (!warnings.ok()) return warnings.status();

@@ -10,9 +10,15 @@ namespace quorate::marathon {
 // mounts.cc
 void CheckReplacedVolumes(Review& review);
 void CheckRemovedMounts(Review& review);
+void CheckInheritedVolumes(Review& review);
+void CheckRestoredMounts(Review& review);
 void CheckEarlierWriters(Review& review);
 void CheckWritersTogether(Review& review);
 void CheckServicesLeftOut(Review& review);
+
+// ports.cc
+void CheckHostPorts(Review& review);
+void CheckPublishedPorts(Review& review);
 
 // shares.cc
 void CheckMemoryShare(Review& review);

@@ -24,14 +24,19 @@ struct ProjectIntent {
 struct Intent {
   bool dry_run = false;
   bool verify = false;
-  // Only a dry run may leave this open. It then passes if either value would.
+  // Only a dry run may leave this open. It then passes if either value would,
+  // unless it deploys a project.
   std::optional<bool> force = false;
-  // Warnings refuse the request.
+  // The request is refused if a part of it would have no effect.
   bool strict = false;
   // An app may leave the volume that has its data.
   bool replace_volumes = false;
+  // The request brings a deleted app back for the sake of its volumes.
+  bool restores_volumes = false;
   // The client refuses to replace the volumes of Compose services by itself.
   bool client_guards_volumes = false;
+  // The definitions have run before, so their volumes should exist.
+  bool is_rollback = false;
   // Set if the request deploys a project. That refuses some changes that the
   // routes of apps, pods and groups have to accept with a warning.
   std::optional<ProjectIntent> project;

@@ -14,6 +14,7 @@
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/residency.h"
 
 namespace quorate::marathon {
 namespace {
@@ -181,6 +182,41 @@ void CheckRemovedMounts(Review& review) {
   }
 }
 
+void CheckInheritedVolumes(Review& review) {
+  if (review.intent.restores_volumes) return;
+  for (const auto& [id, entry] : review.change.specs) {
+    const RunSpecPtr& spec = entry.after;
+    if (!spec || !HasPersistentVolumes(*spec) ||
+        (entry.before && entry.before->instances >= spec->instances) ||
+        std::ranges::none_of(
+            review.state.RetainedOf(id), [&](const Reservation* kept) {
+              return VolumeLayout(*kept->spec) == VolumeLayout(*spec);
+            }))
+      continue;
+    review.Warn(id, StrCat("It starts with the data from before its deletion. "
+                           "To start afresh, run 'mesos volume delete ",
+                           id,
+                           "' after deleting it, or give Marathon "
+                           "--volume_retention_seconds=0"));
+  }
+}
+
+void CheckRestoredMounts(Review& review) {
+  if (!review.intent.is_rollback || review.intent.replace_volumes) return;
+  for (const auto& [before, after] : review.defined) {
+    if (after->instances == 0) continue;
+    for (const auto& [source, mount] :
+         before ? MountsOnlyOf(*after, *before) : DataMountsOf(*after)) {
+      if (!source.is_named || !review.state.CopiesOf(source.name).empty())
+        continue;
+      review.Object(after->id,
+                    StrCat("Its volume ", source.name,
+                           " no longer exists; restore that from a backup, or "
+                           "add --replace-volumes to start with an empty one"));
+    }
+  }
+}
+
 // A stopped writer counts, since it may be started at any time. So does one
 // that another deployment has yet to remove.
 void CheckEarlierWriters(Review& review) {
@@ -245,7 +281,7 @@ void CheckServicesLeftOut(Review& review) {
   for (const std::string& id : review.intent.project->orphans) {
     CheckBesideLeftOut(review, *catalog.FindSpec(id), /*is_orphan=*/true);
     if (review.change.specs.contains(id)) continue;
-    review.Warn(id,
+    review.Lint(id,
                 "It is not among the services, and keeps running; "
                 "--remove-orphans deletes it, and keeps its volumes");
   }

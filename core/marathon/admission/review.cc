@@ -6,6 +6,16 @@
 #include "core/marathon/json/text.h"
 
 namespace quorate::marathon {
+namespace {
+
+std::string WarningSentence(absl::string_view clause) {
+  constexpr size_t kMaxBytes = 1000;
+  std::string text = Abbreviate(clause, kMaxBytes);
+  if (!text.ends_with('.') && !text.ends_with('?')) text += '.';
+  return text;
+}
+
+}  // namespace
 
 Review::Review(const Applicant& applicant, const Change& change)
     : Applicant(applicant), state(engine.state()), change(change) {
@@ -26,10 +36,13 @@ void Review::Refuse(const absl::Status& error) {
 }
 
 void Review::Warn(const std::string& id, absl::string_view clause) {
-  constexpr size_t kMaxBytes = 1000;
-  if (++warning_count_ > kMaxWarnings) return;
-  std::string& text = warnings_[id].emplace_back(Abbreviate(clause, kMaxBytes));
-  if (!text.ends_with('.') && !text.ends_with('?')) text += '.';
+  if (++warning_count_ <= kMaxWarnings)
+    warnings_[id].push_back(WarningSentence(clause));
+}
+
+void Review::Lint(const std::string& id, absl::string_view clause) {
+  if (!intent.strict) return Warn(id, clause);
+  flaws_.Add("/", absl::StrCat(id, ": ", WarningSentence(clause)));
 }
 
 void Review::Object(const std::string& id, absl::string_view clause) {
@@ -38,15 +51,7 @@ void Review::Object(const std::string& id, absl::string_view clause) {
 }
 
 absl::StatusOr<SentencesById> Review::Verdict() && {
-  if (intent.strict) {
-    Problems all;
-    for (const auto& [id, sentences] : warnings_) {
-      for (const std::string& each : sentences)
-        all.Add("/", absl::StrCat(id, ": ", each));
-    }
-    Refuse(
-        all.ToStatus("--strict (strict=true) refuses a change with warnings"));
-  }
+  Refuse(flaws_.ToStatus("--strict (strict=true) refuses these warnings"));
   if (first_refusal_.ok()) return std::move(warnings_);
   return problems_.AttachTo(first_refusal_);
 }

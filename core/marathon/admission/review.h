@@ -25,6 +25,9 @@ class Review : public Applicant {
   void Refuse(const absl::Status& error);
   // `clause` need not name `id`, or end in a period.
   void Warn(const std::string& id, absl::string_view clause);
+  // The same for a flaw in the files, which a strict request refuses. Warn is
+  // for what the user may well intend.
+  void Lint(const std::string& id, absl::string_view clause);
   // Refuses the deployment of a project, and warns on the other routes.
   void Object(const std::string& id, absl::string_view clause);
 
@@ -39,6 +42,7 @@ class Review : public Applicant {
  private:
   absl::Status first_refusal_;
   Problems problems_;
+  Problems flaws_;
   SentencesById warnings_;
   size_t warning_count_ = 0;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/takeover.h"
 #include "core/marathon/http/balancer_reports.h"
@@ -125,13 +126,21 @@ absl::StatusOr<Change> AsRestoration(const Call& call, Change change) {
 }
 
 // The `mesos` of 3.1 does not pass --replace-volumes on. It has no User-Agent,
-// and sends a dry run without `force`, and then a verified change.
+// and sends exactly these parameters, in this order. Another client that does
+// the same gets a warning in place of the refusal.
 bool IsFromCommand31(const Call& call) {
-  const http::Headers& headers = call.request.headers;
-  return !headers.Has("User-Agent") && !headers.Has("Quorate-UI") &&
-         headers.Get("Accept") == "application/json" &&
-         (call.query.Flag("dryRun") ? !call.query.Last("force")
-                                    : call.query.Flag("verify"));
+  const http::Request& request = call.request;
+  absl::string_view query = request.target;
+  query.remove_prefix(query.find('?') + 1);
+  if (request.headers.Has("User-Agent") || request.headers.Has("Quorate-UI") ||
+      request.headers.Get("Accept") != "application/json" ||
+      !(request.path.starts_with("/v2/groups/") ||
+        absl::ConsumePrefix(&query, "partialUpdate=false&")))
+    return false;
+  absl::ConsumePrefix(&query, "keepInstances=true&");
+  absl::ConsumeSuffix(&query, "&verify=true");
+  return query == "dryRun=true" || query == "force=false" ||
+         query == "force=true";
 }
 
 }  // namespace

@@ -142,8 +142,11 @@ http::Response ListVolumes(const Call& call) {
 }
 
 http::Response RestoreVolumes(const Call& call) {
+  Intent intent = IntentOf(call);
+  intent.restores_volumes = true;
   return Deploy(
-      call, [&](const EditContext& context) -> absl::StatusOr<Change> {
+      call,
+      [&](const EditContext& context) -> absl::StatusOr<Change> {
         if (context.catalog.FindSpec(call.id)) {
           return absl::AlreadyExistsError(absl::StrCat(
               call.id, " exists; only a deleted app or pod can be restored"));
@@ -172,7 +175,8 @@ http::Response RestoreVolumes(const Call& call) {
         Admission admission(context);
         admission.Admit(spec, "");
         return std::move(admission).Finish();
-      });
+      },
+      DeploymentResult, intent);
 }
 
 http::Response DeleteVolumes(const Call& call) {

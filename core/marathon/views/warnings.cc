@@ -176,27 +176,20 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
   return found;
 }
 
-// Says whether `spec` gets the data of a deleted definition with its id.
+// Names the data of a deleted definition with its id that `spec` cannot use.
 void NoteKeptVolumes(const State& state, const RunSpec& spec,
                      std::vector<std::string>& notes) {
   if (!HasPersistentVolumes(spec)) return;
-  const std::string layout = VolumeLayout(spec);
-  std::set<std::string> seen;
+  std::set<std::string> seen = {VolumeLayout(spec)};
   for (const Reservation* kept : state.RetainedOf(spec.id)) {
     const std::string other = VolumeLayout(*kept->spec);
     if (!seen.insert(other).second) continue;
     notes.push_back(
-        other == layout
-            ? absl::StrCat("It starts with the data from before its deletion. "
-                           "To start afresh, run 'mesos volume delete ",
-                           spec.id,
-                           "' after deleting it, or give Marathon "
-                           "--volume_retention_seconds=0.")
-            : absl::StrCat("It runs without the kept data of the deleted ",
-                           spec.id, ", which was ", other,
-                           ". To return to that, delete it and run 'mesos "
-                           "volume restore ",
-                           spec.id, " --instance=", kept->id, "'."));
+        absl::StrCat("It runs without the kept data of the deleted ", spec.id,
+                     ", which was ", other,
+                     ". To return to that, delete it and run 'mesos "
+                     "volume restore ",
+                     spec.id, " --instance=", kept->id, "'."));
   }
 }
 

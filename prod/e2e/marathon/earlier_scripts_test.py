@@ -56,7 +56,8 @@ class EarlierScriptsTest(MarathonTest):
 
         restore = "volume", "restore", "/db/a", "--no-verify"
         self.mesos(*restore, "--instance=none", status=ERROR)
-        self.mesos(*restore, "--instance=" + first)
+        self.assertNotIn("To start afresh",
+                         self.mesos(*restore, "--instance=" + first))
         self.await_rows("a", "x", "xx")
         self.assertIn("data/rows", self.get("/v2/apps/db/a")["app"]["cmd"])
 

@@ -162,8 +162,11 @@ class WarningsTest(MarathonTest):
         self.deploy_file(service("rows"))
         self.assertIn("new, empty volume",
                       self.deploy_file(service("row"), status=ERROR))
-        for query in "dryRun=true", "force=false&verify=true":
-            request = ("PUT", "/v2/apps/shop/db?" + query, service("row"))
+        for query in "dryRun=true", "force=false":
+            self.call("PUT", "/v2/apps/shop/db?verify=true&" + query,
+                      service("row"), 409, Accept="application/json")
+            request = ("PUT", "/v2/apps/shop/db?partialUpdate=false&" + query,
+                       service("row"))
             self.call(*request, 409, Accept="application/json",
                       User_Agent="curl")
             self.call(*request, 200, Accept="application/json")

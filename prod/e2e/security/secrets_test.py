@@ -157,9 +157,9 @@ class SecretsTest(SecuredClusterTest):
         self.assertIn("No deleted secret", self.mesos(*restore, status=1))
 
     def test_an_app_warns_as_soon_as_its_secret_is_deleted(self):
-        def change(method, warns, body=None):
-            self.ask(self.master, "/secrets/wiki/key", self.admin, method,
-                     body).check()
+        def change(method, warns, body=None, query=""):
+            self.ask(self.master, "/secrets/wiki/key" + query, self.admin,
+                     method, body).check()
             await_true("the warning follows the secret", lambda: warns == (
                 remedy in self.marathon("/v2/quorate/apps/wiki")), seconds=10)
 
@@ -175,7 +175,7 @@ class SecretsTest(SecuredClusterTest):
         self.assertIn(remedy, self.mesos(*deploy))
         change("PUT", False, "x")
         change("DELETE", True)
-        change("POST", False)
+        change("PUT", False, query="?restore=true")
         change("DELETE", True)
 
     def start_app(self, name):

@@ -23,6 +23,10 @@ interface Started extends Omit<Change, "method" | "url"> {
   deployment: string;
 }
 
+interface Preview {
+  warnings?: { id: string; warnings: string[] }[];
+}
+
 interface Outcome {
   state: "running" | "succeeded" | "failed" | "cancelled";
   reason?: string;
@@ -68,13 +72,17 @@ export async function deploy(change: Change, force: boolean): Promise<void> {
 /** Like `deploy`, but first throws any warnings that the user has yet to accept. */
 export async function reviewAndDeploy(change: Change, anyway: boolean): Promise<void> {
   if (!anyway) Object.assign(told, { lock: false, warnings: "" });
-  await submit(change, told.lock, { dryRun: true });
-  // What only a strict run refuses is a warning.
-  let warnings = "";
+  const preview = (await (await submit(change, told.lock, { dryRun: true })).json()) as Preview;
+  // Only a strict run names unknown keys. It repeats some of the other warnings.
+  let flaws = "";
   await submit(change, told.lock, { dryRun: true, strict: true }).catch((error: HttpError) => {
     if (error.status !== 422) throw error;
-    warnings = error.message;
+    flaws = error.message;
   });
+  const others = (preview.warnings ?? [])
+    .flatMap((app) => app.warnings.map((text) => `${app.id}: ${text}`))
+    .filter((text) => !flaws.includes(text));
+  const warnings = [...others, flaws].join(" ").trim();
   if (warnings && warnings !== told.warnings) {
     told.warnings = warnings;
     throw new HttpError(warnings, 409, { warnings });

@@ -1,0 +1,78 @@
+// The ports that a definition names, and would not get.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/haproxy/port_request.h"
+#include "core/haproxy/settings.h"
+#include "core/marathon/admission/checks.h"
+#include "core/marathon/catalog/claims.h"
+#include "core/marathon/catalog/overlay.h"
+#include "core/marathon/state/shortages.h"
+
+namespace quorate::marathon {
+namespace {
+
+// Each port is paired with a group of load balancers.
+using PublishedPorts = std::set<std::pair<int, std::string>>;
+
+// The ports that `spec`, which may be null, cannot share with another app.
+PublishedPorts PublishedPortsOf(const RunSpecPtr& spec) {
+  PublishedPorts ports;
+  if (!spec) return ports;
+  const haproxy::Service service = ServiceOf(*spec);
+  for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
+    const uint16_t number = port.exposure.bind.port;
+    const bool is_shared = !port.deployment.group.empty() ||
+                           (!port.exposure.hosts.empty() &&
+                            haproxy::Settings().is_virtual_host_port(number));
+    if (number == 0 || port.refused || is_shared) continue;
+    for (const std::string& group : port.groups) ports.emplace(number, group);
+  }
+  return ports;
+}
+
+}  // namespace
+
+void CheckHostPorts(Review& review) {
+  for (const SpecChange& entry : review.defined) {
+    const std::string text = MissingPortsText(review.state, *entry.after);
+    if (!text.empty()) review.Object(entry.after->id, text);
+  }
+}
+
+// On the other routes, the app that loses the port has a lasting warning.
+void CheckPublishedPorts(Review& review) {
+  if (!review.intent.project) return;
+  const Catalog& catalog = review.state.catalog;
+  const Overlay changed(catalog, review.change);
+  std::map<std::string, PublishedPorts> rivals;  // By id.
+  for (const auto& [before, after] : review.defined) {
+    const PublishedPorts held = PublishedPortsOf(before);
+    for (const auto& port : PublishedPortsOf(after)) {
+      if (held.contains(port)) continue;
+      const std::string claim = absl::StrCat("port ", port.first);
+      for (const std::string& id : catalog.claims().Claimants(claim)) {
+        if (!rivals.contains(id))
+          rivals[id] = PublishedPortsOf(changed.FindSpec(id));
+        if (id == after->id || !rivals[id].contains(port)) continue;
+        review.Object(after->id,
+                      absl::StrCat(claim, " is already published by ",
+                                   review.caller.May(rights::Right::kRead, id)
+                                       ? id
+                                       : "another team's app",
+                                   "; publish another port, or ",
+                                   review.intent.project->orphans.contains(id)
+                                       ? "add --remove-orphans"
+                                       : "delete that app"));
+        break;
+      }
+    }
+  }
+}
+
+}  // namespace quorate::marathon
