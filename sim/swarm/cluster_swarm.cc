@@ -103,10 +103,9 @@ class ClusterSwarm {
     probes_->Stop();
     if (plan_.at("heal-core") != 0 &&
         (MembersChange() || !members_.DroppedFounder(MastersForget()))) {
-      HealCore();
-    } else {
-      HealAll();
+      return HealCore();
     }
+    HealAll();
   }
 
  private:
