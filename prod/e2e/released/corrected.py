@@ -3,11 +3,26 @@
 # For each case, as MODULE.CLASS.METHOD, the wrong result. A listed case must
 # fail, and today's version of its file tests the right result.
 WRONG_RESULTS: dict[str, str] = {
-    "prod.e2e.marathon_haproxy.rollout_test.RolloutTest."
-    "test_a_drain_without_marathon_warns_and_kills":
-        "a drain killed the services of a Marathon that was only restarting",
+    "prod.e2e.images.gpus_test.Gpus."
+    "test_missing_devices_and_bad_files_are_named":
+        "Without CDI files, a task with GPUs and an image failed. 3.0 ran it.",
+    "prod.e2e.marathon.volumes_test.VolumesTest."
+    "test_no_single_command_loses_the_data":
+        "A file with the literal `id: /` was refused. 3.0 deployed it.",
+    "prod.e2e.security.secrets_test.SecretsTest.test_secrets":
+        "A secret in use could not be revoked. 3.0 deleted it.",
+    "prod.e2e.security.secrets_test.SecretsTest."
+    "test_compose_stores_a_secret_once":
+        "A secret in use could not be revoked. 3.0 deleted it.",
+    "prod.e2e.web.web_test.WebTest."
+    "test_an_app_has_a_timeline_searchable_logs_and_past_usage":
+        "The UI counted an app that crashes in a loop as deployed.",
 }
 
 # These compare the programs with the release's own reference pages, so every
-# new flag, metric or route fails them. Today's pages have the same tests.
-OWN_PAGES: tuple[str, ...] = ()
+# new flag, metric or route fails them. //third_party:released_sources_test
+# checks instead that today's pages still have all of the release's names.
+OWN_PAGES: tuple[str, ...] = (
+    "prod.e2e.monitoring.monitoring_test.MonitoringTest."
+    "test_the_reference_is_current",
+)

@@ -22,11 +22,12 @@ SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
 FAILED_CASE = re.compile(r"^(?:FAIL|ERROR): \w+ \(([\w.]+)\)", re.M)
 
 
+def path(label):
+    return label.removeprefix("//").replace(":", "/")
+
+
 def targets_of(source):
     """Yields the label, the tags and the command of each process test."""
-    def path(label):
-        return label.removeprefix("//").replace(":", "/")
-
     def values(rule, name):
         return [e.get("value") for e in rule.findall(f"list[@name='{name}']/*")]
 
@@ -52,6 +53,17 @@ def add_todays_outputs(source):
                 and not (released.CHECKOUT / name).exists()):
             (source / name).parent.mkdir(parents=True, exist_ok=True)
             (source / name).symlink_to(file)
+
+
+def with_only_the_guides(source):
+    """The tests of the manual take every page that they find for a guide."""
+    tree = source.with_name("manual")
+    pages = released.bazel(source, "query", "--noshow_progress",
+                           "labels(srcs, //docs:guides)").split()
+    for name in "prod", "third_party", *map(path, pages):
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).symlink_to(source / name)
+    return tree
 
 
 def run(source, command):
@@ -92,12 +104,14 @@ def load_tests(loader, *_):
     directory.chmod(0o755)
     source = released.check_out(released.LATEST, directory / RUNFILES.name)
     targets = list(targets_of(source))
+    manual = with_only_the_guides(source)
     add_todays_outputs(source)
     # Slow tests share the host's caches, or need all of its cores.
     pool = unittest.enterModuleContext(concurrent.futures.ThreadPoolExecutor(
         1 if SLOW else 2 * os.cpu_count()))
     return unittest.TestSuite(
-        ReleasedTarget(label, pool.submit(run, source, command))
+        ReleasedTarget(label, pool.submit(
+            run, manual if "/manual:" in label else source, command))
         for label, tags, command in targets
         if ("slow" in tags) == SLOW and any(
             fnmatch.fnmatch(label, pattern)
