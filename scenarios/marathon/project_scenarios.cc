@@ -252,6 +252,96 @@ SCENARIO(Project, TenVersionsKeepTheirUploads) {
   EXPECT_NOW(c.Instances() == "web2");
 }
 
+SCENARIO(Project, LargeVersionsGoSoonerButNotThePreviousOne) {
+  marathon::MarathonOptions options;
+  options.engine.max_definition_bytes = size_t{16} * 100'000;
+  ProjectCluster c(world, options);
+  const auto deploy = [&](int v, size_t bytes) {
+    c.Finish(c.Deploy(
+        {{"web", v, "", StrCat(",'note':'", std::string(bytes, 'x'), "'")}}));
+  };
+  for (int v = 1; v <= 4; ++v) deploy(v, 27'000);
+  EXPECT_NOW(c.Standing() == "Running 4/3");
+  deploy(5, 90'000);
+  c.FailOver();
+  EXPECT_NOW(c.Standing() == "Running 5/2");
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Instances() == "web4" && c.Post("rollback/shop").status == 404);
+}
+
+// An import creates the apps one by one, without instances.
+SCENARIO(Rollback, AnImportedProjectReturnsToTheNumbersThatRan) {
+  ProjectCluster c(world);
+  for (const char* name : {"db", "tool", "web"})
+    c.Finish(c.Call("POST", "/v2/apps",
+                    ShopService{name, 1, ",'instances':0"}.Json()));
+  for (const char* name : {"db", "tool", "web"}) c.Finish(c.Scale(name, 1));
+  EXPECT_NOW(c.Standing() == "Running 1/1");
+  c.Finish(c.Scale("web", 2));
+  c.Finish(c.Deploy({{"web", 2, ",'instances':2"}}));
+  c.Finish(c.Deploy({{"db"}, {"web", 3, ",'instances':3"}},
+                    ",'removeOrphans':true"));
+  c.FailOver();
+  for (const char* expected : {"db1 tool1 web2 web2", "db1 tool1 web1 web1"}) {
+    c.Finish(c.Post("rollback/shop"));
+    EXPECT_NOW(c.Instances() == expected);
+  }
+}
+
+SCENARIO(Rollback, ItReturnsToAnInterruptedVersionThatARestartHasCompleted) {
+  ProjectCluster c(world);
+  const auto config = [&] {
+    return c.workload("/shop/web").active->last_config_change_at;
+  };
+  c.Finish(c.Deploy({{"web", 1}}));
+  c.Cancel(c.Deploy({{"web", 2}}));
+  c.Finish(c.Call("POST", "/v2/apps/shop/web/restart"));
+  const marathon::Version restarted = config();  // Images are pinned to it.
+  c.Finish(c.Deploy({{"web", 3}}));
+  c.FailOver();
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Instances() == "web2" && config() == restarted);
+}
+
+SCENARIO(Rollback, AProjectKeepsOffOutdatedAndDeletedVolumes) {
+  sim::Remote remote;
+  ProjectCluster c(world);
+  c.AllowVolumes(remote);
+  const auto on = [](const char* volume) {
+    return StrCat(
+        ",'container':{'type':'MESOS','volumes':[{'containerPath':"
+        "'data','mode':'RW','external':{'name':'/shop/",
+        volume, "'}}]}");
+  };
+  const auto expect_refusal = [&](const char* text) {
+    for (const char* query : {"", "?dryRun=true", "?force=true"}) {
+      const http::Response answer = c.Post(StrCat("rollback/shop", query));
+      EXPECT_NOW(answer.status == 409 && StrContains(answer.body, text));
+    }
+  };
+  c.Finish(c.Deploy({{"db", 1, on("old")}}));
+  c.Finish(c.Deploy({{"db", 2, on("new")}}, "", "?replaceVolumes=true"));
+  expect_refusal("/shop/new, and would start without that data");
+  c.Finish(c.Post("rollback/shop?replaceVolumes=true"));
+  c.Finish(c.Deploy({{"web"}}, ",'removeOrphans':true"));
+  EXPECT_NOW(c.Call("DELETE", "/v2/quorate/named-volumes/shop/old").status <
+             300);
+  expect_refusal("/shop/old no longer exists");
+  c.Finish(c.Post("rollback/shop?replaceVolumes=true"));
+  EXPECT_NOW(c.Instances() == "db1");
+}
+
+SCENARIO(Rollback, ItWarnsThatARemovedMigrationRunsAgain) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy(ShopRelease(1, "true")));
+  c.Finish(c.Deploy({{"web", 2}}, ",'removeOrphans':true"));
+  EXPECT_NOW(
+      StrContains(c.Post("rollback/shop?dryRun=true").body, "runs again"));
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Instances() == "front1 web1" &&
+             c.Starts("/shop/migrate").size() == 2);
+}
+
 SCENARIO(Rollback, ItUndoesADeploymentOnceAndCanBeCancelled) {
   ProjectCluster c(world);
   const std::string slowly = ",'QUORATE_DEPLOY_MIN_UPTIME_SECONDS':'60'";
@@ -340,6 +430,38 @@ SCENARIO(OneShot, UndoingItsRollbackDoesNotSkipIt) {
   EXPECT_NOW(c.Starts("/shop/web").empty());
 }
 
+SCENARIO(OneShot, UndoingTheRollbackOfASplitDeploymentDoesNotSkipIt) {
+  ProjectCluster c(world);
+  auto release = ShopRelease(1, "sleep 999");
+  // The tool is slow to stop, which keeps the rollback running.
+  release.push_back(
+      {"tool", 1, "", "", R"(trap \u0027\u0027 TERM; sleep 999)"});
+  c.Deploy(release);
+  EXPECT_SOON(c.Count("/shop/migrate") == 1 && c.Count("/shop/tool") == 1, 30s);
+  const auto undo = [&](const std::string& id) {
+    return c.Call("DELETE", "/v2/deployments/" + c.workload(id).deployment_id);
+  };
+  c.Call("POST", "/v2/apps/shop/migrate/restart?force=true");
+  undo("/shop/migrate");
+  EXPECT_NOW(StrContains(undo("/shop/web").body, "without /shop/migrate"));
+  world.RunFor(1min);
+  EXPECT_NOW(c.Starts("/shop/web").empty());
+}
+
+SCENARIO(OneShot, ItCannotBeDeletedWhileAStoppedServiceNeedsIt) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy(ShopRelease(1, "true")));
+  c.Deploy(ShopRelease(2, "sleep 999"));
+  c.Finish(c.Post("projects/shop::stop?force=true"));
+  EXPECT_NOW(c.Shop()["versions"][size_t{0}]["interrupted"].AsBool());
+  EXPECT_NOW(StrContains(c.Call("DELETE", "/v2/apps/shop/migrate").body,
+                         "roll the project back"));
+  c.Finish(c.Post("rollback/shop"));
+  EXPECT_NOW(c.Instances() == "front1 web1");
+  c.Finish(c.Post("projects/shop::stop"));
+  c.Finish(c.Call("DELETE", "/v2/apps/shop/migrate"));
+}
+
 SCENARIO(OneShot, ARecreatedDependantWaitsForIt) {
   sim::Remote remote;
   ProjectCluster c(world);
@@ -366,9 +488,9 @@ void InterfereWith(ProjectCluster& c, const std::vector<ShopService>& release,
                    uint64_t how, const std::string& id) {
   const std::string lock = "/v2/deployments/" + c.workload(id).deployment_id;
   const std::string app = "/v2/apps" + id;
-  // To delete or replace what a stopped service depends on is the way to do
-  // without a migration on purpose.
-  if ((how == 4 || how == 9) &&
+  // To restore the earlier migration of a stopped service, and to run that, is
+  // a way to do without the new one on purpose.
+  if (how == 9 && id == "/shop/migrate" &&
       std::ranges::any_of(c.state().catalog.specs(), [](const auto& each) {
         return each.second->instances == 0;
       }))

@@ -66,6 +66,8 @@ rollback goes on without this command; see 'mesos operations'. If Marathon keeps
 no volumes of deleted apps, undoing the creation of one that has some needs
 --force.
 
+  --replace-volumes lets a service leave the volume that has its data, or start
+                    on one that was deleted since
 )";
 
 constexpr char kRunUsage[] = R"(usage: mesos run [flags] JOB
@@ -226,6 +228,8 @@ void Delete(Session& session) {
 
 void Rollback(Session& session) {
   ChangeFlags flags(session);
+  bool replace_volumes = false;
+  session.AddFlag(&replace_volumes, "replace_volumes");
   const auto words =
       session.Parse({ChangeFlags::Usage(kRollbackUsage).c_str(), 1, 2});
   const std::string version = words.size() > 1 ? words[1] : "";
@@ -251,6 +255,7 @@ void Rollback(Session& session) {
                                           " of " + app.id));
   absl::StrAppend(
       &target, QueryOfVerifiedRoute(flags.options()),
+      replace_volumes ? "replaceVolumes=true&" : "",
       undoes ? "deployment=" : "version=",
       http::PercentEncode(undoes ? choice.deployment : choice.version), "&");
   ExitWith(session,

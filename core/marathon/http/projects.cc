@@ -96,11 +96,6 @@ http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
       render, intent);
 }
 
-bool HasNoInstances(const Catalog::Specs& services) {
-  return std::ranges::all_of(
-      services, [](const auto& each) { return each.second->instances == 0; });
-}
-
 void WriteProjectVersion(const Call& call, const Project& project,
                          int64_t number, ObjectWriter& out) {
   const ProjectVersion& version = project.versions.at(number);
@@ -171,6 +166,8 @@ http::Response ListProjects(const Call& call) {
 }
 
 http::Response PutProject(const Call& call) {
+  if (call.id == kRootId)
+    return MessageResponse(422, "The path must end in the project's name");
   Problems problems;
   const ProjectRequest request =
       ReadProjectRequest(call, Field(call.body, problems));

@@ -194,6 +194,9 @@ absl::StatusOr<Change> RestoreDefinitions(const Call& call,
   for (const auto& [id, earlier] : wanted) {
     RunSpec spec = *earlier;
     admission.Admit(spec, id);
+    if (RunsOnce(spec) && spec.instances > 0 && !context.catalog.FindSpec(id))
+      context.notes->warnings[id].emplace_back(
+          "It had been removed, so it runs again, on the present data");
   }
   absl::StatusOr<Change> change = std::move(admission).Finish();
   RETURN_IF_ERROR(change.status());
@@ -215,11 +218,12 @@ http::Response RestoreEarlierVersion(const Call& call,
   const RunSpecPtr app = call.catalog().FindSpec(call.id);
   const Project& project = call.engine.projects().Get(call.id);
   int64_t number = 0;
+  const ProjectVersion* version =
+      !app && absl::SimpleAtoi(name, &number) ? project.Find(number) : nullptr;
   const auto edit = [&](const EditContext& context) -> absl::StatusOr<Change> {
-    if (!app && absl::SimpleAtoi(name, &number) && project.Find(number))
-      return RestoreDefinitions(
-          call, context,
-          RestoredServices(call, project, *project.Find(number)));
+    if (version != nullptr)
+      return RestoreDefinitions(call, context,
+                                RestoredServices(call, project, *version));
     RunSpecPtr earlier =
         context.find_version(call.id, ParseTimestamp(name).value_or(Version()));
     if (!earlier) return NoVersionToRestore(call, name);
@@ -229,6 +233,14 @@ http::Response RestoreEarlierVersion(const Call& call,
   };
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
+  intent.client_guards_volumes = false;
+  intent.is_rollback = true;
+  if (version != nullptr) {
+    ProjectIntent& whole = intent.project.emplace();
+    for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id)) {
+      if (!version->services.contains(id)) whole.orphans.insert(id);
+    }
+  }
   return Deploy(
       call, edit,
       [&](const Submitted& submitted) {

@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import tempfile
 import unittest
 from unittest import mock
 
@@ -47,7 +48,9 @@ def programs_of_3_1():
 class ProjectTest(unittest.TestCase):
     def setUp(self):
         os.environ["MESOS_CONTAINERIZERS"] = "mesos,docker"
-        self.net = net = NetworkCluster(self.addCleanup)
+        key = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print("5e" * 32, file=key, flush=True)
+        self.net = net = NetworkCluster(self.addCleanup, secrets_key=key.name)
         with network_test.inside(net.agents[0].host):
             registry = Registry(net.folder / "registry")
             self.addCleanup(registry.stop)
@@ -112,6 +115,28 @@ class ProjectTest(unittest.TestCase):
         self.assertEqual(self.tasks(), {})
         self.mesos("start shop")
         self.assert_serves("one", "one two")
+
+    def test_a_restored_marathon_rolls_back_to_old_files_and_secrets(self):
+        self.deploy("one")
+        self.deploy("two")
+        self.deploy("three", "--replace-volumes", ROWS="other")
+        work = self.net.marathon.folder / "work"
+
+        def marathon(verb):
+            subprocess.run(self.net.agents[0].host.argv([
+                cluster_on_hosts.BINARIES / "marathon", verb,
+                self.net.folder / "backup", "--config_dir=",
+                f"--work_dir={work}"]), check=True, timeout=60)
+
+        marathon("backup")
+        self.net.marathon.stop(5)
+        work.rename(work.with_name("lost"))
+        marathon("restore")
+        self.restart_marathon()
+        self.assertRegex(self.mesos("rollback shop 1", 1),
+                         "/shop/other.*--replace-volumes")
+        self.mesos("rollback shop 1 --replace-volumes")
+        self.assert_serves("one", "one two three")
 
     def test_a_stack_of_3_1_becomes_a_project_and_survives_a_3_1_leader(self):
         with programs_of_3_1():

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/catalog/dependencies.h"
+#include "core/marathon/catalog/overlay.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
@@ -55,7 +56,7 @@ bool IsOwed(const Workload& migration, const Change& change, Version config) {
   if (const auto it = change.specs.find(migration.id);
       it != change.specs.end()) {
     const SpecChange& entry = it->second;
-    if (!entry.after || IsDueToRun(migration, entry.after) ||
+    if (IsDueToRun(migration, entry.after) ||
         (entry.Restarts() && config == change.version))
       return false;
   }
@@ -85,6 +86,7 @@ absl::Status SkipsMigration(const std::string& id, const Workload& migration) {
 // outside a project, whose releases need not have to do with theirs.
 absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
   const Catalog& catalog = state.catalog;
+  const Overlay next(catalog, change);
   std::set<std::tuple<std::string, Version, bool>> checked;
   for (const auto& [id, entry] : change.specs) {
     if (!StartsConfiguration(state.FindWorkload(id), entry.after)) continue;
@@ -95,19 +97,41 @@ absl::Status CheckStartedDefinitions(const State& state, const Change& change) {
         PrerequisitesOf(catalog, change, *entry.after);
     for (size_t i = 0; i < ids.size(); ++i) {
       if (!checked.emplace(ids[i], config, only_direct).second) continue;
-      const RunSpecPtr named = catalog.FindSpec(ids[i]);
+      const RunSpecPtr named = next.FindSpec(ids[i]);
       for (const RunSpecPtr& spec :
-           named ? std::vector{named} : catalog.SpecsBelow(ids[i])) {
-        const Workload& needed = *state.FindWorkload(spec->id);
-        if (RunsOnce(*spec) && IsOwed(needed, change, config))
-          return SkipsMigration(id, needed);
-        const auto changed = change.specs.find(spec->id);
-        const RunSpecPtr next =
-            changed == change.specs.end() ? spec : changed->second.after;
-        if (next && !only_direct)
-          std::ranges::move(PrerequisitesOf(catalog, change, *next),
+           named ? std::vector{named} : next.SpecsBelow(ids[i])) {
+        const Workload* needed = state.FindWorkload(spec->id);
+        if (needed != nullptr && RunsOnce(*spec) &&
+            IsOwed(*needed, change, config))
+          return SkipsMigration(id, *needed);
+        if (!only_direct)
+          std::ranges::move(PrerequisitesOf(catalog, change, *spec),
                             std::back_inserter(ids));
       }
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A migration's workload is the only record that a stopped service still needs
+// it, so the migration cannot be removed on its own.
+absl::Status CheckRemovedMigrations(const State& state, const Change& change) {
+  for (const auto& [id, entry] : change.specs) {
+    if (entry.after || !RunsOnce(*entry.before) ||
+        !IsComposeService(*entry.before))
+      continue;
+    for (const RunSpecPtr& spec :
+         Overlay(state.catalog, change).SpecsBelow(ParentId(id))) {
+      if (spec->instances > 0 ||
+          std::ranges::count(spec->dependencies, id) == 0 ||
+          !IsOwed(*state.FindWorkload(id), {}, spec->last_config_change_at))
+        continue;
+      return InvalidField(
+          "/dependencies",
+          absl::StrCat(spec->id, " would later start without the one-shot app ",
+                       id,
+                       ", which has not succeeded; roll the project back, or "
+                       "first remove the dependency"));
     }
   }
   return absl::OkStatus();
@@ -184,6 +208,7 @@ Change WaitingDefinitions(const State& state, const DeploymentPlan& plan) {
 
 absl::Status CheckStepsHaveRun(const State& state, const Change& change) {
   RETURN_IF_ERROR(CheckStartedDefinitions(state, change));
+  RETURN_IF_ERROR(CheckRemovedMigrations(state, change));
   for (const auto& [step, ids] : PendingMigrationsNear(state, change)) {
     const Workload& migration = *state.FindWorkload(step);
     for (const std::string& id : ids) {
@@ -196,13 +221,27 @@ absl::Status CheckStepsHaveRun(const State& state, const Change& change) {
 
 absl::Status CheckReversible(const State& state, const DeploymentPlan& plan) {
   if (plan.rollback_of.empty()) return absl::OkStatus();
-  for (const auto& [id, entry] : plan.change->specs) {
-    if (!IsDueToRun(*state.FindWorkload(id), entry.before)) continue;
+  const Change reversal = Inverse(*plan.change);
+  const Overlay next(state.catalog, reversal);
+  const auto refuse = [](const auto&... effect) {
     return absl::FailedPreconditionError(
-        absl::StrCat("Undoing this rollback would skip the one-shot app ", id,
+        absl::StrCat("Undoing this rollback would ", effect...,
                      "; deploy the definitions again instead"));
+  };
+  for (const auto& [id, entry] : reversal.specs) {
+    if (!entry.after) continue;
+    if (IsDueToRun(*state.FindWorkload(id), entry.after))
+      return refuse("skip the one-shot app ", id);
+    // If a forced change had split the deployment, another rollback has removed
+    // the migration, and with it the record that it was one.
+    for (const std::string& needed : entry.after->dependencies) {
+      if (!next.FindSpec(needed) && next.FindGroup(needed) == nullptr &&
+          (!entry.before ||
+           std::ranges::count(entry.before->dependencies, needed) == 0))
+        return refuse("start ", id, " without ", needed);
+    }
   }
-  return CheckStartedDefinitions(state, Inverse(*plan.change));
+  return CheckStartedDefinitions(state, reversal);
 }
 
 }  // namespace quorate::marathon

@@ -1,5 +1,6 @@
 #include "core/marathon/engine/projects/project.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "core/marathon/spec/encoding.h"
@@ -38,6 +39,11 @@ std::vector<std::string> DifferingServices(const Catalog::Specs& a,
     if (!a.contains(id)) ids.push_back(id);
   }
   return ids;
+}
+
+bool HasNoInstances(const Catalog::Specs& services) {
+  return std::ranges::all_of(
+      services, [](const auto& each) { return each.second->instances == 0; });
 }
 
 RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {

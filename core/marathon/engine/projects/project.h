@@ -21,12 +21,15 @@ struct ProjectVersion {
   // one, and may no longer be kept.
   int64_t previous = 0;
   io::WallTime time;
-  // Its deployment was cancelled or has failed, and was not rolled back.
+  // Its deployment was cancelled or has failed without a rollback, or the
+  // project was stopped before it ran. This ends when a later deployment leaves
+  // all of the version running.
   bool interrupted = false;
-  // They have the numbers of instances that were deployed, whatever was scaled
-  // or stopped since.
+  // Two versions differ in a number of instances only if a file has changed it.
+  // The earlier one then has the number that ran before that deployment.
   Catalog::Specs services;
   size_t bytes = 0;  // Not stored.
+  bool is_saved = false;
 };
 
 struct Project {
@@ -51,6 +54,8 @@ Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project);
 // instances differ.
 std::vector<std::string> DifferingServices(const Catalog::Specs& a,
                                            const Catalog::Specs& b);
+
+bool HasNoInstances(const Catalog::Specs& services);
 
 RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances);
 

@@ -9,6 +9,7 @@
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/modes.h"
 
 namespace quorate::marathon {
 namespace {
@@ -69,6 +70,67 @@ Catalog::Specs WithoutScaling(Catalog::Specs services,
   return services;
 }
 
+// `entry` removes a service or gives it another number of instances. A rollback
+// of that must return to the number that ran, which scaling may have changed.
+void RememberScaling(Project& project, const SpecChange& entry) {
+  const std::string& id = entry.before->id;
+  const ProjectVersion* current = project.Find(project.current);
+  if (current == nullptr || !current->services.contains(id) ||
+      project.requested.contains(id))
+    return;
+  const int recorded = current->services.at(id)->instances;
+  const int ran = project.stopped.contains(id) ? project.stopped.at(id)
+                                               : entry.before->instances;
+  if (ran == 0 || ran == recorded ||
+      (entry.after && entry.after->instances == recorded))
+    return;
+  for (auto& [number, version] : project.versions) {
+    const auto it = version.services.find(id);
+    if (it == version.services.end() || it->second->instances != recorded)
+      continue;
+    it->second = ScaledTo(it->second, ran);
+    version.is_saved = false;
+  }
+}
+
+// A deployment has succeeded, and has left the definitions of `version`. If it
+// was a restart, the instances and pinned images that a rollback should find
+// belong to a new configuration.
+void ConfirmVersion(const State& state, ProjectVersion& version) {
+  bool all_run = true;
+  for (auto& [id, spec] : version.services) {
+    const RunSpecPtr live = state.catalog.FindSpec(id);
+    const Workload& workload = *state.FindWorkload(id);
+    const bool runs =
+        RunsOnce(*live)
+            ? workload.HasCompleted()
+            : live->instances >= std::min(spec->instances, 1) &&
+                  workload.instances.Live(Config::kOutdated) == 0 &&
+                  workload.instances.Count(Availability::kAvailable) >=
+                      workload.Wanted();
+    all_run &= runs;
+    if (!runs || live->last_config_change_at == spec->last_config_change_at)
+      continue;
+    spec = ScaledTo(live, spec->instances);
+    version.is_saved = false;
+  }
+  if (all_run && std::exchange(version.interrupted, false))
+    version.is_saved = false;
+}
+
+std::string EncodeProjectVersion(int64_t number,
+                                 const ProjectVersion& version) {
+  records::ProjectVersion record;
+  record.set_number(number);
+  record.set_previous(version.previous);
+  record.set_time(version.time.time_since_epoch() /
+                  std::chrono::nanoseconds(1));
+  record.set_interrupted(version.interrupted);
+  for (const auto& [service, spec] : version.services)
+    record.add_services(EncodeSpec(*spec));
+  return record.SerializeAsString();
+}
+
 }  // namespace
 
 std::set<std::string> DeploymentsOf(const State& state,
@@ -119,7 +181,8 @@ absl::Status Projects::Load(const store::State& stored) {
     ProjectVersion& version = projects_[id].versions[record.number()];
     version = {.previous = record.previous(),
                .time = io::WallTime(std::chrono::nanoseconds(record.time())),
-               .interrupted = record.interrupted()};
+               .interrupted = record.interrupted(),
+               .is_saved = true};
     for (const std::string& text : record.services()) {
       const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(text);
       if (!spec.ok()) return UnreadableProject(key);
@@ -138,7 +201,7 @@ void Projects::Recover() {
     due_[id] = false;
     if (!project.versions.empty()) continue;
     Catalog::Specs services = ServicesBeforeDeployments(context_.state, id);
-    if (!services.empty()) AddVersion(id, std::move(services), false);
+    if (!HasNoInstances(services)) AddVersion(id, std::move(services), false);
   }
   Flush();
 }
@@ -150,9 +213,11 @@ const Project& Projects::Get(const std::string& id) const {
 
 void Projects::OnDeploy(const std::string& id, const Change& change) {
   for (const auto& [service, entry] : change.specs) {
-    if (entry.before && entry.after &&
-        entry.before->instances != entry.after->instances)
-      projects_[id].requested[service] = entry.after->instances;
+    if (!entry.before || !entry.after ||
+        entry.before->instances == entry.after->instances)
+      continue;
+    RememberScaling(projects_[id], entry);
+    projects_[id].requested[service] = entry.after->instances;
   }
   due_.try_emplace(id);
 }
@@ -175,6 +240,7 @@ void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
       const std::string id = ProjectOf(spec);
       if (id.empty()) continue;
       due_[id] = result != DeploymentOutcome::Result::kSucceeded;
+      if (!entry.after) RememberScaling(projects_[id], entry);
       if (!plan.rollback_of.empty()) projects_[id].restoring = 0;
     }
   }
@@ -210,13 +276,18 @@ void Projects::Settle(const std::string& id, bool interrupted) {
                           known->services)
             .empty()) {
       project.current = number;
+      if (!interrupted)
+        ConfirmVersion(context_.state, project.versions.at(number));
       return;
     }
   }
-  if (services.empty()) {
+  if (services.empty() ||
+      (project.versions.empty() && project.stopped.empty() &&
+       HasNoInstances(services))) {
     project.current = 0;
     return;
   }
+  interrupted |= HasNoInstances(services);
   if (const ProjectVersion* current = project.Find(project.current))
     services = WithoutScaling(std::move(services), *current, requested);
   AddVersion(id, std::move(services), interrupted);
@@ -235,18 +306,8 @@ void Projects::AddVersion(const std::string& id, Catalog::Specs services,
       .services = std::move(services)};
   project.current =
       project.versions.empty() ? 1 : project.versions.rbegin()->first + 1;
-  records::ProjectVersion record;
-  record.set_number(project.current);
-  record.set_previous(version.previous);
-  record.set_time(version.time.time_since_epoch() /
-                  std::chrono::nanoseconds(1));
-  record.set_interrupted(interrupted);
-  for (const auto& [service, spec] : version.services) {
-    record.add_services(EncodeSpec(*spec));
+  for (const auto& [service, spec] : version.services)
     version.bytes += SizeOf(*spec);
-  }
-  context_.journal.Put(VersionKey(id, project.current),
-                       record.SerializeAsString());
   project.versions[project.current] = std::move(version);
   context_.recorder->Add(
       {id, interrupted ? history::kind::kNotDeployed : history::kind::kDeployed,
@@ -281,7 +342,12 @@ void Projects::DropVersions(const std::string& id) {
 }
 
 void Projects::Save(const std::string& id) {
-  const Project& project = projects_.at(id);
+  Project& project = projects_.at(id);
+  for (auto& [number, version] : project.versions) {
+    if (!std::exchange(version.is_saved, true))
+      context_.journal.Put(VersionKey(id, number),
+                           EncodeProjectVersion(number, version));
+  }
   records::Project record;
   record.set_current(project.current);
   record.set_restoring(project.restoring);

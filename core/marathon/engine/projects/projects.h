@@ -4,7 +4,8 @@
 // left other definitions, whichever routes asked for them. A deployment that is
 // rolled back thus leaves none. A new leader applies the same rule to every
 // project, which takes in whatever a release without projects has deployed.
-// The record of a project ends with its last service.
+// The record of a project begins when one of its services should run, so that
+// an import leaves no partial versions. It ends with the last service.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECTS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_PROJECTS_PROJECTS_H_
