@@ -116,7 +116,7 @@ class Projects final : public Feature {
                                          "restart --force blog/web",
                                          "scale --force blog/web 2",
                                          "delete --force blog/web",
-                                         "stop --force blog/migrate",
+                                         "delete --force blog/migrate",
                                          "stop --force blog",
                                          "start blog",
                                          "deploy --force /blog"};
