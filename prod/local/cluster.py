@@ -351,7 +351,8 @@ class LocalCluster:
         leader = self.leader()
         state = None if leader is None else self._leader_state(leader)
         agents = state.get("slaves", []) if state else []
-        return {int(a["port"]) for a in agents if a.get("active")}
+        return {int(a["port"]) for a in agents
+                if a.get("active") or a.get("deactivated")}
 
     def await_leader(self, seconds=START_SECONDS):
         """The index of the leading master."""

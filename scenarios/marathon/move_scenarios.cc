@@ -20,6 +20,7 @@
 #include "core/master/host_operations/operation_store.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
+#include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -376,7 +377,7 @@ SCENARIO(StoredDrain, AMarathonThatIsAwayCausesNoKill) {
   sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
   c.on_change = [&] { EXPECT_NOW(c.Count("/web") >= 2); };
   for (auto* instance : c.marathon.instances()) instance->Kill();
-  RequestDrain(world, c, agent);
+  RequestDrain(world, c, agent, ", 'require_marathon': true");
   EXPECT_NOW(StrContains(AwaitDrainEnd(world, c).error(), "does not answer"));
   EXPECT_NOW(DrainStateOf(c, agent.id()) == "ACTIVE");
 
@@ -393,6 +394,91 @@ SCENARIO(StoredDrain, AMarathonThatIsAwayCausesNoKill) {
   EXPECT_NOW(CountOn(c, agent) == 2 && !master::HasEnded(StoredDrain(c)));
   for (auto* instance : c.marathon.instances()) instance->Restart();
   EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+}
+
+bool DrainsMention(MarathonCluster& c, absl::string_view text) {
+  const io::Endpoint master = c.cluster.AwaitLeader(60s).address();
+  return StrContains(c.client.Call(master, "GET", "/maintenance/drains").body,
+                     text);
+}
+
+SCENARIO(StoredDrain, AMarathonThatIsGoneCausesAWarning) {
+  MarathonCluster c(world, 2);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 2");
+  for (auto* instance : c.marathon.instances()) instance->Kill();
+  RequestDrain(world, c, *c.cluster.agents()[1], ", 'mark_gone': true");
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+  EXPECT_NOW(DrainsMention(c, "does not list the agent's volumes"));
+  RequestDrain(world, c, agent);
+  EXPECT_SOON(c.Count("/web") == 0, 1min);
+  EXPECT_NOW(DrainsMention(c, "killed without being moved"));
+}
+
+// Compose's default order of an update.
+constexpr char kStopsBeforeMoving[] =
+    "'upgradeStrategy': {'minimumHealthCapacity': 0, 'maximumOverCapacity': "
+    "0}, 'maxLaunchDelaySeconds': 40";
+
+SCENARIO(StoredDrain, ItWaitsForAReplacementThatStartsAfterTheStop) {
+  MarathonCluster c(world, 2);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, kStopsBeforeMoving);
+  auto& faults = c.cluster.agents()[1]->containers().faults;
+  faults.fork_fails = 1;
+  RequestDrain(world, c, agent);
+  EXPECT_SOON(c.Count("/web") == 0, 1min);
+  FailOverBoth(world, c);
+  world.RunFor(2min);
+  EXPECT_NOW(!master::HasEnded(StoredDrain(c)));
+  RequestDrain(world, c, agent, ", 'kill': false");
+  world.RunFor(1min);
+  EXPECT_NOW(!master::HasEnded(StoredDrain(c)) &&
+             DrainsMention(c, "/web: 0 of 1 instances are up"));
+  faults.fork_fails = 0;
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+  EXPECT_NOW(c.Count("/web") == 1 &&
+             world.now() - c.Starts("/web").back() > 4s);
+}
+
+SCENARIO(StoredDrain, AServiceWithoutRoomIsNamedAndPreventsARetirement) {
+  MarathonCluster c(world, 1);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, kStopsBeforeMoving);
+  RequestDrain(world, c, agent, ", 'mark_gone': true");
+  world.RunFor(2min);
+  EXPECT_NOW(DrainStateOf(c, agent.id()) == "DEACTIVATED");
+  RequestDrain(world, c, agent);
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+  EXPECT_NOW(DrainsMention(c, "warning: /web: 0 of 1 instances are up"));
+}
+
+SCENARIO(StoredDrain, AnAppThatCrashesAnywayDoesNotHoldIt) {
+  MarathonCluster c(world, 2);
+  c.Put("/web", StrCat("'cmd': 'sleep 3; exit 1', ", kStopsBeforeMoving));
+  REQUIRE_SOON(c.Starts("/web").size() > 2 && c.Count("/web") == 1, 1min);
+  RequestDrain(world, c, *c.Running("/web").front()->agent);
+  EXPECT_NOW(AwaitDrainEnd(world, c).state() == HostOperation::SUCCEEDED);
+}
+
+// A leader of version 3.1 leaves the record alone, as masters that are down do.
+SCENARIO(StoredDrain, OneThatNobodyHasRunForLongResumesOnlyIfThatIsSafe) {
+  MarathonCluster c(world, 1);
+  sim::AgentNode& agent = CrowdOneAgent(world, c, "'instances': 1");
+  const auto state_after = [&](io::Duration outage) {
+    for (sim::MasterNode* node : c.cluster.masters()) node->Kill();
+    world.RunFor(outage);
+    for (sim::MasterNode* node : c.cluster.masters()) node->Restart();
+    world.RunFor(2min);
+    return StoredDrain(c).state();
+  };
+  RequestDrain(world, c, agent);
+  EXPECT_NOW(state_after(2min) == HostOperation::FAILED &&
+             DrainStateOf(c, agent.id()) == "ACTIVE");
+  RequestDrain(world, c, agent);
+  world.RunFor(10s);
+  EXPECT_NOW(state_after(2min) == HostOperation::RUNNING);
+  RequestDrain(world, c, agent, ", 'mark_gone': true");
+  world.RunFor(3min);
+  EXPECT_NOW(state_after(5s) == HostOperation::RUNNING);
+  EXPECT_NOW(state_after(2min) == HostOperation::FAILED);
 }
 
 SCENARIO(StoredDrain, AReactivationOrANewerDrainEndsIt) {

@@ -18,8 +18,6 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr io::Duration kMarathonElection = std::chrono::seconds(30);
-
 void FailUnlessOk(Session& session, const absl::Status& status) {
   if (!status.ok()) session.Fail(session.WithMasterHint(status).message());
 }
@@ -40,26 +38,17 @@ ServiceMover::Outcome RunMover(Session& session, Session::Client* marathon,
 }
 
 // Returns only if the remaining tasks may be killed.
-void MoveServices(Session& session, ServiceMover::Options options) {
+void MoveServices(Session& session, ServiceMover::Options options,
+                  bool require_marathon) {
   using State = ServiceMover::Outcome::State;
   ServiceMover::Outcome outcome = RunMover(session, nullptr, options);
-  if (outcome.state == State::kNeedsMarathon && session.servers().chosen &&
-      session.FindMarathon() == nullptr) {
-    session.Fail(
-        "the agent may run services, and no Marathon is known that could move "
-        "them; name it with --marathon, or kill them with --now");
-  }
   if (outcome.state == State::kNeedsMarathon) {
-    // Only a Marathon that says that it cannot move them has its services
-    // killed.
-    const auto answer = ThroughFailover(
-        session,
-        [&] {
-          return session.Marathon({.target = DrainTarget(options.agent)});
-        },
-        kMarathonElection);
-    options.marathon_is_optional = client::HttpStatusOf(answer.status()) == 404;
-    outcome = RunMover(session, &session.marathon(), options);
+    options.marathon_is_optional = !require_marathon;
+    outcome = RunMover(session,
+                       session.servers().chosen && !require_marathon
+                           ? session.FindMarathon()
+                           : &session.marathon(),
+                       options);
   }
   if (outcome.state == State::kDone) return;
   session.Fail(
@@ -224,12 +213,14 @@ void RequireNoVolumes(Session& session, const std::string& agent_id) {
 std::string DrainFromClient(Session& session, DrainFlags flags) {
   DrainClient::Options& options = flags.client;
   if (flags.move_volumes) MoveVolumesOff(session, options.agent, flags.wait);
+  if (options.mark_gone && flags.require_marathon && !flags.leave_volumes)
+    session.Check(VolumesOnAgent(session, options.agent));
   if (options.mark_gone)
     options.action =
         PlanRetirement(session, options.agent, flags.now, flags.leave_volumes);
   if (!flags.now && options.action == DrainClient::Action::kDrain)
-    MoveServices(session,
-                 {options.agent, options.max_grace_period, flags.wait});
+    MoveServices(session, {options.agent, options.max_grace_period, flags.wait},
+                 flags.require_marathon);
   if (!flags.kill) options.action = DrainClient::Action::kDeactivate;
   return ChangeAgent(session, options);
 }

@@ -20,6 +20,7 @@ struct DrainFlags {
   bool kill = true;
   bool leave_volumes = false;
   bool move_volumes = false;
+  bool require_marathon = false;
 };
 
 // Both return the last report on the agent.

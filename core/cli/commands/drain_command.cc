@@ -31,6 +31,9 @@ active and the machines of the maintenance schedule.
   --move_volumes    first move its volumes, with their apps, to other agents
   --leave_volumes   let --mark_gone go on although the agent has persistent
                     volumes; their apps stay down
+  --require_marathon
+                    refuse if Marathon is down, instead of going on with a
+                    warning after 30 s; a cluster of 'mesos init' always does
   --detach          return after the moves, as soon as the kills have begun
   --no-kill         stop after the moves; what is left keeps running
   --deactivate      only stop offering the agent; its tasks keep running
@@ -61,12 +64,14 @@ AgentReport ReportAgain(Session& session, const std::string& agent_id) {
 }
 
 json::Value::Object DrainBody(const DrainFlags& flags) {
-  json::Value::Object body{{"agent", json::Value(flags.client.agent)},
-                           {"now", json::Value(flags.now)},
-                           {"kill", json::Value(flags.kill)},
-                           {"mark_gone", json::Value(flags.client.mark_gone)},
-                           {"move_volumes", json::Value(flags.move_volumes)},
-                           {"leave_volumes", json::Value(flags.leave_volumes)}};
+  json::Value::Object body{
+      {"agent", json::Value(flags.client.agent)},
+      {"now", json::Value(flags.now)},
+      {"kill", json::Value(flags.kill)},
+      {"mark_gone", json::Value(flags.client.mark_gone)},
+      {"move_volumes", json::Value(flags.move_volumes)},
+      {"leave_volumes", json::Value(flags.leave_volumes)},
+      {"require_marathon", json::Value(flags.require_marathon)}};
   if (const auto& period = flags.client.max_grace_period) {
     body["max_grace_period_seconds"] =
         json::Value(std::chrono::duration<double>(*period).count());
@@ -126,7 +131,8 @@ void EmptyAgent(Session& session, const std::string& agent_id,
 
 void Drain(Session& session) {
   DrainFlags flags;
-  auto& [options, wait, now, kill, leave_volumes, move_volumes] = flags;
+  auto& [options, wait, now, kill, leave_volumes, move_volumes,
+         require_marathon] = flags;
   bool detach = false, deactivate = false, reactivate = false;
   session.AddFlag(&kill, "kill");
   session.AddFlag(&now, "now");
@@ -135,12 +141,14 @@ void Drain(Session& session) {
   session.AddFlag(&options.mark_gone, "mark_gone");
   session.AddFlag(&leave_volumes, "leave_volumes");
   session.AddFlag(&move_volumes, "move_volumes");
+  session.AddFlag(&require_marathon, "require_marathon");
   session.AddFlag(&detach, "detach");
   session.AddFlag(&deactivate, "deactivate");
   session.AddFlag(&reactivate, "reactivate");
   const std::vector<std::string> words = session.Parse({kDrainUsage, 0, 1});
   const bool tunes = now || options.max_grace_period || wait ||
-                     options.mark_gone || detach || move_volumes || !kill;
+                     options.mark_gone || detach || move_volumes ||
+                     require_marathon || !kill;
   if (deactivate + reactivate + tunes > 1) {
     session.FailUsage("--deactivate and --reactivate take no other drain flag");
   }

@@ -16,6 +16,27 @@ namespace {
 constexpr io::Duration kTick = std::chrono::milliseconds(125);
 constexpr size_t kMaxReportBytes = 1 << 20;
 constexpr size_t kMaxErrorBytes = 4000;
+constexpr io::Duration kRenewalInterval = std::chrono::seconds(10);
+constexpr io::Duration kMaxUnattended = std::chrono::minutes(1);
+
+io::Duration AgeOf(Context& context, const HostOperation& operation) {
+  return std::chrono::abs(
+      io::Duration(MakeTime(context.clock().WallNow()).nanoseconds() -
+                   operation.written_ns()));
+}
+
+// The work may have been completed, and the host put back, since a backup or
+// under a leader of version 3.1. Returns null if a new leader may resume it.
+const char* WhyOutdated(Context& context, const HostOperation& operation) {
+  if (operation.generation() != context.term.generation())
+    return "the masters were restored meanwhile; request it again";
+  // From this step on, a drain notices that its agent has been put back.
+  const bool is_safe = operation.state() == HostOperation::RUNNING &&
+                       !Retires(operation.request()) &&
+                       operation.steps(0) >= HostOperation::MOVE_INSTANCES;
+  if (is_safe || AgeOf(context, operation) <= kMaxUnattended) return nullptr;
+  return "no master has run it for over a minute; request it again";
+}
 
 bool HaveSameHost(const HostOperation& a, const HostOperation& b) {
   return a.request().has_host() && a.request().host() == b.request().host();
@@ -42,7 +63,12 @@ HostOperation::State StateAfter(const absl::Status& error) {
 
 void HostOperations::Start() {
   store_.Load();
-  if (!all().empty()) AdvanceAfter({});
+  for (const auto& [number, operation] : all()) {
+    if (HasEnded(operation)) continue;
+    if (const char* cause = WhyOutdated(parts_.context, operation))
+      End(store_.Edit(number), HostOperation::FAILED, cause);
+  }
+  if (!all().empty()) store_.Commit([this] { AdvanceAfter({}); });
 }
 
 void HostOperations::Add(HostOperation operation, Done done) {
@@ -144,18 +170,15 @@ void HostOperations::Advance() {
 
 void HostOperations::Advance(const HostOperation& operation) {
   const uint64_t number = operation.number();
-  // It may have been completed, and the host put back, since the backup.
-  if (operation.generation() != parts_.context.term.generation()) {
-    return End(store_.Edit(number), HostOperation::FAILED,
-               "the masters were restored meanwhile; request it again");
-  }
   HostStep& step =
       steps_
           .try_emplace(number, parts_, operation, [this] { AdvanceAfter({}); })
           .first->second;
   const absl::StatusOr<bool> complete = step.Advance();
   const bool waits = complete.ok() && !*complete;
-  if (waits && step.operation().notes_size() == operation.notes_size()) return;
+  if (waits && !step.TakeChanged() &&
+      AgeOf(parts_.context, operation) < kRenewalInterval)
+    return;
   HostOperation& next = store_.Edit(number) = step.operation();
   if (waits) return;
   steps_.erase(number);
@@ -181,10 +204,12 @@ void HostOperations::Advance(const HostOperation& operation) {
 void HostOperations::Supersede(HostOperation& newer) {
   for (const auto& [number, older] : store_.latest()) {
     if (!Replaces(newer, older)) continue;
-    for (const std::string& id : older.deactivated()) {
-      if (std::ranges::count(newer.deactivated(), id) == 0)
-        newer.add_deactivated(id);
-    }
+    for (const std::string& id : older.deactivated())
+      AddOnce(id, *newer.mutable_deactivated());
+    for (const std::string& id : older.apps())
+      AddOnce(id, *newer.mutable_apps());
+    for (const std::string& id : older.marathons())
+      AddOnce(id, *newer.mutable_marathons());
     End(store_.Edit(number), HostOperation::CANCELLED,
         IdOf(newer) + " has taken its place");
   }
@@ -206,6 +231,7 @@ void HostOperations::End(HostOperation& operation, HostOperation::State state,
                          absl::string_view error) {
   steps_.erase(operation.number());
   operation.set_state(state);
+  operation.clear_apps();
   operation.set_error(std::string(error.substr(0, kMaxErrorBytes)));
   operation.set_ended_ns(
       MakeTime(parts_.context.clock().WallNow()).nanoseconds());

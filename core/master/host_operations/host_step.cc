@@ -8,6 +8,7 @@
 #include "core/client/operations.h"
 #include "core/hosts/endpoints.h"
 #include "core/master/host_operations/guards.h"
+#include "core/master/host_operations/operation_store.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "io/status_macros.h"
 
@@ -137,28 +138,56 @@ HostStep::Result HostStep::Check() {
   RETURN_IF_ERROR(reports.status());
   if (!AwaitReports(*reports)) {
     if (elapsed() < kMarathonPatience) return false;
-    return absl::FailedPreconditionError(absl::StrCat(
-        reports->silent,
-        " does not answer, so nothing was changed; start it, or ",
-        movers.empty()
-            ? "add --leave_volumes to go on without knowing the host's volumes"
-            : "kill the agent's services with 'mesos drain --now'"));
+    RETURN_IF_ERROR(ExcuseAbsent(asked, movers, *reports));
   }
-  for (const std::string& id : movers)
-    RETURN_IF_ERROR(CheckPermitted(reports->by_framework.at(id)));
+  for (const auto& [id, report] : reports->by_framework) {
+    if (!movers.contains(id)) continue;
+    RETURN_IF_ERROR(CheckPermitted(report));
+    RememberApps(id, report);
+  }
   if (request().move_volumes() && asked.empty()) {
     return absl::FailedPreconditionError(
         "only Marathon moves volumes, and none is registered");
   }
   if (guards_volumes && !request().move_volumes())
     RETURN_IF_ERROR(CheckNoVolumes(context_, operation_, *reports));
-  if (guards_volumes && asked.empty()) {
+  if (guards_volumes && (asked.empty() || !reports->silent.empty())) {
     Note(
         "Marathon does not list the agent's volumes, because it is not "
-        "registered; look into WORK_DIR/volumes before you give up the disk");
+        "connected; look into WORK_DIR/volumes before you give up the disk");
+  }
+  if (std::ranges::find_first_of(movers, operation_.absent_marathons()) !=
+      movers.end()) {
+    Note(
+        "warning: the agent's services are killed without being moved first: " +
+        reports->silent + " does not answer");
   }
   PlanSteps(context_, operation_);
   return true;
+}
+
+// A framework stays registered for its failover timeout, even if it is gone for
+// good. That cannot be so on joined hosts, where each master has a Marathon.
+absl::Status HostStep::ExcuseAbsent(const std::set<std::string>& asked,
+                                    const std::set<std::string>& movers,
+                                    const MarathonPoll::Reports& reports) {
+  const bool required = request().require_marathon() ||
+                        request().move_volumes() ||
+                        !context_.registry->state().hosts().empty();
+  for (const std::string& id : asked) {
+    if (reports.by_framework.contains(id)) continue;
+    if (required || context_.cluster.FindFramework(id)->connected()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          reports.silent,
+          " does not answer, so nothing was changed; start it, or ",
+          movers.empty()
+              ? "add --leave_volumes to go on without knowing the host's "
+                "volumes"
+              : "kill the agent's services with 'mesos drain --now'"));
+    }
+    operation_.add_absent_marathons(id);
+  }
+  return absl::OkStatus();
 }
 
 HostStep::Result HostStep::MoveVolumes() {
@@ -171,7 +200,14 @@ HostStep::Result HostStep::Deactivate() {
 }
 
 HostStep::Result HostStep::MoveInstances() {
-  const Occupants occupants = OccupantsOf(context_, operation_);
+  Occupants occupants = OccupantsOf(context_, operation_);
+  // Once another request has begun the kills, nobody waits for replacements.
+  const bool before_kills =
+      PhaseOf(context_, operation_.agent_ids(0)) == AgentPhase::kDeactivated;
+  for (const std::string& id : operation_.marathons()) {
+    if (before_kills && context_.cluster.FindFramework(id) != nullptr)
+      occupants.marathons.insert(id);
+  }
   const Result moved =
       Direct(EvacuationRequest::MOVE_INSTANCES, occupants.marathons);
   RETURN_IF_ERROR(moved.status());
@@ -336,6 +372,7 @@ HostStep::Result HostStep::Direct(MarathonPoll::Action action,
     RETURN_IF_ERROR(CheckPermitted(report));
     for (const std::string& note : report.notes())
       Note(note.substr(0, kMaxLineBytes));
+    RememberApps(id, report);
     if (report.has_error()) return absl::AbortedError(report.error());
     for (const std::string& line : report.waiting())
       waiting_.push_back(line.substr(0, kMaxLineBytes));
@@ -359,11 +396,18 @@ void HostStep::AwaitAgents() {
   }
 }
 
-void HostStep::Note(const std::string& text) {
-  if (operation_.notes_size() < wire::kMaxEvacuationLines &&
-      std::ranges::count(operation_.notes(), text) == 0) {
-    operation_.add_notes(text);
+void HostStep::RememberApps(const std::string& marathon,
+                            const wire::EvacuationReport& report) {
+  for (const std::string& id : report.apps()) {
+    changed_ |= AddOnce(marathon, *operation_.mutable_marathons());
+    changed_ |=
+        AddOnce(id.substr(0, kMaxLineBytes), *operation_.mutable_apps());
   }
+}
+
+void HostStep::Note(const std::string& text) {
+  changed_ |=
+      AddOnce(text, *operation_.mutable_notes(), wire::kMaxEvacuationLines);
 }
 
 }  // namespace quorate::master

@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -50,6 +51,8 @@ class HostStep {
 
   // Includes the notes and the steps that Advance has added.
   const HostOperation& operation() const { return operation_; }
+  // Whether that has changed since the last call.
+  bool TakeChanged() { return std::exchange(changed_, false); }
   const std::vector<std::string>& waiting() const { return waiting_; }
   MarathonPoll& poll() { return poll_; }
 
@@ -89,6 +92,12 @@ class HostStep {
   bool AwaitReports(const MarathonPoll::Reports& reports);
   // Adds a line to `waiting_` unless the agents are connected.
   void AwaitAgents();
+  // Fails unless the operation may go on without the silent ones of `asked`.
+  absl::Status ExcuseAbsent(const std::set<std::string>& asked,
+                            const std::set<std::string>& movers,
+                            const MarathonPoll::Reports& reports);
+  void RememberApps(const std::string& marathon,
+                    const wire::EvacuationReport& report);
   void Note(const std::string& text);
 
   const HostOperation::Request& request() const { return operation_.request(); }
@@ -97,6 +106,7 @@ class HostStep {
   const HostParts parts_;
   Context& context_;
   HostOperation operation_;
+  bool changed_ = false;
   const std::function<void()> wake_;
   const io::Instant start_;
   MarathonPoll poll_;

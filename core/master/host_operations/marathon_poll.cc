@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/client/tasks.h"
+#include "core/master/host_operations/guards.h"
 #include "core/master/state/events.h"
 #include "core/wire/evacuation/evacuation.h"
 
@@ -21,6 +22,8 @@ wire::EvacuationRequest RequestFor(const HostOperation& operation) {
   if (operation.request().has_principal())
     request.set_principal(operation.request().principal());
   *request.mutable_agent_ids() = operation.agent_ids();
+  *request.mutable_apps() = operation.apps();
+  request.set_retires(Retires(operation.request()));
   if (operation.request().has_host()) {
     request.set_host_name(operation.request().host());
     request.set_host_ip(operation.host_ip());
@@ -57,6 +60,9 @@ absl::StatusOr<MarathonPoll::Reports> MarathonPoll::Ask(
   Reports reports;
   for (const std::string& id : framework_ids) {
     Framework& framework = *context_.cluster.FindFramework(id);
+    if (!framework.connected() &&
+        std::ranges::count(operation.absent_marathons(), id) > 0)
+      continue;
     const std::string name = absl::StrCat("Marathon (framework ", id, ")");
     if (!AnswersEvacuations(framework)) {
       return absl::UnimplementedError(

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/master/state/events.h"
 
 namespace quorate::master {
 namespace {
@@ -24,6 +25,13 @@ std::string IdOf(const HostOperation& operation) {
 
 bool HasEnded(const HostOperation& operation) {
   return operation.state() > HostOperation::CANCELLING;
+}
+
+bool AddOnce(const std::string& item,
+             google::protobuf::RepeatedPtrField<std::string>& list, int limit) {
+  if (list.size() >= limit || std::ranges::count(list, item) > 0) return false;
+  *list.Add() = item;
+  return true;
 }
 
 std::map<uint64_t, HostOperation> ReadOperations(
@@ -80,6 +88,8 @@ void OperationStore::Write() {
     auto& entry = *write.mutable_update_network()->add_entries();
     entry.set_key(absl::StrCat(kKeyPrefix, number));
     if (!latest_.contains(number)) continue;
+    latest_.at(number).set_written_ns(
+        MakeTime(context_.clock().WallNow()).nanoseconds());
     HostOperationEntry value;
     *value.mutable_operation() = latest_.at(number);
     entry.set_value(value.SerializeAsString());

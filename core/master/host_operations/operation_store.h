@@ -24,6 +24,10 @@ namespace quorate::master {
 // Such as "drain-7".
 std::string IdOf(const HostOperation& operation);
 bool HasEnded(const HostOperation& operation);
+// Returns false if `list` has the item already, or has `limit` items.
+bool AddOnce(const std::string& item,
+             google::protobuf::RepeatedPtrField<std::string>& list,
+             int limit = 1000);
 // By number, and so oldest first.
 std::map<uint64_t, HostOperation> ReadOperations(
     const registry::RegistryState& state);

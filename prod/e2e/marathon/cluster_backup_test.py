@@ -35,6 +35,16 @@ class ClusterBackupTest(BackupTest):
         return {task["id"] for task in tasks["tasks"]
                 if task["state"] == "TASK_RUNNING"}
 
+    def begin_a_drain_that_waits(self):
+        """Returns the ids of all agents, with the drain's own first."""
+        home = self.get("/v2/apps/web/tasks")["tasks"][0]["slaveId"]
+        agents = local.get_json(self.cluster.layout.master_port(0), "/slaves")
+        others = {agent["id"] for agent in agents["slaves"]} - {home}
+        for agent in others:
+            self.command("drain", agent, "--deactivate")
+        self.command("drain", home, "--wait=0secs", status=fixture.FAILED)
+        return home, *others
+
     def test_the_masters_and_then_all_hosts_are_lost(self):
         self.start(data=PERSISTENT)
         self.deploy("PUT", "/v2/apps/web", fixture.sleeper("/web"))
@@ -43,6 +53,7 @@ class ClusterBackupTest(BackupTest):
         file = self.cluster.folder / "cluster.backup"
         self.refused("--no-with_chronos", "backup", file)
         self.assertFalse(file.exists())
+        agents = self.begin_a_drain_that_waits()
         self.command("backup", file, "--no-with_chronos")
         self.assertEqual(file.stat().st_mode & 0o777, 0o600)
         self.refused("--force", "backup", file, "--no-with_chronos")
@@ -56,6 +67,10 @@ class ClusterBackupTest(BackupTest):
         self.refused("--agents", "restore", file, status=fixture.USAGE)
 
         self.restore(file, "alive")
+        self.refused("restored meanwhile", "operations", "follow", "drain-1",
+                     status=fixture.FAILED)
+        for agent in agents:
+            self.command("drain", agent, "--reactivate")
         self.deploy("PUT", "/v2/apps/later", fixture.sleeper("/later"))
         self.assertLess(tasks, self.running_tasks())
 

@@ -1,11 +1,13 @@
-"""Today's drain and rebalancing beside servers of the latest release."""
+"""Today's drain, leave and rebalance beside servers of the latest release."""
 
+import json
 import shutil
 import unittest
 
 from prod.e2e.formats import released
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.marathon import fixture
+from prod.e2e.security.renewal_test import Host, JoinedHostsTest
 from prod.local import cluster as local
 
 
@@ -52,6 +54,34 @@ class MixedReleasesTest(fixture.MarathonTest):
         stored = local.get_json(self.master, "/maintenance/drains")
         self.assertEqual([each["state"] for each in stored["operations"]],
                          ["succeeded", "succeeded", "unsupported", "succeeded"])
+
+
+class MixedHostsTest(JoinedHostsTest):
+    def start(self, program, flags, port):
+        if program != self.older:
+            return super().start(program, flags, port)
+        return super().start(program, flags, port, wrapper=[
+            "sh", "-c", 'shift; exec "$0" "$@"',
+            str(released.programs(released.LATEST) / program)])
+
+    def leave_beside(self, older):
+        self.older = older
+        first = self.found(3600, "master", "marathon")
+        host = Host(self, 2, self.token("agent")).start("agent")
+        app = self.write("app.json",
+                         json.dumps(fixture.sleeper("/app")).encode())
+        self.eventually("a deployment",
+                        lambda: self.mesos("deploy", "--no-verify", app))
+        first.start("agent")
+        self.assertIn("was removed", self.mesos("leave", host.name))
+        self.assertNotIn(host.name, self.mesos("hosts"))
+        self.assertRegex(self.mesos("tasks"), "app.*" + first.ip)
+
+    def test_a_host_leaves_under_an_older_master(self):
+        self.leave_beside("mesos-master")
+
+    def test_a_host_leaves_beside_an_older_marathon(self):
+        self.leave_beside("marathon")
 
 
 if __name__ == "__main__":

@@ -75,7 +75,7 @@ class Host:
                 return ssl.cert_time_to_seconds(tls.getpeercert()["notAfter"])
 
 
-class RenewalTest(DaemonTest):
+class JoinedHostsTest(DaemonTest):
     def run_program(self, program, *words, variables=None):
         result = subprocess.run(
             [PROGRAMS / program, *map(str, words)], capture_output=True,
@@ -152,6 +152,8 @@ class RenewalTest(DaemonTest):
                 headers={"Authorization": "Basic " + basic})) as response:
             return json.load(response)
 
+
+class RenewalTest(JoinedHostsTest):
     def test_login_checks_the_authority_by_its_hash(self):
         keys = self.found(3600, "master").keys
         self.eventually("a leader", lambda: self.mesos("agents"))

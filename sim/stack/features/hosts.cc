@@ -65,8 +65,11 @@ class Hosts final : public Feature {
     RunOptions options{.user = "admin"};
     const bool interrupts = stack_.plan.at("interrupt-drain") != 0;
     if (interrupts) options.interrupt_after = random.Between(1ms, 3s);
-    Exit exit = stack_.mesos.Run(
-        "drain " + stack_.drained->ip() + (at_once ? " --now" : ""), options);
+    // The masters of joined hosts always require Marathon.
+    Exit exit =
+        stack_.mesos.Run("drain " + stack_.drained->ip() +
+                             (at_once ? " --now" : " --require_marathon"),
+                         options);
     const io::Instant began = exit.began;
     if (interrupts && absl::IsDeadlineExceeded(exit.status)) {
       const std::string id = RunningDrain();

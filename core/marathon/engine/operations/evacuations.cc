@@ -11,8 +11,10 @@
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "core/wire/evacuation/evacuation.h"
 
@@ -21,6 +23,9 @@ namespace {
 
 // The moves of a drain are forgotten this long after the master's last request.
 constexpr io::Duration kVolumeMovesMemory = std::chrono::hours(1);
+// A replacement that no offer has fitted for so long has no room.
+constexpr io::Duration kRoomPatience = std::chrono::seconds(15);
+constexpr io::Duration kRecentFailure = std::chrono::minutes(1);
 
 int MinimumOf(const Workload& workload) {
   return workload.active ? CapacityOf(*workload.active).minimum_healthy : 0;
@@ -122,6 +127,86 @@ void ReportVolumes(const State& state, const wire::EvacuationRequest& request,
   }
 }
 
+// The available instances that are healthy, or have run for their minimum
+// uptime.
+int64_t CountProven(const Workload& workload, io::WallTime now) {
+  return std::ranges::count_if(workload.instances.all(), [&](const auto& each) {
+    const Instance& instance = each.second;
+    if (instance.availability() != Availability::kAvailable &&
+        instance.availability() != Availability::kLeaving)
+      return false;
+    const io::WallTime start =
+        instance.tasks.front().started_at.value_or(instance.staged_at);
+    // The clock of an earlier leader may have been ahead.
+    return (HasHealthChecks(*instance.spec) &&
+            !HasImageCheck(*instance.spec)) ||
+           std::chrono::abs(now - start) >= MinUptimeOf(*instance.spec);
+  });
+}
+
+bool IsFailing(const Context& context, const Workload& workload) {
+  const io::WallTime now = context.clock.WallNow();
+  if (CountProven(workload, now) >= workload.Wanted()) return false;
+  return workload.suspended ||
+         workload.instances.Count(Availability::kFailing) > 0 ||
+         workload.backoff.TimeLeft(context.clock.Now() - kRecentFailure) >
+             io::Duration::zero();
+}
+
+bool HasInstanceOn(const Workload& workload,
+                   const wire::EvacuationRequest& request) {
+  return std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
+    return std::ranges::count(request.agent_ids(), each.second.agent->id) > 0;
+  });
+}
+
+bool IsMovable(const Workload& workload) {
+  return workload.active && IsReplicated(*workload.active) &&
+         !HasLocalData(*workload.active);
+}
+
+// An app that fails anyway must not keep a host from its maintenance.
+void ReportApps(const Context& context, const wire::EvacuationRequest& request,
+                wire::EvacuationReport& report) {
+  for (const auto& [id, workload] : context.state.workloads) {
+    if (HasInstanceOn(workload, request) && IsMovable(workload) &&
+        !IsFailing(context, workload))
+      report.add_apps(id);
+  }
+}
+
+// An upgradeStrategy may stop an instance before its replacement starts. One
+// that lacks room can start when the agent is back, and so gets only a warning.
+void AwaitReplacements(const Context& context,
+                       const wire::EvacuationRequest& request,
+                       wire::EvacuationReport& report) {
+  const io::Instant now = context.clock.Now();
+  for (const std::string& id : request.apps()) {
+    const Workload* workload = context.state.FindWorkload(id);
+    if (workload == nullptr || !IsMovable(*workload) ||
+        HasInstanceOn(*workload, request))
+      continue;
+    const int64_t proven = CountProven(*workload, context.clock.WallNow());
+    if (proven >= workload->Wanted()) continue;
+    const std::string line = absl::StrCat(
+        id, ": ", proven, " of ", workload->Wanted(), " instances are up");
+    const bool lacks_room =
+        workload->queue && !workload->suspended &&
+        proven >= workload->instances.Live() &&
+        now - workload->queue->began >= kRoomPatience &&
+        workload->backoff.TimeLeft(now - kRoomPatience) == io::Duration::zero();
+    if (lacks_room && (proven > 0 || !request.retires())) {
+      report.add_notes(absl::StrCat(
+          "warning: ", line,
+          ", and no other agent can take the rest; see 'mesos why ", id, "'"));
+    } else if (report.waiting_size() < wire::kMaxEvacuationLines) {
+      const std::string reason = WaitReason(context.state, *workload, now);
+      report.add_waiting(
+          absl::StrCat(line, reason.empty() ? "" : "; ", reason));
+    }
+  }
+}
+
 // Returns true if the move has succeeded.
 bool ReportMove(const records::Transfer& move, wire::EvacuationReport& report) {
   std::string name = move.volume();
@@ -201,13 +286,15 @@ void Evacuations::OnRequest(const Request& request) {
 void Evacuations::Act(const Request& request, Report& report) {
   switch (request.action()) {
     case Request::INSPECT:
+      if (!report.has_denial()) ReportApps(context_, request, report);
       return ReportVolumes(context_.state, request, report);
     case Request::MOVE_VOLUMES:
       return MoveVolumes(request, report);
     case Request::MOVE_INSTANCES:
+      ReportApps(context_, request, report);
       for (const std::string& id : request.agent_ids())
         MoveInstances(id, report);
-      return;
+      return AwaitReplacements(context_, request, report);
     case Request::WITHDRAW:
       return Withdraw(request);
     case Request::RETIRE_BALANCER:

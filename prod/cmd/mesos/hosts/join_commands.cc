@@ -360,7 +360,9 @@ void JoinCluster(Session& session) {
   });
   if (plan.role == Role::kMaster) {
     session.Progress("joining the logs of the masters, Marathon and Chronos");
-    RequireStep(session, OwnCluster(session, joined.masters).JoinLogs(plan.ip));
+    RequireStep(session,
+                OwnCluster(session, joined.masters)
+                    .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
   }
   ShowJoined(session, identity.enrollment.name, plan);
 }

@@ -1,7 +1,6 @@
 #include "prod/cmd/mesos/hosts/leave_command.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +10,7 @@
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/table.h"
 #include "core/client/hosts.h"
-#include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 #include "prod/cmd/mesos/hosts/units.h"
@@ -40,35 +39,6 @@ that dead master.
                     cluster: for a host that was removed, or the last one. Its
                     keys are moved aside too
 )";
-
-struct LeaveFlags {
-  bool dead = false;
-  bool leave_volumes = false;
-  bool move_volumes = false;
-  bool force = false;
-  std::optional<io::Duration> wait;
-};
-
-void RequireOk(Session& session, const absl::Status& status,
-               absl::string_view advice = "") {
-  if (!status.ok()) session.Fail(absl::StrCat(status.message(), advice));
-}
-
-// A profile may name another cluster, which must not decide about this host.
-void RequireOwnCluster(Session& session, const LocalMember& member) {
-  const char* const file = std::getenv("LIBPROCESS_SSL_CA_FILE");
-  if (file == nullptr || ReadSmallFile(file).value_or("") != member.authority) {
-    session.Fail(
-        "the profile or the variables in use are not for this host's cluster; "
-        "choose another --profile, or set them aside");
-  }
-}
-
-absl::StatusOr<std::vector<JoinedHost>> AskForHosts(Session& session) {
-  const auto list = session.AskMaster<client::HostList>({.target = "/hosts"});
-  RETURN_IF_ERROR(list.status());
-  return list->hosts;
-}
 
 // Returns false if the cluster has no host with this name or address.
 bool RemoveHost(Session& session, const std::string& name, bool is_this_host,
@@ -101,7 +71,14 @@ bool RemoveHost(Session& session, const std::string& name, bool is_this_host,
        {"move_volumes", json::Value(flags.move_volumes)},
        {"leave_volumes", json::Value(flags.leave_volumes)}},
       {.wait = flags.wait});
-  cli::commands::RequireNoFailure(session, removal);
+  if (removal.state == "unsupported" && !flags.move_volumes) {
+    session.Note(
+        "not every server can take part in a stored removal, so this command "
+        "runs the steps; if it is interrupted, run it again");
+    RemoveFromClient(session, *host, flags);
+  } else {
+    cli::commands::RequireNoFailure(session, removal);
+  }
   return true;
 }
 

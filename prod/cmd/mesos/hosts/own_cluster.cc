@@ -15,6 +15,7 @@ namespace {
 
 constexpr io::Duration kRetryInterval = std::chrono::milliseconds(100);
 constexpr io::Duration kAvailableWithin = std::chrono::minutes(1);
+constexpr io::Duration kCheckTimeout = std::chrono::seconds(20);
 
 TlsOptions MasterTls() {
   return {.enabled = true,
@@ -46,7 +47,8 @@ OwnCluster::OwnCluster(Session& session, std::vector<io::Endpoint> masters)
                session.timeout(),
                session.Check(ClientAuthorization(KeyPath(kAdminLoginFile)))}) {}
 
-absl::Status OwnCluster::JoinLogs(const std::string& ip) {
+absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
+                                    const std::string& ip) {
   std::list<auth::Security> credentials;
   std::vector<log_tool::HostLog> logs;
   for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
@@ -62,9 +64,12 @@ absl::Status OwnCluster::JoinLogs(const std::string& ip) {
     RETURN_IF_ERROR(security.Start());
     logs.push_back({service.log, service.port, security.links()});
   }
-  log_tool::ReplicaChange::Options options{.ip = ip};
+  log_tool::ReplicaChange::Options options{.goal = goal, .ip = ip};
+  if (goal == log_tool::ReplicaChange::Goal::kCheckRemoval) {
+    options.timeout = kCheckTimeout;
+  }
   for (const io::Endpoint& master : masters_) {
-    // The new host does not lead, so it is asked last.
+    // A host that is being removed may be dead, so it is asked last.
     auto& ips = options.master_ips;
     ips.insert(master.ip == ip ? ips.end() : ips.begin(), master.ip);
   }

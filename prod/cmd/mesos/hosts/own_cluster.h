@@ -22,8 +22,9 @@ class OwnCluster {
  public:
   OwnCluster(Session& session, std::vector<io::Endpoint> masters);
 
-  // Adds the replicas of the host `ip` to all three logs.
-  absl::Status JoinLogs(const std::string& ip);
+  // Changes the replicas of the host `ip` in all three logs.
+  absl::Status ChangeLogs(log_tool::ReplicaChange::Goal goal,
+                          const std::string& ip);
   // Asks the leader as the administrator, also through a failover.
   absl::StatusOr<std::string> Ask(const http::Request& request);
 

@@ -93,6 +93,8 @@ function askToDrain(id: string, hostname: string): void {
         now: input("now") !== "",
         mark_gone: input("mark_gone") !== "",
         leave_volumes: input("leave_volumes") !== "",
+        // The page would show a warning only after the kills.
+        require_marathon: true,
       }),
   });
 }

@@ -1,0 +1,35 @@
+// The steps of `mesos leave` as the command runs them itself, which it does
+// while the leading master or Marathon is of version 3.1.
+
+#ifndef QUORATE_PROD_CMD_MESOS_HOSTS_CLIENT_REMOVAL_H_
+#define QUORATE_PROD_CMD_MESOS_HOSTS_CLIENT_REMOVAL_H_
+
+#include <optional>
+#include <vector>
+
+#include "core/client/hosts.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+struct LeaveFlags {
+  bool dead = false;
+  bool leave_volumes = false;
+  bool move_volumes = false;
+  bool force = false;
+  std::optional<io::Duration> wait;
+};
+
+void RemoveFromClient(Session& session, const client::JoinedHost& host,
+                      const LeaveFlags& flags);
+
+// A stored removal needs these too.
+void RequireOk(Session& session, const absl::Status& status,
+               absl::string_view advice = "");
+void RequireOwnCluster(Session& session, const LocalMember& member);
+absl::StatusOr<std::vector<client::JoinedHost>> AskForHosts(Session& session);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_HOSTS_CLIENT_REMOVAL_H_
