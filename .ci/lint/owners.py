@@ -1,7 +1,8 @@
 """Lets only the owner of a part of Marathon's state assign to it.
 
-The members are public, so the compiler cannot check this. A struct of the state
-names its owner in a comment such as "Owned by engine/volumes".
+The members are public, so the compiler cannot check this. A comment such as
+"Owned by engine/volumes" covers the members up to the next such comment, or to
+the end of the struct.
 """
 
 import functools
@@ -11,8 +12,8 @@ from collections.abc import Iterator
 
 _ENGINE = "core/marathon/engine/"
 _STATE = pathlib.Path("core/marathon/state")
-_OWNED_STRUCT = re.compile(
-    r"^// Owned by engine/(\w+)[^{]*^struct \w+ \{$(.*?)^\};", re.M | re.S)
+_OWNED = re.compile(
+    r"Owned by engine/(\w+)(.*?)(?=Owned by engine/|^\};)", re.M | re.S)
 _MEMBER = re.compile(r"^  \w[^(=;\n]* (\w+)(?: = [^;]*)?;", re.M)
 # The engine's names for a Workload or a State.
 _OBJECT = (r"(?:\b(?:workload|state)_?(?:\(\))?|Workload(?:For|Of)?\([^;()]*\))"
@@ -32,7 +33,7 @@ _CHANGES = tuple(re.compile(pattern) for pattern in (
 def _owners() -> dict[str, str]:
     return {member: owner
             for header in sorted(_STATE.glob("*.h"))
-            for owner, body in _OWNED_STRUCT.findall(header.read_text("utf-8"))
+            for owner, body in _OWNED.findall(header.read_text("utf-8"))
             for member in _MEMBER.findall(body)}
 
 

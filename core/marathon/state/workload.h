@@ -71,97 +71,17 @@ struct AgentSelection {
   std::set<std::string> unfit;  // A constraint excludes these.
 };
 
-// Owned by engine/deployments.
-struct DeploymentState {
+// A workload exists while its id is in the catalog, is locked by a deployment,
+// or has instances. Its definitions belong to engine/deployments, and its
+// instances to engine/instances.
+//
+// Programs initialize it with designators, so its members keep their order and
+// cannot move into one struct for each owner.
+struct Workload {
   // True while the number of new instances is limited to the canaries.
   bool AwaitsPromotion() const {
     return replacing && canary && canary->phase != Canary::Phase::kPromoted;
   }
-  // The deployment that locks this id. Empty if there is none.
-  std::string deployment_id;
-  // True while the current step of that deployment acts on this id.
-  bool deploying = false;
-  // True while that action replaces the outdated instances.
-  bool replacing = false;
-  // True from the start of that action to the end of the deployment, if the
-  // failure of a new instance fails the deployment.
-  bool verifying = false;
-  // Describes such a failure, until the deployment ends in the same turn.
-  std::string rejection;
-  // Set while a deployment with canaries locks this id.
-  std::optional<Canary> canary;
-  std::optional<PinnedImages> pinned_images;
-  std::string image_wait;  // Why an upgrade waits for its image. Not stored.
-  // When a new workload first failed after its deployment had stopped the apps
-  // that may hold its port. Not stored.
-  std::optional<io::WallTime> alone_since;
-};
-
-// Owned by engine/placement.
-struct PlacementState {
-  // Null unless instances wait to be launched. `active` is set if this is.
-  std::unique_ptr<QueueEntry> queue;
-  // The ids of the agents that a rebalancing has chosen for the next launches.
-  std::vector<std::string> destinations;
-  // From this time on, a new instance may share an agent with an outdated one
-  // despite UNIQUE or MAX_PER, and may go elsewhere than to `destinations`. No
-  // value while the preferred agents are found.
-  std::optional<io::Instant> shares_from;
-};
-
-// Owned by engine/instances. It sums up how the instances have fared.
-struct RestartState {
-  std::optional<TaskFailure> last_failure;
-  Backoff backoff;
-  // When the back-off delay last grew. Instances that were launched before that
-  // are of the same round, and their failures do not make it grow again.
-  io::WallTime backoff_grew_at;
-  // Consecutive task failures of the active configuration.
-  int failures = 0;
-  // All task failures since this leader was elected. Not stored.
-  int64_t total_failures = 0;
-  // QUORATE_MAX_FAILURES was reached, so nothing is launched. A deployment of
-  // this id or Engine::ResetDelay resumes launching.
-  bool suspended = false;
-  // How long the latest instance to pass a readiness check had run by then.
-  std::optional<io::Duration> time_to_readiness;
-};
-
-// Owned by engine/modes. It counts the instances that have ended for good.
-struct CompletionState {
-  // The latest configuration that has run to its end as a one-shot app, or that
-  // a deployment has brought to every agent.
-  Version completed_config;
-  // The instances of the active configuration that have exited with 0, and are
-  // not replaced.
-  int finished_runs = 0;
-  // The latest replaced configuration that had such instances, and their
-  // number. A rollback to it does not run them again.
-  Version finished_config;
-  int finished_config_runs = 0;
-  // True if the active configuration may end, and found working instances.
-  bool replaces_working = false;
-};
-
-// Owned by engine/modes. It is empty unless the app runs on every agent.
-struct CoverageState {
-  // No value until the master has listed the agents. Not stored.
-  std::optional<AgentSelection> agents;
-  // The open agents without an instance at the last evaluation. Not stored.
-  std::set<std::string> vacant;
-  // The agents where an upgrade has stopped the instance, until its replacement
-  // is available.
-  std::set<std::string> vacated;
-};
-
-// A workload exists while its id is in the catalog, is locked by a deployment,
-// or has instances. Its definitions belong to engine/deployments, and its
-// instances to engine/instances.
-struct Workload : DeploymentState,
-                  PlacementState,
-                  RestartState,
-                  CompletionState,
-                  CoverageState {
   // The number of instances that should run now.
   int Wanted() const;
   // The same for the catalog's definition, which may not be active yet.
@@ -184,6 +104,84 @@ struct Workload : DeploymentState,
   // The latest --zk_max_versions definitions, and older ones still in use.
   std::map<Version, RunSpecPtr> versions;
   InstanceSet instances;
+
+  // ---- Owned by engine/deployments ----
+  // The deployment that locks this id. Empty if there is none.
+  std::string deployment_id;
+  // True while the current step of that deployment acts on this id.
+  bool deploying = false;
+  // True while that action replaces the outdated instances.
+  bool replacing = false;
+  // True from the start of that action to the end of the deployment, if the
+  // failure of a new instance fails the deployment.
+  bool verifying = false;
+  // Describes such a failure, until the deployment ends in the same turn.
+  std::string rejection;
+  // Set while a deployment with canaries locks this id.
+  std::optional<Canary> canary;
+
+  // ---- Owned by engine/placement ----
+  // The ids of the agents that a rebalancing has chosen for the next launches.
+  std::vector<std::string> destinations;
+
+  // ---- Owned by engine/instances ----
+  std::optional<TaskFailure> last_failure;
+  Backoff backoff;
+  // When the back-off delay last grew. Instances that were launched before that
+  // are of the same round, and their failures do not make it grow again.
+  io::WallTime backoff_grew_at;
+  // Consecutive task failures of the active configuration.
+  int failures = 0;
+  // All task failures since this leader was elected. Not stored.
+  int64_t total_failures = 0;
+  // QUORATE_MAX_FAILURES was reached, so nothing is launched. A deployment of
+  // this id or Engine::ResetDelay resumes launching.
+  bool suspended = false;
+
+  // ---- Owned by engine/placement ----
+  // From this time on, a new instance may share an agent with an outdated one
+  // despite UNIQUE or MAX_PER, and may go elsewhere than to `destinations`. No
+  // value while the preferred agents are found.
+  std::optional<io::Instant> shares_from;
+
+  // Null unless instances wait to be launched. `active` is set if this is.
+  std::unique_ptr<QueueEntry> queue;
+
+  // ---- Owned by engine/deployments ----
+  std::optional<PinnedImages> pinned_images;
+
+  // ---- Owned by engine/instances ----
+  // How long the latest instance to pass a readiness check had run by then.
+  std::optional<io::Duration> time_to_readiness;
+
+  // ---- Owned by engine/modes ----
+  // The latest configuration that has run to its end as a one-shot app, or that
+  // a deployment has brought to every agent.
+  Version completed_config;
+  // The instances of the active configuration that have exited with 0, and are
+  // not replaced.
+  int finished_runs = 0;
+  // The latest replaced configuration that had such instances, and their
+  // number. A rollback to it does not run them again.
+  Version finished_config;
+  int finished_config_runs = 0;
+  // True if the active configuration may end, and found working instances.
+  bool replaces_working = false;
+
+  // The next three fields are for an app that runs on every agent. This one has
+  // no value until the master has listed the agents, and is not stored.
+  std::optional<AgentSelection> agents;
+  // The open agents without an instance at the last evaluation. Not stored.
+  std::set<std::string> vacant;
+  // The agents where an upgrade has stopped the instance, until its replacement
+  // is available.
+  std::set<std::string> vacated;
+
+  // ---- Owned by engine/deployments ----
+  std::string image_wait;  // Why an upgrade waits for its image. Not stored.
+  // When a new workload first failed after its deployment had stopped the apps
+  // that may hold its port. Not stored.
+  std::optional<io::WallTime> alone_since;
 };
 
 }  // namespace quorate::marathon

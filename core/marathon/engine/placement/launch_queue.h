@@ -1,4 +1,4 @@
-// Keeps the PlacementState of the workloads, and hands those to the Launcher
+// Keeps the queue entries of the workloads, and hands those to the Launcher
 // that are neither delayed nor suspended.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_LAUNCH_QUEUE_H_
