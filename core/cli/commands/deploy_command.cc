@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/cli/commands/compose_deploy.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/local_files.h"
@@ -39,7 +40,7 @@ old ones are kept, and it exits with 3.
   --strict          refuses a file with a key or value that would be ignored
   --keep-instances  existing apps and pods keep their numbers of instances
   --replace-root    lets the group "/" delete the apps that it does not list,
-                    even if its id comes from a variable
+                    without asking, and even if its id comes from a variable
 )";
 
 absl::StatusOr<std::string> ReadDefinitionBytes(Session& session,
@@ -198,19 +199,45 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   return result;
 }
 
+DeployResult PreviewSilently(Session& session, const DefinitionFile& file,
+                             DeployOptions options) {
+  options.dry_run = true;
+  Session::Client& client = session.marathon();
+  std::optional<Deployer> preview;
+  return session.Await<DeployResult>([&](auto done) {
+    preview.emplace(
+        session.clock(), client, file, options, [](const std::string&) {},
+        done);
+  });
+}
+
+// A shell turns the id "/$UNSET" into "/", which then looks intended.
+void ConfirmRootDeletions(Session& session, const DefinitionFile& file,
+                          const DeployOptions& options) {
+  if (!file.names_root || options.replace_root || options.dry_run) return;
+  const DeployResult preview = PreviewSilently(session, file, options);
+  if (preview.dry_run.is_null()) session.Fail(preview.message);
+  const auto plan = client::As<client::DryRun>(preview.dry_run);
+  std::vector<std::string> deleted;
+  for (const client::Change& change : plan.changes) {
+    if (change.kind == "delete") deleted.push_back(Printable(change.id));
+  }
+  if (deleted.empty()) return;
+  const std::string question =
+      absl::StrCat("The file defines the root group '/', and omits ",
+                   absl::StrJoin(deleted, ", "), ".\nDelete what it omits?");
+  if (!session.shell().Confirm(question).value_or(true)) {
+    session.Fail(
+        "nothing was changed; correct the file's id, or add --replace-root");
+  }
+}
+
 // Keeps a definition that Marathon refuses, or a missing Chronos, from leaving
 // the work half done.
 void CheckAllParts(Session& session, const DeployPlan& plan,
-                   DeployOptions options) {
-  options.dry_run = true;
+                   const DeployOptions& options) {
   for (const DefinitionFile& file : plan.deployments) {
-    Session::Client& client = session.marathon();
-    std::optional<Deployer> preview;
-    const DeployResult result = session.Await<DeployResult>([&](auto done) {
-      preview.emplace(
-          session.clock(), client, file, options, [](const std::string&) {},
-          done);
-    });
+    const DeployResult result = PreviewSilently(session, file, options);
     if (result.kind != DeployResult::Kind::kError) continue;
     session.Fail(absl::StrCat(file.ids.size() == 1 ? file.ids[0] + ": " : "",
                               result.message));
@@ -227,6 +254,8 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
                             const std::vector<std::string>& warnings) {
   const size_t parts = plan.deployments.size() + plan.jobs.size();
   if (parts > 1 && !options.dry_run) CheckAllParts(session, plan, options);
+  for (const DefinitionFile& file : plan.deployments)
+    ConfirmRootDeletions(session, file, options);
   if (parts == 0) ExitWith(session, {.message = "nothing to change"});
   json::Value::Array results;
   bool succeeded = true;

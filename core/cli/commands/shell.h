@@ -85,6 +85,10 @@ class Shell {
   virtual absl::Status Write(int fd, absl::string_view bytes) = 0;
   // Reads a line without showing it, if standard input is a terminal.
   virtual std::optional<std::string> PromptForSecret() = 0;
+  // Asks a question that takes yes or no, if a user is at the terminal.
+  virtual std::optional<bool> Confirm(absl::string_view /*question*/) {
+    return std::nullopt;
+  }
   virtual const UserFiles& files() = 0;
   // Returns the variables and the working directory, and no files yet.
   virtual absl::StatusOr<compose::LoadOptions> LoadOptions() = 0;

@@ -1,12 +1,15 @@
 #include "prod/cmd/mesos/session.h"
 
 #include <poll.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/environment.h"
@@ -44,6 +47,25 @@ absl::Status ProcessShell::Write(int fd, absl::string_view bytes) {
 std::optional<std::string> ProcessShell::PromptForSecret() {
   if (isatty(STDIN_FILENO) != 1) return std::nullopt;
   return ReadHiddenLine();
+}
+
+// Standard input may carry a file, so this uses the terminal of standard error.
+// Some CI systems provide a terminal at which nobody sits.
+std::optional<bool> ProcessShell::Confirm(absl::string_view question) {
+  constexpr int kTimeoutMillis = 120'000;
+  if (tcgetpgrp(kStderr) != getpgrp() || std::getenv("CI") != nullptr)
+    return std::nullopt;
+  tcflush(kStderr, TCIFLUSH);  // Input that was typed ahead is no answer.
+  pollfd terminal = {.fd = kStderr, .events = POLLIN, .revents = 0};
+  char line[4096] = {};
+  if (!Write(kStderr, absl::StrCat(question, " [y/N] ")).ok() ||
+      poll(&terminal, 1, kTimeoutMillis) != 1 ||
+      read(kStderr, line, sizeof(line) - 1) <= 0) {
+    return false;
+  }
+  const std::string answer =
+      absl::AsciiStrToLower(absl::StripAsciiWhitespace(line));
+  return answer == "y" || answer == "yes";
 }
 
 absl::StatusOr<cli::compose::LoadOptions> ProcessShell::LoadOptions() {

@@ -1,5 +1,6 @@
 """What scripts did with release 3.0 still works, and loses no data."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -100,6 +101,26 @@ class EarlierScriptsTest(MarathonTest):
         self.get("/v2/apps/idle")
         self.assertIn("warning: the file defines the root group",
                       self.deploy_file({"id": "/", "apps": []}, "--strict"))
+        self.assertEqual(self.get("/v2/apps")["apps"], [])
+
+    def test_a_terminal_is_asked_before_the_root_deletes_apps(self):
+        self.deploy_file(sleeper("/idle", instances=0))
+        for answer, status in (b"\n", ERROR), (b"y\n", 0):
+            self.get("/v2/apps/idle")
+            keyboard, terminal = os.openpty()
+            self.addCleanup(os.close, keyboard)
+            command = subprocess.Popen(
+                ["setsid", "--ctty", "sh", "-c", 'echo "$1" | "$0" deploy -',
+                 RUNFILES / "prod/mesos", json.dumps({"id": "/", "apps": []})],
+                stdin=terminal, stdout=subprocess.DEVNULL, stderr=terminal,
+                env={"MARATHON_URL": f"http://{HOST}:{self.port}"})
+            os.close(terminal)
+            question = b""
+            while b"[y/N]" not in question:
+                question += os.read(keyboard, 4096)
+            self.assertIn(b"/idle", question)
+            os.write(keyboard, answer)
+            self.assertEqual(command.wait(90), status)
         self.assertEqual(self.get("/v2/apps")["apps"], [])
 
     def test_a_pod_keeps_its_files_on_the_host_despite_external(self):
