@@ -227,8 +227,10 @@ void MarathonFlags::AddLaunchFlags(flags::FlagSet* flags) {
 
 void MarathonFlags::AddLimitFlags(flags::FlagSet* flags) {
   flags
-      ->Add(&options_.engine.max_running_deployments, "max_running_deployments",
-            "A change is refused while this many deployments run.")
+      ->Add(&max_running_deployments_, "max_running_deployments",
+            "A change is refused while this many deployments run. The "
+            "default is 100, or 200 with --rights, where a team gets at most "
+            "half.")
       .Check(Between(1, 1'000'000));
   flags
       ->Add(&options_.engine.max_definition_bytes, "max_definition_bytes",
@@ -273,6 +275,15 @@ marathon::MarathonOptions MarathonFlags::Options() const {
       milliseconds(min_revive_offers_interval_ms_);
   engine.task_launch_timeout = milliseconds(task_launch_timeout_ms_);
   engine.reconciliation_interval = milliseconds(reconciliation_interval_ms_);
+  engine.max_running_deployments =
+      max_running_deployments_.value_or(engine.max_running_deployments);
+  return options;
+}
+
+marathon::MarathonOptions MarathonFlags::OptionsWithTeams() const {
+  marathon::MarathonOptions options = Options();
+  // The only busy team then gets as many as it would without shares.
+  if (!max_running_deployments_) options.engine.max_running_deployments *= 2;
   return options;
 }
 

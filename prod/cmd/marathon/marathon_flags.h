@@ -19,6 +19,8 @@ class MarathonFlags {
 
   // Call after the flags are loaded. Leaves EngineOptions::tls_network null.
   marathon::MarathonOptions Options() const;
+  // The same for a Marathon with --rights.
+  marathon::MarathonOptions OptionsWithTeams() const;
 
  private:
   void AddFrameworkFlags(flags::FlagSet* flags);
@@ -32,6 +34,7 @@ class MarathonFlags {
   std::optional<std::string> enable_features_;
   std::string gpu_scheduling_behavior_ = "restricted";
   std::optional<std::string> mesos_user_;
+  std::optional<size_t> max_running_deployments_;
 
   // Marathon's durations are plain numbers, mostly of milliseconds.
   int64_t failover_timeout_seconds_ = 604'800;

@@ -50,7 +50,10 @@ int main(int argc, char** argv) {
             {.enabled = true, .verify_server_cert = false});
         if (!made.ok()) return made.status();
         tls = *std::move(made);
-        marathon::MarathonOptions options = flags.Options();
+        marathon::MarathonOptions options =
+            program.flags().Effective().contains("rights")
+                ? flags.OptionsWithTeams()
+                : flags.Options();
         options.engine.tls_network = tls.get();
         tools.emplace(&dynamic_cast<prod::EventLoop&>(environment.clock()));
         options.new_acme_backend = [&](io::Environment& own) {

@@ -33,6 +33,23 @@ def routes_in(source):
     return routes
 
 
+class BusyTeamTest(SharedClusterTest):
+    def create(self, team, number):
+        return self.ask(team.member, self.marathon, "POST", "/v2/apps", {
+            "id": f"/{team.name}/busy{number}", "cmd": "true", "cpus": 99,
+            "user": team.user, "role": self.app_of(team)["role"]})
+
+    def test_a_team_fills_100_deployments_and_blocks_no_other(self):
+        running = len(self.get("admin", self.marathon, "/v2/deployments"))
+        for number in range(running, 100):
+            response = self.create(SHOP, number)
+            self.assertEqual(response.status, 201, response.text)
+        # A deployment of the setup may have ended meanwhile.
+        answers = [self.create(SHOP, 100 + n) for n in range(running + 1)]
+        self.assertIn("running deployments", answers[-1].text)
+        self.assertEqual(self.create(PAY, 0).status, 201)
+
+
 class TeamsTest(SharedClusterTest):
     def marathon_requests(self, team):
         """Each route's name, and a request that is aimed at the team's work."""
