@@ -34,7 +34,8 @@ set stores the exact bytes of standard input, up to 512 KiB. On a terminal it
 asks for one line.
 
 delete withholds the value from new tasks at once. For a week, restore brings
-it back, and list --deleted shows it.
+it back, and list --deleted shows it. Only the latest deletions are kept: 1,000
+with 16 MiB for a top-level scope, and 10,000 with 64 MiB in all.
 
 rekey encrypts all secrets with the first key of the masters' --secrets_key.
 
@@ -144,8 +145,8 @@ std::string CheckUseOfSecret(Session& session, const std::string& name,
                  " would fail; remove it from there first, or add --force");
   }
   return absl::StrCat("warning: ", use,
-                      " will fail; for a week, 'mesos secret restore ", name,
-                      "' brings it back");
+                      " will fail; for up to a week, 'mesos secret restore ",
+                      name, "' brings it back");
 }
 
 void DeleteSecret(Session& session, const std::string& name, bool purge,

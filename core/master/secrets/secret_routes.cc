@@ -1,5 +1,7 @@
 #include "core/master/secrets/secret_routes.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -324,6 +326,9 @@ void SecretRoutes::Prune() {
       continue;
     }
     if (++pruned > kMaxPrunedAtOnce) return;
+    LOG_IF(WARNING, expiry > now)
+        << "destroying the deleted secret " << NameBeforeDeletion(name)
+        << " early, to make room for later deletions";
     registry::Operation operation;
     operation.set_delete_secret(name);
     // The next pass repeats an operation that fails.
