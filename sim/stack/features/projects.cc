@@ -121,7 +121,8 @@ class Projects final : public Feature {
                                          "start blog",
                                          "deploy --force /blog"};
     for (uint64_t left = random.Below(4); left > 0; --left) {
-      if (random.Below(3) == 0) CancelDeployments(random.Below(2) == 0);
+      const bool cancels = random.Below(3) == 0;
+      if (cancels) CancelDeployments(/*undo=*/random.Below(2) == 0);
       Run(absl::StrCat(kAttempts[random.Below(std::size(kAttempts))],
                        " --wait=20secs"));
     }
