@@ -84,7 +84,8 @@ std::string PortObstacle(const Grant& grant, const Settings& settings,
 
 // Takes from the grant what this load balancer cannot provide.
 void Restrict(Grant& grant, const Settings& settings,
-              const CanListen& can_listen, Problems& problems) {
+              const ClientSettings& clients, const CanListen& can_listen,
+              Problems& problems) {
   Exposure& exposure = grant.exposure;
   const auto note = [&](absl::string_view what, absl::string_view reason) {
     for (const PortRequest* port : grant.members) {
@@ -110,7 +111,8 @@ void Restrict(Grant& grant, const Settings& settings,
   if (settings.serves_https()) return;
   if (settings.http_port == 0) {
     note("the virtual hosts", "it runs without --http_port");
-  } else if (exposure.redirect_to_https && exposure.certified_hosts.empty()) {
+  } else if (exposure.redirect_to_https && exposure.certified_hosts.empty() &&
+             !clients.has_proxies()) {
     note("the virtual hosts",
          "the label REDIRECT_TO_HTTPS needs --ssl_certs and --https_port");
   } else {
@@ -120,11 +122,34 @@ void Restrict(Grant& grant, const Settings& settings,
   if (exposure.bind.port == settings.http_port) exposure.bind.port = 0;
 }
 
-void AddProxies(const Grant& grant, Config& config) {
+using OptionsByPort = std::map<const PortRequest*, const PortOptions*>;
+
+// Returns the options of the oldest app of a deployment group, and drops the
+// members that would not work under them.
+PortOptions SettleOptions(Grant& grant, const OptionsByPort& options,
+                          Problems& problems) {
+  const PortRequest* oldest = grant.members.front();
+  std::erase_if(grant.members, [&](const PortRequest* port) {
+    if (options.at(port)->WorksUnder(*options.at(oldest))) return false;
+    problems[port->id].insert(NotServing(
+        port->id, port->index,
+        absl::StrCat(
+            "its passwords, headers or protocols differ from those of ",
+            Escaped(oldest->id),
+            ", the oldest app of its HAPROXY_DEPLOYMENT_GROUP; give both the "
+            "same, or remove that app")));
+    return true;
+  });
+  return *options.at(oldest);
+}
+
+void AddProxies(const Grant& grant, const PortOptions& options,
+                Config& config) {
   const PortRequest& first = *grant.members.front();
   Proxy proxy{.exposure = grant.exposure,
               .servers = ServersOf(grant),
-              .port_index = first.index};
+              .port_index = first.index,
+              .options = options};
   for (const PortRequest* port : grant.members) proxy.apps.insert(port->id);
   Exposure& exposure = proxy.exposure;
   // Virtual hosts need HTTP, so beside a port in TCP mode they get a backend of
@@ -165,7 +190,8 @@ void UpdateServers(const std::string& name,
   for (const io::Endpoint& server : wanted) {
     if (proxy.servers.contains(server)) continue;
     if (proxy.retired.erase(server) == 0) {
-      add("add server ", name, "/", ServerDefinition(server));
+      add("add server ", name, "/", ServerDefinition(server),
+          ProtocolOptions(proxy.options));
       add("enable health ", name, "/", ServerName(server));
       // This computes the cookie of the new server.
       if (proxy.exposure.sticky) add("enable dynamic-cookie backend ", name);
@@ -184,19 +210,30 @@ void UpdateServers(const std::string& name,
 
 BuiltConfig BuildConfig(const Services& services, const Settings& settings,
                         const CanListen& can_listen, Holders holders) {
+  return BuildConfig(services, settings, can_listen, std::move(holders), {});
+}
+
+BuiltConfig BuildConfig(const Services& services, const Settings& settings,
+                        const CanListen& can_listen, Holders holders,
+                        const ClientSettings& clients) {
   BuiltConfig built{.holders = std::move(holders)};
-  std::vector<PortRequest> ports;
+  std::vector<VersionPort> ports;
   for (const auto& [id, service] : services) {
     std::ranges::move(RequestsOf(id, service, settings, built.by_app),
                       std::back_inserter(ports));
   }
   std::vector<const PortRequest*> requests;
   requests.reserve(ports.size());
-  for (const PortRequest& port : ports) requests.push_back(&port);
+  OptionsByPort options;
+  for (const VersionPort& port : ports) {
+    requests.push_back(&port);
+    options[&port] = &port.options;
+  }
   for (Grant& grant :
        GrantClaims(requests, settings, built.holders, built.by_app)) {
-    Restrict(grant, settings, can_listen, built.by_app);
-    AddProxies(grant, built.config);
+    const PortOptions applied = SettleOptions(grant, options, built.by_app);
+    Restrict(grant, settings, clients, can_listen, built.by_app);
+    AddProxies(grant, applied, built.config);
   }
   for (const auto& [id, lines] : built.by_app) {
     built.problems.insert(lines.begin(), lines.end());
@@ -206,7 +243,7 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
 
 bool HaveSameProxies(const Config& a, const Config& b) {
   return std::ranges::equal(a, b, [](const auto& x, const auto& y) {
-    return x.first == y.first && x.second.exposure == y.second.exposure;
+    return x.first == y.first && x.second.HasLabelsOf(y.second);
   });
 }
 
@@ -215,7 +252,7 @@ std::set<std::string> ProxiesToHandOver(const Config& wanted,
   const auto differs = [](const auto& proxy, const Config& other) {
     const auto namesake = other.find(proxy.first);
     return namesake == other.end() ||
-           namesake->second.exposure != proxy.second.exposure;
+           !namesake->second.HasLabelsOf(proxy.second);
   };
   std::set<std::string> claims;
   for (const auto& proxy : wanted) {

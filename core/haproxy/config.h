@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "core/haproxy/claims.h"
 #include "core/haproxy/labels.h"
+#include "core/haproxy/port_options.h"
 #include "core/haproxy/problems.h"
 #include "core/haproxy/services.h"
 #include "core/haproxy/settings.h"
@@ -31,7 +32,29 @@ struct Proxy {
   // The apps whose instances are the servers, and the index of their port.
   std::set<std::string> apps;
   size_t port_index = 0;
+  PortOptions options = {};
+
+  bool HasLabelsOf(const Proxy& other) const {
+    return exposure == other.exposure && options == other.options;
+  }
 };
+
+// What the operator decides about the clients of a load balancer.
+struct ClientSettings {
+  // At most kMaxListItems networks, whose forwarding headers are believed.
+  std::vector<std::string> trusted_proxies;
+  // Any client's forwarding headers reach the instances, as they did up to 3.1.
+  bool passes_headers = false;
+  // Listeners on all IPv4 addresses also take all IPv6 addresses.
+  bool ipv6 = false;
+  // Render records this for WasUpgraded.
+  bool upgraded = false;
+
+  bool has_proxies() const { return !trusted_proxies.empty(); }
+};
+
+// True if the load balancer that saved this text began with 3.1 or earlier.
+bool WasUpgraded(absl::string_view saved_config);
 
 using Config = std::map<std::string, Proxy>;  // By name: "shop_web_10000".
 
@@ -49,6 +72,10 @@ BuiltConfig BuildConfig(
     const Services& services, const Settings& settings,
     const std::function<absl::Status(const io::Endpoint&)>& can_listen,
     Holders holders = {});
+BuiltConfig BuildConfig(
+    const Services& services, const Settings& settings,
+    const std::function<absl::Status(const io::Endpoint&)>& can_listen,
+    Holders holders, const ClientSettings& clients);
 
 // True if the two differ at most in their servers.
 bool HaveSameProxies(const Config& a, const Config& b);
@@ -77,6 +104,8 @@ size_t CountRetired(const Config& config);
 
 // The text of haproxy.cfg.
 std::string Render(const Config& config, const Settings& settings);
+std::string Render(const Config& config, const Settings& settings,
+                   const ClientSettings& clients);
 
 // Comments for haproxy.cfg that keep the holders through a restart.
 std::string RenderHolders(const Holders& holders);
@@ -84,6 +113,9 @@ Holders ParseHolders(absl::string_view config);
 
 // The end of the name of a frontend that is separate from its backend.
 inline constexpr char kFrontendSuffix[] = ".frontend";
+
+// The start of an IPv6 listener's line, which follows that of its IPv4 twin.
+inline constexpr char kIpv6Bind[] = "  bind :::";
 
 }  // namespace quorate::haproxy
 

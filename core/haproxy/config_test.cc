@@ -95,6 +95,10 @@ TEST(VersionsTest, ARouteLeadsToTheVersionsThatAskForIt) {
   EXPECT_EQ(after({{"HAPROXY_0_PORT", "81"}}), "a/=12 port 10000=1 port 81=2");
   EXPECT_EQ(after({{"HAPROXY_0_STICKY", "true"}}), "a/=12 port 10000=12");
   EXPECT_EQ(after({{"HAPROXY_GROUP", "typo"}}), "a/=1 port 10000=1");
+  EXPECT_EQ(after({{"HAPROXY_0_BACKEND_PROTOCOL", "h2c"}}),
+            "a/=1 port 10000=1");
+  EXPECT_EQ(after({{"HAPROXY_0_BASIC_AUTH", "u:$5$s$" + std::string(43, 'a')}}),
+            "a/=1 port 10000=1");
   for (const char* network : {"10.0.0.0/8", "invalid"}) {
     EXPECT_EQ(after({{"HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL", network}}),
               "a/=1 port 10000=1");
@@ -160,6 +164,9 @@ TEST(ConfigTest, NoLabelCanAddSyntax) {
 TEST(ConfigTest, APortThatMayLoseAnAccessRuleIsLeftOut) {
   for (const Labels& labels : std::vector<Labels>{
            {{"HAPROXY_0_AUTH", "user:hash"}},
+           {{"HAPROXY_0_BASIC_AUTH", ""}},
+           {{"HAPROXY_0_REQUEST_HEADERS", "a: b\rc"}},
+           {{"HAPROXY_0_REQUEST_HEADERS", "a:"}, {"HAPROXY_0_MODE", "tcp"}},
            {{"HAPROXY_0_AUHT", "user:hash"}},
            {{"HAPROXY_1_AUTH", "user:hash"}},
            {{"HAPROXY_1_BACKEND_NETWORK_ALLOWED_ACL", "10.0.0.0/8"}},
@@ -297,6 +304,17 @@ TEST(ConfigTest, ADeploymentGroupDropsNoAccessRule) {
   const BuiltConfig built = Build(services);
   EXPECT_EQ(built.config.at("web_10000").apps, std::set<std::string>{"/old"});
   EXPECT_TRUE(absl::StrContains(Log(built), "not serving port 0 of /new"));
+}
+
+TEST(ConfigTest, ADeploymentGroupDropsNoPassword) {
+  const Service member = App({{"HAPROXY_DEPLOYMENT_GROUP", "web"}});
+  Services services = {{"/old", member}, {"/new", member}};
+  services["/new"].since = 1;
+  services["/new"].labels["HAPROXY_0_BASIC_AUTH"] =
+      "u:$5$s$" + std::string(43, 'a');
+  const BuiltConfig built = Build(services);
+  EXPECT_EQ(built.config.at("web_10000").apps, std::set<std::string>{"/old"});
+  EXPECT_TRUE(absl::StrContains(Log(built), "its passwords"));
 }
 
 TEST(ConfigTest, AnAppThatTheFirstReleaseServedKeepsItsClaims) {

@@ -25,14 +25,29 @@ constexpr absl::string_view kAppKeys[] = {"GROUP",
                                           "DEPLOYMENT_STARTED_AT",
                                           "DEPLOYMENT_TARGET_INSTANCES"};
 
-constexpr absl::string_view kPlainKeys[] = {
-    "BACKEND_WEIGHT", "BALANCE", "HTTP_BACKEND_PROXYPASS_PATH",
-    "MODE",           "PORT",    "STICKY",
-    "USE_HSTS",       "VHOST",   "ACME"};
+constexpr absl::string_view kPlainKeys[] = {"BACKEND_WEIGHT",
+                                            "BALANCE",
+                                            "HTTP_BACKEND_PROXYPASS_PATH",
+                                            "MODE",
+                                            "PORT",
+                                            "STICKY",
+                                            "USE_HSTS",
+                                            "VHOST",
+                                            "ACME",
+                                            "BACKEND_PROTOCOL",
+                                            "PROXY_PROTOCOL",
+                                            "RESPONSE_FIELDS",
+                                            "TIMEOUT_SECONDS"};
 
-constexpr absl::string_view kAccessKeys[] = {
-    "BACKEND_NETWORK_ALLOWED_ACL", "BIND_ADDR", "ENABLED", "GROUP", "PATH",
-    "REDIRECT_TO_HTTPS",           "SSL_CERT"};
+constexpr absl::string_view kAccessKeys[] = {"BACKEND_NETWORK_ALLOWED_ACL",
+                                             "BIND_ADDR",
+                                             "ENABLED",
+                                             "GROUP",
+                                             "PATH",
+                                             "REDIRECT_TO_HTTPS",
+                                             "SSL_CERT",
+                                             "BASIC_AUTH",
+                                             "REQUEST_HEADERS"};
 
 constexpr absl::string_view kTemplateKeys[] = {
     "BACKEND_HEAD",

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/label_names.h"
+#include "core/haproxy/port_options.h"
 #include "core/haproxy/problems.h"
 
 namespace quorate::haproxy {
@@ -173,7 +174,7 @@ void ReadHttp(PortLabels& labels, Exposure& exposure) {
   constexpr IfInvalid kIgnore = IfInvalid::kIgnoreLabel;
   for (const std::string& host :
        labels.List("VHOST", kIgnore, IsHostName, "host names")) {
-    exposure.hosts.insert(absl::AsciiStrToLower(host));
+    exposure.hosts.insert(absl::AsciiStrToLower(absl::StripSuffix(host, ".")));
   }
   exposure.strip_prefix =
       labels.Checked("HTTP_BACKEND_PROXYPASS_PATH", kIgnore, IsPath,
@@ -204,7 +205,10 @@ void ReadAcme(PortLabels& labels, Exposure& exposure) {
   if (exposure.hosts.empty()) {
     labels.Fail("ACME", kIgnore, "needs a host name; add a VHOST label");
   }
-  for (const std::string& host : exposure.hosts) {
+  for (const std::string& host :
+       ItemsOf(absl::AsciiStrToLower(labels.Text("VHOST")))) {
+    if (!exposure.hosts.contains(std::string(absl::StripSuffix(host, "."))))
+      continue;
     if (IsCertifiable(host)) {
       exposure.certified_hosts.insert(host);
     } else {
@@ -213,6 +217,101 @@ void ReadAcme(PortLabels& labels, Exposure& exposure) {
                                "; use a DNS name such as www.example.com, of "
                                "at most 64 letters, digits, dots and dashes"));
     }
+  }
+}
+
+// HAProxy computes the hash for each request, and serves nothing else on that
+// thread meanwhile, so its cost is limited.
+bool IsPasswordHash(absl::string_view hash) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(hash, '$');
+  if (!HasOnly(hash, "$./") || parts.size() != 4 || !parts[0].empty())
+    return false;
+  const absl::string_view kind = parts[1];
+  const size_t length = parts[3].size();
+  if (kind == "2a" || kind == "2b" || kind == "2y") {
+    return length == 53 && parts[2].size() == 2 &&
+           (parts[2] == "10" || (parts[2] >= "04" && parts[2] <= "09"));
+  }
+  return (kind == "5" && length == 43) || (kind == "6" && length == 86);
+}
+
+void ReadUsers(PortLabels& labels, PortOptions& options) {
+  if (!labels.Has("BASIC_AUTH")) return;
+  const std::set<std::string> items = ItemsOf(labels.Text("BASIC_AUTH"));
+  for (const std::string& item : items) {
+    const std::pair<std::string, std::string> user =
+        absl::StrSplit(item, absl::MaxSplits(':', 1));
+    if (HasOnly(user.first, ".-_@+") && IsPasswordHash(user.second))
+      options.users.insert(user);
+  }
+  if (items.empty() || items.size() > kMaxListItems ||
+      options.users.size() != items.size()) {
+    labels.Fail("BASIC_AUTH", IfInvalid::kRefusePort,
+                "must list 1 to 50 users as NAME:HASH, with SHA-crypt or with "
+                "bcrypt of a cost up to 10; make each with 'htpasswd -nB "
+                "NAME', and write $$ for $ in a Compose file");
+  }
+}
+
+PortOptions::Headers ReadHeaders(PortLabels& labels, const std::string& key,
+                                 IfInvalid effect) {
+  constexpr size_t kMaxBytes = 4096;
+  const std::string text = labels.Text(key);
+  PortOptions::Headers headers;
+  for (absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+    const size_t colon = line.find(':');
+    const std::string name = absl::AsciiStrToLower(line.substr(0, colon));
+    if (text.size() > kMaxBytes || headers.size() == kMaxListItems ||
+        colon == line.npos || !IsHostName(name) || name == "content-length" ||
+        name == "transfer-encoding" ||
+        !std::ranges::all_of(line, absl::ascii_isprint)) {
+      labels.Fail(key, effect,
+                  "must have at most 50 lines 'NAME: VALUE' and 4 KiB of "
+                  "ASCII, without Content-Length or Transfer-Encoding");
+      return {};
+    }
+    headers[name] =
+        std::string(absl::StripAsciiWhitespace(line.substr(colon + 1)));
+  }
+  return headers;
+}
+
+PortOptions ReadOptions(PortLabels& labels) {
+  constexpr IfInvalid kIgnore = IfInvalid::kIgnoreLabel;
+  PortOptions options;
+  const auto is_timeout = [&](absl::string_view text) {
+    options.timeout_seconds = NumberUpTo(text, 86400).value_or(0);
+    return options.timeout_seconds != 0;
+  };
+  const auto either = [&](const char* key, const char* a, const char* b) {
+    return labels.Checked(
+        key, kIgnore, [&](auto text) { return text == a || text == b; },
+        absl::StrCat(a, " or ", b));
+  };
+  labels.Checked("TIMEOUT_SECONDS", kIgnore, is_timeout, "from 1 to 86400");
+  options.h2c = either("BACKEND_PROTOCOL", "http", "h2c") == "h2c";
+  options.proxy_protocol = either("PROXY_PROTOCOL", "v1", "v2");
+  ReadUsers(labels, options);
+  options.request_headers =
+      ReadHeaders(labels, "REQUEST_HEADERS", IfInvalid::kRefusePort);
+  options.response_headers = ReadHeaders(labels, "RESPONSE_FIELDS", kIgnore);
+  return options;
+}
+
+// A template can change the mode or skip rules, and so defeat these options.
+void CheckOptionLabels(PortLabels& labels, PortRequest& port) {
+  const PortOptions options = ReadOptions(labels);
+  Exposure& exposure = port.exposure;
+  if (options.needs_http() && port.needs_tcp) {
+    labels.Fail("MODE", IfInvalid::kRefusePort,
+                "is tcp, but passwords, headers and h2c need http; remove it");
+  }
+  exposure.http |= options.needs_http();
+  if (!exposure.templates.empty() &&
+      (options.needs_http() || !options.proxy_protocol.empty())) {
+    labels.Fail(exposure.templates.begin()->first, IfInvalid::kRefusePort,
+                "is a template, which excludes the labels for passwords, "
+                "headers and protocols; remove it or them");
   }
 }
 
@@ -271,6 +370,7 @@ bool ReadPort(const LabelValues& values, PortRequest& port) {
     exposure.templates.emplace(key, value);
     exposure.check = declared.check;
   }
+  CheckOptionLabels(labels, port);
   if (exposure.bind.port == 0 && exposure.hosts.empty()) {
     labels.Fail("PORT", IfInvalid::kRefusePort,
                 "or a VHOST label is needed, because the port has no service "
@@ -401,6 +501,18 @@ AppRequest ReadLabels(const std::string& id, const Service& service) {
                      ": it has no TCP port; add one, or remove HAPROXY_GROUP"));
   }
   return app;
+}
+
+PortOptions OptionsOf(PortRequest port) {
+  const std::string prefix = absl::StrCat("HAPROXY_", port.index, "_");
+  const auto& all = port.service->labels;
+  LabelValues values;
+  for (auto it = all.lower_bound(prefix);
+       it != all.end() && it->first.starts_with(prefix); ++it) {
+    values.emplace(it->first.substr(prefix.size()), it->second);
+  }
+  PortLabels labels(values, port);
+  return ReadOptions(labels);
 }
 
 bool IsCertifiable(const std::string& host) {

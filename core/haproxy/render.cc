@@ -5,12 +5,14 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/http_rules.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/templates.h"
 
@@ -19,26 +21,34 @@ namespace {
 
 // Only failed connections are retried. A request that has reached a server may
 // have crashed it, and HAProxy has one number of retries for both cases.
+// An answer may pause for long, so TCP keep-alives find the peers that are
+// dead.
 constexpr char kDefaults[] = R"(
 defaults
   option redispatch 1
   retries 3
   timeout connect 2s
   timeout queue 30s
-  timeout client 50s
-  timeout server 50s
+  timeout client 1h
+  timeout server 1h
   timeout tunnel 1h
   timeout http-request 15s
+  timeout http-keep-alive 3m
+  option tcpka
+  clitcpka-idle 60s
+  clitcpka-intvl 20s
+  clitcpka-cnt 6
+  srvtcpka-idle 20s
+  srvtcpka-intvl 10s
+  srvtcpka-cnt 3
 )";
 
 constexpr char kSetHost[] =
-    "http-request set-var(txn.host) req.hdr(host),field(1,:),lower";
+    "http-request set-var(txn.host) "
+    R"('req.hdr(host),regsub(":[^]]*$",""),rtrim(.),lower')";
 
-template <typename... Words>
-void Line(std::string& text, const Words&... words) {
-  absl::StrAppend(&text, "  ", words..., "\n");
-}
-
+constexpr char kOfferHttp2[] = " alpn h2,http/1.1";
+constexpr char kNotUpgraded[] = "# First started after release 3.1.\n";
 constexpr char kHolderComment[] = "# holder\t";
 
 // ApplySettings has refused any template that cannot be expanded.
@@ -90,6 +100,7 @@ void RenderSuccession(const Config& config, const Settings& settings,
   text += kSuccessorSection;
   Line(text, "mode http");
   Line(text, "retries 0");
+  Line(text, "option abortonclose");
   // The successor applies the app's timeouts.
   Line(text, "timeout server 24d");
   Line(text, "timeout tunnel 24d");
@@ -184,20 +195,29 @@ void RenderChallenges(const PublicCertificates& acme, std::string& text) {
        "[-_A-Za-z0-9]+$' } acme_host");
 }
 
+void RenderBind(const io::Endpoint& address, absl::string_view options,
+                const ClientSettings& clients, std::string& text) {
+  Line(text, "bind ", address.ToString(), options);
+  if (clients.ipv6 && address.ip == "0.0.0.0")
+    absl::StrAppend(&text, kIpv6Bind, address.port, " v6only", options, "\n");
+}
+
 void RenderVirtualHosts(const Config& config, const Settings& settings,
-                        std::string& text) {
+                        const ClientSettings& clients, std::string& text) {
   if (settings.http_port == 0 && !settings.serves_https()) return;
   text += "\nfrontend virtual_hosts\n";
   if (settings.http_port != 0) {
-    Line(text, "bind ", settings.bind_address, ":", settings.http_port);
+    RenderBind({settings.bind_address, settings.http_port}, "", clients, text);
   }
   if (settings.serves_https()) {
-    Line(text, "bind ", settings.bind_address, ":", settings.https_port, " ssl",
-         CertificateOptions(settings));
+    RenderBind({settings.bind_address, settings.https_port},
+               " ssl" + CertificateOptions(settings) + kOfferHttp2, clients,
+               text);
   }
   RenderMode(/*http=*/true, settings, text);
   Line(text, kSetHost);
   RenderChallenges(settings.public_certificates, text);
+  RenderPathRules(config, text);
   if (settings.hands_over) {
     Line(text, HandOverBind("http"));
     if (settings.serves_https()) {
@@ -224,31 +244,83 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   }
 }
 
-// The service port of an app with virtual hosts is not redirected: only their
-// frontend sets the variable.
-void RenderRedirect(const Exposure& exposure, const Settings& settings,
-                    std::string& text) {
-  if (exposure.hosts.empty()) Line(text, kSetHost);
-  const uint16_t port = settings.https_port;
-  Line(text, "http-request redirect prefix https://%[var(txn.host)]",
-       port == 443 || port == 0 ? "" : absl::StrCat(":", port),
-       " code 301 if { var(txn.host) -m found } !{ ssl_fc }");
-  // A request without a Host header cannot be redirected.
-  if (exposure.hosts.empty()) Line(text, "http-request deny unless { ssl_fc }");
+// Returns the host names that still wait for their first certificate, each
+// after a space. One of the operator's own certificates may cover any name.
+std::string UncertifiedHosts(const Exposure& exposure,
+                             const Settings& settings) {
+  std::string hosts;
+  if (!settings.certificates.empty()) return hosts;
+  for (const std::string& host : exposure.certified_hosts) {
+    if (!settings.public_certificates.issued.contains(host))
+      absl::StrAppend(&hosts, " ", host);
+  }
+  return hosts;
 }
 
-void RenderHttp(const TemplateContext& context, const Settings& settings,
+// The service port of an app with virtual hosts is not redirected: only their
+// frontend sets the variable.
+void RenderRedirect(const Proxy& proxy, const Settings& settings,
+                    const ClientSettings& clients, std::string& text) {
+  const Exposure& exposure = proxy.exposure;
+  if (exposure.hosts.empty()) Line(text, kSetHost);
+  const std::string waiting = UncertifiedHosts(exposure, settings);
+  if (!waiting.empty())
+    Line(text, "acl uncertified var(txn.host) -m str", waiting);
+  const uint16_t port = settings.https_port;
+  const std::string redirect =
+      absl::StrCat("http-request redirect prefix https://%[var(txn.host)]",
+                   port == 443 || port == 0 ? "" : absl::StrCat(":", port),
+                   " code 301 if { var(txn.host) -m found } !", kUsedTls);
+  Line(text, redirect, waiting.empty() ? "" : " !uncertified");
+  if (!waiting.empty()) {
+    // A proxy in front has certificates of its own.
+    if (clients.has_proxies()) Line(text, redirect, " quorate_proxy");
+    // Nobody is asked to send a password in the clear.
+    if (!proxy.options.users.empty())
+      Line(text, "http-request deny deny_status 503 if uncertified !",
+           kUsedTls);
+  }
+  // A request without a Host header cannot be redirected.
+  if (exposure.hosts.empty()) Line(text, "http-request deny unless ", kUsedTls);
+}
+
+void RenderHeaders(absl::string_view directive,
+                   const PortOptions::Headers& headers, std::string& text) {
+  for (const auto& [name, value] : headers) {
+    if (value.empty()) {
+      Line(text, directive, " del-header ", name);
+    } else {
+      Line(text, directive, " set-header ", name, " ",
+           QuotedPath(absl::StrReplaceAll(value, {{"%", "%%"}})));
+    }
+  }
+}
+
+void RenderUsers(const std::string& name, const PortOptions& options,
+                 std::string& text) {
+  if (options.users.empty()) return;
+  absl::StrAppend(&text, "\nuserlist ", name, "\n");
+  for (const auto& [user, hash] : options.users)
+    Line(text, "user ", user, " password '", hash, "'");
+}
+
+void RenderHttp(const TemplateContext& context, const Proxy& proxy,
+                const Settings& settings, const ClientSettings& clients,
                 std::string& text) {
   const Exposure& exposure = context.exposure;
-  if (exposure.redirect_to_https) RenderRedirect(exposure, settings, text);
+  RenderTrust(clients, text);
+  if (exposure.redirect_to_https)
+    RenderRedirect(proxy, settings, clients, text);
+  if (!proxy.options.users.empty()) {
+    Line(text, "http-request auth realm Restricted unless { http_auth(",
+         context.name, ") }");
+  }
   if (!RenderTemplate("BACKEND_HTTP_OPTIONS", context, text)) {
+    RenderForwarding(exposure, clients, text);
     // The option would also apply to a request that is handed over.
     Line(text, HandsOver(exposure, settings)
                    ? "http-request add-header X-Forwarded-For %[src]"
                    : "option forwardfor");
-    Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
-    Line(text, "http-request set-header X-Forwarded-Proto ",
-         "%[ssl_fc,iif(https,http)]");
   }
   if (!exposure.strip_prefix.empty()) {
     Line(text, "http-request replace-path '^",
@@ -257,8 +329,10 @@ void RenderHttp(const TemplateContext& context, const Settings& settings,
   }
   if (exposure.hsts && !RenderTemplate("BACKEND_HSTS_OPTIONS", context, text)) {
     Line(text, "http-response set-header Strict-Transport-Security ",
-         "max-age=15768000 if { ssl_fc }");
+         "max-age=15768000 if ", kUsedTls);
   }
+  RenderHeaders("http-request", proxy.options.request_headers, text);
+  RenderHeaders("http-response", proxy.options.response_headers, text);
   if (!exposure.sticky) return;
   std::vector<std::string> sticky = LinesOf("BACKEND_STICKY_OPTIONS", context);
   if (sticky.empty()) {
@@ -287,12 +361,15 @@ void RenderListener(const TemplateContext& context, const Settings& settings,
 // Opens the section that holds the servers. Templates expect that the frontend
 // is a section of its own.
 void RenderHeads(const TemplateContext& context, const Settings& settings,
-                 std::string& text) {
+                 const ClientSettings& clients, std::string& text) {
   const Exposure& exposure = context.exposure;
   const bool listens = HasListener(exposure, settings);
   if (listens && exposure.templates.empty()) {
     absl::StrAppend(&text, "\nlisten ", context.name, "\n");
-    return RenderListener(context, settings, text);
+    const bool https = exposure.http && !exposure.certificate.empty();
+    RenderBind(exposure.bind, BindOptions(context) + (https ? kOfferHttp2 : ""),
+               clients, text);
+    return RenderMode(exposure.http, settings, text);
   }
   if (listens) {
     absl::StrAppend(&text, "\nfrontend ", context.name, kFrontendSuffix, "\n");
@@ -311,17 +388,20 @@ void RenderServers(TemplateContext context, const Proxy& proxy,
   for (const io::Endpoint& server : proxy.servers) {
     context.server = server;
     if (!RenderTemplate("BACKEND_SERVER_OPTIONS", context, text)) {
-      Line(text, "server ", ServerDefinition(server, CheckOptions(context)));
+      Line(text, "server ", ServerDefinition(server, CheckOptions(context)),
+           ProtocolOptions(proxy.options));
     }
     ++context.server_number;
   }
 }
 
 void RenderProxy(const std::string& name, const Proxy& proxy,
-                 const Settings& settings, std::string& text) {
+                 const Settings& settings, const ClientSettings& clients,
+                 std::string& text) {
   const Exposure& exposure = proxy.exposure;
   const TemplateContext context{name, exposure};
-  RenderHeads(context, settings, text);
+  RenderUsers(name, proxy.options, text);
+  RenderHeads(context, settings, clients, text);
   const bool hands_over = HandsOver(exposure, settings);
   // Other frontends use this section too, and NAT can hide the port.
   const std::string handed_over =
@@ -339,8 +419,15 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
          exposure.http ? "http-request deny" : "tcp-request content reject",
          " unless { src ", absl::StrJoin(exposure.allowed_networks, " "), " }");
   }
+  if (const uint32_t seconds = proxy.options.timeout_seconds; seconds != 0) {
+    Line(text, "timeout server ", seconds, "s");
+    Line(text, "timeout tunnel ", seconds, "s");
+  }
+  // Otherwise each request to a hung instance would hold a connection for the
+  // whole timeout.
+  if (exposure.http) Line(text, "option abortonclose");
   RenderTemplate("BACKEND_HEAD", context, text);
-  if (exposure.http) RenderHttp(context, settings, text);
+  if (exposure.http) RenderHttp(context, proxy, settings, clients, text);
   if (hands_over) RenderHandOver(handed_over, text);
   RenderServers(context, proxy, text);
 }
@@ -375,14 +462,32 @@ Holders InferHolders(absl::string_view config) {
 
 }  // namespace
 
+bool WasUpgraded(absl::string_view saved_config) {
+  return !saved_config.empty() &&
+         !absl::StrContains(saved_config, kNotUpgraded);
+}
+
 std::string Render(const Config& config, const Settings& settings) {
+  return Render(config, settings, {});
+}
+
+std::string Render(const Config& config, const Settings& settings,
+                   const ClientSettings& clients) {
   std::string text =
-      "# Written by marathon-haproxy, which overwrites any change.\n\nglobal\n";
+      "# Written by marathon-haproxy, which overwrites any change.\n";
+  absl::StrAppend(&text, clients.upgraded ? "" : kNotUpgraded, "\nglobal\n");
   Line(text, "maxconn ", settings.max_connections);
   Line(text, "no strict-limits");
   // Otherwise another HAProxy could take a share of a port's connections.
   Line(text, "noreuseport");
   Line(text, "spread-checks 5");
+  Line(text, "hard-stop-after 24h");
+  // This leaves 32 KiB for the headers that arrive, and 8 KiB for ours.
+  Line(text, "tune.bufsize 40960");
+  Line(text, "tune.maxrewrite 8192");
+  // WebSockets stay on HTTP/1.1.
+  Line(text, "h2-workaround-bogus-websocket-clients");
+  Line(text, "expose-experimental-directives");  // This allows normalize-uri.
   Line(text, "ssl-default-bind-options ssl-min-ver TLSv1.2");
   if (!settings.public_certificates.issued.empty()) {
     Line(text, "crt-base ", QuotedPath(settings.public_certificates.directory));
@@ -398,9 +503,9 @@ std::string Render(const Config& config, const Settings& settings) {
   }
   text += kDefaults;
   RenderStats(settings, text);
-  RenderVirtualHosts(config, settings, text);
+  RenderVirtualHosts(config, settings, clients, text);
   for (const auto& [name, proxy] : config) {
-    RenderProxy(name, proxy, settings, text);
+    RenderProxy(name, proxy, settings, clients, text);
   }
   if (settings.hands_over) RenderSuccession(config, settings, text);
   return text;

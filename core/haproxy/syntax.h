@@ -8,12 +8,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "core/haproxy/port_options.h"
 #include "io/network.h"
 
 namespace quorate::haproxy {
 
 // The sections of all apps precede this one.
 inline constexpr char kSuccessorSection[] = "\nbackend successor\n";
+
+template <typename... Words>
+void Line(std::string& text, const Words&... words) {
+  absl::StrAppend(&text, "  ", words..., "\n");
+}
 
 inline std::string ServerName(const io::Endpoint& server) {
   return absl::StrCat(server.ip, "_", server.port);
@@ -28,6 +34,12 @@ inline std::string ServerDefinition(
     const io::Endpoint& server,
     absl::string_view options = kDefaultCheckOptions) {
   return absl::StrCat(ServerName(server), " ", server.ToString(), options);
+}
+
+inline std::string ProtocolOptions(const PortOptions& options) {
+  return absl::StrCat(options.h2c ? " proto h2" : "",
+                      options.proxy_protocol.empty() ? "" : " send-proxy",
+                      options.proxy_protocol == "v2" ? "-v2" : "");
 }
 
 inline std::string QuotedPath(absl::string_view path) {

@@ -50,6 +50,7 @@ bool TemplateChecks::Filter(const Config& running, BuiltConfig& wanted) {
       unchecked.emplace_back(name, proxy.exposure);
       if (running.contains(name)) {
         proxy.exposure = running.at(name).exposure;
+        proxy.options = running.at(name).options;
       } else {
         left_out.push_back(name);
       }

@@ -15,7 +15,7 @@ namespace {
 void NoteUnloaded(const Config& running, BuiltConfig& wanted) {
   for (const auto& [name, proxy] : wanted.config) {
     const auto loaded = running.find(name);
-    if (loaded != running.end() && loaded->second.exposure == proxy.exposure) {
+    if (loaded != running.end() && loaded->second.HasLabelsOf(proxy)) {
       continue;
     }
     for (const std::string& id : proxy.apps) {
@@ -58,7 +58,7 @@ BuiltConfig Updater::Build() {
     return BuildConfig(
         *services_, settings_,
         [this](const io::Endpoint& at) { return haproxy_.CanListen(at); },
-        holders_);
+        holders_, clients);
   };
   BuiltConfig built = build();
   if (https_.Apply(built, haproxy_, settings_)) {
@@ -127,7 +127,7 @@ void Updater::SaveLater() {
 }
 
 std::string Updater::TextOf(const Config& config) const {
-  return Render(config, settings_) + RenderHolders(holders_) +
+  return Render(config, settings_, clients) + RenderHolders(holders_) +
          (comments ? comments() : "");
 }
 

@@ -69,6 +69,9 @@ class Updater {
     return problems_ ? problems_->size() : 0;
   }
 
+  // Set it before the first call of Update.
+  ClientSettings clients;
+
  private:
   void Step();
   BuiltConfig Build();

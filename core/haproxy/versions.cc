@@ -11,7 +11,7 @@
 namespace quorate::haproxy {
 namespace {
 
-using Requests = std::vector<PortRequest>;
+using Requests = std::vector<VersionPort>;
 using Names = std::set<std::string>;
 
 Requests RequestsOfVersion(const std::string& id, const Service& version,
@@ -22,7 +22,8 @@ Requests RequestsOfVersion(const std::string& id, const Service& version,
     if (!ApplySettings(settings, port)) continue;
     port.problems.merge(app.problems);
     if (!port.problems.empty()) problems[id].merge(port.problems);
-    ports.push_back(std::move(port));
+    PortOptions options = OptionsOf(port);
+    ports.push_back({std::move(port), std::move(options)});
   }
   return ports;
 }
@@ -45,7 +46,7 @@ class VersionRoutes {
       : service_(service), settings_(settings) {}
 
   // Adds a port of service.versions[version], the oldest version first.
-  void Add(size_t version, PortRequest port) {
+  void Add(size_t version, VersionPort port) {
     const Exposure& exposure = port.exposure;
     const size_t source = sources_.size();
     const uint16_t number = exposure.bind.port;
@@ -108,22 +109,24 @@ class VersionRoutes {
     return sources;
   }
 
-  PortRequest Joined(const Sources& sources) const {
+  VersionPort Joined(const Sources& sources) const {
     const auto serving = std::ranges::find_if(sources, [&](const auto& entry) {
       return !sources_[entry.second].servers->empty();
     });
-    PortRequest joined =
+    VersionPort joined =
         sources_[(serving == sources.end() ? sources.begin() : serving)
                      ->second];
     for (const auto& [version, source] : sources) {
-      const PortRequest& port = sources_[source];
-      if (!WorksUnder(port.exposure, joined.exposure)) continue;
+      const VersionPort& port = sources_[source];
+      if (!WorksUnder(port.exposure, joined.exposure) ||
+          !port.options.WorksUnder(joined.options))
+        continue;
       joined.servers->insert(port.servers->begin(), port.servers->end());
     }
     return joined;
   }
 
-  void AddRequests(PortRequest request, const Share& share,
+  void AddRequests(VersionPort request, const Share& share,
                    Requests& requests) const {
     Exposure& exposure = request.exposure;
     if (!UsesOnlyHostNames(exposure)) exposure.bind.port = share.port;
@@ -159,7 +162,7 @@ class VersionRoutes {
 
 }  // namespace
 
-std::vector<PortRequest> RequestsOf(const std::string& id,
+std::vector<VersionPort> RequestsOf(const std::string& id,
                                     const Service& service,
                                     const Settings& settings,
                                     Problems& problems) {
@@ -167,7 +170,7 @@ std::vector<PortRequest> RequestsOf(const std::string& id,
   VersionRoutes routes(service, settings);
   Problems outdated;  // Users can correct only the stored definition.
   for (size_t i = 0; i < service.versions.size(); ++i) {
-    for (PortRequest& port :
+    for (VersionPort& port :
          RequestsOfVersion(id, service.versions[i], settings, outdated)) {
       if (!port.refused) routes.Add(i, std::move(port));
     }

@@ -11,15 +11,21 @@
 #include <string>
 #include <vector>
 
+#include "core/haproxy/port_options.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/problems.h"
 #include "core/haproxy/settings.h"
 
 namespace quorate::haproxy {
 
+// A request with the options of the version whose labels apply to it.
+struct VersionPort : PortRequest {
+  PortOptions options;
+};
+
 // What `service` asks of a load balancer with `settings`. The requests point to
 // `service`, and several may have the same index. Adds to `problems`.
-std::vector<PortRequest> RequestsOf(const std::string& id,
+std::vector<VersionPort> RequestsOf(const std::string& id,
                                     const Service& service,
                                     const Settings& settings,
                                     Problems& problems);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -116,9 +117,81 @@ void AddMiddlewareOption(const std::string& key, const Field& option,
   }
 }
 
+using RouteOptions = std::map<std::string, std::string>;
+
+std::string HeaderLine(absl::string_view name, const std::string& value) {
+  return absl::StrCat(name, ": ", absl::StrReplaceAll(value, {{"\n", " "}}),
+                      "\n");
+}
+
+// Returns the header that an option of the `headers` middleware adds to each
+// response, as a line. It is empty if the option is turned off.
+std::optional<std::string> ResponseHeader(absl::string_view key,
+                                          const Field& option) {
+  struct Known {
+    const char* key;
+    const char* header;
+    const char* if_true = nullptr;
+  };
+  static constexpr Known kKnown[] = {
+      {"browserxssfilter", "X-XSS-Protection", "1; mode=block"},
+      {"contentsecuritypolicy", "Content-Security-Policy"},
+      {"contentsecuritypolicyreportonly",
+       "Content-Security-Policy-Report-Only"},
+      {"contenttypenosniff", "X-Content-Type-Options", "nosniff"},
+      {"custombrowserxssvalue", "X-XSS-Protection"},
+      {"customframeoptionsvalue", "X-Frame-Options"},
+      {"framedeny", "X-Frame-Options", "DENY"},
+      {"permissionspolicy", "Permissions-Policy"},
+      {"referrerpolicy", "Referrer-Policy"}};
+  if (!absl::ConsumePrefix(&key, "headers.")) return std::nullopt;
+  if (absl::ConsumePrefix(&key, "customresponseheaders."))
+    return HeaderLine(key, option.Text());
+  for (const Known& known : kKnown) {
+    if (key != known.key) continue;
+    if (option.Text().empty()) return "";
+    if (known.if_true == nullptr)
+      return HeaderLine(known.header, option.Text());
+    return option.Bool() ? HeaderLine(known.header, known.if_true) : "";
+  }
+  return std::nullopt;
+}
+
+// Moves the passwords and headers of one middleware into `options`. Of two
+// lines for one header the later wins, and a response passes the middlewares in
+// reverse order.
+void TakeRouteOptions(TraefikLabels& middleware, RouteOptions& options) {
+  if (!LabelText(middleware, "headers.customframeoptionsvalue").empty())
+    middleware.erase("headers.framedeny");
+  const bool has_users = middleware.contains("basicauth.users");
+  std::string response;
+  std::erase_if(middleware, [&](const auto& entry) {
+    absl::string_view key = entry.first;
+    const Field& option = entry.second;
+    if (key == "basicauth.users") {
+      const auto users = options.emplace("BASIC_AUTH", option.Text()).first;
+      if (users->second != option.Text()) RefuseLabel(option);
+    } else if (key == "basicauth.removeheader" && has_users) {
+      if (option.Bool())
+        options["REQUEST_HEADERS"] += HeaderLine("Authorization", "");
+    } else if (key == "basicauth.realm" && has_users) {
+      option.Warn("has no effect; the realm is 'Restricted'");
+    } else if (absl::ConsumePrefix(&key, "headers.customrequestheaders.")) {
+      options["REQUEST_HEADERS"] += HeaderLine(key, option.Text());
+    } else if (const auto line = ResponseHeader(key, option)) {
+      response += *line;
+    } else {
+      return false;
+    }
+    return true;
+  });
+  if (!response.empty()) options["RESPONSE_FIELDS"].insert(0, response);
+}
+
 // Reads the Traefik service to which `router` leads.
 void ReadBackend(const Field& service, const TraefikLabels& backends,
-                 const TraefikLabels& router, ServiceRoute& route) {
+                 const TraefikLabels& router, ServiceRoute& route,
+                 RouteOptions& options) {
   const std::set<std::string> names = FirstParts(backends);
   std::vector<std::string> chosen = NamesIn(LabelText(router, "service"));
   if (chosen.empty()) chosen.assign(names.begin(), names.end());
@@ -134,7 +207,8 @@ void ReadBackend(const Field& service, const TraefikLabels& backends,
     } else if (key.starts_with("loadbalancer.sticky")) {
       if (label.Text() != "false") route.sticky = true;
     } else if (key == "loadbalancer.server.scheme") {
-      label.Choice({"http"});
+      if (label.Choice({"http", "h2c"}) == "h2c")
+        options["BACKEND_PROTOCOL"] = "h2c";
     } else if (key.starts_with("loadbalancer.healthcheck")) {
       label.Warn("has no effect; give the service a healthcheck");
     } else if (key != "loadbalancer.passhostheader" || !label.Bool()) {
@@ -261,8 +335,9 @@ std::string Traefik::Flag(const std::string& name) const {
 
 void Traefik::AddMiddlewares(const std::string& list, Route& route) const {
   for (const std::string& name : NamesIn(list)) {
-    const Labels options = LabelsBelow(middlewares_, name + ".");
+    Labels options = LabelsBelow(middlewares_, name + ".");
     if (options.empty()) route.undefined.push_back(name);
+    TakeRouteOptions(options, route.options);
     for (const auto& [key, option] : options)
       AddMiddlewareOption(key, option, route.served);
   }
@@ -336,7 +411,7 @@ void Traefik::AddRoute(const Field& rule, const HostAndPath& place,
     Route& plain = routers[1];
     plain.served.acme |= route.served.acme;
     route.http = !plain.redirected && plain.undefined.empty() &&
-                 plain.served == route.served;
+                 plain.served == route.served && plain.options == route.options;
   }
   if (!route.undefined.empty()) {
     rule.Refuse(absl::StrCat("the middleware '", route.undefined[0],
@@ -346,6 +421,8 @@ void Traefik::AddRoute(const Field& rule, const HostAndPath& place,
   route.served.redirect_to_https |= !route.http || route.redirected;
   route.served.hosts = place.host;
   if (!place.path.empty()) route.served.paths = place.path;
+  for (const auto& [key, value] : route.options)
+    app.labels[absl::StrCat("HAPROXY_", app.routes.size(), "_", key)] = value;
   AddRoutedPort(IdSegment(UniqueSegment("route " + place.host + place.path)),
                 route.served, app);
 }
@@ -398,7 +475,7 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
 
     Route route = ReadRouter(router);
     ReadBackend(service, LabelsBelow(labels, "http.services."), router,
-                route.served);
+                route.served, route.options);
     for (const HostAndPath& place : std::set(places.begin(), places.end())) {
       routes[place].push_back(route);
       rules.emplace(place, rule);

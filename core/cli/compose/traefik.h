@@ -34,6 +34,8 @@ class Traefik {
 
   struct Route {
     ServiceRoute served;
+    // Further labels of the port, without the prefix "HAPROXY_n_".
+    std::map<std::string, std::string> options;
     bool http = false;        // It has an entry point without TLS.
     bool redirected = false;  // Such an entry point redirects to HTTPS.
     std::vector<std::string> undefined;  // Middlewares of another project.

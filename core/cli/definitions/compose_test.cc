@@ -261,6 +261,27 @@ TEST_F(ComposeTest, TranslatesTraefiksRoutes) {
   EXPECT_EQ(At("web.labels.HAPROXY_GROUP"), "null");
 }
 
+TEST_F(ComposeTest, TranslatesTraefiksPasswordsHeadersAndH2c) {
+  const std::string route =
+      "R.a.rule: Host(`a.test`), R.a.middlewares: 'm,h', "
+      "M.h.headers.frameDeny: true, M.m.basicauth.users: ";
+  const std::string hash(53, 'a');
+  ASSERT_EQ(Routed(route + "'u:$$2y$$05$$" + hash +
+                   "', M.m.basicauth.removeheader: true, "
+                   "M.h.headers.customRequestHeaders.X-A: b, "
+                   "traefik.http.services.s.loadbalancer.server.scheme: h2c"),
+            "");
+  EXPECT_EQ(At("web.labels.HAPROXY_0_BASIC_AUTH"), "u:$2y$05$" + hash);
+  EXPECT_EQ(At("web.labels.HAPROXY_0_BACKEND_PROTOCOL"), "h2c");
+  EXPECT_HAS(At("web.labels.HAPROXY_0_REQUEST_HEADERS"), "Authorization:");
+  EXPECT_HAS(At("web.labels.HAPROXY_0_REQUEST_HEADERS"), "x-a: b");
+  EXPECT_HAS(At("web.labels.HAPROXY_0_RESPONSE_FIELDS"),
+             "X-Frame-Options: DENY");
+  EXPECT_HAS(Routed(route + "'u:$$apr1$$a$$b'"), "htpasswd -nB");
+  EXPECT_HAS(Routed(route + "'u:$$2y$$14$$" + hash + "'"), "cost up to 10");
+  EXPECT_HAS(Routed(route + "''"), "htpasswd -nB");
+}
+
 TEST_F(ComposeTest, OpensNoRouteWiderThanTraefik) {
   const std::string rule = "R.a.rule: Host(`a.test`)";
   for (const char* more :

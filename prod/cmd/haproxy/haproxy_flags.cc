@@ -1,5 +1,6 @@
 #include "prod/cmd/haproxy/haproxy_flags.h"
 
+#include <arpa/inet.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/credentials.h"
 #include "io/network.h"
@@ -32,6 +34,28 @@ absl::Status CheckCertificates(const std::string& list) {
     if (access(path.c_str(), R_OK) != 0) return ErrnoStatus(errno, path);
   }
   return absl::OkStatus();
+}
+
+bool IsIpNetwork(const std::string& text) {
+  const size_t slash = text.find('/');
+  const bool v6 = absl::StrContains(text, ':');
+  in6_addr address = {};
+  if (inet_pton(v6 ? AF_INET6 : AF_INET, text.substr(0, slash).c_str(),
+                &address) != 1)
+    return false;
+  if (slash == text.npos) return true;
+  const std::string length = text.substr(slash + 1);
+  uint32_t bits = 0;
+  return absl::SimpleAtoi(length, &bits) && length == absl::StrCat(bits) &&
+         bits <= (v6 ? 128U : 32U);
+}
+
+absl::Status CheckProxies(const std::string& list) {
+  const auto items = Items(list);
+  return Require(
+      list == "none" || (items.size() <= haproxy::kMaxListItems &&
+                         std::ranges::all_of(items, IsIpNetwork)),
+      "must be none, or up to 50 addresses or networks such as 10.0.0.0/8");
 }
 
 bool IsNameCharacter(char c) {
@@ -94,6 +118,16 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
             "The address of the service ports and of the virtual hosts.")
       .ValueName("IP")
       .Check(CheckAddress);
+  flags->Add(&ipv6_, "ipv6",
+             "Ports on 0.0.0.0 are also open over IPv6. It is on unless this "
+             "load balancer was upgraded from 3.1 or earlier.");
+  flags
+      ->Add(&trusted_proxies_, "trusted_proxies",
+            "The comma-separated networks of proxies whose forwarding headers "
+            "are believed, or none. Without it, only a load balancer that was "
+            "upgraded from 3.1 or earlier passes on a client's headers.")
+      .ValueName("NETWORKS")
+      .Check(CheckProxies);
   flags->Add(&settings_.http_port, "http_port",
              "The port of the virtual hosts. 0 turns it off.");
   flags->Add(&settings_.https_port, "https_port",
@@ -150,6 +184,16 @@ std::string HaproxyFlags::name() const {
       gethostname(host, HOST_NAME_MAX) == 0 ? host : "localhost", "-", groups_);
   std::ranges::replace_if(name, std::not_fn(IsNameCharacter), '_');
   return name.substr(0, kMaxNameBytes);
+}
+
+haproxy::ClientSettings HaproxyFlags::clients(
+    const std::string& saved_config) const {
+  const bool upgraded = haproxy::WasUpgraded(saved_config);
+  return {.trusted_proxies = Items(
+              trusted_proxies_ == "none" ? "" : trusted_proxies_.value_or("")),
+          .passes_headers = upgraded && !trusted_proxies_,
+          .ipv6 = ipv6_.value_or(!upgraded),
+          .upgraded = upgraded};
 }
 
 haproxy::Settings HaproxyFlags::settings() const {

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "core/auth/config.h"
 #include "core/flags/flags.h"
+#include "core/haproxy/config.h"
 #include "core/haproxy/settings.h"
 #include "prod/bridge/flags.h"
 
@@ -30,6 +31,9 @@ class HaproxyFlags {
   std::string name() const;
   std::string ca_file() const { return bridge_.ca_file(); }
   haproxy::Settings settings() const;
+  // A load balancer that began with 3.1 or earlier keeps the defaults of that
+  // release, since a proxy or a firewall in front may rely on them.
+  haproxy::ClientSettings clients(const std::string& saved_config) const;
   const std::string& program() const { return program_; }
   const std::string& work_dir() const { return work_dir_; }
 
@@ -43,6 +47,8 @@ class HaproxyFlags {
   std::optional<std::string> name_;
   std::string groups_ = "external";
   std::optional<std::string> certificates_;
+  std::optional<std::string> trusted_proxies_;
+  std::optional<bool> ipv6_;
   std::string program_ = "haproxy";
   std::string work_dir_;
   haproxy::Settings settings_;

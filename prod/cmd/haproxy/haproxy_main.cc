@@ -1,5 +1,6 @@
 // The program `marathon-haproxy`.
 
+#include <glog/logging.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -65,7 +66,7 @@ std::string PrepareWorkDir(io::Disk& disk, const HaproxyFlags& values) {
 
 std::string WithoutServices(const HaproxyFlags& values,
                             const std::string& saved) {
-  return haproxy::Render({}, values.settings()) +
+  return haproxy::Render({}, values.settings(), values.clients(saved)) +
          haproxy::RenderHolders(haproxy::ParseHolders(saved));
 }
 
@@ -153,6 +154,9 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   const std::string saved = PrepareWorkDir(environment.disk(), values);
   haproxy::Updater updater(loop, *process, values.settings());
   updater.RestoreHolders(saved);
+  updater.clients = values.clients(saved);
+  LOG_IF(WARNING, updater.clients.passes_headers)
+      << "any client can forge X-Forwarded-For; set --trusted_proxies";
   haproxy::ClusterUnion clusters(saved);
   const bridge::MetricsPort metrics(
       kName, environment, values.bridge(), marathon,

@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
+#include "prod/cmd/haproxy/ipv6_binds.h"
 
 namespace quorate::prod {
 namespace {
@@ -92,7 +93,9 @@ void ManagedHaproxy::Start(std::string fallback,
   auto adopted = MasterProcess::Adopt(loop_, environment_.disk(), pid_path_,
                                       [this] { OnExit(); });
   if (absl::IsNotFound(adopted.status())) {
-    return SpawnWith(saved_.empty() ? fallback_ : UsablePartOfSaved());
+    fallback_ = WithUsableIpv6(fallback_, "");
+    return SpawnWith(saved_.empty() ? fallback_
+                                    : WithUsableIpv6(UsablePartOfSaved(), ""));
   }
   if (!adopted.ok()) return Fail(adopted.status());
   SetLoaded(saved_);
@@ -106,7 +109,11 @@ void ManagedHaproxy::Start(std::string fallback,
 // address.
 std::string ManagedHaproxy::UsablePartOfSaved() {
   std::vector<std::string> lines;
+  bool dropped = false;
   for (absl::string_view line : absl::StrSplit(saved_, '\n')) {
+    if (std::exchange(dropped, false) &&
+        absl::StartsWith(line, haproxy::kIpv6Bind))
+      continue;
     const std::optional<io::Endpoint> address = BoundAddress(line);
     const bool is_service = address && !lines.empty() &&
                             (lines.back().starts_with(kListen) ||
@@ -117,6 +124,7 @@ std::string ManagedHaproxy::UsablePartOfSaved() {
       lines.emplace_back(line);
       continue;
     }
+    dropped = true;
     LOG(WARNING) << "not serving " << address->ToString()
                  << " of the saved configuration: " << usable.message();
     if (lines.back().starts_with(kListen)) {
@@ -222,6 +230,7 @@ void ManagedHaproxy::Write(const std::string& path, std::string text,
 }
 
 void ManagedHaproxy::Save(std::string config) {
+  config = WithLoadedIpv6(config, loaded_);
   loaded_ = config;
   Write(config_path_, std::move(config), [](const absl::Status& status) {
     LOG_IF(ERROR, !status.ok())
@@ -230,6 +239,7 @@ void ManagedHaproxy::Save(std::string config) {
 }
 
 void ManagedHaproxy::Load(std::string config, Done done) {
+  config = WithUsableIpv6(config, loaded_);
   const ToolCall check{.arguments = {program_, "-c", "-f", "/dev/stdin"},
                        .input = config};
   job_ = tools_.Run(check, [this, config = std::move(config),

@@ -1,0 +1,129 @@
+#include "core/haproxy/http_rules.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/haproxy/syntax.h"
+
+namespace quorate::haproxy {
+namespace {
+
+constexpr char kNormalize[] = "http-request normalize-uri ";
+constexpr char kBadRequest[] = "http-request deny deny_status 400 if ";
+// Each of these separates the segments of a path for some server.
+constexpr char kAnySlash[] = R"((/|%2f|%5c|\x5c))";
+
+bool HasOwnForwarding(const Exposure& exposure) {
+  return std::ranges::any_of(exposure.templates, [](const auto& entry) {
+    const std::string text = absl::AsciiStrToLower(entry.second);
+    return absl::StrContains(text, "forward") ||
+           absl::StrContains(text, "x-real-ip");
+  });
+}
+
+// Returns the conditions under which only a lenient server finds one of the
+// proxy's prefixes in the path.
+std::vector<std::string> DisguisedPrefixes(const std::string& name,
+                                           const Proxy& proxy,
+                                           std::string& text) {
+  const Exposure& exposure = proxy.exposure;
+  // Some servers also ignore the case.
+  const bool restricted =
+      !exposure.allowed_networks.empty() || !proxy.options.users.empty();
+  std::vector<std::string> conditions;
+  for (const std::string& path : exposure.paths) {
+    if (path == "/") continue;
+    std::string hosts;
+    for (const std::string& host : exposure.hosts) {
+      if (!exposure.lost_routes.contains(host + path))
+        absl::StrAppend(&hosts, " ", host);
+    }
+    if (hosts.empty()) continue;
+    const std::string acl = absl::StrCat(name, ":", conditions.size());
+    Line(text, "acl ", acl, " var(txn.host) -m str", hosts);
+    Line(text, "http-request set-var(req.by_path) bool(true) if ", acl);
+    conditions.push_back(absl::StrCat(acl, " { var(req.lenient_path) ",
+                                      restricted ? "-i " : "", "-m beg ", path,
+                                      " } !{ path_beg ", path, " }"));
+  }
+  return conditions;
+}
+
+}  // namespace
+
+void RenderPathRules(const Config& config, std::string& text) {
+  std::vector<std::string> disguised;
+  for (const auto& [name, proxy] : config) {
+    for (const std::string& condition : DisguisedPrefixes(name, proxy, text))
+      disguised.push_back(condition);
+  }
+  if (disguised.empty()) return;
+  Line(text, "acl by_path var(req.by_path) -m found");
+  Line(text, kBadRequest, "by_path !{ url_reg -i '^(/|https?://|[*]$)' }");
+  // This also judges the query, so it applies only if the path needs it.
+  Line(text, kNormalize, "percent-decode-unreserved strict if by_path ",
+       "{ path_reg -i '%(2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e)' }");
+  Line(text, kNormalize, "path-strip-dot if by_path { path_sub /. }");
+  Line(text, kNormalize, "path-strip-dotdot full if by_path { path_sub /.. }");
+  Line(text, kBadRequest, "by_path { path_reg -i '", kAnySlash, "[.][.]?(",
+       kAnySlash, "|;|$)' }");
+  Line(text, "http-request set-var(req.lenient_path) ",
+       R"('path,regsub(";[^/]*","",g),regsub(")", kAnySlash,
+       R"(+",/,gi)' if by_path)");
+  // Repeated slashes are kept otherwise, since they may be part of a key.
+  for (const std::string& condition : disguised)
+    Line(text, kNormalize, "path-merge-slashes if ", condition);
+  for (const std::string& condition : disguised)
+    Line(text, kBadRequest, condition);
+}
+
+void RenderTrust(const ClientSettings& clients, std::string& text) {
+  if (clients.has_proxies()) {
+    Line(text, "acl quorate_proxy src ",
+         absl::StrJoin(clients.trusted_proxies, " "));
+  }
+  Line(text, "http-request set-var(txn.used_tls) bool(true) if { ssl_fc }",
+       clients.has_proxies()
+           ? " || quorate_proxy { req.hdr(x-forwarded-proto,-1) -i https wss }"
+           : "");
+}
+
+void RenderForwarding(const Exposure& exposure, const ClientSettings& clients,
+                      std::string& text) {
+  const bool passes = clients.passes_headers || HasOwnForwarding(exposure);
+  const auto set = [&](absl::string_view name, absl::string_view value,
+                       absl::string_view condition = "") {
+    Line(text, "http-request set-header ", name, " ", value, " if !{ req.fhdr(",
+         name, ") -m found }", condition);
+  };
+  if (passes) {
+    Line(text, "http-request set-header X-Forwarded-Port %[dst_port]");
+    Line(text, "http-request set-header X-Forwarded-Proto ",
+         "%[ssl_fc,iif(https,http)]");
+    Line(text, "http-request set-header X-Forwarded-Proto https if ", kUsedTls);
+    return;
+  }
+  // CGI and its heirs read an underscore as a dash.
+  Line(text, "http-request del-header '^(forwarded|x[-_]real[-_]ip|",
+       "x[-_]forwarded[-_](for|host|port|prefix|proto|scheme|server|ssl))$' ",
+       "-m reg", clients.has_proxies() ? " unless quorate_proxy" : "");
+  if (clients.has_proxies()) {
+    set("X-Real-IP", "%[req.hdr(x-forwarded-for,-1)]",
+        " { req.hdr(x-forwarded-for) -m found }");
+    set("X-Forwarded-Port", "443", absl::StrCat(" !{ ssl_fc } ", kUsedTls));
+  }
+  set("X-Real-IP", "%[src]");
+  set("X-Forwarded-Host", "%[req.hdr(host)]", " { req.hdr(host) -m found }");
+  set("X-Forwarded-Port", "%[dst_port]");
+  set("X-Forwarded-Proto", "%[ssl_fc,iif(https,http)]");
+  if (const std::string& prefix = exposure.strip_prefix; !prefix.empty()) {
+    set("X-Forwarded-Prefix", prefix,
+        absl::StrCat(" { path,concat(/) -m beg ", prefix, "/ }"));
+  }
+}
+
+}  // namespace quorate::haproxy
