@@ -122,15 +122,17 @@ void Restrict(Grant& grant, const Settings& settings,
   if (exposure.bind.port == settings.http_port) exposure.bind.port = 0;
 }
 
-using OptionsByPort = std::map<const PortRequest*, const PortOptions*>;
+// Each member of a grant is one of the results of RequestsOf.
+const PortOptions& MemberOptions(const PortRequest* member) {
+  return static_cast<const VersionPort*>(member)->options;
+}
 
 // Returns the options of the oldest app of a deployment group, and drops the
 // members that would not work under them.
-PortOptions SettleOptions(Grant& grant, const OptionsByPort& options,
-                          Problems& problems) {
+PortOptions SettleOptions(Grant& grant, Problems& problems) {
   const PortRequest* oldest = grant.members.front();
   std::erase_if(grant.members, [&](const PortRequest* port) {
-    if (options.at(port)->WorksUnder(*options.at(oldest))) return false;
+    if (MemberOptions(port).WorksUnder(MemberOptions(oldest))) return false;
     problems[port->id].insert(NotServing(
         port->id, port->index,
         absl::StrCat(
@@ -140,7 +142,7 @@ PortOptions SettleOptions(Grant& grant, const OptionsByPort& options,
             "same, or remove that app")));
     return true;
   });
-  return *options.at(oldest);
+  return MemberOptions(oldest);
 }
 
 void AddProxies(const Grant& grant, const PortOptions& options,
@@ -224,14 +226,10 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
   }
   std::vector<const PortRequest*> requests;
   requests.reserve(ports.size());
-  OptionsByPort options;
-  for (const VersionPort& port : ports) {
-    requests.push_back(&port);
-    options[&port] = &port.options;
-  }
+  for (const VersionPort& port : ports) requests.push_back(&port);
   for (Grant& grant :
        GrantClaims(requests, settings, built.holders, built.by_app)) {
-    const PortOptions applied = SettleOptions(grant, options, built.by_app);
+    const PortOptions applied = SettleOptions(grant, built.by_app);
     Restrict(grant, settings, clients, can_listen, built.by_app);
     AddProxies(grant, applied, built.config);
   }
