@@ -7,6 +7,7 @@
 #include "core/api/local_message.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
+#include "core/wire/pending_end.h"
 
 namespace quorate::master {
 namespace {
@@ -43,6 +44,8 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
     }
     break;
   }
+  if (IsTerminal(task.info.state()))
+    wire::MarkPendingEnd(framework.info, task.info.state(), status);
   SendUpdate(framework, status);
 }
 

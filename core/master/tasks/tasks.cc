@@ -14,6 +14,7 @@
 #include "core/master/tasks/reconciliation.h"
 #include "core/resources/roles.h"
 #include "core/wire/leader_term.h"
+#include "core/wire/pending_end.h"
 
 namespace quorate::master {
 namespace {
@@ -380,6 +381,9 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
     return;
   }
   status.mutable_agent_id()->set_value(agent.id);
+  const TaskState latest =
+      update.has_latest_state() ? update.latest_state() : status.state();
+  if (IsTerminal(latest)) wire::MarkPendingEnd(framework->info, latest, status);
   Send(*framework, event);
   if (known == nullptr) {
     // For example, the agent has dropped the task. The framework's
@@ -388,8 +392,6 @@ void Tasks::OnStatusUpdate(Agent& agent, wire::StatusUpdate update) {
     return;
   }
   Task& task = *known;
-  const TaskState latest =
-      update.has_latest_state() ? update.latest_state() : status.state();
   if (!IsTerminal(task.info.state())) {
     LOG_IF(INFO, LogsInfo())
         << "task " << task.id() << " of framework " << framework->id << " is "

@@ -145,6 +145,36 @@ TEST_F(TasksTest, TheNewestStateMayBeAheadOfTheForwardedOne) {
             "state");
 }
 
+TEST_F(TasksTest, OnlyAFrameworkThatAsksLearnsOfAPendingEnd) {
+  Run("t1");
+  AgentMessage message;
+  auto& update = *message.mutable_status_update();
+  update.mutable_framework_id()->set_value(framework_.id());
+  update.mutable_status()->mutable_task_id()->set_value("t1");
+  update.mutable_status()->set_state(mesos::v1::TASK_RUNNING);
+  update.mutable_status()->set_uuid(std::string(16, 'u'));
+  update.set_latest_state(mesos::v1::TASK_GONE);
+  const auto expect_labels = [&](const std::string& expected) {
+    agent_.Send(message);
+    framework_.Send(Reconcile("t1", ""));
+    const std::vector<TaskStatus> updates = framework_.TakeUpdates();
+    ASSERT_EQ(updates.size(), 2);
+    for (const TaskStatus& status : updates) {
+      std::string labels;
+      for (const auto& label : status.labels().labels())
+        absl::StrAppend(&labels, label.key(), "=", label.value());
+      EXPECT_EQ(status.state(), mesos::v1::TASK_RUNNING);
+      EXPECT_EQ(labels, expected);
+    }
+  };
+  expect_labels("");
+  framework_.info.mutable_labels()->add_labels()->set_key(
+      "quorate/pending-end");
+  framework_.Subscribe();
+  framework_.Take();
+  expect_labels("quorate/pending-end=TASK_GONE");
+}
+
 TEST_F(TasksTest, InvalidOffersLoseTheTasks) {
   mesos::v1::Offer offer = offers_[0];
   offer.mutable_id()->set_value("nope");

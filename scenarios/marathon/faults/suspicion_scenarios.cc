@@ -179,6 +179,31 @@ SCENARIO(SilentHost, ItsRebootDoesNotEndTheReplacement) {
   }
 }
 
+// A rebooted agent first delivers the update that its task was healthy, and
+// only then that it is gone. An upgrade must not stop the old instance in
+// between.
+SCENARIO(SilentHost, ALateReportOfHealthDoesNotEndTheOldInstance) {
+  ServedApp s(world, {.constraint = R"("UNIQUE")", .health_check = true},
+              EitherSetting(world));
+  const sim::AgentNode* const old = s.AgentOf(s.app);
+  ++s.app.revision;
+  s.Put(s.app);
+  REQUIRE_SOON(s.Running().size() == 2, 30s);
+  for (sim::AgentNode* agent : s.cluster.agents()) {
+    if (agent == old || !s.RunsOn(s.app, *agent)) continue;
+    world.RunFor(500ms);
+    s.cluster.Cut({*agent}, s.cluster.Others(*agent));
+    world.RunFor(6s);  // The task passes its check.
+    agent->LosePower();
+    s.cluster.Heal();
+    agent->Restart();
+    break;
+  }
+  REQUIRE_SOON(s.marathon.truth().started() == 3, 60s);
+  EXPECT_NOW(s.KeepsServingFor(5s));
+  EXPECT_SOON(s.IsRestored(), 60s);
+}
+
 SCENARIO(SilentHost, AReturningInstanceIsKept) {
   ServedApp s(world, {.instances = 3}, /*replace_on_suspicion=*/true);
   sim::AgentNode* const agent = s.AgentOf(s.app);

@@ -18,6 +18,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/ids.h"
+#include "core/wire/pending_end.h"
 
 namespace quorate::marathon {
 namespace {
@@ -69,6 +70,15 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
     default:
       return Ending::kLost;
   }
+}
+
+// True if the status could only make a task that has ended look available. A
+// failed check still explains the end, and a task that has exited by itself
+// still gets its start recorded.
+bool IsObsolete(const TaskStatus& status, const Task& task) {
+  const std::optional<mesos::v1::TaskState> end = wire::PendingEndOf(status);
+  if (!end || (status.has_healthy() && !status.healthy())) return false;
+  return task.started_at || ConditionOf(*end) == Condition::kGone;
 }
 
 // True if the return of an inactive instance can end an available one.
@@ -223,6 +233,10 @@ void Tracker::OnUnknownTask(const TaskStatus& status) {
 void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
                            size_t index) {
   const Task& task = instance.tasks[index];
+  if (IsObsolete(status, task)) {
+    LOG(INFO) << "ignoring a late report that task " << task.id << " runs";
+    return;
+  }
   const bool was_reachable = !instance.unreachable_since;
   const Condition before = task.condition;
   StatusEffect effect;
