@@ -22,7 +22,9 @@ namespace {
 // Only failed connections are retried. A request that has reached a server may
 // have crashed it, and HAProxy has one number of retries for both cases.
 // An answer may pause for long, so TCP keep-alives find the peers that are
-// dead.
+// dead. `option abortonclose` would free the connections to a hung instance
+// sooner, but it can drop the requests of clients that shut down their sending
+// side.
 constexpr char kDefaults[] = R"(
 defaults
   option redispatch 1
@@ -30,7 +32,7 @@ defaults
   timeout connect 2s
   timeout queue 30s
   timeout client 1h
-  timeout server 1h
+  timeout server 5m
   timeout tunnel 1h
   timeout http-request 15s
   timeout http-keep-alive 3m
@@ -100,7 +102,6 @@ void RenderSuccession(const Config& config, const Settings& settings,
   text += kSuccessorSection;
   Line(text, "mode http");
   Line(text, "retries 0");
-  Line(text, "option abortonclose");
   // The successor applies the app's timeouts.
   Line(text, "timeout server 24d");
   Line(text, "timeout tunnel 24d");
@@ -423,9 +424,6 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
     Line(text, "timeout server ", seconds, "s");
     Line(text, "timeout tunnel ", seconds, "s");
   }
-  // Otherwise each request to a hung instance would hold a connection for the
-  // whole timeout.
-  if (exposure.http) Line(text, "option abortonclose");
   RenderTemplate("BACKEND_HEAD", context, text);
   if (exposure.http) RenderHttp(context, proxy, settings, clients, text);
   if (hands_over) RenderHandOver(handed_over, text);
