@@ -89,7 +89,7 @@ class ReleasedTarget(unittest.TestCase):
 
     def check(self):
         status, output = self.result.result()
-        if "NOTHING WAS TESTED" in output:
+        if status == 0 and "NOTHING WAS TESTED" in output:
             self.skipTest(output)
         failed = set(FAILED_CASE.findall(output))
         self.assertEqual(bool(status), bool(failed), output)
