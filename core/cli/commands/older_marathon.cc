@@ -136,11 +136,10 @@ DefinitionFile ProjectAsApps(Session& session, const std::string& group,
       deletes = true;
     }
   }
-  return session.Check(ReadDefinitionFile(
-      json::ToText(deletes ? json::Value(json::Value::Object{
-                                 {"id", json::Value(group)},
-                                 {"apps", json::Value(std::move(members))}})
-                           : json::Value(translation.apps))));
+  return session.Check(ReadDefinitionFile(json::ToText(
+      deletes ? json::Value(json::Value::Object{{"id", json::Value(group)},
+                                                {"apps", json::Value(members)}})
+              : json::Value(translation.apps))));
 }
 
 void RollBackAsClient(Session& session, const Workload& app,

@@ -27,7 +27,8 @@ _ARCHIVE = """
 systemctl kill --signal=STOP --kill-whom=main mesos-{master,agent,renew} \
     marathon{,-haproxy,-dns} chronos
 cd /
-tar -cf fixture.tar --one-file-system --exclude=var/lib/mesos-agent/provisioner/store \
+tar -cf fixture.tar --one-file-system \
+    --exclude=var/lib/mesos-agent/provisioner/store \
     etc/{mesos,marathon,chronos}* var/lib/{mesos,marathon,chronos}* \
     etc/systemd/system/multi-user.target.wants/{mesos,marathon,chronos}* \
     var/lib/unbound/marathon-dns srv/backups root/*

@@ -42,7 +42,7 @@ def targets_of(source):
 
 
 def add_todays_outputs(source):
-    """Makes the checkout look like runfiles, with what Bazel has built today."""
+    """Makes the checkout look like runfiles, with today's built files."""
     for repository in RUNFILES.parent.iterdir():
         if repository.is_dir() and repository != RUNFILES:
             (source.parent / repository.name).symlink_to(repository)

@@ -122,7 +122,8 @@ class Shop(contextlib.ExitStack):
         self.callback(images.stop)
         images.push("busybox", [registry.busybox_layer()])
 
-    def boot(self, number: int, packages: list[pathlib.Path]) -> machine.Machine:
+    def boot(self, number: int,
+             packages: list[pathlib.Path]) -> machine.Machine:
         """Returns the host 10.0.0.NUMBER, ready for `mesos init` or `join`."""
         name = f"host{number}"
         host = machine.Machine(name, layers(), self._directory / name)
