@@ -24,6 +24,14 @@ void PutCheckResult(const CheckResult& result, ObjectWriter& out) {
   }
 }
 
+// A new master takes ten minutes to report an agent that failed together with
+// its predecessor. Clients learn of it when they would without a failover.
+Condition ShownCondition(const Instance& instance, Condition reported) {
+  return instance.suspicion == Suspicion::kLost && !IsTerminal(reported)
+             ? Condition::kUnreachable
+             : reported;
+}
+
 void WriteTaskWith(const Instance& instance,
                    const std::vector<int>& service_ports, ObjectWriter& out) {
   const Task& task = instance.tasks.front();
@@ -31,7 +39,7 @@ void WriteTaskWith(const Instance& instance,
   out.Put("host", instance.agent->hostname).Put("slaveId", instance.agent->id);
   out.Put("ports", task.host_ports).Put("servicePorts", service_ports);
   PutIpAddresses(task, out);
-  out.Put("state", TaskStateName(task.condition));
+  out.Put("state", TaskStateName(ShownCondition(instance, task.condition)));
   out.Put("stagedAt", instance.staged_at);
   out.PutIfSet("startedAt", task.started_at);
   out.Put("version", instance.spec->version);
@@ -85,7 +93,7 @@ Instances InstancesOf(const State& state, absl::string_view id) {
 }
 
 void TaskCounts::Add(const Instance& instance) {
-  const Condition condition = instance.condition();
+  const Condition condition = ShownCondition(instance, instance.condition());
   if (condition == Condition::kStaging || condition == Condition::kStarting) {
     ++staged;
   } else if (condition == Condition::kRunning) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "scenarios/marathon/faults/served_app.h"
 
 namespace quorate::scenarios {
@@ -243,6 +244,9 @@ SCENARIO(SilentHost, AnAppWithoutSurplusDoesNotWaitTenMinutesForANewMaster) {
   s.AgentOf(s.app)->LosePower();
   s.cluster.AwaitLeader(60s).LosePower();
   EXPECT_NOW(s.TimeToRestore(3min) < 100s);
+  EXPECT_NOW(absl::StrContains(
+      s.client.Call(s.group.AwaitLeader().address(), "GET", "/v2/tasks").body,
+      "TASK_UNREACHABLE"));
 }
 
 SCENARIO(SilentHost, TheDeathOfMostHostsIsRecoveredFrom) {
