@@ -26,3 +26,10 @@ OWN_PAGES: tuple[str, ...] = (
     "prod.e2e.monitoring.monitoring_test.MonitoringTest."
     "test_the_reference_is_current",
 )
+
+# These fail at random with the release's own programs too.
+UNRELIABLE: tuple[str, ...] = (
+    # It takes a row whose random id begins with "b" for an unescaped newline.
+    "prod.e2e.security.agents_test.AgentsTest."
+    "test_outputs_stay_valid_whatever_bytes_a_name_holds",
+)

@@ -95,7 +95,8 @@ class ReleasedTarget(unittest.TestCase):
         self.assertEqual(bool(status), bool(failed), output)
         expected = {case for case in corrected.WRONG_RESULTS
                     if f"({case})" in output}
-        self.assertEqual(failed - set(corrected.OWN_PAGES), expected, output)
+        ignored = {*corrected.OWN_PAGES, *corrected.UNRELIABLE}
+        self.assertEqual(failed - ignored, expected, output)
 
 
 def load_tests(loader, *_):

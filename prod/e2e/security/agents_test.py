@@ -177,4 +177,6 @@ class AgentsTest(DaemonTest):
         [log] = self.directory.glob("mesos-master.*.log")
         for output in (table, metrics, log.read_bytes(),
                        self.audit_log.read_bytes()):
-            self.assertNotRegex(output.decode(), "[\x1b\x9b\r]|\nb")
+            # A row may also begin with the "b" of a random id.
+            self.assertNotRegex(output.decode(),
+                                "[\x1b\x9b\r]|\nb(?![0-9a-f]{7}-)")
