@@ -244,6 +244,14 @@ SCENARIO(SilentHost, AnAppWithoutSurplusDoesNotWaitTenMinutesForANewMaster) {
   s.AgentOf(s.app)->LosePower();
   s.cluster.AwaitLeader(60s).LosePower();
   EXPECT_NOW(s.TimeToRestore(3min) < 100s);
+}
+
+SCENARIO(SilentHost, ItsTasksAreListedAsUnreachableUnderANewMaster) {
+  ServedApp s(world, {.instances = 3}, /*replace_on_suspicion=*/true);
+  REQUIRE_NOW(s.AgentOf(s.app) != nullptr);
+  s.AgentOf(s.app)->LosePower();
+  s.cluster.AwaitLeader(60s).LosePower();
+  world.RunFor(2min);
   EXPECT_NOW(absl::StrContains(
       s.client.Call(s.group.AwaitLeader().address(), "GET", "/v2/tasks").body,
       "TASK_UNREACHABLE"));
