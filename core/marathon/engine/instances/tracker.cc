@@ -76,6 +76,7 @@ std::optional<Ending> EndingOf(const TaskStatus& status, const Task& task) {
 // failed check still explains the end, and a task that has exited by itself
 // still gets its start recorded.
 bool IsObsolete(const TaskStatus& status, const Task& task) {
+  if (Mutated(NamedBug("marathon.trusts_returned_instance"))) return false;
   const std::optional<mesos::v1::TaskState> end = wire::PendingEndOf(status);
   if (!end || (status.has_healthy() && !status.healthy())) return false;
   return task.started_at || ConditionOf(*end) == Condition::kGone;
