@@ -91,7 +91,7 @@ bool FailsVerification(const Workload& workload, const Instance& instance,
     return false;
   }
   if (ending == Ending::kFinished) return instance.awaits_readiness;
-  // A limit on failures allows further attempts to start. It does not excuse an
+  // A limit on failures allows further attempts to start. It does not exempt an
   // instance that has counted as available, since an old one may have gone for
   // it.
   const bool may_retry = instance.awaits_readiness &&
