@@ -88,7 +88,8 @@ def _move_in():
             with open("/proc/self/" + name, "w", encoding="ascii") as file:
                 file.write(text)
     _ip("link set lo up",
-        "link add bridge0 type bridge",
+        # Without an address of its own, a bridge's changes with its ports.
+        "link add bridge0 address 02:01:00:00:00:00 type bridge",
         "addr add %s/8 dev bridge0" % OPERATOR_IP,
         "link set bridge0 up")
     _nft(_RULES)
@@ -176,6 +177,7 @@ class Host:
     def __init__(self, name, ip):
         self.name = name
         self.ip = ip
+        self.plugged = True
         self._namespace = _new_namespace()
         socket.send_fds(_janitor, [b"."], [self._namespace])
 
@@ -253,8 +255,10 @@ class Network:
 
     @staticmethod
     def _plug(host, number):
-        _ip("link add port%d type veth peer name eth0 netns %s"
-            % (number, host.path),
+        # A host that returns has the same hardware address.
+        address = (b"\2\0" + socket.inet_aton(host.ip)).hex(":")
+        _ip("link add port%d type veth peer name eth0 address %s netns %s"
+            % (number, address, host.path),
             "link set port%d master bridge0 up" % number)
         _tool(host.argv(["ip", "-batch", "-"]),
               "link set lo up\n"
@@ -283,11 +287,18 @@ class Network:
     def heal(self):
         _nft("flush set bridge network lost")
 
+    def unplug(self, name):
+        """Frees the host's address, unless that has been done."""
+        host = self.hosts[name]
+        if host.plugged:
+            host.plugged = False
+            _tool(host.argv(["ip", "link", "delete", "eth0"]))
+
     def unplug_all(self):
         """Frees the hosts' addresses for a later network. Their namespaces
         last as long as this process, and would go on answering."""
-        for host in self.hosts.values():
-            _tool(host.argv(["ip", "link", "delete", "eth0"]))
+        for name in self.hosts:
+            self.unplug(name)
         _ip("neighbour flush dev bridge0")
         self.heal()
 

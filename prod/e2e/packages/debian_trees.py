@@ -71,6 +71,23 @@ def with_packages(layers: list[pathlib.Path],
     return [*layers, layer]
 
 
+def image_layer(*packages: str) -> bytes:
+    """A root file system with these packages, as a tar file for an image."""
+    wanted = ",".join(sorted(packages))
+    file = CACHE / (hashlib.sha256(wanted.encode()).hexdigest()[:16] + ".tar")
+    if not file.exists():
+        print("Making an image, once: " + wanted, file=sys.stderr)
+        with scratch_directory() as directory:
+            subprocess.run(
+                ["unshare", "--mount", "mmdebstrap", "--quiet",
+                 "--variant=essential", "--include=" + wanted,
+                 *(f"--dpkgopt=path-exclude=/usr/share/{name}/*"
+                   for name in ("doc", "info", "locale", "man")),
+                 DEBIAN_12, directory / file.name], check=True)
+            (directory / file.name).rename(file)
+    return file.read_bytes()
+
+
 def relations_of(packages: list[pathlib.Path]) -> list[str]:
     """What our packages depend on or recommend among Debian's, without
     versions: those vary from build to build, and Debian satisfies them."""

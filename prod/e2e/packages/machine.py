@@ -86,8 +86,11 @@ class Machine:
         masked.unlink(missing_ok=True)
         masked.symlink_to("/dev/null")
         (self.root / "usr/sbin/policy-rc.d").unlink(missing_ok=True)
+        # An agent recognizes a reboot by this id.
+        (self.root / "boot_id").write_text("%s\n" % uuid.uuid4())
         # These settings belong to the machine's own network namespace.
         self._start(["sh", "-ec", "mount --bind /proc/sys/net /proc/sys/net; "
+                     "mount --bind /boot_id /proc/sys/kernel/random/boot_id; "
                      "mount -o remount,bind,rw /proc/sys/net; exec /sbin/init"],
                     network_namespace)
         self.run("until [ -S /run/systemd/private ]; do sleep 0.1; done; "
@@ -203,6 +206,23 @@ class Machine:
                 done.returncode, self.name, script, done.stdout, done.stderr))
         return done.stdout
 
+    def _stops_within(self, seconds: float) -> bool:
+        deadline = time.monotonic() + seconds
+        while json.loads(
+                _run(*self._runc, "state", self._id))["status"] != "stopped":
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(0.2)
+        return True
+
+    def shut_down(self) -> None:
+        """Runs `systemctl poweroff`, and waits until systemd has ended."""
+        # The shutdown may kill the command, so its status means nothing.
+        subprocess.run(self.argv("systemctl poweroff"), capture_output=True)
+        if not self._stops_within(300):
+            raise CommandError(self.name + " has not shut down in 300 s")
+        self.power_off()
+
     def power_off(self) -> None:
         """Kills every process at once, and removes the machine's cgroups."""
         if not self.running:
@@ -210,10 +230,7 @@ class Machine:
         self.running = False
         subprocess.run([*self._runc, "kill", self._id, "KILL"],
                        env={"PATH": _PATH}, capture_output=True)
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline and json.loads(
-                _run(*self._runc, "state", self._id))["status"] != "stopped":
-            time.sleep(0.1)
+        self._stops_within(60)
         _run(*self._runc, "delete", "--force", self._id)
 
     def close(self) -> None:

@@ -13,7 +13,7 @@ import sys
 
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
-from prod.e2e.packages import debian_trees
+from prod.e2e.packages import debian_trees, founded
 from prod.e2e.released import shop
 
 _ROUTES = {
@@ -36,7 +36,7 @@ tar -cf fixture.tar --one-file-system \
 
 
 def main(commit: str, output: str) -> None:
-    shop.layers()
+    founded.layers()
     with debian_trees.scratch_directory() as directory:
         packages = released.packages(commit, directory)
         hosts.require()
@@ -46,7 +46,7 @@ def main(commit: str, output: str) -> None:
             site.populate(host)
             host.run("mesos backup cluster.backup")
             (host.root / "root/answers.json").write_text(json.dumps({
-                path: shop.ask(host, port, path)
+                path: founded.ask(host, port, path)
                 for port, paths in _ROUTES.items() for path in paths.split()}))
             host.run(_ARCHIVE)
             with lzma.open(output, "wb") as archive:

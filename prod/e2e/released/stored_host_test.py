@@ -6,7 +6,7 @@ import pathlib
 import unittest
 
 from prod.e2e.harness import hosts
-from prod.e2e.packages import debian_trees, support
+from prod.e2e.packages import debian_trees, founded, support
 from prod.e2e.packages.support import eventually
 from prod.e2e.released import shop
 
@@ -14,7 +14,7 @@ from prod.e2e.released import shop
 def setUpModule():
     global PACKAGES
     support.require_root()
-    shop.layers()
+    founded.layers()
     PACKAGES = support.build_packages(
         unittest.enterModuleContext(debian_trees.scratch_directory()))
     hosts.require()
@@ -37,7 +37,7 @@ class Version31Test(unittest.TestCase):
     def assert_listed(self, port, path, key, fields=""):
         """Each item that the release listed is there, with these fields or
         with all that it had."""
-        then, now = self.answers[path], shop.ask(self.host, port, path)
+        then, now = self.answers[path], founded.ask(self.host, port, path)
         if key:
             then, now = then[key], now[key]
         self.assertTrue(then)
@@ -65,7 +65,7 @@ class Version31Test(unittest.TestCase):
     def restore_the_volume(self):
         [backup] = self.answers["/v2/quorate/transfers"]["backups"][0]["ids"]
         # The stored schedule may be due, and then has its turn first.
-        eventually(lambda: shop.run(
+        eventually(lambda: founded.run(
             self.host, "mesos volume restore /shop/rows --backup=" + backup))
         self.await_page(shop.BACKED_UP)
 
@@ -84,15 +84,15 @@ class Version31Test(unittest.TestCase):
         self.assert_listed(5050, "/hosts", "hosts", "name ip joined agent_ids")
         self.assert_listed(8080, "/v2/quorate/volumes", "volumes",
                            "kind name agentId state createdAt")
-        self.assertEqual(shop.ask(self.host, 5050, "/network")["subnets"],
+        self.assertEqual(founded.ask(self.host, 5050, "/network")["subnets"],
                          self.answers["/network"]["subnets"])
-        shop.run(self.host, "mesos volume restore /db/store")
+        founded.run(self.host, "mesos volume restore /db/store")
         self.assertEqual(self.host.run("mesos exec /db/store cat data/starts"),
                          "start\nstart\n")
         self.restore_the_volume()
 
     def test_a_new_host_restores_the_backups(self):
         self.boot(2, "srv root")
-        shop.run(self.host, "mesos restore cluster.backup --agents=lost")
+        founded.run(self.host, "mesos restore cluster.backup --agents=lost")
         self.assert_records()
         self.restore_the_volume()

@@ -5,7 +5,7 @@ import unittest
 
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
-from prod.e2e.packages import debian_trees, support
+from prod.e2e.packages import debian_trees, founded, support
 from prod.e2e.packages.support import eventually
 from prod.e2e.released import shop
 
@@ -13,7 +13,7 @@ from prod.e2e.released import shop
 def setUpModule():
     global OLD, NEW
     support.require_root()
-    shop.layers()
+    founded.layers()
     directory = unittest.enterModuleContext(debian_trees.scratch_directory())
     OLD = released.packages(released.LATEST, directory / "old")
     NEW = support.build_packages(directory / "new", serial=2)
@@ -35,42 +35,42 @@ class UpgradeTest(unittest.TestCase):
     def tasks(self, app=""):
         """The hosts of the running tasks, by task id."""
         return {task["id"]: task["host"]
-                for task in shop.ask(self.first, 8080, "/v2/tasks")["tasks"]
+                for task in founded.ask(self.first, 8080, "/v2/tasks")["tasks"]
                 if task["state"] == "TASK_RUNNING" and app in task["appId"]}
 
     def upgrade(self):
         """Follows the manual, and deploys with each mix of releases."""
         before = self.tasks()
         self.assertEqual(len(before), 4)
-        leader = shop.ask(self.first, 5050, "/state")["hostname"]
+        leader = founded.ask(self.first, 5050, "/state")["hostname"]
         for ip in sorted(self.hosts, key=leader.__eq__):
             host = self.hosts[ip]
-            shop.install(host, NEW)
-            eventually(lambda: shop.run(host, "mesos status"))
-            shop.run(self.first, "mesos deploy shop")
+            founded.install(host, NEW)
+            eventually(lambda: founded.run(host, "mesos status"))
+            founded.run(self.first, "mesos deploy shop")
             self.assertEqual(self.tasks(), before)
             self.assertEqual(shop.fetch(host), shop.CURRENT)
         for ip, host in self.hosts.items():
             for port in 5050, 5051:
-                self.assertEqual(shop.ask(host, port, "/version")["git_sha"],
+                self.assertEqual(founded.ask(host, port, "/version")["git_sha"],
                                  "2" * 40, ip)
 
     def use_the_project(self):
         """Makes a mistake, a change and its rollback, and drains a host."""
-        self.assertIn("shop", shop.run(self.first, "mesos projects"))
+        self.assertIn("shop", founded.run(self.first, "mesos projects"))
         database = self.tasks("/shop/db")
-        self.assertIn("htpd", shop.run(self.first, """
+        self.assertIn("htpd", founded.run(self.first, """
             sed -i '0,/httpd/s//htpd/' shop/compose.yaml
             ! mesos deploy shop"""))
-        shop.run(self.first, """sed -i s/htpd/httpd/ shop/compose.yaml
+        founded.run(self.first, """sed -i s/htpd/httpd/ shop/compose.yaml
             echo new > shop/site/added.html
             mesos deploy shop""")
         added = f"http://10.0.0.1:{shop.PORT}/added.html"
         self.assertEqual(support.get(added), "new\n")
-        shop.run(self.first, "mesos rollback shop; mesos history shop")
+        founded.run(self.first, "mesos rollback shop; mesos history shop")
         self.assertIn("404", self.first.run("curl -si " + added))
         drained = max(set(self.tasks().values()) - set(database.values()))
-        shop.run(self.first, "mesos drain " + drained)
+        founded.run(self.first, "mesos drain " + drained)
         self.assertNotIn(drained, self.tasks().values())
         eventually(lambda: self.assertEqual(len(self.tasks("/shop/web")), 3))
         self.assertEqual(self.tasks("/shop/db"), database)

@@ -1,0 +1,131 @@
+"""Systemd hosts that `mesos init` and `mesos join` set up, with a registry.
+
+    layers = founded.layers()                     # These two may download,
+    packages = support.build_packages(directory)  # so they come first.
+    hosts.require()
+    with founded.Site(layers) as site:
+        first, second, third = site.found(packages, masters=3)
+        founded.write(first, {"shop/compose.yaml": text})
+        founded.run(first, "mesos deploy shop")
+
+The hosts are 10.0.0.1 and up. Their network has no route to the outside.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import sys
+from typing import Any
+
+from prod.e2e.harness import hosts
+from prod.e2e.images import registry
+from prod.e2e.packages import debian_trees, machine
+
+_NEEDED = ("conntrack containernetworking-plugins curl haproxy iptables "
+           "iputils-ping jq lego libarchive13 libcurl4 nftables restic rsync "
+           "runc skopeo stunnel4 tzdata unbound")
+# Stored definitions name the registry, so its address never changes.
+_REGISTRY_PORT = 5000
+REGISTRY = f"{hosts.OPERATOR_IP}:{_REGISTRY_PORT}"
+BUSYBOX = REGISTRY + "/busybox"
+
+
+def layers(*further_packages: str) -> list[pathlib.Path]:
+    """Call this before hosts.require(), since it may download packages."""
+    base = debian_trees.with_packages(debian_trees.fresh(), _NEEDED.split())
+    if not further_packages:
+        return base
+    return debian_trees.with_packages(base, list(further_packages))
+
+
+def run(host: machine.Machine, script: str) -> str:
+    """Returns both output streams, and shows them in the test's log."""
+    output = host.run("exec 2>&1\n" + script)
+    print(f"{host}$ {script}\n{output}", file=sys.stderr)
+    return output
+
+
+def write(host: machine.Machine, files: dict[str, str]) -> None:
+    """Writes text files, whose names are relative to /root."""
+    for name, text in files.items():
+        file = host.root / "root" / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+
+
+def install(host: machine.Machine, packages: list[pathlib.Path]) -> None:
+    host.upload(packages, "/root/packages")
+    host.run("apt-get install -y --no-install-recommends ./packages/*.deb; "
+             "rm -r packages")
+
+
+def ask(host: machine.Machine, port: int, path: str) -> Any:
+    """Sends a GET to a daemon of the host, as the administrator."""
+    return json.loads(host.run(
+        "cd /etc/mesos-security; curl -fsS --location-trusted --cacert ca.pem "
+        "-m 60 -u admin:$(jq -r .secret admin/credential.json) "
+        f"https://$(cat /etc/marathon/conf/hostname):{port}'{path}'"))
+
+
+def _save_journal(host: machine.Machine) -> None:
+    outputs = os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR")
+    if outputs and host.running:
+        pathlib.Path(outputs, host.name + ".log").write_text(
+            host.run("journalctl --no-pager --output=short-precise"))
+
+
+class Site(contextlib.ExitStack):
+    """Owns the hosts, their network and the registry, which has BUSYBOX."""
+
+    def __init__(self, host_layers: list[pathlib.Path]) -> None:
+        super().__init__()
+        self._layers = host_layers
+        self.directory = self.enter_context(debian_trees.scratch_directory())
+        self.network = hosts.Network()
+        self.callback(self.network.close)
+        self.callback(self.network.unplug_all)
+        self.registry = registry.Registry(
+            self.directory / "registry", bind="0.0.0.0", port=_REGISTRY_PORT)
+        self.callback(self.registry.stop)
+        self.registry.push("busybox", [registry.busybox_layer()])
+
+    def ip(self, host: machine.Machine) -> str:
+        return str(self.network.hosts[host.name].ip)
+
+    def boot(self, number: int,
+             packages: list[pathlib.Path]) -> machine.Machine:
+        """Returns the host 10.0.0.NUMBER, ready for `mesos init` or `join`."""
+        name = f"host{number}"
+        host = machine.Machine(name, self._layers, self.directory / name)
+        self.callback(host.close)
+        self.callback(_save_journal, host)
+        host.mount_disk("/var/lib/mesos-agent")
+        host.boot(self.network.host(name, f"10.0.0.{number}").path)
+        install(host, packages)
+        host.run(f"echo {REGISTRY} > /etc/mesos-agent/insecure_registries")
+        return host
+
+    def found(self, packages: list[pathlib.Path],
+              masters: int = 1) -> list[machine.Machine]:
+        """Boots hosts, and makes one cluster of them with default settings."""
+        first, *others = (self.boot(n + 1, packages) for n in range(masters))
+        join = re.findall(r"mesos join \S+", first.run("mesos init"))[0]
+        for host in others:
+            host.run(join)
+        return [first, *others]
+
+    def cut_power(self, host: machine.Machine) -> None:
+        """The link goes first, so that the host closes no connection."""
+        self.network.unplug(host.name)
+        host.power_off()
+
+    def shut_down(self, host: machine.Machine) -> None:
+        host.shut_down()
+        self.cut_power(host)
+
+    def power_on(self, host: machine.Machine) -> None:
+        """The host gets a new namespace, without its devices and rules."""
+        self.network.hosts[host.name].close()
+        host.boot(self.network.host(host.name, self.ip(host)).path)
