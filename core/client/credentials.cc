@@ -23,6 +23,7 @@ void Secret::Read(const Field& in) {
   in.Required("updater", updater);
   in.Required("key", key);
   in.Required("readable", readable);
+  in.Optional("version", version);
   in.Read(source);
 }
 

@@ -57,6 +57,7 @@ struct Secret {
   std::string key;
   bool readable = false;
   json::Value source;
+  int64_t version = 0;  // Only a deleted or replaced value has one.
 
   void Read(const Field& in);
 };

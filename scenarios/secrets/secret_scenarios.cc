@@ -172,13 +172,54 @@ SCENARIO(Secrets, ADeletedOneIsWithheldUntilItIsRestored) {
   c.SetAllKeys(KeyLine('2'));
 
   c.Deploy("/shop/web", "shop/db");
-  c.Deploy("/shop/sly", "shop/db (deleted)");
+  c.Deploy("/shop/sly", "shop/db 1 (deleted)");
   c.Insist({"GET", "/v2/apps/shop/web"}, "mesos secret restore");
   c.Insist({"GET", "/v2/apps/shop/sly"}, "TASK_FAILED");
   const std::vector<std::string>& seen = c.passwords["/shop/web"];
   EXPECT_SAFE(seen.empty() && c.passwords["/shop/sly"].empty());
   c.Insist({"PUT", "/secrets/shop/db?restore=true"});
   EXPECT_SOON(!seen.empty() && seen.back() == "value", 5min);
+}
+
+SCENARIO(Secrets, AReplacedValueIsKeptUntilItIsPurged) {
+  ProtectedCluster c(world);
+  const auto kept = [&] {
+    world.RunFor(5s);
+    return c.Insist({"GET", "/secrets?deleted=true"})["deleted"].items().size();
+  };
+  for (int i = 0; i < 2; ++i) c.Insist({"PUT", "/secrets/shop/db", "first"});
+  EXPECT_NOW(kept() == 0);
+  c.FailDuring({"PUT", "/secrets/shop/db", "second"});
+  c.Insist({"PUT", "/secrets/shop/db", "third"});
+  c.Insist({"DELETE", "/secrets/shop/db"});
+  for (int i = 0; i < 12; ++i)
+    c.Insist({"PUT", "/secrets/shop/db2", std::to_string(i)});
+  c.Insist({"PUT", "/secrets/shop/db?restore=true&version=1"});
+  c.Insist({"DELETE", "/secrets/shop/db?purge=kept"});
+  EXPECT_NOW(kept() == 10);
+  c.Deploy("/shop/web", "shop/db");
+  const std::vector<std::string>& seen = c.passwords["/shop/web"];
+  EXPECT_SOON(!seen.empty() && seen.back() == "first", 5min);
+}
+
+SCENARIO(Security, AnAnsweredChangeIsInTheAuditLog) {
+  ProtectedCluster c(world);
+  for (sim::MasterNode* master : c.cluster.masters()) {
+    master->ChangeFlags([](master::MasterOptions& flags) {
+      const auto config = std::make_shared<auth::Config>(*flags.security);
+      config->audit_log = "/audit.log";
+      flags.security = config;
+    });
+    master->Kill();
+    master->Restart();
+  }
+  c.Insist({"PUT", "/secrets/shop/db", "value"});
+  sim::MasterNode& leader = c.cluster.AwaitLeader(60s);
+  leader.LosePower();
+  leader.Restart();
+  const auto file = leader.files().Find("/audit.log", true);
+  EXPECT_NOW(file.ok() &&
+             (*file)->content.find("SET_SECRET") != std::string::npos);
 }
 
 SCENARIO(Secrets, ADeletedOneExpiresAfterAWeek) {

@@ -23,7 +23,8 @@ constexpr char kSecretUsage[] =
     R"(usage: mesos secret set [--file=PATH] SCOPE/SECRET
        mesos secret list [--deleted] [SCOPE]
        mesos secret delete [--purge] [--force] SCOPE/SECRET
-       mesos secret restore SCOPE/SECRET
+       mesos secret restore SCOPE/SECRET [VERSION]
+       mesos secret purge SCOPE/SECRET
        mesos secret rekey
 
 The masters keep secrets encrypted, and give shop/password only to tasks in the
@@ -33,8 +34,9 @@ A task gets the value when it starts. No command shows a value.
 set stores the exact bytes of standard input, up to 512 KiB. On a terminal it
 asks for one line.
 
-delete withholds the value from new tasks at once. For a week, restore brings
-it back, and list --deleted shows it. Only the latest deletions are kept: 1,000
+delete withholds the value from new tasks at once. A value that was deleted or
+replaced is kept for a week: list --deleted shows its VERSION, restore brings it
+back, and purge destroys it. Only the latest are kept: 10 for a secret, 1,000
 with 16 MiB for a top-level scope, and 10,000 with 64 MiB in all.
 
 rekey encrypts all secrets with the first key of the masters' --secrets_key.
@@ -43,7 +45,7 @@ flags of set
   --file=PATH  reads the value from this file
 
 flags of delete
-  --purge      destroys the value, also that of an earlier deletion
+  --purge      destroys the value, and all earlier ones
   --force      does not check whether an app, a pod or a job names it
 )";
 
@@ -67,13 +69,37 @@ std::string CheckedName(Session& session, absl::string_view word) {
   return std::string(word);
 }
 
+struct StoredSecret {
+  static constexpr char kSubject[] = "the master's answer about the secret";
+
+  std::optional<int64_t> replaced;  // The version of the value that it had.
+
+  void Read(const client::Field& in) { in.Optional("replaced", replaced); }
+};
+
+void NoteReplacement(Session& session, const std::string& name,
+                     const StoredSecret& stored) {
+  if (!stored.replaced) return;
+  session.Note(
+      absl::StrCat("warning: this has replaced another value; for a week, "
+                   "'mesos secret restore ",
+                   name, " ", *stored.replaced, "' brings that back"));
+  const std::set<std::string> users = FindUsersOfSecret(session, name);
+  if (users.empty()) return;
+  session.Note(absl::StrCat(name, " is used by ",
+                            Printable(absl::StrJoin(users, ", ")),
+                            ", whose next start gets the new value"));
+}
+
 void SetSecret(Session& session, const std::string& name,
                const std::optional<std::string>& path) {
   const std::string value = ReadValue(session, path);
-  const json::Value answer = session.Check(session.MasterJson(
+  const auto answer = session.Check(session.AskMaster<StoredSecret>(
       {.method = "PUT", .target = "/secrets/" + name, .body = value}));
-  session.Show(answer, {absl::StrCat("stored ", name,
-                                     "; running tasks keep their old value")});
+  session.Show(
+      answer.source,
+      {absl::StrCat("stored ", name, "; running tasks keep their old value")});
+  NoteReplacement(session, name, answer);
   if (value.find('\n') == value.size() - 1) {
     session.Note(
         "the value ends with a line break, which tasks get too; use printf "
@@ -111,13 +137,17 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
   const auto all = FetchSecrets(session, deleted);
   if (!all) session.Fail(kKeepsNoSecrets);
   json::Value::Array shown;
-  Table table({{"NAME"}, {deleted ? "DELETED" : "UPDATED"}, {"BY"}, {"KEY"}});
+  Table table({{deleted ? "NAME AND VERSION" : "NAME"},
+               {deleted ? "REMOVED" : "UPDATED"},
+               {"BY"},
+               {"KEY"}});
   for (const client::Secret& secret : *all) {
     const absl::string_view name = secret.name;
     if (!scope.empty() && !auth::ScopeIncludes(scope, name)) continue;
     shown.push_back(secret.source);
     table.Add(
-        {Printable(name), Printable(secret.updated), Printable(secret.updater),
+        {Printable(name) + (deleted ? absl::StrCat(" ", secret.version) : ""),
+         Printable(secret.updated), Printable(secret.updater),
          absl::StrCat(
              Printable(secret.key),
              secret.readable ? "" : " (not in the leader's --secrets_key)")});
@@ -159,6 +189,23 @@ void DeleteSecret(Session& session, const std::string& name, bool purge,
                                            purge ? "?purge=true" : "")})),
                {"deleted " + name});
   if (!warning.empty()) session.Note(warning);
+}
+
+// An earlier master would take these requests for others.
+void ChangeKeptValues(Session& session, const std::vector<std::string>& words) {
+  const std::string name = CheckedName(session, words[1]);
+  if (!FetchSecrets(session, /*deleted=*/true)) session.Fail(kKeepsNoSecrets);
+  const bool purges = words[0] == "purge";
+  const auto answer = session.Check(session.AskMaster<StoredSecret>(
+      {.method = purges ? "DELETE" : "PUT",
+       .target = absl::StrCat(
+           "/secrets/", name, purges ? "?purge=kept" : "?restore=true",
+           words.size() > 2 ? "&version=" + http::PercentEncode(words[2])
+                            : "")}));
+  session.Show(
+      answer.source,
+      {(purges ? "destroyed the earlier values of " : "restored ") + name});
+  NoteReplacement(session, name, answer);
 }
 
 // Each step is short, and may be repeated at another leader.
@@ -227,18 +274,13 @@ void RunSecretCommand(Session& session) {
   if (verb == "delete" && words.size() == 2) {
     return DeleteSecret(session, CheckedName(session, words[1]), purge, force);
   }
-  if (verb == "restore" && words.size() == 2) {
-    const std::string name = CheckedName(session, words[1]);
-    if (!FetchSecrets(session, /*deleted=*/true)) session.Fail(kKeepsNoSecrets);
-    return session.Show(
-        session.Check(session.MasterJson(
-            {.method = "PUT", .target = "/secrets/" + name + "?restore=true"})),
-        {"restored " + name});
-  }
+  if ((verb == "restore" && (words.size() == 2 || words.size() == 3)) ||
+      (verb == "purge" && words.size() == 2))
+    return ChangeKeptValues(session, words);
   if (verb == "rekey" && words.size() == 1) return Rekey(session);
   session.FailUsage(
       "expected set SCOPE/SECRET, list, delete SCOPE/SECRET, restore "
-      "SCOPE/SECRET or rekey");
+      "SCOPE/SECRET, purge SCOPE/SECRET or rekey");
 }
 
 }  // namespace quorate::cli::commands

@@ -131,9 +131,10 @@ void AttachSecrets(const Context& context, const AgentPeer& agent,
     if (!access.ok()) {
       answer.set_absence(std::string(access.message()));
     } else if (stored == secrets.end()) {
+      const auto next = secrets.lower_bound(name);
       answer.set_absence(absl::StrCat(
           "it is not stored; run `mesos secret set ", name, "`",
-          secrets.contains(name + kDeletedSuffix)
+          next != secrets.end() && NameBeforeDeletion(next->first) == name
               ? ", or undo its deletion with `mesos secret restore`"
               : ""));
     } else if (auto value = ValueFor(context, agent, stored->second, room);

@@ -70,10 +70,6 @@ auth::Refusal AuthorizeChange(Context& context, const Request& request,
       responder);
 }
 
-Response OutcomeResponse(const absl::Status& outcome) {
-  return outcome.ok() ? Response::Json("{}") : ErrorResponse(outcome);
-}
-
 absl::Status CheckWithin(SecretRoutes::Amount used, SecretRoutes::Amount limit,
                          absl::string_view owner) {
   if (used.secrets <= limit.secrets && used.bytes <= limit.bytes) {
@@ -108,11 +104,11 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       &SecretRoutes::Rekey);
   add("PUT", "/secrets/*",
       "Stores the body as the secret of this name. With `restore=true` and no "
-      "body, undoes its deletion.",
+      "body, undoes its deletion, or returns to the kept value `version`.",
       &SecretRoutes::Set);
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
-      "`purge=true` is given.",
+      "`purge=true` is given. `purge=kept` destroys only its earlier values.",
       &SecretRoutes::Delete);
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
@@ -154,7 +150,9 @@ absl::Status SecretRoutes::CheckStorable(const std::string& name,
     }
   };
   count(name, bytes);
-  for (const auto& [other, size] : pending_) count(other, size);
+  for (const auto& [other, size] : pending_) {
+    if (!IsDeletedSecret(other)) count(other, size);
+  }
   for (const auto& [other, secret] : context_.registry->state().secrets()) {
     if (IsDeletedSecret(other)) continue;
     RETURN_IF_ERROR(context_.keyring->CheckReadable(secret));
@@ -173,24 +171,39 @@ void SecretRoutes::Set(const Request& request, Responder responder) {
           AuthorizeChange(context_, request, "SET_SECRET", name, responder)) {
     return responder.Send(*std::move(refusal));
   }
+  Store(name, request.body, request, std::move(responder));
+}
+
+void SecretRoutes::Store(const std::string& name, const std::string& value,
+                         const Request& request, Responder responder) {
   registry::Operation operation;
   Keyring::Secret& secret = *operation.mutable_put_secret()->mutable_secret();
   secret.set_name(name);
   secret.set_updater(*request.principal);
   *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
-  absl::Status status = CheckStorable(name, request.body.size());
+  absl::Status status = CheckStorable(name, value.size());
   if (status.ok()) {
-    status = context_.keyring->Seal(request.body, context_.environment.random(),
-                                    secret);
+    status =
+        context_.keyring->Seal(value, context_.environment.random(), secret);
   }
   if (!status.ok()) return responder.Send(ErrorResponse(status));
-  const auto pending =
-      pending_.emplace(pending_.end(), name, request.body.size());
+  std::string answer = "{}";
+  const auto& secrets = context_.registry->state().secrets();
+  if (const auto old = secrets.find(name);
+      old != secrets.end() &&
+      context_.keyring->Open(old->second).value_or("") != value) {
+    // The registry writes in order, and nothing after a write that has failed.
+    const auto kept = Keep(old->second, request, [](const absl::Status&) {});
+    if (!kept.ok()) return responder.Send(ErrorResponse(kept.status()));
+    answer = absl::StrCat("{\"replaced\":", *kept, "}");
+  }
+  const auto pending = pending_.emplace(pending_.end(), name, value.size());
   ApplyAndRespond(context_, std::move(operation), std::move(responder),
-                  [this, pending](const absl::Status& outcome) {
+                  [this, pending, answer](const absl::Status& outcome) {
                     watchers_.OnChanged(pending->first);
                     pending_.erase(pending);
-                    return OutcomeResponse(outcome);
+                    return outcome.ok() ? Response::Json(answer)
+                                        : ErrorResponse(outcome);
                   });
 }
 
@@ -201,22 +214,43 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
     return responder.Send(*std::move(refusal));
   }
   const auto& secrets = context_.registry->state().secrets();
-  const bool purges = HasTrueParameter(request, "purge");
-  if (!purges && request.query.contains("purge")) {
+  const auto purge = request.query.find("purge");
+  const bool purges = purge != request.query.end();
+  if (purges && purge->second != "true" && purge->second != "kept") {
     return responder.Send(
-        Response::Text(400, "'purge' must be true or absent"));
+        Response::Text(400, "'purge' must be true, kept or absent"));
   }
-  std::list<std::string> names = {name};
-  if (purges) names.push_front(name + kDeletedSuffix);
+  std::list<std::string> names;
+  if (purges) {
+    for (const auto& [version, kept] : KeptValuesOf(name))
+      names.push_back(kept);
+  }
   // Even a deletion of nothing would be an entry that older masters exit on.
-  names.remove_if([&](const auto& each) { return !secrets.contains(each); });
-  if (names.empty()) {
+  if (names.empty() && !secrets.contains(name)) {
     return responder.Send(Response::Text(
         404, "No secret has this name; `mesos secret list` shows the names"));
   }
-  if (purges) return Destroy(std::move(names), std::move(responder));
-  Rename(secrets.at(name), name + kDeletedSuffix, request,
-         std::move(responder));
+  if (purges) {
+    if (purge->second == "true") names.push_back(name);
+    return Destroy(std::move(names), std::move(responder));
+  }
+  const int64_t updated = secrets.at(name).updated().nanoseconds();
+  const auto shared = std::make_shared<Responder>(std::move(responder));
+  const auto kept =
+      Keep(secrets.at(name), request,
+           [this, name, updated, shared](const absl::Status& outcome) {
+             if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
+             // A value that was stored meanwhile has no copy, and counts as
+             // later.
+             const auto& stored = context_.registry->state().secrets();
+             std::list<std::string> copied;
+             if (!IsPending(name) && stored.contains(name) &&
+                 stored.at(name).updated().nanoseconds() == updated) {
+               copied.push_back(name);
+             }
+             Destroy(std::move(copied), std::move(*shared));
+           });
+  if (!kept.ok()) shared->Send(ErrorResponse(kept.status()));
 }
 
 void SecretRoutes::Restore(const Request& request, Responder responder) {
@@ -229,21 +263,30 @@ void SecretRoutes::Restore(const Request& request, Responder responder) {
     return responder.Send(Response::Text(400, "A restore takes no value"));
   }
   const auto& secrets = context_.registry->state().secrets();
-  if (secrets.contains(name) || IsPending(name)) {
+  const auto wanted = request.query.find("version");
+  const bool is_latest = wanted == request.query.end();
+  if (is_latest && (secrets.contains(name) || IsPending(name))) {
     return responder.Send(Response::Text(
-        409, "This secret has a value, which a restore would overwrite"));
+        409,
+        "This secret has a value, which a restore would overwrite; add a "
+        "version from `mesos secret list --deleted`"));
   }
-  const auto deleted = secrets.find(name + kDeletedSuffix);
-  if (deleted == secrets.end()) {
-    return responder.Send(
-        Response::Text(404,
-                       "No deleted secret of this name is kept; see `mesos "
-                       "secret list --deleted`"));
+  auto chosen = secrets.end();
+  for (const auto& [version, kept] : KeptValuesOf(name)) {
+    if (secrets.contains(kept) &&
+        (is_latest || wanted->second == absl::StrCat(version)))
+      chosen = secrets.find(kept);
   }
-  absl::Status status = context_.keyring->Open(deleted->second).status();
-  status.Update(CheckStorable(name, ValueBytes(deleted->second)));
-  if (!status.ok()) return responder.Send(ErrorResponse(status));
-  Rename(deleted->second, name, request, std::move(responder));
+  if (chosen == secrets.end()) {
+    return responder.Send(Response::Text(
+        404, absl::StrCat("No deleted secret of this name",
+                          is_latest ? "" : " and version",
+                          " is kept; see `mesos secret list --deleted`")));
+  }
+  const absl::StatusOr<std::string> value =
+      context_.keyring->Open(chosen->second);
+  if (!value.ok()) return responder.Send(ErrorResponse(value.status()));
+  Store(name, *value, request, std::move(responder));
 }
 
 bool SecretRoutes::IsPending(const std::string& name) const {
@@ -251,42 +294,47 @@ bool SecretRoutes::IsPending(const std::string& name) const {
       pending_, [&](const auto& each) { return each.first == name; });
 }
 
-void SecretRoutes::Rename(Keyring::Secret secret, const std::string& name,
-                          const Request& request, Responder responder) {
+std::map<int64_t, std::string> SecretRoutes::KeptValuesOf(
+    const std::string& name) const {
+  std::map<int64_t, std::string> kept;
+  const auto add = [&, prefix = name + " "](const auto& entry) {
+    if (entry.first.starts_with(prefix))
+      kept[VersionOfKept(entry.first)] = entry.first;
+  };
+  std::ranges::for_each(context_.registry->state().secrets(), add);
+  std::ranges::for_each(pending_, add);
+  return kept;
+}
+
+absl::StatusOr<int64_t> SecretRoutes::Keep(
+    Keyring::Secret secret, const Request& request,
+    std::function<void(const absl::Status&)> done) {
+  const auto earlier = KeptValuesOf(secret.name());
+  const int64_t version = earlier.empty() ? 1 : earlier.rbegin()->first + 1;
   const absl::StatusOr<std::string> value = context_.keyring->Open(secret);
-  const std::string former = std::exchange(*secret.mutable_name(), name);
-  const int64_t updated = secret.updated().nanoseconds();
+  secret.set_name(KeptName(secret.name(), version));
   secret.set_updater(*request.principal);
   *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
   if (value.ok()) {
-    const absl::Status sealed =
-        context_.keyring->Seal(*value, context_.environment.random(), secret);
-    if (!sealed.ok()) return responder.Send(ErrorResponse(sealed));
+    RETURN_IF_ERROR(
+        context_.keyring->Seal(*value, context_.environment.random(), secret));
   }
   const auto pending =
-      pending_.emplace(pending_.end(), name, ValueBytes(secret));
+      pending_.emplace(pending_.end(), secret.name(), ValueBytes(secret));
   registry::Operation operation;
   *operation.mutable_put_secret()->mutable_secret() = std::move(secret);
-  const auto shared = std::make_shared<Responder>(std::move(responder));
   context_.registry->Apply(
       std::move(operation),
-      [this, pending, former, updated, shared](const absl::Status& outcome) {
+      [this, pending, done = std::move(done)](const absl::Status& outcome) {
         pending_.erase(pending);
-        if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
-        // A value that was stored meanwhile has no copy, and counts as later.
-        const auto& secrets = context_.registry->state().secrets();
-        std::list<std::string> copied;
-        if (!IsPending(former) && secrets.contains(former) &&
-            secrets.at(former).updated().nanoseconds() == updated) {
-          copied.push_back(former);
-        }
-        Destroy(std::move(copied), std::move(*shared));
-        Prune();
+        done(outcome);
+        if (outcome.ok()) Prune();
       });
+  return version;
 }
 
 void SecretRoutes::Destroy(std::list<std::string> names, Responder responder) {
-  if (names.empty()) return responder.Send(OutcomeResponse(absl::OkStatus()));
+  if (names.empty()) return responder.Send(Response::Json("{}"));
   registry::Operation operation;
   operation.set_delete_secret(names.front());
   const std::string name = NameBeforeDeletion(names.front());
@@ -305,10 +353,13 @@ void SecretRoutes::Destroy(std::list<std::string> names, Responder responder) {
 void SecretRoutes::Prune() {
   std::multimap<int64_t, std::pair<std::string, size_t>, std::greater<>>
       by_expiry;
+  std::map<std::string, int64_t> latest;  // The highest version of each name.
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
-    if (IsDeletedSecret(name) && !IsPending(name))
-      by_expiry.insert(
-          {ExpiryOf(secret).nanoseconds(), {name, ValueBytes(secret)}});
+    if (!IsDeletedSecret(name)) continue;
+    int64_t& version = latest[NameBeforeDeletion(name)];
+    version = std::max(version, VersionOfKept(name));
+    by_expiry.insert(
+        {ExpiryOf(secret).nanoseconds(), {name, ValueBytes(secret)}});
   }
   const int64_t now = MakeTime(context_.clock().WallNow()).nanoseconds();
   const auto fits = [](Amount& used, size_t bytes, Amount limit) {
@@ -320,13 +371,16 @@ void SecretRoutes::Prune() {
   int pruned = 0;
   for (const auto& [expiry, entry] : by_expiry) {
     const auto& [name, bytes] = entry;
-    if (expiry > now &&
+    const bool is_due =
+        expiry <= now || VersionOfKept(name) + kKeptValuesOfOneSecret <=
+                             latest[NameBeforeDeletion(name)];
+    if (!is_due &&
         fits(teams[name.substr(0, name.find('/'))], bytes, kTeamLimit) &&
         fits(all, bytes, kClusterLimit)) {
       continue;
     }
     if (++pruned > kMaxPrunedAtOnce) return;
-    LOG_IF(WARNING, expiry > now)
+    LOG_IF(WARNING, !is_due)
         << "destroying the deleted secret " << NameBeforeDeletion(name)
         << " early, to make room for later deletions";
     registry::Operation operation;
@@ -353,7 +407,10 @@ void SecretRoutes::List(const Request& request, Responder responder) {
     writer.Key("updater").String(secret.updater());
     writer.Key("key").String(secret.key_id());
     writer.Key("readable").Bool(context_.keyring->Has(secret.key_id()));
-    if (deleted) writer.Key("expires").String(TimeText(ExpiryOf(secret)));
+    if (deleted) {
+      writer.Key("version").Int(VersionOfKept(name));
+      writer.Key("expires").String(TimeText(ExpiryOf(secret)));
+    }
     writer.EndObject();
   }
   writer.EndArray().EndObject();

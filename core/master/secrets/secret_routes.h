@@ -5,7 +5,10 @@
 #define QUORATE_CORE_MASTER_SECRETS_SECRET_ROUTES_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <list>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -27,6 +30,7 @@ class SecretRoutes {
   // For the names with the same first component, so that one team cannot fill
   // the store.
   static constexpr Amount kTeamLimit = {1000, 16 << 20};
+  static constexpr int kKeptValuesOfOneSecret = 10;
 
   // Both outlive this object.
   SecretRoutes(Context& context, Dispatch& dispatch);
@@ -47,9 +51,16 @@ class SecretRoutes {
   void Rekey(const http::Request& request, http::Responder responder);
   absl::Status CheckStorable(const std::string& name, size_t bytes) const;
   bool IsPending(const std::string& name) const;
-  // Stores `secret` as `name`, and then removes it under its present name.
-  void Rename(registry::Registry::Secret secret, const std::string& name,
-              const http::Request& request, http::Responder responder);
+  // The stored names of the kept values of `name`, by their versions.
+  std::map<int64_t, std::string> KeptValuesOf(const std::string& name) const;
+  // Stores `value` as `name`, after keeping the value that it replaces.
+  void Store(const std::string& name, const std::string& value,
+             const http::Request& request, http::Responder responder);
+  // Begins to store a copy of `secret` as a kept value, and returns its
+  // version.
+  absl::StatusOr<int64_t> Keep(registry::Registry::Secret secret,
+                               const http::Request& request,
+                               std::function<void(const absl::Status&)> done);
   // Removes the stored names in order, and stops at an error.
   void Destroy(std::list<std::string> names, http::Responder responder);
   // Destroys the deleted secrets that have expired or exceed a limit.

@@ -152,6 +152,16 @@ class SecretsTest(SecuredClusterTest):
         self.mesos(*restore, login="guest", status=1)
         self.mesos(*restore)
         self.assertIn("would overwrite", self.mesos(*restore, status=1))
+        (self.folder / "other").write_text("other")
+        done = self.run_client(
+            "mesos", "secret", "set", name, f"--file={self.folder}/other",
+            MESOS_MASTER=self.layout.url)
+        self.assertIn(f"'mesos secret restore {name} 2'", done.stderr)
+        self.assertIn("is used by /blog/web", done.stderr)
+        self.mesos(*restore, "7", status=1)
+        self.mesos(*restore, "2")
+        self.mesos("secret", "purge", name)
+        self.assertNotIn(name, self.mesos(*deleted))
         self.mesos("secret", "delete", name, "--force")
         self.mesos("secret", "delete", name, "--purge")
         self.assertIn("No deleted secret", self.mesos(*restore, status=1))
