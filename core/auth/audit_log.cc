@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,8 @@ namespace quorate::auth {
 namespace {
 
 constexpr io::Duration kRefusalWindow = std::chrono::seconds(1);
+// A write that takes longer no longer holds up the answers.
+constexpr io::Duration kStallTime = std::chrono::seconds(1);
 
 absl::string_view Outcome(int status) {
   if (status == 401 || status == 429) return "unauthenticated";
@@ -59,6 +62,11 @@ absl::Status AppendToFile(io::Disk& disk, const std::string& path,
                           absl::string_view text) {
   const auto file = disk.Open(path, io::Disk::Mode::kCreate);
   if (!file.ok()) return file.status();
+  if ((*file)->Size().value_or(0) == 0 && path.starts_with('/')) {
+    const absl::Status listed = disk.SyncDirectory(
+        path.substr(0, std::max<size_t>(path.rfind('/'), 1)));
+    if (!listed.ok()) return listed;
+  }
   const absl::Status appended = (*file)->Append(text);
   return appended.ok() ? (*file)->Sync() : appended;
 }
@@ -74,6 +82,13 @@ AuditLog::AuditLog(io::Environment& environment, std::string path)
 void AuditLog::Write(const AuditRecord& record) {
   if (IsRefusal(record) && !AdmitsRefusal()) return;
   Append(Format(record, environment_.clock().WallNow()));
+}
+
+void AuditLog::WriteDurably(const AuditRecord& record,
+                            std::function<void()> done) {
+  Write(record);
+  if (writing_.empty() || stalled_ || IsRefusal(record)) return done();
+  (queued_.empty() ? await_writing_ : await_queued_).push_back(std::move(done));
 }
 
 void AuditLog::WriteRefusedLink(const io::Endpoint& peer,
@@ -113,12 +128,15 @@ void AuditLog::Append(const std::string& line) {
     LOG(INFO) << "audit: " << line;
     return;
   }
+  LOG_IF(INFO, stalled_) << "audit: " << line;
   absl::StrAppend(&queued_, line, "\n");
   if (writing_.empty()) Flush();
 }
 
 void AuditLog::Flush() {
   writing_ = std::exchange(queued_, "");
+  await_writing_ = std::exchange(await_queued_, {});
+  stall_ = environment_.clock().RunAfter(kStallTime, [this] { OnStalled(); });
   work_queue_->Run(
       [this] { written_ = AppendToFile(environment_.disk(), path_, writing_); },
       [this] { OnFlushed(); });
@@ -134,7 +152,22 @@ void AuditLog::OnFlushed() {
     }
   }
   writing_.clear();
+  stall_.Cancel();
+  stalled_ = false;
+  const auto waiting = std::exchange(await_writing_, {});
   if (!queued_.empty()) Flush();
+  for (const auto& done : waiting) done();
+}
+
+void AuditLog::OnStalled() {
+  stalled_ = true;
+  LOG(WARNING) << "the audit log " << path_
+               << " is slow; its records also follow here";
+  for (absl::string_view line :
+       absl::StrSplit(writing_ + queued_, '\n', absl::SkipEmpty()))
+    LOG(INFO) << "audit: " << line;
+  for (const auto& done : std::exchange(await_writing_, {})) done();
+  for (const auto& done : std::exchange(await_queued_, {})) done();
 }
 
 }  // namespace quorate::auth

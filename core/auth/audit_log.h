@@ -3,18 +3,20 @@
 //   {"time":"2026-01-05T09:30:00.000Z","principal":"ops","peer":"10.0.0.7",
 //    "action":"TEARDOWN","object":"4ad0...-0001","outcome":"ok","status":200}
 //
-// Records are written after the fact and without delaying the response, so a
-// crash can lose the last ones.
+// A change is acknowledged only after its record is in the file, so a crash can
+// lose only the records of requests that had no answer yet.
 
 #ifndef QUORATE_CORE_AUTH_AUDIT_LOG_H_
 #define QUORATE_CORE_AUTH_AUDIT_LOG_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "io/environment.h"
@@ -51,6 +53,9 @@ class AuditLog {
 
   bool has_file() const { return !path_.empty(); }
   void Write(const AuditRecord& record);
+  // Calls `done` when the record is durable, or is in the process's log because
+  // the disk is slow or has failed. A refusal is not waited for.
+  void WriteDurably(const AuditRecord& record, std::function<void()> done);
   // Records that the link of an agent or a replica failed to authenticate.
   void WriteRefusedLink(const io::Endpoint& peer, const absl::Status& reason);
   // Records a change of a replicated log's members; see LogNode::WatchMembers.
@@ -61,6 +66,7 @@ class AuditLog {
   void Append(const std::string& line);
   void Flush();
   void OnFlushed();
+  void OnStalled();
 
   io::Environment& environment_;
   const std::string path_;
@@ -69,6 +75,10 @@ class AuditLog {
   uint64_t omitted_ = 0;
   io::Timer report_omitted_;
   std::string queued_;
+  std::vector<std::function<void()>> await_queued_;
+  std::vector<std::function<void()>> await_writing_;
+  io::Timer stall_;
+  bool stalled_ = false;
   // The work queue owns these two while `writing_` is not empty.
   std::string writing_;
   absl::Status written_;

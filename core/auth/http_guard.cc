@@ -35,8 +35,15 @@ class AuditSink final : public http::Responder::Sink {
 
   void Send(Response response) override {
     // After a redirect, the leader records the change.
-    if (response.status != 307) Write(response.status);
-    inner_.Send(std::move(response));
+    const auto audit = audit_.lock();
+    if (!audit || response.status == 307)
+      return inner_.Send(std::move(response));
+    record_.status = response.status;
+    audit->WriteDurably(
+        record_, [inner = std::make_shared<http::Responder>(std::move(inner_)),
+                  response = std::move(response)]() mutable {
+          inner->Send(std::move(response));
+        });
   }
   std::unique_ptr<http::Stream> StartStream(
       int status, http::Headers headers,

@@ -57,6 +57,8 @@ absl::Status Leader::Start() {
     return process_.shell.CallerOf({}).PartyOf(name).name;
   });
   LOG(INFO) << "loaded " << engine_.table().jobs().size() << " jobs";
+  if (process_.notifier != nullptr)
+    notifications_.emplace(*process_.notifier, store_);
   ArmWakeTimer();
   session_.Start();
   return absl::OkStatus();
@@ -148,16 +150,17 @@ void Leader::Commit(std::function<void()> then) {
     history_.Add(std::move(event), process_.environment.clock().WallNow());
   }
   history_.TakeChanges(changes);
-  std::vector<std::string> bodies;
-  if (process_.notifier != nullptr) {
+  std::vector<StoredNotifications::Entry> bodies;
+  if (notifications_) {
     for (const Notification& notification : outbox.notifications) {
-      bodies.push_back(NotificationJson(notification));
+      bodies.push_back(
+          notifications_->Add(NotificationJson(notification), changes));
     }
   }
   if (then || !changes.empty()) {
     store_.Commit(std::move(changes), [this, bodies = std::move(bodies),
                                        then = std::move(then)]() mutable {
-      for (auto& body : bodies) process_.notifier->Post(std::move(body));
+      for (auto& body : bodies) notifications_->Post(std::move(body));
       if (then) then();
     });
   }

@@ -11,6 +11,7 @@
 #include "core/chronos/http/notifier.h"
 #include "core/chronos/mesos/session.h"
 #include "core/chronos/options.h"
+#include "core/chronos/stored_notifications.h"
 #include "core/framework_host/framework.h"
 #include "core/history/history.h"
 #include "core/store/store.h"
@@ -63,6 +64,7 @@ class Leader final : public framework_host::Leader, private Session::Host {
   store::Store& store_;
   Engine engine_;
   history::History history_;
+  std::optional<StoredNotifications> notifications_;
   Session session_;
   web::ChangeStream changes_;
   auth::RequestShares streams_{"event streams",

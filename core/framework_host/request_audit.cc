@@ -25,8 +25,12 @@ class RecordingSink final : public http::Responder::Sink {
         inner_(std::move(inner)) {}
 
   void Send(http::Response response) override {
-    Write(response.status, response.headers);
-    inner_.Send(std::move(response));
+    const auto answer = std::make_shared<http::Response>(std::move(response));
+    Write(
+        answer->status, answer->headers,
+        [answer, inner = std::make_shared<http::Responder>(std::move(inner_))] {
+          inner->Send(std::move(*answer));
+        });
   }
   std::unique_ptr<http::Stream> StartStream(
       int status, http::Headers headers,
@@ -41,9 +45,11 @@ class RecordingSink final : public http::Responder::Sink {
   }
 
  private:
-  void Write(int status, const http::Headers& headers) {
+  void Write(
+      int status, const http::Headers& headers,
+      std::function<void()> done = [] {}) {
     const auto log = log_.lock();
-    if (!log || (when_ == Audit::kIfRefused && status != 403)) return;
+    if (!log || (when_ == Audit::kIfRefused && status != 403)) return done();
     record_.status = status;
     if (const auto ids = headers.Get(kAffectedHeader)) {
       record_.details.emplace("ids", *ids);
@@ -51,7 +57,7 @@ class RecordingSink final : public http::Responder::Sink {
     if (const auto id = headers.Get(kDeploymentHeader)) {
       record_.details.emplace("deployment", *id);
     }
-    log->Write(record_);
+    log->WriteDurably(record_, std::move(done));
   }
 
   const std::weak_ptr<auth::AuditLog> log_;

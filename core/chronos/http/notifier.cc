@@ -38,15 +38,28 @@ absl::StatusOr<Webhook> ParseWebhook(absl::string_view url) {
 Notifier::Notifier(io::Clock& clock, io::Network& network, Webhook webhook)
     : clock_(clock), network_(network), webhook_(std::move(webhook)) {}
 
+void Notifier::Clear() {
+  lookup_.reset();
+  connection_.reset();
+  timer_.Cancel();
+  queue_.clear();
+  queued_bytes_ = 0;
+  attempts_ = 0;
+}
+
 void Notifier::Post(std::string body) {
+  Post(std::move(body), [] {});
+}
+
+void Notifier::Post(std::string body, std::function<void()> done) {
   if (queued_bytes_ + body.size() > kMaxQueuedBytes) {
     ++dropped_;
     LOG(WARNING) << "dropping a notification: " << queue_.size()
                  << " are waiting for " << webhook_.host;
-    return;
+    return done();
   }
   queued_bytes_ += body.size();
-  queue_.push_back(std::move(body));
+  queue_.push_back({std::move(body), std::move(done)});
   if (queue_.size() == 1) Resolve();
 }
 
@@ -62,7 +75,7 @@ void Notifier::Send(const io::Endpoint& server) {
   http::Request request{.method = "POST",
                         .target = webhook_.target,
                         .headers = {{"Content-Type", "application/json"}},
-                        .body = queue_.front()};
+                        .body = queue_.front().body};
   request.headers.Set("Host", absl::StrCat(webhook_.host, ":", webhook_.port));
   if (!webhook_.authorization.empty()) {
     request.headers.Set("Authorization", webhook_.authorization);
@@ -95,7 +108,8 @@ void Notifier::OnOutcome(const absl::Status& outcome) {
   }
   attempts_ = 0;
   backoff_.Reset();
-  queued_bytes_ -= queue_.front().size();
+  queued_bytes_ -= queue_.front().body.size();
+  queue_.front().done();
   queue_.pop_front();
   if (!queue_.empty()) timer_ = clock_.RunAfter({}, [this] { Resolve(); });
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -34,6 +35,10 @@ class Notifier {
   Notifier(io::Clock& clock, io::Network& network, Webhook webhook);
 
   void Post(std::string body);
+  // Calls `done` once the body has been delivered or dropped.
+  void Post(std::string body, std::function<void()> done);
+  // Forgets all bodies, and calls no `done`.
+  void Clear();
 
   int64_t dropped() const { return dropped_; }
 
@@ -46,7 +51,11 @@ class Notifier {
   io::Network& network_;
   const Webhook webhook_;
 
-  std::deque<std::string> queue_;  // The first body is being delivered.
+  struct Entry {
+    std::string body;
+    std::function<void()> done;
+  };
+  std::deque<Entry> queue_;  // The first body is being delivered.
   size_t queued_bytes_ = 0;
   int attempts_ = 0;
   Backoff backoff_{std::chrono::seconds(1), std::chrono::seconds(8)};

@@ -30,12 +30,12 @@ def run(program, *arguments):
 
 
 class Webhook(http.server.BaseHTTPRequestHandler):
-    """Refuses the first notification, so that it has to be sent again."""
+    """Refuses the first two attempts to send a notification."""
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.received.append(json.loads(body))
-        self.send_response(503 if len(self.server.received) == 1 else 204)
+        self.send_response(503 if len(self.server.received) < 3 else 204)
         self.end_headers()
 
     def log_message(self, *_):
@@ -129,13 +129,17 @@ class ChronosTest(unittest.TestCase):
         self.addCleanup(webhook.server_close)
         self.addCleanup(webhook.shutdown)
         port = self.ports[0]
-        self.start(port, "--work_dir=%s/state" % self.folder,
-                   "--failure_retry=10",
-                   "--http_notification_url=http://localhost:%d/hook"
-                   % webhook.server_port)
+        flags = ("--work_dir=%s/state" % self.folder, "--failure_retry=10",
+                 "--http_notification_url=http://localhost:%d/hook"
+                 % webhook.server_port)
+        self.start(port, *flags)
         self.await_service(port)
         self.post(port, name="broken", command="exit 3", retries=1)
-        await_true("the notification", lambda: len(webhook.received) == 2)
+        await_true("the first attempt", lambda: webhook.received)
+        self.instances[port].stop(0)
+        self.start(port, *flags)
+        self.await_service(port)
+        await_true("the notification", lambda: len(webhook.received) >= 3)
         self.assertEqual(webhook.received[0], webhook.received[1])
         self.assertEqual(webhook.received[0]["subject"],
                          "[Chronos] job 'broken' failed")
