@@ -10,6 +10,7 @@
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
 #include "sim/cluster/agent_disks.h"
+#include "sim/containers/containers.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -170,6 +171,31 @@ SCENARIO(FullDisk, AnAgentNamesTheTaskAndObeysKills) {
   EXPECT_SOON(!is_named(), 15s);
   c.AwaitService();
   EXPECT_NOW(Undisturbed(c.framework().States("steady")));
+}
+
+SCENARIO(FullDisk, TheOutputOfAnEndedTaskOutlastsItsFiles) {
+  Cluster c(world, AnyElection(world));
+  c.AwaitRegistered(60s);
+  AgentNode& agent = *c.agents().front();
+  agent.ChangeFlags([](agent::AgentOptions& flags) { flags.gc_delay = 24h; });
+  agent.Kill();
+  agent.Restart();
+  c.AwaitService();
+  std::string sandbox;
+  auto& on_command = agent.containers().on_command;
+  const auto next = on_command;
+  on_command = [&](const io::ContainerSpec& spec) {
+    if (next) next(spec);
+    sandbox = spec.directory;
+  };
+  agent.files().capacity = 4 << 20;
+  c.framework().Launch("hog", "echo why; fill 5 big; sleep 30");
+  world.RunFor(2min);
+  on_command = next;
+  EXPECT_NOW(!agent.files().Find(sandbox + "/big", true).ok());
+  const auto output = agent.files().Find(sandbox + "/stdout", true);
+  EXPECT_NOW(output.ok() &&
+             (*output)->content.find("why") != std::string::npos);
 }
 
 // All disks fill up within one minute. Once there is space again, the cluster

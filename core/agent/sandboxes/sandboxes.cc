@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/checkpoint/disk_space.h"
+#include "core/agent/sandboxes/output_tails.h"
 
 namespace quorate::agent {
 namespace {
@@ -15,6 +16,9 @@ namespace {
 // These limit one piece of work on the queue.
 constexpr size_t kMaxLooks = 1000;
 constexpr size_t kMaxDeletions = 100;
+// A full disk keeps the ends of so many tasks' output, for so long.
+constexpr size_t kMaxReduced = 50;
+constexpr io::Duration kReducedLifetime = std::chrono::hours(24);
 
 // A sandbox is <work_dir>/slaves/<agent>/frameworks/<framework>/executors/
 // <executor>/runs/<container>: what is between the ids.
@@ -173,29 +177,50 @@ io::Duration Sandboxes::KeepFor(double used) const {
   return std::chrono::duration_cast<io::Duration>(share * options_.gc_delay);
 }
 
+std::vector<std::string> Sandboxes::TakeDueReduced() {
+  const io::Instant since =
+      clock_.Now() - std::min(kReducedLifetime, options_.gc_delay);
+  std::vector<std::string> due;
+  while (reduced_.size() > kMaxReduced ||
+         (!reduced_.empty() && reduced_.front().first <= since)) {
+    due.push_back(std::move(reduced_.front().second));
+    reduced_.pop_front();
+  }
+  return due;
+}
+
 void Sandboxes::DeleteSome(io::Duration keep_for) {
   struct Batch {
     SandboxQueue::Entries added;
     std::vector<std::string> due;
+    std::vector<std::string> reduced;
     std::vector<absl::Status> outcomes;
   };
   if (kept() == 0) return walk_.over() ? Rest() : Survey();
   const auto batch = std::make_shared<Batch>();
-  queued_ = kept();
+  batch->due = TakeDueReduced();
+  const bool lacks_room =
+      keep_for == io::Duration::zero() && KeepFor(0) > keep_for;
+  queued_ += added_.size();
   batch->added.swap(added_);
   work_queue_->Run(
-      [this, batch, since = clock_.Now() - keep_for] {
+      [this, batch, lacks_room, since = clock_.Now() - keep_for] {
         queue_.Add(std::move(batch->added));
-        while (batch->due.size() < kMaxDeletions) {
+        while (batch->due.size() + batch->reduced.size() < kMaxDeletions) {
           auto path = queue_.TakeOldest(
               queue_.size() >= kMaxKept ? io::Instant::max() : since);
           if (!path.has_value()) break;
-          batch->outcomes.push_back(environment_.disk().RemoveTree(*path));
-          batch->due.push_back(*std::move(path));
+          const bool stays = lacks_room && queue_.size() < kMaxReduced &&
+                             ReduceToOutputTails(environment_.disk(), *path);
+          (stays ? batch->reduced : batch->due).push_back(*std::move(path));
         }
+        for (const std::string& path : batch->due)
+          batch->outcomes.push_back(environment_.disk().RemoveTree(path));
       },
       [this, batch] {
         queued_ = queue_.size();
+        for (const std::string& path : batch->reduced)
+          reduced_.emplace_back(clock_.Now(), path);
         for (const absl::Status& outcome : batch->outcomes) {
           const bool gone = outcome.ok() || absl::IsNotFound(outcome);
           ++(gone ? succeeded_ : failed_);

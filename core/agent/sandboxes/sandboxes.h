@@ -5,6 +5,7 @@
 #define QUORATE_CORE_AGENT_SANDBOXES_SANDBOXES_H_
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -82,8 +83,9 @@ class Sandboxes {
   void TidyUp(const std::vector<std::string>& deleted);
   void Rest();
 
-  size_t kept() const { return added_.size() + queued_; }
+  size_t kept() const { return added_.size() + queued_ + reduced_.size(); }
   void Keep(io::Instant since, const std::string& sandbox);
+  std::vector<std::string> TakeDueReduced();
   void AddFound(const std::vector<SandboxWalk::Entry>& found);
   io::Duration KeepFor(double used) const;
 
@@ -97,6 +99,8 @@ class Sandboxes {
   double used_ = 0;  // The used share of the disk at the latest survey.
   SandboxQueue::Entries added_;  // These have yet to enter `queue_`.
   size_t queued_ = 0;            // The size of `queue_`.
+  // The sandboxes that have only the ends of their output left, and since when.
+  std::deque<std::pair<io::Instant, std::string>> reduced_;
   // The number of kept sandboxes of each framework.
   std::map<std::string, size_t> frameworks_;
   bool is_resting_ = false;
