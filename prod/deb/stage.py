@@ -10,6 +10,7 @@ from prod.manual import formats, help_text
 # Package to the files that it takes from prod/deb/systemd.
 _SERVICES = {
     "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
+                "mesos-backup.*",
                 "mesos-renew.service", "mesos.default", "system-slice.conf"),
     "quorate-marathon": ("marathon.*",),
     "quorate-chronos": ("chronos.*",),
@@ -18,6 +19,7 @@ _SERVICES = {
 }
 _DESTINATIONS = {
     ".service": "lib/systemd/system/{}.service",
+    ".timer": "lib/systemd/system/{}.timer",
     ".default": "etc/default/{}",
     ".sysusers": "usr/lib/sysusers.d/{}.conf",
     ".conf": "lib/systemd/system/system.slice.d/50-quorate.conf",

@@ -294,7 +294,7 @@ class FoundingTest(unittest.TestCase):
         # Now only the master is lost, and the agent with the volume survives.
         agent.run(self.join_command(new, "agent"))
         self.timed(new, "mesos volume move /shop/rows --to=" + address(agent))
-        new.run("mesos backup cluster --force")
+        self.take_scheduled_backups(new)
         last.upload([new.root / "root/cluster"])
         self.cut_power(new)
         self.timed(last, "mesos restore cluster --agents=alive")
@@ -303,6 +303,25 @@ class FoundingTest(unittest.TestCase):
         self.timed(agent, self.join_command(last, "master"))
         eventually(lambda: self.assert_masters(last, agent))
         self.assertIn("+++", last.run("mesos logs /shop/db").split())
+
+    def take_scheduled_backups(self, host):
+        """Leaves the last one in /root/cluster."""
+        schedule = "mesos backup daily --every=1days --keep=2 --after="
+        self.refused(host, schedule + "true", "not a directory")
+        host.run("mkdir daily; rm cluster")
+        self.refused(host, schedule + "'false | cat'", "has failed")
+        self.refused(host, "mesos backup --schedule", "takes no backups")
+        host.run(schedule + "'cp $1 /root/cluster'")
+        for _ in range(2):
+            host.run("""sleep 1; rm cluster; systemctl start mesos-backup
+                test ! -e cluster
+                sed -i 's/"lastSuccess":[0-9]*/"lastSuccess":1/' \\
+                    /etc/mesos-security/host/backup-schedule.json""")
+            self.refused(host, "mesos backup --schedule", "overdue")
+            host.run("systemctl start mesos-backup; mesos backup --schedule")
+        self.assertEqual(len(host.run("ls daily/*.backup").split()), 2)
+        host.run("systemctl is-active mesos-backup.timer; "
+                 "mesos backup --unschedule")
 
     def check_refusals_of_init(self, host):
         host.run("ip address add 192.0.2.1/24 dev eth0")

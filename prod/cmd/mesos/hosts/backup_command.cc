@@ -13,12 +13,15 @@
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
 #include "core/store/backup_file.h"
+#include "prod/cmd/mesos/hosts/backup_schedule.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr char kBackupUsage[] = R"(usage: mesos backup [flags] FILE
+       mesos backup --every=TIME [--keep=N] [--after=COMMAND] DIRECTORY
+       mesos backup --schedule | --unschedule | --if_due
 
 Writes the state of the masters, Marathon and Chronos to FILE while they run. In
 a cluster from 'mesos init', run it as root on a master host: FILE then also has
@@ -27,6 +30,16 @@ the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
   --no-with_marathon, --no-with_chronos
            for a cluster that does not run this framework
   --force  replace FILE if it exists
+  --every=TIME
+           back up now, and have this host repeat it, such as every 1days
+  --keep=N keep the last N files in DIRECTORY (default: 14)
+  --after=COMMAND
+           run this in bash, with each new file as $1, to copy it elsewhere
+  --schedule
+           show this host's schedule; exits with 3 if a backup is overdue
+  --unschedule
+           end it
+  --if_due take the scheduled backup if it is due, as mesos-backup.timer does
 )";
 
 std::string FetchFramework(Session& session, Session::Client* client,
@@ -80,21 +93,8 @@ store::State ReadKeys(Session& session, const registry::RegistryState& state) {
   return keys;
 }
 
-}  // namespace
-
-void BackUpCluster(Session& session) {
-  bool force = false;
-  bool with_marathon = true;
-  bool with_chronos = true;
-  session.AddFlag(&force, "force");
-  session.AddFlag(&with_marathon, "with_marathon");
-  session.AddFlag(&with_chronos, "with_chronos");
-  const std::string word = session.Parse({kBackupUsage, 1, 1}).front();
-  if (word.empty()) session.FailUsage("the name of the file is empty");
-  const std::string file = std::filesystem::absolute(word).lexically_normal();
-  if (!force && PathExists(file))
-    session.Fail(file + " exists; add --force to replace it");
-
+void WriteBackup(Session& session, const std::string& file, bool with_marathon,
+                 bool with_chronos) {
   backup::Parts parts;
   if (with_marathon)
     parts["Marathon"] =
@@ -136,6 +136,53 @@ void BackUpCluster(Session& session) {
       {absl::StrCat("saved ", absl::StrJoin(names, ", "), " to ", file),
        "Keep it secret, and outside the cluster. It does not have the data of "
        "volumes; see 'mesos volume backups'."});
+}
+
+}  // namespace
+
+void BackUpCluster(Session& session) {
+  bool force = false, with_marathon = true, with_chronos = true;
+  bool show = false, unschedule = false, if_due = false;
+  std::optional<io::Duration> every;
+  std::optional<int> keep;
+  std::optional<std::string> after;
+  session.AddFlag(&force, "force");
+  session.AddFlag(&with_marathon, "with_marathon");
+  session.AddFlag(&with_chronos, "with_chronos");
+  session.AddFlag(&every, "every");
+  session.AddFlag(&keep, "keep");
+  session.AddFlag(&after, "after");
+  session.AddFlag(&show, "schedule");
+  session.AddFlag(&unschedule, "unschedule");
+  session.AddFlag(&if_due, "if_due");
+  const std::vector<std::string> words = session.Parse({kBackupUsage, 0, 1});
+  if (show + unschedule + if_due + words.size() != 1 ||
+      (every && words.empty()))
+    session.FailUsage(
+        "expected one of FILE, DIRECTORY with --every, --schedule, "
+        "--unschedule and --if_due");
+  if ((keep || after) && !every)
+    session.FailUsage("--keep and --after need --every");
+  const BackupWriter write = [&](const std::string& file) {
+    WriteBackup(session, file, with_marathon, with_chronos);
+  };
+  if (show) return ShowBackupSchedule(session);
+  if (unschedule) return UnscheduleBackups(session);
+  if (if_due) return BackUpIfDue(session, write);
+  if (words[0].empty()) session.FailUsage("the name of the file is empty");
+  const std::string path =
+      std::filesystem::absolute(words[0]).lexically_normal();
+  if (every) {
+    const BackupSchedule schedule{
+        path, *every, keep.value_or(BackupSchedule().keep), after.value_or("")};
+    if (schedule.every < std::chrono::minutes(10) || schedule.keep < 1)
+      session.FailUsage(
+          "--every must be at least 10mins, and --keep at least 1");
+    return ScheduleBackups(session, schedule, write);
+  }
+  if (!force && PathExists(path))
+    session.Fail(path + " exists; add --force to replace it");
+  write(path);
 }
 
 }  // namespace quorate::prod

@@ -1,0 +1,202 @@
+#include "prod/cmd/mesos/hosts/backup_schedule.h"
+
+#include <sys/stat.h>
+
+#include <chrono>
+#include <map>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "core/backup/cluster_backup.h"
+#include "core/client/decode.h"
+#include "core/json/writer.h"
+#include "prod/cmd/mesos/hosts/client_removal.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/units.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kScheduleFile[] = "host/backup-schedule.json";
+constexpr char kBackupTimer[] = "mesos-backup.timer";
+constexpr char kBackupTime[] = "-%Y-%m-%d-%H%M%S.backup";
+constexpr int64_t kOverdueSeconds = 1800;
+
+struct StoredSchedule {
+  static constexpr char kSubject[] = "the schedule of backups";
+
+  std::string directory;
+  int64_t every_seconds = 0;
+  int64_t keep = 0;
+  std::string after;
+  int64_t last_success = 0;  // Seconds since 1970.
+
+  void Read(const client::Field& in) {
+    in.Required("directory", directory);
+    in.Required("everySeconds", every_seconds);
+    in.Required("keep", keep);
+    in.Required("after", after);
+    in.Required("lastSuccess", last_success);
+  }
+
+  std::string Text() const {
+    std::string text;
+    json::JsonWriter out(&text);
+    out.StartObject().Key("directory").String(directory);
+    out.Key("everySeconds").Int(every_seconds).Key("keep").Int(keep);
+    out.Key("after")
+        .String(after)
+        .Key("lastSuccess")
+        .Int(last_success)
+        .EndObject();
+    return text;
+  }
+};
+
+int64_t UnixSeconds(Session& session) {
+  return session.clock().WallNow().time_since_epoch() / std::chrono::seconds(1);
+}
+
+// A backup from the future, after a wrong clock, must not stop the later ones.
+int64_t AgeOfBackup(Session& session, const StoredSchedule& schedule) {
+  return std::abs(UnixSeconds(session) - schedule.last_success);
+}
+
+StoredSchedule ReadSchedule(Session& session) {
+  const auto text =
+      session.environment().disk().ReadFile(KeyPath(kScheduleFile));
+  if (absl::IsNotFound(text.status())) {
+    session.Fail("this host takes no backups; see 'mesos backup --help'",
+                 Session::kFailed);
+  }
+  return session.Check(client::DecodeText<StoredSchedule>(text));
+}
+
+// Hosts may share a directory, so each removes only its own files.
+void RemoveOldBackups(Session& session, const StoredSchedule& schedule,
+                      const std::string& prefix, const std::string& newest) {
+  io::Disk& disk = session.environment().disk();
+  std::map<absl::Time, std::string> files;
+  for (const std::string& name : session.Check(disk.List(schedule.directory))) {
+    const std::string path = absl::StrCat(schedule.directory, "/", name);
+    absl::Time time;
+    if (path != newest && path.size() == newest.size() &&
+        path.starts_with(prefix) &&
+        absl::ParseTime(kBackupTime, path.substr(prefix.size()), &time,
+                        nullptr))
+      files[time] = path;
+  }
+  for (; !files.empty() && std::ssize(files) >= schedule.keep;
+       files.erase(files.begin()))
+    RequireOk(session, disk.Remove(files.begin()->second));
+}
+
+void TakeScheduledBackup(Session& session, StoredSchedule schedule,
+                         const BackupWriter& write) {
+  io::Disk& disk = session.environment().disk();
+  const std::string prefix =
+      absl::StrCat(schedule.directory, "/", session.shell().HostName());
+  schedule.last_success = UnixSeconds(session);
+  const std::string file =
+      prefix + absl::FormatTime(kBackupTime,
+                                absl::FromUnixSeconds(schedule.last_success),
+                                absl::UTCTimeZone());
+  write(file);
+  absl::Status status =
+      backup::DecodeCluster(session.Check(disk.ReadFile(file))).status();
+  if (status.ok() && !schedule.after.empty()) {
+    status = RunHostTool(session, {"bash", "-eo", "pipefail", "-c",
+                                   schedule.after, "--after", file})
+                 .status();
+  }
+  if (!status.ok()) {
+    // The repeated attempts must neither fill the disk nor push good files out.
+    const std::string failed = prefix + ".failed";
+    RequireOk(session, disk.Rename(file, failed));
+    session.Fail(absl::StrCat("the backup has failed, and is kept as ", failed,
+                              ": ", status.message()));
+  }
+  RequireOk(session,
+            disk.WriteFileDurably(KeyPath(kScheduleFile), schedule.Text()));
+  RemoveOldBackups(session, schedule, prefix, file);
+}
+
+bool IsOnDiskOfKeys(const std::string& directory) {
+  struct stat keys = {}, backups = {};
+  return stat(KeyPath("").c_str(), &keys) == 0 &&
+         stat(directory.c_str(), &backups) == 0 &&
+         keys.st_dev == backups.st_dev;
+}
+
+void WarnOfOwnDisk(Session& session, const StoredSchedule& schedule) {
+  if (!schedule.after.empty() || !IsOnDiskOfKeys(schedule.directory)) return;
+  session.Note(
+      absl::StrCat("warning: ", schedule.directory,
+                   " is on this host's own disk, and is lost with it; mount "
+                   "another disk there, or copy each file away with --after"));
+}
+
+}  // namespace
+
+void ScheduleBackups(Session& session, const BackupSchedule& schedule,
+                     const BackupWriter& write) {
+  const auto lock = LockHost();
+  RequireOk(session, lock.status());
+  if (!session.Check(ReadLocalMember())) {
+    session.Fail(
+        "only a host from 'mesos init' or 'mesos join' keeps a schedule; run "
+        "'mesos backup FILE' from cron");
+  }
+  if (!session.environment().disk().List(schedule.directory).ok())
+    session.Fail(schedule.directory +
+                 " is not a directory; create or mount it");
+  const StoredSchedule stored{schedule.directory,
+                              schedule.every / std::chrono::seconds(1),
+                              schedule.keep, schedule.after};
+  TakeScheduledBackup(session, stored, write);
+  session.Check(RunHostTool(
+      session, {"systemctl", "enable", "--now", "--quiet", kBackupTimer}));
+  WarnOfOwnDisk(session, stored);
+  session.Progress(
+      "This host now repeats the backup; see 'mesos backup --schedule'.");
+}
+
+void BackUpIfDue(Session& session, const BackupWriter& write) {
+  const StoredSchedule schedule = ReadSchedule(session);
+  if (AgeOfBackup(session, schedule) < schedule.every_seconds) return;
+  const auto lock = LockHost();
+  RequireOk(session, lock.status());
+  TakeScheduledBackup(session, ReadSchedule(session), write);
+}
+
+void ShowBackupSchedule(Session& session) {
+  const StoredSchedule schedule = ReadSchedule(session);
+  const int64_t age = AgeOfBackup(session, schedule);
+  session.Show(
+      session.Check(json::Parse(schedule.Text())),
+      {absl::StrCat("every ",
+                    absl::FormatDuration(absl::Seconds(schedule.every_seconds)),
+                    " to ", schedule.directory, ", keeping ", schedule.keep,
+                    "; the last one is ",
+                    absl::FormatDuration(absl::Seconds(age)), " old")});
+  WarnOfOwnDisk(session, schedule);
+  if (age <= schedule.every_seconds + kOverdueSeconds) return;
+  session.Note("a backup is overdue; see 'journalctl -u mesos-backup'");
+  session.Exit(Session::kFailed);
+}
+
+void UnscheduleBackups(Session& session) {
+  const auto lock = LockHost();
+  RequireOk(session, lock.status());
+  const StoredSchedule schedule = ReadSchedule(session);
+  session.Check(RunHostTool(
+      session, {"systemctl", "disable", "--now", "--quiet", kBackupTimer}));
+  RequireOk(session,
+            session.environment().disk().Remove(KeyPath(kScheduleFile)));
+  session.Show(json::Value(json::Value::Object{}),
+               {"This host takes no more backups. Its files stay in " +
+                schedule.directory});
+}
+
+}  // namespace quorate::prod
