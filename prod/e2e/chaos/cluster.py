@@ -1,0 +1,149 @@
+"""The hosts and the projects of a chaos run, and what can be seen of them."""
+
+import base64
+import collections
+import functools
+import json
+import pathlib
+import re
+import shutil
+import ssl
+import subprocess
+import sys
+import time
+from typing import Any
+
+from prod.e2e.chaos import clients
+from prod.e2e.chaos.database import Database
+from prod.e2e.harness import hosts
+from prod.e2e.marathon_haproxy.acme import Pebble
+from prod.e2e.packages import founded
+from prod.e2e.packages.machine import Machine
+from prod.e2e.packages.support import eventually
+from prod.local import http_client
+
+IMAGE_PACKAGES = "busybox", "nginx", "postgresql", "python3"
+REPLICAS = {"front": 3, "api": 3, "plain": 2}
+PLAIN_PORT = 8001
+_IMAGE = founded.REGISTRY + "/shop"
+_STARTED = time.monotonic()
+
+
+def say(text: str) -> None:
+    print(f"{time.monotonic() - _STARTED:5.0f} s  {time.strftime('%X')}  "
+          + text, file=sys.stderr, flush=True)
+
+
+class Cluster:
+    """Three masters and one agent."""
+
+    def __init__(self, site: founded.Site, packages: list[pathlib.Path],
+                 image: bytes) -> None:
+        self.site = site
+        site.registry.push("shop", [image])
+        self.masters = site.found(packages, masters=3)
+        agent = site.boot(4, packages)
+        agent.run(re.findall(r"mesos join \S+", self.masters[0].run(
+            "mesos hosts token agent"))[0])
+        self.hosts = [*self.masters, agent]
+        # These hosts are off, or cut off from all others.
+        self.away: set[Machine] = set()
+        self.versions = dict.fromkeys(REPLICAS, "1")
+        self.databases = [Database("database", 5433)]
+        self._pebble = Pebble(site.callback, site.directory / "pebble",
+                              ("10.0.0.1", 80), ip=hosts.OPERATOR_IP)
+        self.trust: ssl.SSLContext = self._pebble.trust
+        keys = self.masters[0].root / "etc/mesos-security"
+        self._tls = ssl.create_default_context(cafile=keys / "ca.pem")
+        login = json.loads((keys / "admin/credential.json").read_text())
+        self._login = {"Authorization": "Basic " + base64.b64encode(
+            f"admin:{login['secret']}".encode()).decode()}
+
+    def set_up(self) -> None:
+        for host in self.masters:
+            host.upload([self._pebble.ca_file])
+            host.run("cat server.pem >> /etc/ssl/certs/ca-certificates.crt")
+        shutil.copytree(pathlib.Path(__file__).with_name("shop"),
+                        self.masters[0].root / "root/shop")
+        self.expect(f"mesos https enable --server={self._pebble.url} "
+                    f"--email=ops@{clients.SITE}")
+        self.expect(self.deployment())
+        for database in self.databases:
+            self.site.callback(database.close)
+            eventually(lambda: database.run("10.0.0.1", "pgbench", "-i"))
+        self.await_sound()
+
+    def add_clients(self, traffic: clients.Traffic) -> None:
+        for name, path in (("HTTPS, health check", "/api"),
+                           ("HTTPS, no health check", "/plain")):
+            traffic.add(name, functools.partial(
+                clients.get_https, self.trust, path), self.balancers)
+        traffic.add("published port", functools.partial(
+            clients.get_port, PLAIN_PORT), self.balancers)
+        traffic.add("WebSocket", clients.WebSockets(self.trust), self.balancers,
+                    waits=True)
+        for database in self.databases:
+            traffic.add(database.name, database.write, self.balancers,
+                        waits=True)
+
+    def balancers(self) -> list[str]:
+        return [self.site.ip(host) for host in self.masters
+                if host not in self.away]
+
+    def deployment(self, **changes: str) -> str:
+        """The command that deploys the shop with these versions."""
+        variables = {"image": _IMAGE, **self.versions, **changes}
+        return " ".join(f"{name.upper()}={value}" for name, value
+                        in variables.items()) + " mesos deploy shop"
+
+    def expect(self, script: str, succeeds: bool = True) -> str:
+        """Runs a script on a master, and checks its exit status."""
+        host = next(each for each in self.masters if each not in self.away)
+        done = subprocess.run(host.argv("exec 2>&1\n" + script), text=True,
+                              stdin=subprocess.DEVNULL, capture_output=True,
+                              timeout=900)
+        assert (done.returncode == 0) == succeeds, (
+            f"`{script}` exited with {done.returncode}:\n{done.stdout}")
+        return done.stdout
+
+    def ask_marathon(self, path: str) -> Any:
+        return http_client.request((self.balancers()[0], 8080), "GET", path,
+                                   None, self._login, 3, self._tls).check().json
+
+    def running(self, *on: Machine) -> collections.Counter[str]:
+        """Counts the hosts' instances by their processes."""
+        found = collections.Counter[str]()
+        for host in on:
+            text = host.run("ps -eo args")
+            found.update(re.findall(r"^python3 /server.py (\w+)", text, re.M))
+            found["front"] += text.count("nginx: master")
+        return +found
+
+    def check_answers(self) -> None:
+        """Every balancer must serve the deployed versions, and no others."""
+        for ip in 5 * self.balancers():
+            for service in "api", "plain":
+                answer = clients.get_https(self.trust, "/" + service, ip)
+                assert answer == f"{service} {self.versions[service]}", (
+                    f"{ip} answers {answer!r}, after {self.versions}")
+
+    def await_sound(self) -> None:
+        """Waits until all is well again. No instance and no row is missing."""
+        def check() -> None:
+            self.expect("mesos status")
+            found = self.running(*self.hosts)
+            assert found == REPLICAS, f"these instances run: {dict(found)}"
+            self.check_answers()
+
+        eventually(check, 300)
+        for database in self.databases:
+            damage = eventually(lambda: database.damage(
+                self.balancers()[0], set(database.acknowledged)))
+            assert not damage, damage
+
+    def tear_down(self) -> None:
+        self.expect("mesos delete --group /shop")
+        listed = self.ask_marathon("/v2/quorate/volumes?deleted=true")
+        for name in {volume["name"] for volume in listed["volumes"]}:
+            eventually(
+                lambda: self.expect("mesos volume delete --purge " + name))

@@ -1,0 +1,178 @@
+"""What happens to the cluster. Each event begins and ends with a sound one.
+
+To add an event, write a function and list it in EVENTS.
+"""
+
+import contextlib
+import random
+import time
+from collections.abc import Callable, Iterator
+
+from prod.e2e.chaos import clients, report
+from prod.e2e.chaos.cluster import REPLICAS, Cluster, say
+from prod.e2e.packages.machine import Machine
+from prod.e2e.packages.support import eventually
+
+
+class Run:
+    def __init__(self, cluster: Cluster, traffic: clients.Traffic) -> None:
+        self.cluster = cluster
+        self.events: list[report.Event] = []
+        # The seconds until a dead host's instances ran elsewhere.
+        self.replacements: list[float] = []
+        self._traffic = traffic
+
+    @contextlib.contextmanager
+    def phase(self, kind: str, subject: object = "") -> Iterator[None]:
+        say(f"{kind}: {subject}")
+        began = time.monotonic()
+        try:
+            yield
+            time.sleep(clients.TIMEOUT)
+        finally:
+            self.events.append(report.Event(kind, began, time.monotonic()))
+            self._say_failures(self.events[-1])
+
+    def _say_failures(self, event: report.Event) -> None:
+        for samples in report.by_client(self._traffic.samples, event).values():
+            if failed := [sample for sample in samples if sample.error]:
+                first, last = failed[0], failed[-1]
+                say(f"  {first.client}: {len(failed)} failed from "
+                    f"{first.began - event.began:.1f} to "
+                    f"{last.began - event.began:.1f} s, first at "
+                    f"{first.address} with {first.error}")
+
+
+def deploy(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    services = draw.sample(sorted(REPLICAS), draw.randint(1, len(REPLICAS)))
+    with run.phase("deployment", ", ".join(services)):
+        cluster.versions.update(dict.fromkeys(services, f"v{len(run.events)}"))
+        cluster.expect(cluster.deployment())
+        cluster.check_answers()
+        cluster.await_sound()
+
+
+def deploy_broken(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    service = draw.choice(["api", "plain"])
+    with run.phase("broken deployment", service):
+        cluster.expect(cluster.deployment(**{service: "broken"}),
+                       succeeds=False)
+        cluster.await_sound()
+
+
+def drain(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    host = draw.choice(cluster.hosts)
+    command = "mesos drain " + cluster.site.ip(host)
+    with run.phase("drain", host):
+        cluster.expect(command + draw.choice(["", " --move_volumes"]))
+        left = cluster.running(host)
+        assert not left, f"the drain has succeeded, and left {dict(left)}"
+        cluster.expect(command + " --reactivate; mesos rebalance")
+        cluster.await_sound()
+
+
+def _await_replacements(cluster: Cluster) -> None:
+    def check() -> None:
+        found = cluster.running(*set(cluster.hosts) - cluster.away)
+        assert found == REPLICAS, f"the other hosts run {dict(found)}"
+
+    eventually(check)
+
+
+def _stay_away(cluster: Cluster, host: Machine, draw: random.Random) -> None:
+    time.sleep(draw.uniform(15, 30))
+    if host in cluster.masters:
+        cluster.expect("mesos status", succeeds=False)
+
+
+def _boot(run: Run, host: Machine) -> None:
+    cluster = run.cluster
+    with run.phase("boot", host):
+        cluster.site.power_on(host)
+        _take_back(cluster, host)
+
+
+def _take_back(cluster: Cluster, host: Machine) -> None:
+    """Clients return when an outside balancer would send them."""
+    if host in cluster.masters:
+        eventually(lambda: clients.check_balancer(cluster.site.ip(host)))
+    cluster.away.remove(host)
+    cluster.await_sound()
+    cluster.expect("mesos rebalance")
+    cluster.await_sound()
+
+
+def shut_down(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    host = draw.choice(cluster.hosts)
+    with run.phase("shutdown", host):
+        cluster.away.add(host)
+        cluster.site.shut_down(host)
+        _await_replacements(cluster)
+        _stay_away(cluster, host, draw)
+    _boot(run, host)
+
+
+def cut_power(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    host = draw.choice(cluster.hosts)
+    had_instances = bool(cluster.running(host))
+    with run.phase("power cut", host):
+        began = time.monotonic()
+        cluster.away.add(host)
+        cluster.site.cut_power(host)
+        _await_replacements(cluster)
+        if had_instances:
+            run.replacements.append(time.monotonic() - began)
+        _stay_away(cluster, host, draw)
+    _boot(run, host)
+
+
+def break_link(run: Run, draw: random.Random) -> None:
+    network = run.cluster.site.network
+    one, other = (network.hosts[host.name]
+                  for host in draw.sample(run.cluster.hosts, 2))
+    with run.phase("broken link", f"{one} and {other}"):
+        network.cut([one], [other])
+        time.sleep(draw.uniform(10, 40))
+    with run.phase("healing"):
+        network.heal()
+        run.cluster.await_sound()
+
+
+def partition(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    network = cluster.site.network
+    host = draw.choice(cluster.hosts)
+    with run.phase("partition", host):
+        cluster.away.add(host)
+        network.isolate(network.hosts[host.name])
+        _await_replacements(cluster)
+        _stay_away(cluster, host, draw)
+    with run.phase("healing"):
+        network.heal()
+        _take_back(cluster, host)
+
+
+def crash_without_masters(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    host = draw.choice(
+        [each for each in cluster.hosts if cluster.running(each)["api"]])
+    with run.phase("crash without masters", host):
+        for master in cluster.masters:
+            master.run("systemctl stop mesos-master")
+        host.run("kill -KILL $(pgrep -of '^python3 /server.py api')")
+        _await_replacements(cluster)
+        cluster.expect("mesos status", succeeds=False)
+        for master in cluster.masters:
+            master.run("systemctl start --no-block mesos-master")
+        cluster.await_sound()
+
+
+EVENTS: dict[str, Callable[[Run, random.Random], None]] = {
+    event.__name__: event for event in (
+        deploy, deploy_broken, drain, shut_down, cut_power, break_link,
+        partition, crash_without_masters)}
