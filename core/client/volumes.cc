@@ -22,6 +22,7 @@ void VolumeRecord::Read(const Field& in) {
   in.Optional("reason", reason);
   in.Optional("usedBytes", used_bytes);
   in.Optional("measuring", measuring);
+  in.Optional("restorable", restorable);
 }
 
 void VolumeList::Read(const Field& in) { in.Required("volumes", volumes); }

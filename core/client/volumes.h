@@ -32,7 +32,8 @@ struct VolumeRecord {
   // These are for a named volume.
   std::string copy_id;
   std::vector<std::string> apps;
-  std::string reason;  // Why it is closed or has failed.
+  std::string reason;       // Why it is closed or has failed.
+  bool restorable = false;  // In the answer to a deletion.
 
   void Read(const Field& in);
 };

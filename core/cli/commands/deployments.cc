@@ -76,10 +76,14 @@ std::string ChangeFlags::Usage(const char* usage) {
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
+  DeployOptions asking = options;
+  asking.confirm = [&](absl::string_view question) {
+    return session.shell().Confirm(question).value_or(true);
+  };
   std::optional<Deployer> deployer;
   DeployResult result = session.Await<DeployResult>([&](auto done) {
     deployer.emplace(
-        session.clock(), client, change, options,
+        session.clock(), client, change, asking,
         [&](const std::string& line) { session.Progress(line); }, done);
   });
   if (result.kind == DeployResult::Kind::kError) session.Fail(result.message);

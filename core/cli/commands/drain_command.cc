@@ -1,13 +1,17 @@
 #include "core/cli/commands/drain_command.h"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/cli/commands/client_moves.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/table.h"
+#include "core/client/volumes.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -79,11 +83,39 @@ json::Value::Object DrainBody(const DrainFlags& flags) {
   return body;
 }
 
+// The master warns of the same, but cannot ask.
+void ConfirmOutages(Session& session, const std::string& agent_id) {
+  if (!session.shell().IsInteractive() || session.FindMarathon() == nullptr)
+    return;
+  const auto list = session.AskMarathon<client::VolumeList>(
+      {.target = "/v2/quorate/volumes"});
+  // The drain itself deals with a Marathon that does not answer.
+  if (!list.ok()) return;
+  std::set<std::string> here, elsewhere;
+  for (const client::VolumeRecord& volume : list->volumes) {
+    if (volume.state != "in-use") continue;
+    std::set<std::string>& apps =
+        volume.agent_id == agent_id ? here : elsewhere;
+    apps.insert(volume.apps.begin(), volume.apps.end());
+    if (!volume.app_id.empty()) apps.insert(volume.app_id);
+  }
+  for (const std::string& app : elsewhere) here.erase(app);
+  if (here.empty()) return;
+  RequireConsent(session,
+                 absl::StrCat(Printable(absl::StrJoin(here, ", ")),
+                              " will be down until the agent is reactivated, "
+                              "because the data is there. "
+                              "--move_volumes avoids that."));
+}
+
 // This and the next return the last report on the agent.
 std::string DrainAgent(Session& session, DrainFlags flags) {
   AgentReport report =
       CheckReport(session, session.Master(ReportRequest(flags.client.agent)));
   const std::string id = flags.client.agent = report.agent.id;
+  if (flags.kill && !flags.now && !flags.move_volumes &&
+      !flags.client.mark_gone)
+    ConfirmOutages(session, id);
   if (!report.operations) return DrainFromClient(session, flags);
   const client::Operation drain = RunOnMaster(
       session, DrainBody(flags),

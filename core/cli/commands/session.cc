@@ -421,4 +421,9 @@ void Session::FailUsage(absl::string_view message) {
   Exit(kUsageError);
 }
 
+void RequireConsent(Session& session, absl::string_view consequence) {
+  if (session.shell().Confirm(absl::StrCat(consequence, " Continue?")) == false)
+    session.Fail("nothing was changed");
+}
+
 }  // namespace quorate::cli::commands

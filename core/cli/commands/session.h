@@ -236,6 +236,9 @@ class Session {
   Framework chronos_{client::kChronos};
 };
 
+// On a terminal, states `consequence`, and fails unless the user accepts it.
+void RequireConsent(Session& session, absl::string_view consequence);
+
 }  // namespace quorate::cli::commands
 
 #endif  // QUORATE_CORE_CLI_COMMANDS_SESSION_H_

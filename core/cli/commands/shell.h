@@ -85,6 +85,7 @@ class Shell {
   virtual absl::Status Write(int fd, absl::string_view bytes) = 0;
   // Reads a line without showing it, if standard input is a terminal.
   virtual std::optional<std::string> PromptForSecret() = 0;
+  virtual bool IsInteractive() { return false; }
   // Asks a question that takes yes or no, if a user is at the terminal.
   virtual std::optional<bool> Confirm(absl::string_view /*question*/) {
     return std::nullopt;

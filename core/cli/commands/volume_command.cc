@@ -26,25 +26,31 @@ constexpr char kVolumeUsage[] =
     R"(usage: mesos volume VERB [flags] [APP|NAME]
 
 A named volume has a NAME such as /shop/pgdata, and stays until it is deleted.
-The persistent volumes of a deleted APP are kept, by default for a week.
+A deleted one, and the persistent volumes of a deleted APP, are kept, by default
+for a week.
 
-  list [GROUP]      lists the volumes, with their hosts, usage and states
+  list [GROUP]      lists the volumes, with their hosts, usage and states;
+                    with --deleted, also the named ones that were deleted
   show APP|NAME     shows a named volume, or each volume of an app or a pod
   create NAME       creates a named volume on --host; an app creates its own,
                     but a job does not
   restore APP       creates a deleted app or pod again, with its data; with
                     --instance, as it was defined when that instance ran
-  delete APP|NAME   destroys a named volume, or the kept volumes of a deleted
-                    app or pod, for good; with --force, also a named volume of
-                    an app that has no task, which then starts empty
+  restore NAME      brings a deleted named volume back
+  delete NAME       deletes a named volume; with --force, also that of an app
+                    that has no task, which then starts empty
+  delete APP        destroys the kept volumes of a deleted app or pod
   allow-empty [APP] after a restore of Marathon, stops waiting for agents that
                     may have volumes; with APP, lets it start without those
                     that were found
   move, backup, restore --backup, transfers, backups, cancel, unschedule
                     see 'mesos volume move --help'
 
-delete takes the first three flags, --dry-run and --force.
+delete takes the first four flags, --dry-run and --force. On a terminal, it asks
+before it destroys data.
 
+  --purge           destroys the data without asking, also that of a named
+                    volume and of its earlier deletions
   --instance=ID     destroys the volumes of one instance that has no task; if
                     its app still exists, a new one starts with empty volumes
   --copy=ID         destroys one copy that a move of a named volume has left
@@ -60,6 +66,8 @@ struct VolumeFlags {
   std::optional<std::string> copy;
   std::optional<std::string> kind;
   std::optional<std::string> host;
+  bool purge = false;
+  bool deleted = false;
 };
 
 std::string NamedVolumePath(const std::string& name) {
@@ -80,10 +88,12 @@ std::string VolumeState(const client::VolumeRecord& volume) {
 
 // Waits a few seconds for the agents' measurements.
 absl::StatusOr<client::Answer<client::VolumeList>> MeasureVolumes(
-    Session& session, const std::string& id) {
+    Session& session, const std::string& id, bool deleted = false) {
   for (int poll = 0;; ++poll) {
     auto answer = session.AskMarathon<client::VolumeList>(
-        {.target = VolumesPath(id) + (poll == 0 ? "?usage=true" : "")});
+        {.target = absl::StrCat(VolumesPath(id),
+                                "?usage=", poll == 0 ? "true" : "false",
+                                deleted ? "&deleted=true" : "")});
     if (!answer.ok() || poll == kMaxUsagePolls ||
         std::ranges::none_of(answer->volumes, &client::VolumeRecord::measuring))
       return answer;
@@ -91,12 +101,19 @@ absl::StatusOr<client::Answer<client::VolumeList>> MeasureVolumes(
   }
 }
 
+struct VolumeQuery {
+  bool measure = false;
+  bool deleted = false;
+};
+
 client::Answer<client::VolumeList> AskForVolumes(Session& session,
                                                  const std::string& id,
-                                                 bool measure = true) {
-  const auto answer = measure ? MeasureVolumes(session, id)
-                              : session.AskMarathon<client::VolumeList>(
-                                    {.target = VolumesPath(id)});
+                                                 VolumeQuery query) {
+  const auto answer =
+      query.measure ? MeasureVolumes(session, id, query.deleted)
+                    : session.AskMarathon<client::VolumeList>(
+                          {.target = VolumesPath(id) +
+                                     (query.deleted ? "?deleted=true" : "")});
   if (absl::IsNotFound(answer.status())) {
     session.Fail("this Marathon does not list volumes; upgrade it");
   }
@@ -130,8 +147,9 @@ std::vector<std::string> VolumeTable(const client::VolumeList& list) {
   return table.Lines();
 }
 
-void ListVolumes(Session& session, const std::string& id) {
-  const auto answer = AskForVolumes(session, id);
+void ListVolumes(Session& session, const std::string& id, bool deleted) {
+  const auto answer =
+      AskForVolumes(session, id, {.measure = true, .deleted = deleted});
   if (answer.volumes.empty())
     return session.Show(answer.source, {"There are no volumes."});
   session.Show(answer.source, VolumeTable(answer));
@@ -163,7 +181,7 @@ std::string VolumeAdvice(const client::VolumeRecord& volume) {
 }
 
 void ShowVolumes(Session& session, const std::string& id) {
-  const auto answer = AskForVolumes(session, id);
+  const auto answer = AskForVolumes(session, id, {.measure = true});
   if (answer.volumes.empty()) {
     session.Fail(Printable(id) +
                  " has no volumes, and is none; see 'mesos volume list' and "
@@ -198,10 +216,13 @@ bool MeansNamedVolume(Session& session, const std::string& id,
                       const VolumeFlags& flags) {
   if (flags.kind || flags.instance || flags.copy)
     return flags.kind == "named" || flags.copy;
-  const auto all = AskForVolumes(session, id, /*measure=*/false).volumes;
-  const bool named =
-      std::ranges::count(all, id, &client::VolumeRecord::name) > 0;
-  if (named && std::ranges::count(all, id, &client::VolumeRecord::app_id) > 0) {
+  auto all = AskForVolumes(session, id, {.deleted = true}).volumes;
+  const bool is_app =
+      std::ranges::count(all, id, &client::VolumeRecord::app_id) > 0;
+  const bool named = std::ranges::any_of(all, [&](const auto& each) {
+    return each.name == id && !(is_app && each.state == "deleted");
+  });
+  if (named && is_app) {
     session.FailUsage(
         Printable(id) +
         " is a named volume, and also an app with persistent ones; add --kind");
@@ -209,31 +230,88 @@ bool MeansNamedVolume(Session& session, const std::string& id,
   return named;
 }
 
-void PurgeVolumes(Session& session, const std::string& id,
-                  const VolumeFlags& flags, const DeployOptions& options) {
+std::vector<std::string> DeletionLines(const client::VolumeList& list,
+                                       bool dry_run) {
+  std::vector<std::string> lines;
+  for (const client::VolumeRecord& volume : list.volumes) {
+    const std::string place = absl::StrCat(
+        volume.kind == "named" ? volume.name : volume.persistence_id, " on ",
+        volume.host);
+    lines.push_back(Printable(
+        volume.restorable
+            ? absl::StrCat(dry_run ? "would delete " : "deleted ", place,
+                           "; 'mesos volume restore ", volume.name,
+                           "' brings it back, and --purge frees its space")
+            : absl::StrCat(dry_run ? "would destroy " : "destroying ", place)));
+  }
+  return lines;
+}
+
+void DeleteVolumes(Session& session, const std::string& id,
+                   const VolumeFlags& flags, const DeployOptions& options) {
   const bool named = MeansNamedVolume(session, id, flags);
   if (flags.kind && *flags.kind != (named ? "named" : "persistent"))
     session.FailUsage("--kind is named or, without --copy, persistent");
   if (named ? flags.instance.has_value() : options.force)
     session.FailUsage(
         "--instance is for persistent volumes, and --force for named ones");
-  const auto answer = session.Check(session.AskMarathon<client::VolumeList>(
-      {.method = "DELETE",
-       .target = absl::StrCat(
-           named ? NamedVolumePath(id) : VolumesPath(id),
-           "?dryRun=", options.dry_run ? "true" : "false",
-           options.force ? "&force=true" : "",
-           flags.copy ? "&copy=" + http::PercentEncode(*flags.copy) : "",
-           flags.instance ? "&instance=" + http::PercentEncode(*flags.instance)
-                          : "")}));
-  std::vector<std::string> lines;
-  lines.reserve(answer.volumes.size());
-  for (const client::VolumeRecord& volume : answer.volumes) {
-    lines.push_back(Printable(absl::StrCat(
-        options.dry_run ? "would destroy " : "destroying ",
-        named ? volume.name : volume.persistence_id, " on ", volume.host)));
+  const auto request = [&](bool dry_run) {
+    return session.Check(session.AskMarathon<client::VolumeList>(
+        {.method = "DELETE",
+         .target = absl::StrCat(
+             named ? NamedVolumePath(id) : VolumesPath(id), "?dryRun=",
+             dry_run ? "true" : "false", options.force ? "&force=true" : "",
+             named && !flags.purge && !flags.copy ? "&keep=true" : "",
+             flags.copy ? "&copy=" + http::PercentEncode(*flags.copy) : "",
+             flags.instance
+                 ? "&instance=" + http::PercentEncode(*flags.instance)
+                 : "")}));
+  };
+  if (!flags.purge && !options.dry_run && session.shell().IsInteractive()) {
+    const auto plan = request(/*dry_run=*/true);
+    if (std::ranges::none_of(plan.volumes, &client::VolumeRecord::restorable)) {
+      RequireConsent(
+          session,
+          absl::StrCat("This ",
+                       absl::StrJoin(DeletionLines(plan, true), ", and "),
+                       ". That cannot be undone."));
+    }
   }
-  session.Show(answer.source, lines);
+  const auto answer = request(options.dry_run);
+  session.Show(answer.source, DeletionLines(answer, options.dry_run));
+}
+
+// The kept volumes of an app of that id come first.
+bool IsDeletedNamedVolume(Session& session, const std::string& id) {
+  const auto all = AskForVolumes(session, id, {.deleted = true}).volumes;
+  return std::ranges::none_of(all,
+                              [&](const auto& each) {
+                                return each.app_id == id &&
+                                       each.state == "kept";
+                              }) &&
+         std::ranges::count(all, id, &client::VolumeRecord::name) > 0;
+}
+
+void RestoreDeleted(Session& session, const std::string& id,
+                    const VolumeFlags& flags, const DeployOptions& options) {
+  if (!flags.instance && IsDeletedNamedVolume(session, id)) {
+    return session.Show(
+        session.Check(session.Marathon(
+            {.method = "POST",
+             .target = absl::StrCat(NamedVolumePath(id), "::restore?dryRun=",
+                                    options.dry_run ? "true" : "false")})),
+        {absl::StrCat(options.dry_run ? "would restore " : "restored ",
+                      Printable(id),
+                      "; a schedule of backups has to be set again")});
+  }
+  const std::string query =
+      flags.instance ? "instance=" + http::PercentEncode(*flags.instance) + "&"
+                     : "";
+  ExitWith(
+      session,
+      RunDeployment(session,
+                    {VolumesPath(id) + "::restore?" + query, "", {id}, "POST"},
+                    options));
 }
 
 // Marathon gives up on a volume that its agent does not create in time.
@@ -248,7 +326,7 @@ void CreateVolume(Session& session, const std::string& name,
                               "?agentId=", http::PercentEncode(agent.id))}));
   for (auto left = io::Duration(std::chrono::minutes(1));
        left > io::Duration::zero(); left -= kVolumePollPause) {
-    const auto answer = AskForVolumes(session, name, /*measure=*/false);
+    const auto answer = AskForVolumes(session, name, {});
     const auto volume =
         std::ranges::find(answer.volumes, name, &client::VolumeRecord::name);
     if (volume == answer.volumes.end()) break;
@@ -295,13 +373,16 @@ void RunVolumeCommand(Session& session) {
   session.AddFlag(&flags.copy, "copy");
   session.AddFlag(&flags.kind, "kind");
   session.AddFlag(&flags.host, "host");
+  session.AddFlag(&flags.purge, "purge");
+  session.AddFlag(&flags.deleted, "deleted");
   const std::vector<std::string> words =
       session.Parse({ChangeFlags::Usage(kVolumeUsage).c_str(), 1, 2});
   const DeployOptions& options = change.options();
   const std::string& verb = words.front();
   const bool restores = verb == "restore";
   const bool deletes = verb == "delete";
-  if (((flags.copy || flags.kind) && !deletes) ||
+  if (((flags.copy || flags.kind || flags.purge) && !deletes) ||
+      (flags.deleted && verb != "list") ||
       ((!options.verify || options.detach || options.wait) && !restores) ||
       ((options.dry_run || options.force || flags.instance) && !restores &&
        !deletes)) {
@@ -311,7 +392,7 @@ void RunVolumeCommand(Session& session) {
   if (flags.host.has_value() != (verb == "create"))
     session.FailUsage("create, and only create, needs --host");
   const std::string id = marathon::ResolveId(words.size() > 1 ? words[1] : "");
-  if (verb == "list") return ListVolumes(session, id);
+  if (verb == "list") return ListVolumes(session, id, flags.deleted);
   if (verb == "allow-empty" && words.size() == 1)
     return AllowEmptyVolumes(session, id);
   // An empty variable in a path must not select other volumes.
@@ -320,16 +401,9 @@ void RunVolumeCommand(Session& session) {
   if (verb == "allow-empty") return AllowEmptyVolumes(session, id);
   if (verb == "show") return ShowVolumes(session, id);
   if (flags.host) return CreateVolume(session, id, *flags.host);
-  if (deletes) return PurgeVolumes(session, id, flags, options);
+  if (deletes) return DeleteVolumes(session, id, flags, options);
   if (!restores) session.FailUsage("there is no verb " + Printable(verb));
-  const std::string query =
-      flags.instance ? "instance=" + http::PercentEncode(*flags.instance) + "&"
-                     : "";
-  ExitWith(
-      session,
-      RunDeployment(session,
-                    {VolumesPath(id) + "::restore?" + query, "", {id}, "POST"},
-                    options));
+  RestoreDeleted(session, id, flags, options);
 }
 
 }  // namespace quorate::cli::commands

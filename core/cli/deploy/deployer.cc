@@ -99,6 +99,18 @@ bool ChangesInstances(const client::Change& change) {
       });
 }
 
+// Marathon cannot tell a second database from a second worker, so it only
+// warns. Its earlier releases use the same words.
+bool Accepts(const DeployOptions& options,
+             const std::vector<std::string>& warnings) {
+  const bool has_two_writers =
+      std::ranges::any_of(warnings, [](const std::string& each) {
+        return absl::StrContains(each, "would damage a database");
+      });
+  return !has_two_writers || !options.confirm ||
+         options.confirm("May both write to that volume at once?");
+}
+
 }  // namespace
 
 struct Deployer::Uploaded {
@@ -214,6 +226,8 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     return Conclude(changes.empty() ? "nothing to change"
                                     : "dry run: nothing was changed");
   }
+  if (!submitted_ && !Accepts(options_, result_.warnings))
+    return Finish(Kind::kError, "nothing was changed");
   changes.empty() ? Inspect() : Submit();
 }
 

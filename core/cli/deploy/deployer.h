@@ -47,6 +47,9 @@ struct DeployOptions {
   bool strict = false;
   // The dry run fails on a lock, as the deployment would, instead of naming it.
   bool preview_heeds_locks = false;
+  // If set, it is asked before a change that may damage data, and returns
+  // whether to go on.
+  std::function<bool(absl::string_view question)> confirm = nullptr;
 };
 
 struct DeployResult {

@@ -8,6 +8,7 @@
 #include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/volumes/growth.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
@@ -62,6 +63,7 @@ void Supervisor::StopSurplus(Workload& workload) {
     tracker_.Decommission(*replaced);
   std::vector<Instance*> victims = VictimsOf(workload);
   if (!UnstartedDependency(context_.state, workload).empty()) victims.clear();
+  RejectGrowthWithoutRoom(context_, workload, victims);
   if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
   for (Instance* victim : victims) tracker_.Decommission(*victim);
 }

@@ -94,11 +94,12 @@ http::Response GetFacts(const Call& call) {
   return ObjectResponse([&](ObjectWriter& out) {
     PutFlagFacts(call.engine.options(), out);
     out.PutEach("apps", workloads, PutAppFacts);
-    out.PutEach("namedVolumes", volumes,
-                [](const VolumeCopy* copy, ObjectWriter& item) {
-                  item.Put("name", copy->name).Put("agentId", copy->agent->id);
-                  item.Put("host", copy->agent->hostname);
-                });
+    out.PutEach(
+        "namedVolumes", volumes,
+        [](const VolumeCopy* copy, ObjectWriter& item) {
+          item.Put("name", copy->name).Put("agentId", copy->agent->id);
+          item.Put("host", copy->agent->hostname).Put("copyId", copy->id);
+        });
     out.Put("unexported", unexported);
   });
 }

@@ -44,7 +44,9 @@ http::Response DeleteVolumes(const Call& call);
 
 // named_volumes.cc
 http::Response CreateNamedVolume(const Call& call);
+http::Response ExpectNamedVolume(const Call& call);
 http::Response DeleteNamedVolume(const Call& call);
+http::Response RestoreNamedVolume(const Call& call);
 http::Response EndVolumeSearch(const Call& call);
 http::Response DisregardVolumes(const Call& call);
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
@@ -41,6 +42,7 @@ std::vector<std::string> AppsUsing(const State& state,
 }
 
 absl::string_view CopyStateOf(const VolumeCopy& copy) {
+  if (copy.deleted_at) return "deleted";
   if (copy.goal != VolumeCopy::Goal::kCurrent)
     return WasCurrent(copy) ? "replaced" : "incomplete";
   if (!copy.created) return "creating";
@@ -59,13 +61,26 @@ http::Response CopyListResponse(const Call& call, const CopyList& copies) {
   });
 }
 
+// The agent's count of users is some seconds old, so this asks the instances.
+bool HasReachableUser(const State& state, const VolumeCopy& copy) {
+  if (copy.report && copy.report->users > 0) return true;
+  for (const auto& [id, workload] : state.workloads) {
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      if (!instance.unreachable_since && instance.agent->id == copy.agent->id &&
+          UsesVolume(*instance.spec, copy.name))
+        return true;
+    }
+  }
+  return false;
+}
+
 absl::Status CheckUnused(const Call& call) {
   const VolumeCopy* current = call.state().FindVolume(call.id);
   if (current != nullptr && !current->hold.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat(call.id, " cannot be deleted now: ", current->hold));
   }
-  if (current != nullptr && current->report && current->report->users > 0) {
+  if (current != nullptr && HasReachableUser(call.state(), *current)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "A task is using ", call.id, "; stop its apps and jobs first"));
   }
@@ -82,6 +97,13 @@ absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
   RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, call.id));
   CopyList copies = call.state().CopiesOf(call.id);
   const std::optional<std::string> id = call.query.Last("copy");
+  if (id && call.query.Flag("keep"))
+    return absl::InvalidArgumentError(
+        "A single copy cannot be kept; omit keep");
+  if (!call.query.Flag("keep")) {
+    std::ranges::copy(call.engine.named_volumes().DeletedCopiesOf(call.id),
+                      std::back_inserter(copies));
+  }
   std::erase_if(copies, [&](const VolumeCopy* each) {
     return id && (each->id != *id || each->goal == VolumeCopy::Goal::kCurrent);
   });
@@ -91,6 +113,7 @@ absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
                      "named volume '", call.id, "'; see 'mesos volume list'"));
   }
   const VolumeCopy* current = call.state().FindVolume(call.id);
+  if (call.state().CopiesOf(call.id).empty()) return copies;
   if (!id || current == nullptr || !current->hold.empty())
     RETURN_IF_ERROR(CheckUnused(call));
   return copies;
@@ -115,6 +138,20 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
                        : absl::FailedPreconditionError(limit);
 }
 
+absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
+  const CopyList deleted = call.engine.named_volumes().DeletedCopiesOf(call.id);
+  if (deleted.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat("No deleted volume '", call.id,
+                     "' is kept; see 'mesos volume list --deleted'"));
+  }
+  if (call.state().CopiesOf(call.id).empty()) return deleted.front();
+  return absl::AlreadyExistsError(absl::StrCat(
+      "A new volume has the name ", call.id, "; 'mesos volume restore ",
+      call.id, " --copy=", deleted.front()->id,
+      "' replaces it with the deleted one"));
+}
+
 }  // namespace
 
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
@@ -137,7 +174,11 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
   std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
   out.Put("apps", apps);
-  out.Put("createdAt", copy.created_at).PutIfSet("expiresAt", copy.expires_at);
+  out.Put("createdAt", copy.created_at);
+  out.PutIfSet("expiresAt",
+               copy.deleted_at
+                   ? *copy.deleted_at + call.engine.options().volume_retention
+                   : copy.expires_at);
   PutVolumeUsage(call, *copy.agent, copy.id, out);
 }
 
@@ -152,19 +193,55 @@ http::Response CreateNamedVolume(const Call& call) {
   return CopyListResponse(call, call.state().CopiesOf(call.id));
 }
 
+http::Response ExpectNamedVolume(const Call& call) {
+  constexpr size_t kMaxHostBytes = 255;
+  const Agent agent{.id = call.query.Last("agentId").value_or(""),
+                    .hostname = call.query.Last("host").value_or("")};
+  const std::string copy = call.query.Last("copy").value_or("");
+  absl::Status status = CheckCreation(call, agent.id);
+  if (agent.hostname.empty() || agent.hostname.size() > kMaxHostBytes ||
+      !std::ranges::all_of(agent.hostname, absl::ascii_isgraph) ||
+      (!copy.empty() && !volumes::IsCopyId(copy))) {
+    status = absl::InvalidArgumentError(
+        "host must be a host name, and copy the id of a copy");
+  }
+  if (!status.ok()) return ErrorResponse(status);
+  call.engine.named_volumes().Expect(call.id, copy,
+                                     std::make_shared<const Agent>(agent));
+  return CopyListResponse(call, call.state().CopiesOf(call.id));
+}
+
 http::Response DeleteNamedVolume(const Call& call) {
   const absl::StatusOr<CopyList> doomed = CopiesToPurge(call);
   if (!doomed.ok()) return ErrorResponse(doomed.status());
-  http::Response response = CopyListResponse(call, *doomed);
+  NamedVolumes& named = call.engine.named_volumes();
+  const bool keeps = call.query.Flag("keep");
+  http::Response response = ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("volumes", *doomed,
+                [&](const VolumeCopy* copy, ObjectWriter& item) {
+                  WriteVolumeCopy(call, *copy, item);
+                  item.Put("restorable", keeps && named.IsKeptByDelete(*copy));
+                });
+  });
   if (call.query.Flag("dryRun")) return response;
-  for (const VolumeCopy* copy : *doomed)
-    call.engine.named_volumes().Destroy(copy->id);
+  if (keeps) {
+    named.Delete(call.id);
+  } else {
+    for (const VolumeCopy* copy : *doomed) named.Destroy(copy->id);
+  }
   // An app may get an empty volume of this name at once, whose backups would
   // push the good ones out.
   if (call.state().CopiesOf(call.id).empty() &&
       SeriesOf(call.state(), call.id).empty())
     call.engine.transfers().plans().Unschedule(call.id);
   return response;
+}
+
+http::Response RestoreNamedVolume(const Call& call) {
+  const absl::StatusOr<const VolumeCopy*> copy = CopyToUndelete(call);
+  if (!copy.ok()) return ErrorResponse(copy.status());
+  if (!call.query.Flag("dryRun")) call.engine.named_volumes().Undelete(**copy);
+  return CopyListResponse(call, {*copy});
 }
 
 http::Response EndVolumeSearch(const Call& call) {

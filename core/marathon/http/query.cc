@@ -18,8 +18,8 @@ absl::Status CheckParameter(const std::string& name, const std::string& value) {
         absl::StrCat("Unknown parameter '", name, "'; use dryRun=true"));
   }
   for (const char* flag :
-       {"force", "dryRun", "keepInstances", "partialUpdate", "replaceVolumes",
-        "scale", "strict", "verify", "wipe"}) {
+       {"force", "dryRun", "keep", "keepInstances", "partialUpdate",
+        "replaceVolumes", "scale", "strict", "verify", "wipe"}) {
     if (name == flag && !absl::EqualsIgnoreCase(value, "true") &&
         !absl::EqualsIgnoreCase(value, "false")) {
       return absl::InvalidArgumentError(

@@ -130,6 +130,7 @@ http::Response ListVolumes(const Call& call) {
   std::vector<const VolumeCopy*> copies;
   for (const auto& [id, copy] : call.state().volume_copies) {
     if (copy.goal != VolumeCopy::Goal::kDestroy && call.Reads(copy.name) &&
+        (!copy.deleted_at || call.query.Last("deleted") == "true") &&
         (IsWithin(copy.name, call.id) ||
          (app && UsesVolume(*app, copy.name)))) {
       copies.push_back(&copy);

@@ -34,6 +34,7 @@ struct KnownAgent {
   // The remaining fields are those of the latest detailed list.
   double free_cpus = 0;
   double free_mem = 0;
+  std::optional<ResourceSpec> total;
   // All its ports, whether in use or not. Both ends of a range are inclusive.
   std::vector<std::pair<uint64_t, uint64_t>> ports;
 };

@@ -79,7 +79,8 @@ std::vector<const VolumeCopy*> VolumeRecords::CopiesOf(
     absl::string_view name) const {
   std::vector<const VolumeCopy*> copies;
   for (const auto& [id, copy] : volume_copies) {
-    if (copy.name == name && copy.goal != VolumeCopy::Goal::kDestroy)
+    if (copy.name == name && copy.goal != VolumeCopy::Goal::kDestroy &&
+        !copy.deleted_at)
       copies.push_back(&copy);
   }
   return copies;

@@ -46,6 +46,9 @@ struct VolumeCopy {
   // No value while the agent does not answer. Not stored.
   std::optional<Report> report;
 
+  // Set for a spare whose volume was deleted. Its name is free for a new one.
+  std::optional<io::WallTime> deleted_at;
+
   // The agent has carried out the latest change.
   bool settled() const {
     return report && report->error.empty() && report->revision == revision;

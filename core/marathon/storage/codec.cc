@@ -396,6 +396,7 @@ std::string EncodeVolumeCopy(const VolumeCopy& copy) {
   record.set_created(copy.created);
   record.set_hold(copy.hold);
   if (copy.expires_at) record.set_expires_at(Nanos(*copy.expires_at));
+  if (copy.deleted_at) record.set_deleted_at(Nanos(*copy.deleted_at));
   return record.SerializeAsString();
 }
 
@@ -415,6 +416,7 @@ absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
                   .created = record.created(),
                   .hold = record.hold()};
   if (record.has_expires_at()) copy.expires_at = Time(record.expires_at());
+  if (record.has_deleted_at()) copy.deleted_at = Time(record.deleted_at());
   return copy;
 }
 

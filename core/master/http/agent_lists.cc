@@ -39,6 +39,9 @@ wire::AgentList AgentListOf(const Context& context, bool detailed) {
     entry.set_free_cpus(agent->total.Scalar("cpus") -
                         agent->used.Scalar("cpus"));
     entry.set_free_mem(agent->total.Scalar("mem") - agent->used.Scalar("mem"));
+    entry.set_total_cpus(agent->total.Scalar("cpus"));
+    entry.set_total_mem(agent->total.Scalar("mem"));
+    entry.set_total_disk(agent->total.Scalar("disk"));
   }
   if (!detailed) return list;
   list.set_detailed(true);

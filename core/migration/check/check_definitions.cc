@@ -14,6 +14,7 @@
 #include "core/migration/check/parts.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/file/records.h"
+#include "core/volume_protocol/name.h"
 
 namespace quorate::migration {
 namespace {
@@ -186,8 +187,12 @@ void DefinitionChecker::CheckJob(const Value& exported) {
   for (const std::string& problem : chronos::LintJob(*job)) {
     out_.Block(object, "it cannot run as written: " + problem, kChangeIt);
   }
-  if (std::ranges::any_of(job->container().volumes(),
-                          &chronos::Container::Volume::has_external)) {
+  const auto needs_driver = [&](const chronos::Container::Volume& volume) {
+    return volume.has_external() &&
+           !(IsFromQuorate(file_) &&
+             volume.external().provider() == volumes::kProvider);
+  };
+  if (std::ranges::any_of(job->container().volumes(), needs_driver)) {
     out_.Block(object, "external volumes need a volume driver",
                "mount the storage on the agents, and use a host volume");
   }

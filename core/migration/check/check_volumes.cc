@@ -11,6 +11,7 @@
 #include "core/client/instances.h"
 #include "core/marathon/spec/residency.h"
 #include "core/migration/check/parts.h"
+#include "core/migration/file/facts.h"
 #include "core/migration/file/mesos_objects.h"
 #include "core/migration/file/records.h"
 #include "core/migration/residents/residents.h"
@@ -202,6 +203,13 @@ void CheckVolumes(const Export& file, const marathon::Catalog& accepted,
   VolumeChecker checker(file, accepted, out);
   for (const Value& agent : file.agents) checker.CheckAgent(agent);
   checker.CheckAbsentAgents();
+  const auto facts = client::As<MarathonFacts>(file.marathon);
+  for (const VolumeFacts& volume : facts.named_volumes) {
+    out.Warn(StrCat("named volume ", volume.name, " on ", volume.host),
+             "its data is not in the export, so the imported apps wait for it",
+             "move its agent, or use 'mesos volume backup' here and 'mesos "
+             "volume restore --backup' there");
+  }
 }
 
 }  // namespace quorate::migration

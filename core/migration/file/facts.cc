@@ -30,6 +30,7 @@ void VolumeFacts::Read(const client::Field& in) {
   in.Required("name", name);
   in.Required("agentId", agent_id);
   in.Required("host", host);
+  in.Optional("copyId", copy_id);
 }
 
 void MarathonFacts::Read(const client::Field& in) {

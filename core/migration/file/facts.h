@@ -58,6 +58,7 @@ struct VolumeFacts {
   std::string name;
   std::string agent_id;
   std::string host;
+  std::string copy_id;  // Empty in an export of 3.1.
 
   void Read(const client::Field& in);
 };

@@ -18,6 +18,7 @@
 #include "core/marathon/json/read.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/definitions/rehearsal.h"
+#include "core/migration/file/facts.h"
 #include "core/migration/file/mesos_objects.h"
 #include "core/migration/file/records.h"
 #include "core/migration/residents/residents.h"
@@ -101,6 +102,7 @@ class Planner {
   void Specs(bool pods);
   void EnforcedRoles();
   void Residents();
+  void NamedVolumes();
   void Jobs();
   void Quotas();
   void Maintenance();
@@ -249,6 +251,29 @@ void Planner::Residents() {
   }
 }
 
+void Planner::NamedVolumes() {
+  const auto exported = client::As<MarathonFacts>(file_.marathon).named_volumes;
+  const auto present =
+      client::As<MarathonFacts>(cluster_.marathon).named_volumes;
+  for (const VolumeFacts& volume : exported) {
+    if (std::ranges::count(present, volume.name, &VolumeFacts::name) > 0) {
+      Keep("named volume", volume.name);
+    } else if (cluster_.marathon.is_null()) {
+      Skip("named volume", volume.name, "this cluster has no Marathon");
+    } else {
+      Add("named volume", volume.name, Server::kMarathon,
+          RequestWith(
+              "POST",
+              absl::StrCat(
+                  "/v2/quorate/named-volumes", client::IdPath(volume.name),
+                  "::expect?agentId=", http::PercentEncode(volume.agent_id),
+                  "&host=", http::PercentEncode(volume.host),
+                  "&copy=", http::PercentEncode(volume.copy_id)),
+              Value(Value::Object{})));
+    }
+  }
+}
+
 void Planner::Jobs() {
   const Index present = IndexBy(cluster_.jobs, "name");
   for (const Value* job : JobsParentsFirst(file_)) {
@@ -354,6 +379,7 @@ absl::StatusOr<std::vector<ImportStep>> PlanImport(const Export& file,
   planner.Specs(/*pods=*/false);
   planner.Specs(/*pods=*/true);
   planner.Residents();
+  planner.NamedVolumes();
   planner.EnforcedRoles();
   planner.Jobs();
   return planner.Take();

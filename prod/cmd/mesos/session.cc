@@ -51,10 +51,13 @@ std::optional<std::string> ProcessShell::PromptForSecret() {
 
 // Standard input may carry a file, so this uses the terminal of standard error.
 // Some CI systems provide a terminal at which nobody sits.
+bool ProcessShell::IsInteractive() {
+  return tcgetpgrp(kStderr) == getpgrp() && std::getenv("CI") == nullptr;
+}
+
 std::optional<bool> ProcessShell::Confirm(absl::string_view question) {
   constexpr int kTimeoutMillis = 120'000;
-  if (tcgetpgrp(kStderr) != getpgrp() || std::getenv("CI") != nullptr)
-    return std::nullopt;
+  if (!IsInteractive()) return std::nullopt;
   tcflush(kStderr, TCIFLUSH);  // Input that was typed ahead is no answer.
   pollfd terminal = {.fd = kStderr, .events = POLLIN, .revents = 0};
   char line[4096] = {};

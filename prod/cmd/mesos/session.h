@@ -28,6 +28,7 @@ class ProcessShell final : public cli::commands::Shell {
   void Exit(int code) override;
   absl::Status Write(int fd, absl::string_view bytes) override;
   std::optional<std::string> PromptForSecret() override;
+  bool IsInteractive() override;
   std::optional<bool> Confirm(absl::string_view question) override;
   const LocalFiles& files() override { return files_; }
   absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override;

@@ -103,24 +103,44 @@ class EarlierScriptsTest(MarathonTest):
                       self.deploy_file({"id": "/", "apps": []}, "--strict"))
         self.assertEqual(self.get("/v2/apps")["apps"], [])
 
+    def on_terminal(self, answer, status, words, definition=None):
+        """Returns what the command prints up to its question."""
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        command = subprocess.Popen(
+            ["setsid", "--ctty", "sh", "-c", 'echo "$1" | "$0" ' + words,
+             RUNFILES / "prod/mesos", json.dumps(definition)],
+            stdin=terminal, stdout=subprocess.DEVNULL, stderr=terminal,
+            env={"MARATHON_URL": f"http://{HOST}:{self.port}",
+                 "MESOS_MASTER": self.cluster.layout.url})
+        os.close(terminal)
+        question = b""
+        while b"[y/N]" not in question:
+            question += os.read(keyboard, 4096)
+        os.write(keyboard, answer)
+        self.assertEqual(command.wait(90), status)
+        return question.decode()
+
+    def test_a_terminal_is_asked_before_an_outage_or_a_loss(self):
+        self.deploy_file(database("c"))
+        agent = self.get("/v2/quorate/volumes")["volumes"][0]["agentId"]
+        self.assertIn("/db/c will be down",
+                      self.on_terminal(b"\n", ERROR, "drain " + agent))
+        self.mesos("delete", "/db/c")
+        self.on_terminal(b"\n", ERROR, "volume delete /db/c")
+        self.await_rows("c", "x")
+        mount = {"containerPath": "d", "mode": "RW", "external": {"name": "v"}}
+        self.on_terminal(b"\n", ERROR, "deploy -", {"id": "/two", "apps": [
+            sleeper(name, container={"type": "MESOS", "volumes": [mount]})
+            for name in "ab"]})
+        self.assertEqual(self.get("/v2/apps")["apps"], [])
+
     def test_a_terminal_is_asked_before_the_root_deletes_apps(self):
         self.deploy_file(sleeper("/idle", instances=0))
         for answer, status in (b"\n", ERROR), (b"y\n", 0):
             self.get("/v2/apps/idle")
-            keyboard, terminal = os.openpty()
-            self.addCleanup(os.close, keyboard)
-            command = subprocess.Popen(
-                ["setsid", "--ctty", "sh", "-c", 'echo "$1" | "$0" deploy -',
-                 RUNFILES / "prod/mesos", json.dumps({"id": "/", "apps": []})],
-                stdin=terminal, stdout=subprocess.DEVNULL, stderr=terminal,
-                env={"MARATHON_URL": f"http://{HOST}:{self.port}"})
-            os.close(terminal)
-            question = b""
-            while b"[y/N]" not in question:
-                question += os.read(keyboard, 4096)
-            self.assertIn(b"/idle", question)
-            os.write(keyboard, answer)
-            self.assertEqual(command.wait(90), status)
+            self.assertIn("/idle", self.on_terminal(
+                answer, status, "deploy -", {"id": "/", "apps": []}))
         self.assertEqual(self.get("/v2/apps")["apps"], [])
 
     def test_a_pod_keeps_its_files_on_the_host_despite_external(self):

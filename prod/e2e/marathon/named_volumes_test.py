@@ -1,5 +1,6 @@
 """Named volumes of apps and jobs, in images on real agents."""
 
+import shutil
 import subprocess
 import tarfile
 import unittest
@@ -8,6 +9,7 @@ from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import isolate
 from prod.e2e.marathon.fixture import ERROR, USAGE, MarathonTest, sleeper
+from prod.local import http_client
 
 
 def setUpModule():
@@ -91,6 +93,13 @@ class NamedVolumesTest(MarathonTest):
         self.mesos("volume", "delete", "shop/pg_data", "--dry-run")
         self.await_rows("/shop/pg_data", "image", "app", "app", "job")
         self.mesos("volume", "delete", "shop/pg_data")
+        self.assertNotIn("pg_data", self.mesos("volume", "list"))
+        self.assertRegex(self.mesos("volume", "list", "--deleted"),
+                         "pg_data .* deleted until")
+        self.mesos("volume", "restore", "shop/pg_data")
+        self.await_rows("/shop/pg_data", "image", "app", "app", "job")
+        self.mesos("volume", "delete", "shop/pg_data")
+        self.mesos("volume", "delete", "shop/pg_data", "--purge")
         await_true("its files are deleted", lambda: not data.parent.exists())
 
     def test_nocopy_a_new_path_and_a_read_only_mount(self):
@@ -141,6 +150,27 @@ class NamedVolumesTest(MarathonTest):
         self.await_rows("/shop/late", "image", "app", "app")
         self.assertIn("not searching",
                       self.mesos("volume", "allow-empty", status=ERROR))
+
+    def test_an_imported_app_finds_its_data(self):
+        self.deploy_file(self.app("db", "echo app >> /db/rows", mount("old")))
+        self.await_rows("/shop/old", "image", "app")
+        self.mesos("stop", "/shop/db")
+        export = str(self.cluster.folder / "export")
+        self.command("export", export)
+        self.assertIn("named volume /shop/old",
+                      self.mesos("migrate", "check", export))
+        # New frameworks with the old agents stand for another cluster.
+        for process in self.cluster.frameworks:
+            process.stop(5)
+            shutil.rmtree(process.folder / "work")
+        master = HOST, self.cluster.layout.master_port(0)
+        for old in http_client.call(master, "GET", "/state")["frameworks"]:
+            http_client.request(master, "POST", "/teardown",
+                                b"frameworkId=" + old["id"].encode()).check()
+        self.cluster.up()
+        self.command("migrate", "import", export)
+        self.mesos("scale", "/shop/db", "1", "--no-verify")
+        self.await_rows("/shop/old", "image", "app", "app")
 
     def test_definitions_that_would_lose_data_are_refused(self):
         for volume, fields, error in (

@@ -6,6 +6,9 @@ WRONG_RESULTS: dict[str, str] = {
     "prod.e2e.images.gpus_test.Gpus."
     "test_missing_devices_and_bad_files_are_named":
         "Without CDI files, a task with GPUs and an image failed. 3.0 ran it.",
+    "prod.e2e.marathon.named_volumes_test.NamedVolumesTest."
+    "test_a_volume_begins_as_the_image_and_outlives_its_users":
+        "`mesos volume delete` destroyed the data at once, without a question.",
     "prod.e2e.marathon.volumes_test.VolumesTest."
     "test_no_single_command_loses_the_data":
         "A file with the literal `id: /` was refused. 3.0 deployed it.",

@@ -200,6 +200,66 @@ SCENARIO(NamedVolumes, OutliveTheirAppsUntilTheyAreDeleted) {
   EXPECT_NOW(s.engine().state().volume_copies.empty());
 }
 
+SCENARIO(NamedVolumes, ADeletedOneComesBackUntilItExpires) {
+  NamedSetup s(world);
+  const std::string path = kRowsPath;
+  const auto remove = [&] {
+    s.Deploy("");
+    EXPECT_NOW(s.Ask("DELETE", path + "?keep=true").status == 200);
+  };
+  s.Deploy(VolumeUser("db"));
+  remove();
+  s.Deploy(VolumeUser("db"));
+  REQUIRE_NOW(s.Running("/shop/db") && s.directories.size() == 2);
+  const std::string second = s.Running("/shop/db")->directory;
+  EXPECT_NOW(s.Ask("POST", path + "::restore").status == 409);
+  remove();
+  s.group.AwaitLeader().Kill();
+  EXPECT_NOW(s.Ask("POST", path + "::restore").status == 200);
+  s.Deploy(VolumeUser("db"));
+  EXPECT_SOON(
+      s.Running("/shop/db") && s.Running("/shop/db")->directory == second,
+      1min);
+  world.RunFor(61min);
+  EXPECT_NOW(s.engine().state().volume_copies.size() == 2);
+  s.group.AwaitLeader().clock().JumpWall(7 * 24h);
+  world.RunFor(1min);
+  EXPECT_NOW(s.engine().state().volume_copies.size() == 1 &&
+             s.Running("/shop/db"));
+}
+
+SCENARIO(NamedVolumes, OneIsNotDeletedUnderATaskThatHasJustStarted) {
+  NamedSetup s(world);
+  s.Ask("POST", "/v2/apps", VolumeUser("db"));
+  EXPECT_SOON(s.Running("/shop/db"), 1min);
+  EXPECT_NOW(s.Ask("DELETE", std::string(kRowsPath) + "?force=true").status ==
+             409);
+}
+
+SCENARIO(NamedVolumes, AnAppThatCannotGrowIsNotStopped) {
+  NamedSetup s(world);
+  s.Deploy(VolumeUser("db"));
+  EXPECT_NOW(s.Ask("PUT", "/v2/apps/shop/db?verify=true",
+                   VolumeUser("db", R"("mem":9000000,)"))
+                 .status == 200);
+  world.RunFor(20s);
+  EXPECT_NOW(s.starts.size() == 1 && s.Running("/shop/db") &&
+             s.engine().state().deployments.empty());
+}
+
+SCENARIO(NamedVolumes, AnImportedAppWaitsForItsData) {
+  NamedSetup s(world);
+  EXPECT_NOW(s.Ask("POST", std::string(kRowsPath) +
+                               "::expect?agentId=old-S1&host=node7")
+                 .status == 200);
+  s.Deploy(VolumeUser("db"));
+  s.group.AwaitLeader().Kill();
+  world.RunFor(2min);
+  EXPECT_NOW(s.starts.empty() && s.DbSays("node7"));
+  s.Ask("DELETE", std::string(kRowsPath) + "?force=true&keep=true");
+  EXPECT_SOON(s.Running("/shop/db"), 1min);
+}
+
 SCENARIO(NamedVolumes, TheFirstUserPlacesOneForAllThatShareIt) {
   NamedSetup s(world);
   sim::AgentNode* home = s.cluster.agents()[world.seed() % 3];

@@ -13,6 +13,8 @@
 namespace quorate::sim::stack {
 namespace {
 
+constexpr int kRestoreAttempts = 100;
+
 class Data final : public Feature {
  public:
   using Feature::Feature;
@@ -64,10 +66,22 @@ class Data final : public Feature {
     const Exit deletion =
         stack_.mesos.Run(absl::StrCat("delete --force ", kDb));
     stack_.world.RunFor(random.Between(0s, 20s));
-    // A named volume needs no command: the next deployment of the file uses it.
-    if (stack_.shop.file.at(kDb).volume_is_named) return;
+    if (stack_.shop.file.at(kDb).volume_is_named)
+      return DeleteAndRestoreNamed(deletion.began);
     const Exit restore = stack_.mesos.Run(absl::StrCat("volume restore ", kDb));
     if (was_sound && deletion.status.ok()) ExpectSuccess(restore);
+  }
+
+  // The next deployment of the file must find the volume again. A deletion
+  // without an answer could take effect after that, so faults prevent this.
+  void DeleteAndRestoreNamed(io::Instant since) {
+    if (!stack_.AbleSince(since)) return;
+    stack_.mesos.Run("volume delete /shop/rows");
+    for (int attempt = 0; attempt < kRestoreAttempts; ++attempt) {
+      const Exit restore = stack_.mesos.Run("volume restore /shop/rows");
+      if (restore.status.ok() || stack_.AbleSince(restore.began)) return;
+      stack_.world.RunFor(10s);
+    }
   }
 
   absl::Status Commit(const Instance& db, const std::string& row) {

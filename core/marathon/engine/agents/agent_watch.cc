@@ -123,6 +123,9 @@ void AgentWatch::OnList(const wire::AgentList& list) {
       KnownAgent& known = Put(entry, listed);
       known.free_cpus = entry.free_cpus();
       known.free_mem = entry.free_mem();
+      if (entry.has_total_cpus())
+        known.total = {entry.total_cpus(), entry.total_mem(),
+                       entry.total_disk()};
       for (const mesos::v1::Value::Range& range : entry.ports())
         known.ports.emplace_back(range.begin(), range.end());
     }

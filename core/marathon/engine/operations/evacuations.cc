@@ -317,6 +317,13 @@ void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
       report.add_notes(absl::StrCat(
           id, ": cannot move, because its persistent volume is on the agent; ",
           instance->id, " is stopped last"));
+      if (AvailableElsewhere(context_.state.WorkloadOf(*instance), *instance) ==
+          0) {
+        report.add_notes(
+            absl::StrCat("warning: ", id,
+                         " will be down until the agent is reactivated, or "
+                         "'mesos volume move' has moved its data"));
+      }
     }
   }
   for (const auto& [id, app] : apps) {

@@ -10,6 +10,7 @@
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/volumes/retention.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/channel.h"
@@ -43,6 +44,20 @@ NamedVolumes::NamedVolumes(Context& context, scheduler::CallQueue& calls,
 
 void NamedVolumes::Create(const std::string& name, const AgentPtr& agent) {
   Switch(AddCopy(name, agent));
+}
+
+void NamedVolumes::Expect(const std::string& name, std::string copy_id,
+                          const AgentPtr& agent) {
+  auto& all = context_.state.volume_copies;
+  if (copy_id.empty() || all.contains(copy_id))
+    copy_id = context_.random.Uuid();
+  Change(all[copy_id] = {.id = copy_id,
+                         .name = name,
+                         .agent = agent,
+                         .created_at = context_.clock.WallNow(),
+                         .goal = CopyGoal::kCurrent,
+                         .revision = kFirstCurrentRevision,
+                         .created = true});
 }
 
 std::string NamedVolumes::AddCopy(const std::string& name,
@@ -90,6 +105,7 @@ void NamedVolumes::Switch(const std::string& copy_id) {
   target.goal = CopyGoal::kCurrent;
   target.revision = NewRevision(target.name);
   target.expires_at.reset();
+  target.deleted_at.reset();
   Change(target);
 }
 
@@ -114,6 +130,61 @@ void NamedVolumes::Destroy(const std::string& copy_id) {
   copy.goal = CopyGoal::kDestroy;
   creating_.erase(copy.id);
   Change(copy);
+}
+
+bool NamedVolumes::IsKeptByDelete(const VolumeCopy& copy) const {
+  return context_.options.volume_retention > io::Duration::zero() &&
+         copy.created && WasCurrent(copy);
+}
+
+void NamedVolumes::Delete(const std::string& name) {
+  const io::WallTime now = context_.clock.WallNow();
+  for (const VolumeCopy* each : context_.state.CopiesOf(name)) {
+    VolumeCopy& copy = context_.state.volume_copies.at(each->id);
+    if (!IsKeptByDelete(copy)) {
+      Destroy(copy.id);
+      continue;
+    }
+    copy.deleted_at = now;
+    if (copy.goal == CopyGoal::kSpare) {
+      context_.journal.Save(copy);
+      continue;
+    }
+    copy.goal = CopyGoal::kSpare;
+    copy.hold.clear();
+    copy.revision = NewRevision(name);
+    Change(copy);
+  }
+  WakeUsers(name);
+  std::multimap<io::WallTime, std::string> deleted;
+  for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.deleted_at && copy.goal == CopyGoal::kSpare &&
+        TopLevelGroup(copy.name) == TopLevelGroup(name))
+      deleted.emplace(*copy.deleted_at, id);
+  }
+  for (; deleted.size() > kMaxDeletedInGroup; deleted.erase(deleted.begin()))
+    Destroy(deleted.begin()->second);
+}
+
+std::vector<const VolumeCopy*> NamedVolumes::DeletedCopiesOf(
+    const std::string& name) const {
+  std::vector<const VolumeCopy*> copies;
+  for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.name == name && copy.deleted_at && copy.goal == CopyGoal::kSpare)
+      copies.push_back(&copy);
+  }
+  std::ranges::stable_sort(copies, std::greater(), &VolumeCopy::revision);
+  return copies;
+}
+
+void NamedVolumes::Undelete(const VolumeCopy& copy) {
+  const std::optional<io::WallTime> deletion = copy.deleted_at;
+  for (auto& [id, each] : context_.state.volume_copies) {
+    if (each.name != copy.name || each.deleted_at != deletion) continue;
+    each.deleted_at.reset();
+    context_.journal.Save(each);
+  }
+  Switch(copy.id);
 }
 
 VolumeCopy* NamedVolumes::Current(const std::string& name) {
@@ -213,6 +284,10 @@ void NamedVolumes::Poll() {
       if (stuck || (!copy.report &&
                     Mutated(NamedBug("marathon.named_volume_recreated"))))
         Destroy(id);
+    } else if (copy.deleted_at) {
+      if (may_expire && context_.clock.WallNow() - *copy.deleted_at >=
+                            context_.options.volume_retention)
+        Destroy(id);
     } else if (may_expire && copy.expires_at &&
                *copy.expires_at <= context_.clock.WallNow()) {
       // A spare stays while it may be the only copy that is left.
@@ -227,6 +302,7 @@ void NamedVolumes::Poll() {
 std::set<std::string> NamedVolumes::Missing() const {
   std::set<std::string> ids;
   for (const auto& [id, copy] : context_.state.volume_copies) {
+    if (copy.deleted_at) continue;
     if (copy.created && (!copy.report || copy.report->revision == 0 ||
                          (copy.goal == CopyGoal::kSpare && WasCurrent(copy) &&
                           !context_.state.FindVolume(copy.name))))
@@ -293,6 +369,7 @@ void NamedVolumes::Learn(VolumeCopy& copy, const volumes::Copy& reported) {
                << volumes::Copy::State_Name(reported.state());
   copy.revision = std::max(copy.revision, reported.revision());
   copy.expires_at.reset();
+  copy.deleted_at.reset();
   copy.hold.clear();
   const bool destroyed = reported.state() == volumes::Copy::DESTROYED;
   copy.goal = destroyed ? CopyGoal::kDestroy : CopyGoal::kSpare;
@@ -314,7 +391,7 @@ void NamedVolumes::CheckInvariants(Invariants& check) const {
     if (copy.goal != CopyGoal::kCurrent) continue;
     check.Require(current.emplace(copy.name, &copy).second, copy.name,
                   "a volume has at most one current copy");
-    check.Require(!copy.expires_at, copy.name,
+    check.Require(!copy.expires_at && !copy.deleted_at, copy.name,
                   "the current copy does not expire");
   }
   for (const auto& [spec_id, workload] : context_.state.workloads) {

@@ -19,6 +19,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/marathon/engine/context.h"
 #include "io/clock.h"
@@ -49,12 +50,18 @@ class NamedVolumes {
   static constexpr io::Duration kPollInterval = std::chrono::seconds(5);
   // A new volume goes elsewhere if its agent has not created it in this time.
   static constexpr io::Duration kCreateTimeout = std::chrono::seconds(20);
+  // Beyond this number, a top-level group loses its oldest deleted copies.
+  static constexpr size_t kMaxDeletedInGroup = 200;
 
   NamedVolumes(Context& context, scheduler::CallQueue& calls,
                OfferDemand& demand, Tracker& tracker);
 
   // Creates the volume, which must not exist, with an empty current copy.
   void Create(const std::string& name, const AgentPtr& agent);
+  // Records a volume of another cluster, so that its users wait for its data.
+  // `copy_id` may be empty.
+  void Expect(const std::string& name, std::string copy_id,
+              const AgentPtr& agent);
   // Adds an empty spare copy, and returns its id.
   std::string AddCopy(const std::string& name, const AgentPtr& agent);
 
@@ -72,6 +79,15 @@ class NamedVolumes {
   void Keep(const std::string& copy_id);
   // The files are deleted once no task uses them. An unknown id is ignored.
   void Destroy(const std::string& copy_id);
+
+  // Frees the name, and keeps the data for --volume_retention_seconds.
+  void Delete(const std::string& name);
+  // Whether Delete keeps this copy. It destroys those without data.
+  bool IsKeptByDelete(const VolumeCopy& copy) const;
+  // The copies of deleted volumes of this name, the latest data first.
+  std::vector<const VolumeCopy*> DeletedCopiesOf(const std::string& name) const;
+  // Undoes the deletion of `copy`. No volume may have its name.
+  void Undelete(const VolumeCopy& copy);
 
   void OnSubscribed();
   void OnReport(const AgentPtr& agent, const volumes::Report& report);

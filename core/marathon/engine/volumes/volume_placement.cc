@@ -71,7 +71,8 @@ std::vector<std::string> UnrecordedOf(const State& state,
 
 std::string VolumeLimit(const State& state, const std::string& name) {
   const auto is_beside = [&](const auto& entry) {
-    return TopLevelGroup(entry.second.name) == TopLevelGroup(name);
+    return !entry.second.deleted_at &&
+           TopLevelGroup(entry.second.name) == TopLevelGroup(name);
   };
   if (std::ranges::count_if(state.volume_copies, is_beside) < kMaxCopiesInGroup)
     return "";
