@@ -8,6 +8,7 @@
 #include "core/json/value.h"
 #include "core/json/writer.h"
 #include "core/overlay/names.h"
+#include "io/host_network.h"
 
 namespace quorate::overlay {
 namespace {
@@ -22,6 +23,10 @@ constexpr char kChains[] = R"(add table ip $TABLE
 delete table ip $TABLE
 table ip $TABLE {
   set peers { type ipv4_addr; }
+  set serving { type ipv4_addr; }
+  set withdrawn { type ipv4_addr; }
+  set refused { type ipv4_addr; }
+  set called { type ipv4_addr; flags dynamic,timeout; timeout 30s; size 65535; }
   set interfaces { type ifname; }
   set hairpins { type ipv4_addr . ipv4_addr; }
   set allowed { type mark . ipv4_addr; }
@@ -29,9 +34,19 @@ table ip $TABLE {
   map services { type ipv4_addr : verdict; }
   map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
   map ports { type inet_proto . inet_service : ipv4_addr . inet_service; }
+  map published { type inet_service : ipv4_addr . inet_service; }
+  chain publishing {
+    ip daddr != $RANGE ip daddr != 127.0.0.0/8 dnat ip to udp dport map @published
+  }
   chain pick0 {
     meta l4proto tcp reject with tcp reset
     reject
+  }
+  chain probed {
+    ip daddr $GATEWAY accept
+    ip daddr @serving accept
+    ip daddr @withdrawn icmp sequence set 1 ip daddr set $GATEWAY accept
+    icmp sequence set 2 ip daddr set $GATEWAY
   }
   chain sources {
     type filter hook prerouting priority raw;
@@ -39,6 +54,11 @@ table ip $TABLE {
     ip saddr != $RANGE iifname @interfaces drop
     ip daddr 127.0.0.0/8 iifname @interfaces drop
     udp dport $PORT ip saddr @peers notrack
+    icmp type echo-request ip daddr $SUBNET @th,64,32 $PROBE goto probed
+  }
+  chain refusing {
+    type filter hook output priority filter - 1;
+    tcp flags & (syn | ack) == syn ip daddr @refused reject with tcp reset
   }
   chain tunnel_in {
     type filter hook input priority filter - 1;
@@ -53,14 +73,18 @@ table ip $TABLE {
     type nat hook prerouting priority dstnat - 1;
     ip saddr $SUBNET ip daddr vmap @services
     fib daddr type local dnat ip to meta l4proto . th dport map @ports
+    meta l4proto udp fib daddr type local jump publishing
   }
   chain from_host {
     type nat hook output priority -101;
     ip daddr vmap @services
     fib daddr type local dnat ip to meta l4proto . th dport map @ports
+    meta l4proto udp fib daddr type local jump publishing
   }
   chain leaving {
     type nat hook postrouting priority srcnat - 1;
+    oifname "$DEVICE" ip protocol != icmp update @called { ip daddr }
+    $RELAYED snat to $GATEWAY
     ip saddr $SUBNET ip daddr != $RANGE masquerade
     ip saddr . ip daddr @hairpins masquerade
     ip saddr 127.0.0.0/8 ip daddr $SUBNET masquerade
@@ -70,6 +94,7 @@ table ip $TABLE {
     ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks
     ct state established,related accept
     oifname "$WIREGUARD" drop
+    $RELAYED ct mark set ct mark | $CHECKED accept
     oifname "$DEVICE" ip saddr != $RANGE drop
     udp dport $PORT ip daddr != $RANGE ip saddr != @peers drop
     ip saddr $SUBNET ct mark set ct mark | $CHECKED
@@ -83,11 +108,16 @@ table ip $TABLE {
     ct status dnat ct original ip daddr != $RANGE accept comment "host ports"
     ip saddr != $RANGE drop
     ip saddr & 0.0.0.255 == 0.0.0.1 accept comment "balancers and checks"
+    ip saddr & 0.0.0.255 == 0.0.0.0 accept comment "the trial of the firewall"
     meta mark . ip daddr @allowed accept
     drop
   }
 }
 )";
+
+// Matches a flow to a published UDP port whose instance is on another host.
+constexpr char kRelayed[] =
+    R"(oifname "$DEVICE" meta l4proto udp ct status dnat ct original ip daddr != $RANGE)";
 
 constexpr char kGuard[] =
     "table ip $TABLE_guard { flags owner; "
@@ -96,35 +126,19 @@ constexpr char kGuard[] =
     "ct state established,related accept; ct mark & $CHECKED != 0 accept; "
     "ip saddr $SUBNET drop; ip daddr $SUBNET drop; }; }";
 
-// The view answers for a name while its records are being replaced. With the
-// default infra-host-ttl, a forwarder that was down stays unused for minutes.
-constexpr char kResolver[] = R"(remote-control:
-  control-enable: yes
-  control-interface: "/proc/self/cwd/control.sock"
-view:
-  name: "changing"
-  view-first: yes
-  local-zone: "$DOMAIN." typetransparent
-server:
-  do-daemonize: no
-  username: "unbound"
-  chroot: ""
-  directory: ""
-  pidfile: ""
-  use-syslog: no
-  verbosity: 0
-  so-reuseport: no
-  module-config: "iterator"
-  do-not-query-localhost: no
-  infra-keep-probing: yes
-  infra-host-ttl: 10
-  unblock-lan-zones: yes
-  interface: $GATEWAY
-  access-control: $SUBNET allow
-  access-control-view: $SUBNET changing
-  local-zone: "home.arpa." nodefault
-  local-zone: "test." nodefault
-  local-zone: "$DOMAIN." static
+// A socket at that address would keep the task from serving port 53 itself.
+constexpr char kTaskChains[] = R"(add table ip quorate
+delete table ip quorate
+table ip quorate {
+  chain asking {
+    type nat hook output priority -101;
+    ip daddr $RESOLVER meta l4proto { tcp, udp } th dport 53 dnat to $GATEWAY
+  }
+  chain leaving {
+    type nat hook postrouting priority srcnat - 1;
+    ip saddr 127.0.0.0/8 ip daddr $GATEWAY masquerade
+  }
+}
 )";
 
 std::string Filled(absl::string_view text, const HostConfig& config) {
@@ -135,8 +149,9 @@ std::string Filled(absl::string_view text, const HostConfig& config) {
                                     {"$PORT", absl::StrCat(config.port)},
                                     {"$DEVICE", config.device()},
                                     {"$WIREGUARD", config.wireguard_device()},
+                                    {"$PROBE", absl::StrCat(io::kProbeMagic)},
                                     {"$CHECKED", "0x10000000"},
-                                    {"$DOMAIN", kDomain}});
+                                    {"$RESOLVER", kResolverAddress}});
 }
 
 absl::Status CheckRoutes(const json::Value& routes, const HostConfig& config) {
@@ -207,6 +222,7 @@ std::vector<std::string> DeviceArguments(const HostConfig& config) {
                                              : config.address;
   return {config.range,
           absl::StrCat(config.task_mtu()),
+          config.key_file,
           config.table(),
           config.device(),
           absl::StrCat(config.port),
@@ -217,22 +233,15 @@ std::vector<std::string> DeviceArguments(const HostConfig& config) {
 }
 
 std::string RenderChains(const HostConfig& config) {
-  return Filled(kChains, config);
+  return Filled(absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed}}), config);
 }
 
 std::string RenderGuard(const HostConfig& config) {
   return Filled(kGuard, config);
 }
 
-std::string RenderResolver(const HostConfig& config) {
-  std::string text = Filled(kResolver, config);
-  // Unbound never asks a server but the forwarders.
-  if (config.forwarders.empty()) return text + "  local-zone: \".\" static\n";
-  text += "forward-zone:\n  name: \".\"\n";
-  for (const std::string& server : config.forwarders) {
-    absl::StrAppend(&text, "  forward-addr: ", server, "\n");
-  }
-  return text + "server:\n";
+std::string RenderTaskChains(const HostConfig& config) {
+  return Filled(kTaskChains, config);
 }
 
 std::string RenderCniNetwork(const HostConfig& config,

@@ -33,8 +33,9 @@ struct HostConfig {
   Address address = 0;
   Address subnet = 0;
   uint32_t link_mtu = 0;
-  bool behind_nat = false;  // No interface has `address`.
-  std::vector<std::string> forwarders;
+  bool behind_nat = false;              // No interface has `address`.
+  std::vector<std::string> forwarders;  // Empty for the host's own.
+  std::string key_file;  // Keeps WireGuard's private key through reboots.
 };
 
 // Completes `config` from the output of the action "inspect" of
@@ -55,8 +56,9 @@ std::string RenderChains(const HostConfig& config);
 // this one keeps open connections translated and holds back new ones.
 std::string RenderGuard(const HostConfig& config);
 
-// An unbound.conf to which lines of local-data can be appended.
-std::string RenderResolver(const HostConfig& config);
+// Input for `nft -f` in a task's namespace. It leads kResolverAddress to the
+// resolver, which listens on the gateway.
+std::string RenderTaskChains(const HostConfig& config);
 
 // The CNI configuration of a task. host-local keeps its leases in `directory`.
 std::string RenderCniNetwork(const HostConfig& config,

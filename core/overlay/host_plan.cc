@@ -4,8 +4,9 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/base/crc32c.h"
 #include "core/base/mutation.h"
 #include "core/overlay/names.h"
 
@@ -20,16 +21,23 @@ constexpr char kRoute[] = "route";
 constexpr char kNeighbour[] = "neighbour";
 constexpr char kForwarding[] = "fdb";
 constexpr char kWireGuard[] = "wireguard";
-constexpr char kName[] = "name";  // The value lists its addresses.
+constexpr char kName[] = "name";  // The value has its records.
 // UDP flows never end, so they are deleted when their destination changes.
 constexpr char kServiceFlows[] = "service flows";
 constexpr char kPortFlows[] = "port flows";
 constexpr char kLoopback[] = "loopback";
+constexpr char kReset[] = "reset";  // The key is a line for that action.
 
+constexpr char kExclusionsOwner[] = "all exclusions";
 constexpr char kGoToPick[] = "goto pick";
+
+void AddNameRows(const NameRecords& records, Rows& rows) {
+  for (const auto& [key, lines] : records) rows[{kName, key}] = lines;
+}
 
 void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
   const std::string device = " dev " + config.device();
+  AddNameRows(RecordsOfHost(config), rows);
   std::string wireguard;
   for (const Entry* entry : table.WithPrefix(kHostPrefix)) {
     const Host& peer = entry->host();
@@ -53,13 +61,56 @@ void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
   if (config.encrypted) rows[{kWireGuard, ""}] = wireguard;
 }
 
-void AddServiceRows(const Service& service, const HostConfig& config,
-                    Rows& rows) {
+void AddExclusionRows(const Routing::Exclusions& exclusions, Rows& rows) {
+  for (const Address each : exclusions.refused) {
+    rows[{"@refused", AddressText(each)}];
+  }
+  for (const Address each : exclusions.reset) {
+    rows[{kReset, "peer " + AddressText(each)}];
+  }
+}
+
+// One failed check leaves a service without a backend for a moment. That must
+// not end its connections.
+void AddExclusiveRow(const Service& service, Rows& rows) {
+  if (!service.exclusive() || service.backends().empty()) return;
+  std::string line = "only " + AddressText(service.address());
+  for (const Address backend : service.backends()) {
+    absl::StrAppend(&line, " ", AddressText(backend));
+  }
+  rows[{kReset, line}];
+}
+
+// A host sends all ports of a service to one instance, because a client may use
+// several of them for one session. An instance of its own sees the client's
+// address. Among others, a hash keeps the choice while the rest come and go.
+void AddPublishedRows(const Service& service, std::vector<Address> backends,
+                      const HostConfig& config, Rows& rows) {
+  const Range range = Range::Parse(config.range).value_or(Range());
+  std::erase_if(backends, [&](Address each) { return !range.Contains(each); });
+  if (backends.empty()) return;
+  const std::string chosen =
+      AddressText(std::ranges::max(backends, {}, [&](Address each) {
+        return std::pair(SubnetOf(each) == config.subnet,
+                         Crc32c(absl::StrCat(each + config.subnet)));
+      }));
+  for (const Service::UdpPort& port : service.udp_ports()) {
+    const std::string number = absl::StrCat(port.published());
+    if (std::ranges::count(service.names(), kUdpPortPrefix + number) == 0)
+      continue;
+    rows[{"@published", number}] = rows[{kPortFlows, "--dport " + number}] =
+        absl::StrCat(chosen, " . ", port.target());
+  }
+}
+
+void AddServiceRows(const Service& service, const Routing& routing,
+                    const HostConfig& config, Rows& rows) {
   if (service.address() == 0) return;
   const Range range = Range::Parse(config.range).value_or(Range());
   const std::string address = AddressText(service.address());
+  AddExclusiveRow(service, rows);
   int count = 0;
-  for (const Address backend : service.backends()) {
+  for (const Address backend : routing.Choose(service)) {
     if (!range.Contains(backend)) continue;
     rows[{"@backends", absl::StrCat(address, " . ", count++)}] =
         AddressText(backend);
@@ -67,16 +118,9 @@ void AddServiceRows(const Service& service, const HostConfig& config,
                                       AddressText(backend))}];
   }
   rows[{"@services", address}] = absl::StrCat(kGoToPick, count);
-  std::string instances;
-  for (const Address each : service.instances()) {
-    absl::StrAppend(&instances, instances.empty() ? "" : " ",
-                    AddressText(each));
-  }
-  for (const std::string& name : service.names()) {
-    const std::string full = absl::StrCat(name, ".", kDomain, ".");
-    rows[{kName, full}] = address;
-    if (!instances.empty()) rows[{kName, "tasks." + full}] = instances;
-  }
+  AddNameRows(RecordsOfService(service), rows);
+  if (service.udp_ports_size() > 0)
+    AddPublishedRows(service, routing.Choose(service), config, rows);
 }
 
 template <typename Format>
@@ -93,15 +137,8 @@ std::string KeyLines(const Rows& rows, const char* kind) {
   return Lines(rows, kind, [](auto& key, auto&) { return key + "\n"; });
 }
 
-std::string RecordLines(const Rows& rows, const char* before,
-                        const char* after) {
-  return Lines(rows, kName, [&](auto& name, auto& addresses) {
-    std::string text;
-    for (const absl::string_view each : absl::StrSplit(addresses, ' ')) {
-      absl::StrAppend(&text, before, name, " 2 A ", each, after, "\n");
-    }
-    return text;
-  });
+std::string RecordLines(const Rows& rows) {
+  return Lines(rows, kName, [](auto&, auto& lines) { return lines; });
 }
 
 // Input for `ip -batch` or `bridge -batch`.
@@ -171,6 +208,9 @@ void HostPlan::Apply(const Entry& change) {
   for (const std::string& network : change.membership().networks()) {
     memberships_[network].insert(key);
   }
+  if (table_[key].has_host()) subnets_.extract(table_[key].host().subnet());
+  if (change.has_host()) subnets_.insert(change.host().subnet());
+  routing_.OnChange(table_[key], change);
   table_.Apply(change);
   stale_.insert(key.starts_with(kHostPrefix) ? kHostPrefix : key);
 }
@@ -185,12 +225,61 @@ void HostPlan::RemoveTask(const std::string& container_id) {
   stale_.insert(container_id);
 }
 
+void HostPlan::SetServing(const std::string& container_id, bool serving) {
+  const auto task = tasks_.find(container_id);
+  if (task == tasks_.end()) return;
+  task->second.serving = serving;
+  stale_.insert(container_id);
+}
+
+void HostPlan::SetVerdicts(ReachMap verdicts) {
+  verdicts_ = std::move(verdicts);
+  stale_.insert(kExclusionsOwner);
+}
+
+void HostPlan::UpdateRouting(const HostConfig& config) {
+  ReachMap all = verdicts_;
+  for (const Address backend : routing_.BackendsIn(config.subnet)) {
+    all[backend] = Reach::kDown;
+  }
+  for (const auto& [id, task] : tasks_) {
+    all.erase(task.address);
+    if (!task.serving) all[task.address] = Reach::kWithdrawn;
+  }
+  stale_.merge(routing_.SetVerdicts(std::move(all)));
+  stale_.insert(kExclusionsOwner);
+}
+
+void HostPlan::AddConnectionCalls(const Rows& removed, const Rows& added,
+                                  std::vector<io::HostCall>& calls) const {
+  std::set<std::string> unreachable;
+  for (const auto& [id, value] : removed) {
+    if (id.first == "@backends" &&
+        routing_.ReachOf(ParseAddress(value).value_or(0)) >= Reach::kSilent)
+      unreachable.insert(value + "\n");
+  }
+  AddCall("redirect", absl::StrJoin(unreachable, ""), calls);
+  std::string resets = KeyLines(added, kReset);
+  if (resets.empty()) return;
+  for (const auto& [id, task] : tasks_) {
+    absl::StrAppend(&resets, "task ", AddressText(task.address), " ",
+                    task.network_namespace, "\n");
+  }
+  AddCall("reset", std::move(resets), calls);
+}
+
 void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
                        Rows& rows) const {
   if (owner == kHostPrefix) return AddPeerRows(table_, config, rows);
   const auto task = tasks_.find(owner);
-  if (task != tasks_.end()) return AddTaskRows(task->second, rows);
-  AddServiceRows(table_[owner].service(), config, rows);
+  if (task != tasks_.end()) {
+    const LocalTask& local = task->second;
+    AddNameRows(RecordsOfTask(local.address, local.names, config), rows);
+    return AddTaskRows(local, rows);
+  }
+  if (owner == kExclusionsOwner)
+    return AddExclusionRows(routing_.Exclude(table_), rows);
+  AddServiceRows(table_[owner].service(), routing_, config, rows);
 }
 
 void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
@@ -200,6 +289,7 @@ void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
     return absl::StrCat(table_[key].membership().number());
   };
   rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];
+  rows[{task.serving ? "@serving" : "@withdrawn", address}];
   rows[{"@hairpins", absl::StrCat(address, " . ", address)}];
   rows[{"@marks", address}] = mark(KeyOf(task.membership));
   for (const std::string& network : task.membership.networks()) {
@@ -219,6 +309,7 @@ void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
 }
 
 std::pair<Rows, Rows> HostPlan::Refresh(const HostConfig& config) {
+  if (has_changes()) UpdateRouting(config);
   Rows before, after;
   for (const std::string& owner : std::exchange(stale_, {})) {
     Rows& rows = rows_[owner];
@@ -261,8 +352,8 @@ std::vector<io::HostCall> HostPlan::TakeChanges(const HostConfig& config) {
   std::vector<io::HostCall> calls;
   AddDeviceCalls(removed, added, calls);
   AddCall("rules", RenderRules(config, removed, added), calls);
-  AddCall("names", KeyLines(removed, kName) + RecordLines(added, "", ""),
-          calls);
+  AddConnectionCalls(removed, added, calls);
+  AddCall("names", KeyLines(removed, kName) + RecordLines(added), calls);
   AddCall("flows", EndedFlows(removed, added), calls);
   return calls;
 }
@@ -278,9 +369,8 @@ std::vector<io::HostCall> HostPlan::TakeAll(const HostConfig& config) {
       {"up", DeviceArguments(config), RenderGuard(config)},
       {"rules", {}, RenderChains(config) + RenderRules(config, {}, all)}};
   AddDeviceCalls({}, all, calls);
-  AddCall("resolver",
-          RenderResolver(config) + RecordLines(all, "  local-data: \"", "\""),
-          calls);
+  AddCall("resolver", RecordLines(all), calls);
+  AddConnectionCalls(removed, all, calls);
   AddCall("flows", EndedFlows(removed, all), calls);
   return calls;
 }

@@ -17,6 +17,8 @@
 #include <vector>
 
 #include "core/overlay/host_config.h"
+#include "core/overlay/name_records.h"
+#include "core/overlay/routing.h"
 #include "core/overlay/table.h"
 #include "io/host_network.h"
 
@@ -33,6 +35,9 @@ struct LocalTask {
   Address address = 0;
   std::string interface;  // The host's end.
   std::vector<Port> ports;
+  std::string network_namespace;  // Its path.
+  bool serving = true;
+  NameView names;
 };
 
 class HostPlan {
@@ -43,10 +48,17 @@ class HostPlan {
   const Table& table() const { return table_; }
   const std::string& self() const { return self_; }
   const std::map<std::string, LocalTask>& tasks() const { return tasks_; }
+  const Routing& routing() const { return routing_; }
+  const ReachMap& verdicts() const { return verdicts_; }
+  bool IsLeased(Address subnet) const { return subnets_.contains(subnet); }
 
   void Apply(const Update& update);
   void AddTask(const std::string& container_id, LocalTask task);
   void RemoveTask(const std::string& container_id);
+  // Ignores an unknown container.
+  void SetServing(const std::string& container_id, bool serving);
+  // Takes the verdicts on other hosts. Those on this one follow from its tasks.
+  void SetVerdicts(ReachMap verdicts);
 
   bool has_changes() const { return !stale_.empty(); }
   // The calls that lead from the result of the previous ones to the plan.
@@ -59,6 +71,9 @@ class HostPlan {
   void AddRows(const std::string& owner, const HostConfig& config,
                Rows& rows) const;
   void AddTaskRows(const LocalTask& task, Rows& rows) const;
+  void UpdateRouting(const HostConfig& config);
+  void AddConnectionCalls(const Rows& removed, const Rows& added,
+                          std::vector<io::HostCall>& calls) const;
   // Returns the rows that have gone and those that are new.
   std::pair<Rows, Rows> Refresh(const HostConfig& config);
   std::string RenderRules(const HostConfig& config, const Rows& removed,
@@ -67,10 +82,13 @@ class HostPlan {
   Table table_;
   std::string self_;
   std::map<std::string, LocalTask> tasks_;
+  std::multiset<Address> subnets_;
+  ReachMap verdicts_;
+  Routing routing_;
   // The keys of the memberships that include each network.
   std::map<std::string, std::set<std::string>> memberships_;
-  // An owner of rows is a service's key, a container's id, or kHostPrefix for
-  // all peers together.
+  // An owner of rows is a service's key, a container's id, kHostPrefix for
+  // all peers together, or the exclusions of `routing_`.
   std::map<std::string, Rows> rows_;
   std::set<std::string> stale_;
   std::set<std::string> chains_;  // There is one for each number of backends.

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -10,6 +11,8 @@
 
 namespace quorate::sim {
 namespace {
+
+constexpr size_t kGatewayArgument = 7;  // See overlay::DeviceArguments.
 
 std::vector<std::string> Pieces(absl::string_view text,
                                 const char* separators) {
@@ -24,17 +27,47 @@ std::string FirstThreeBytes(const std::string& address) {
 
 absl::StatusOr<std::string> KernelNetwork::Run(const io::HostCall& call) {
   if (call.action == "inspect") return "{}";
-  if (call.action == "probe") return "ok";
+  if (call.action == "up") gateway_ = call.arguments.at(kGatewayArgument);
+  if (call.action == "reset") Reset(call.input);
+  if (call.action == "connections") {
+    std::string lines;
+    for (const auto& [client, server] : connections_) lines += server + "\n";
+    return lines;
+  }
   if (call.action == "check" && !has_rules_)
     return absl::NotFoundError("no table");
-  if (call.action == "resolver") records_.clear();
+  if (call.action == "resolver") names_.Read("reset\n");
+  if (call.action == "resolver" || call.action == "names")
+    names_.Read(call.input + "commit\n");
   for (const std::string& line : Pieces(call.input, "\n")) {
     if (call.action == "rules") RETURN_IF_ERROR(ReadRule(line));
     if (call.action == "routes" || call.action == "forwarding") ReadRoute(line);
-    if (call.action == "names") ReadRecord(line);
-    if (line.starts_with("  local-data:")) ReadRecord(Pieces(line, "\"").at(1));
   }
   return "";
+}
+
+void KernelNetwork::SetBoot(uint64_t boot) {
+  if (std::exchange(boot_, boot) == boot) return;
+  has_rules_ = false;
+  gateway_.clear();
+  hops_.clear();
+  connections_.clear();
+}
+
+bool KernelNetwork::HasSubnetOf(const std::string& address) const {
+  return FirstThreeBytes(address) == FirstThreeBytes(gateway_);
+}
+
+void KernelNetwork::Reset(const std::string& input) {
+  const auto has = [&input](const auto&... words) {
+    return absl::StrContains(input, absl::StrCat(words...));
+  };
+  std::erase_if(connections_, [&](const auto& connection) {
+    const auto& [client, server] = connection;
+    return has("task ", client, " /") &&
+           (has("peer ", server, "\n") ||
+            has("peer ", FirstThreeBytes(server), "0\n"));
+  });
 }
 
 absl::Status KernelNetwork::ReadRule(const std::string& line) {
@@ -62,15 +95,6 @@ void KernelNetwork::ReadRoute(const std::string& line) {
   if (words.size() > 6) hops_[words[2]] = words[6];
 }
 
-void KernelNetwork::ReadRecord(const std::string& line) {
-  const std::vector<std::string> words = Pieces(line, " ");
-  if (words.size() == 1) {
-    records_.erase(words[0]);
-  } else {
-    records_[words[0]].insert(words.back());
-  }
-}
-
 std::string KernelNetwork::AddContainer(const std::string& id,
                                         const std::string& subnet) {
   const size_t count = addresses_.size();
@@ -87,8 +111,9 @@ std::string KernelNetwork::AddressOf(const std::string& id) const {
 }
 
 std::set<std::string> KernelNetwork::Resolve(const std::string& name) const {
-  const auto found = records_.find(name);
-  return found == records_.end() ? std::set<std::string>() : found->second;
+  const auto found =
+      names_.Resolve(/*caller=*/0, std::string(absl::StripSuffix(name, ".")));
+  return {found.begin(), found.end()};
 }
 
 std::set<std::string> KernelNetwork::BackendsOf(

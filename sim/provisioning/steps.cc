@@ -7,6 +7,7 @@
 #include "core/json/value.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/backend.h"
+#include "sim/provisioning/host_network.h"
 #include "sim/provisioning/images.h"
 
 namespace quorate::sim {
@@ -91,19 +92,6 @@ class VolumeLinks final : public io::VolumeLinks, private Backend {
   absl::Status Unlink(const io::SandboxPath& link) override {
     if (!disk_.ReadLink(link.ToString()).ok()) return absl::OkStatus();
     return disk_.Remove(link.ToString());
-  }
-};
-
-class HostNetwork final : public io::HostNetwork, private Backend {
- public:
-  using Backend::Backend;
-
-  std::unique_ptr<io::Job> Run(const io::HostCall& call,
-                               OnOutput done) override {
-    return Start({.delay = std::chrono::milliseconds(10)}, absl::OkStatus,
-                 [this, call, done = std::move(done)](const absl::Status&) {
-                   done(remote_.kernels.at(host_.name()).Run(call));
-                 });
   }
 };
 
@@ -286,7 +274,7 @@ void AddProvisioningSteps(Host& host, Remote& remote,
           }};
   if (remote.kernels.contains(host.name())) {
     backends.host_network = [&](auto& env) {
-      return std::make_unique<HostNetwork>(host, env, remote);
+      return NewHostNetwork(host, env, remote);
     };
   }
   agent::AddProvisioningSteps(std::move(options), backends,

@@ -38,9 +38,11 @@ struct Settings {
   bool no_new_privileges = false;
   bool replace_on_suspicion = false;
   std::string features;
+  std::string gpu_scheduling = "restricted";
   std::string isolation;
   std::string reconfiguration_policy;
   std::string cluster_network;
+  flags::Duration recovery_timeout = agent::AgentOptions().recovery_timeout;
 };
 
 // A flag that is new in `mesos init` stops the swarm until it is listed here.
@@ -56,8 +58,10 @@ Settings SettingsOf(const std::string& program, const Plan& plan) {
   known.Add(&settings.no_new_privileges, "no_new_privileges", "");
   known.Add(&settings.replace_on_suspicion, "replace_on_suspicion", "");
   known.Add(&settings.features, "enable_features", "");
+  known.Add(&settings.gpu_scheduling, "gpu_scheduling_behavior", "");
   known.Add(&settings.isolation, "isolation", "");
   known.Add(&settings.reconfiguration_policy, "reconfiguration_policy", "");
+  known.Add(&settings.recovery_timeout, "recovery_timeout", "");
   known.Add(&settings.cluster_network, "cluster_network", "");
 
   const std::string network = cli::ChooseClusterNetwork({}, "").value();
@@ -102,6 +106,7 @@ void ConfigureAgent(const Settings& settings, agent::AgentOptions& flags) {
   const auto security = SecurityOf("agent", settings.security);
   security->token_key = "a key for the executors' tokens";
   flags.security = security;
+  flags.recovery_timeout = settings.recovery_timeout;
   flags.additive_reconfiguration =
       settings.reconfiguration_policy == "additive";
   agent::IsolationOptions& isolation = flags.isolation;
@@ -121,6 +126,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   marathon::MarathonOptions options;
   const Settings settings = SettingsOf("marathon", plan);
   options.rules.features = absl::StrSplit(settings.features, ',');
+  options.engine.restrict_gpu_agents = settings.gpu_scheduling == "restricted";
   if (plan.at("greedy-team") != 0) {
     options.engine.max_definition_bytes = kSmallDefinitionBytes;
   }

@@ -1,8 +1,6 @@
 #include "core/agent/networks/cluster_attachment.h"
 
-#include <glog/logging.h>
-
-#include "core/agent/launch_steps/disk_queue.h"
+#include "absl/strings/str_split.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/json/value.h"
@@ -10,11 +8,13 @@
 
 namespace quorate::agent {
 
-absl::StatusOr<overlay::LocalTask> LocalTaskOf(const NetworkPlan& plan,
-                                               const NetworkRecord& record) {
+absl::StatusOr<overlay::LocalTask> LocalTaskOf(
+    const NetworkPlan& plan, const NetworkRecord& record,
+    const std::string& network_namespace, const DefaultDns& defaults) {
   const std::string result =
       record.attachments().empty() ? "" : record.attachments(0).result();
   overlay::LocalTask task{overlay::MembershipOf(plan.cluster_networks)};
+  task.network_namespace = network_namespace;
   for (const std::string& address : AddressesOf(result)) {
     task.address = overlay::ParseAddress(address).value_or(0);
   }
@@ -31,34 +31,34 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(const NetworkPlan& plan,
     task.ports.push_back(
         {port.protocol(), port.host_port(), port.container_port()});
   }
+  const DockerParameters& given = plan.parameters;
+  task.names = {
+      .networks = plan.cluster_networks,
+      .servers = given.dns_servers,
+      .search = given.dns_search.empty() ? defaults.search : given.dns_search};
+  for (const auto& label : plan.networks.front().labels().labels()) {
+    if (label.key() == overlay::kOwnNamesLabel)
+      task.names.own_names = absl::StrSplit(label.value(), ',');
+  }
   return task;
 }
 
-void UseOwnResolver(const std::vector<std::string>& cluster_networks,
-                    NameSources& sources) {
-  if (cluster_networks.empty() || sources.addresses.empty()) return;
-  const overlay::Address subnet = overlay::SubnetOf(
-      overlay::ParseAddress(sources.addresses.front()).value_or(0));
-  sources.default_dns.servers = {
-      overlay::AddressText(subnet + overlay::kGatewayOffset)};
-  for (const std::string& network : cluster_networks) {
-    sources.cluster_domains.push_back(overlay::SearchDomainOf(network));
-  }
+void UseOwnResolver(const overlay::HostConfig& config, NameSources& sources) {
+  std::vector<std::string>& servers = sources.cluster_servers;
+  if (!CanForwardTo(sources.parameters.dns_servers, config))
+    servers = sources.parameters.dns_servers;
+  servers.insert(servers.begin(), overlay::kResolverAddress);
 }
 
 std::vector<std::string> FindForwarders(
-    io::Disk& disk, const std::vector<DefaultDns>& defaults) {
+    const std::vector<DefaultDns>& defaults) {
   for (const char* network : {"/", kHostNetworkEntry}) {
     for (const bool docker : {false, true}) {
       const DefaultDns entry = SelectDefaultDns(defaults, docker, network);
       if (!entry.servers.empty()) return entry.servers;
     }
   }
-  const auto text = ReadIfPresent(disk, "/etc/resolv.conf");
-  LOG_IF(WARNING, !text.ok())
-      << "tasks on cluster networks cannot resolve outside names: "
-      << text.status();
-  return NameServersOf(text.value_or(""));
+  return {};
 }
 
 }  // namespace quorate::agent

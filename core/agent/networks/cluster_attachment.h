@@ -12,22 +12,21 @@
 #include "core/agent/networks/network.pb.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/overlay/host_plan.h"
-#include "io/disk.h"
 
 namespace quorate::agent {
 
 // Fails unless the plugin's result has an address and the host's interface.
-absl::StatusOr<overlay::LocalTask> LocalTaskOf(const NetworkPlan& plan,
-                                               const NetworkRecord& record);
+absl::StatusOr<overlay::LocalTask> LocalTaskOf(
+    const NetworkPlan& plan, const NetworkRecord& record,
+    const std::string& network_namespace, const DefaultDns& defaults);
 
 // Directs the container of `sources` to its agent's resolver.
-void UseOwnResolver(const std::vector<std::string>& cluster_networks,
-                    NameSources& sources);
+void UseOwnResolver(const overlay::HostConfig& config, NameSources& sources);
 
 // The name servers that --default_container_dns has for all named networks, or
-// else for the host's network, or else the host's own. Blocks.
+// else for the host's network.
 std::vector<std::string> FindForwarders(
-    io::Disk& disk, const std::vector<DefaultDns>& defaults);
+    const std::vector<DefaultDns>& defaults);
 
 }  // namespace quorate::agent
 

@@ -29,6 +29,14 @@ std::string DefaultHostname(const std::string& id) {
   return id.substr(0, std::min(kLength, id.find('.')));
 }
 
+std::vector<Launch*> OwnersFirst(std::vector<Launch*> launches) {
+  std::ranges::stable_partition(launches, [](const Launch* launch) {
+    const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch->config);
+    return plan.ok() && plan->own_namespace;
+  });
+  return launches;
+}
+
 }  // namespace
 
 NetworkStep::NetworkStep(io::Environment& environment,
@@ -46,8 +54,8 @@ NetworkStep::NetworkStep(io::Environment& environment,
       files_(*backend_, options),
       default_dns_(options.networks.default_dns),
       addresses_dir_(options.work_dir + "/provisioner/addresses"),
-      overlay_(host ? std::make_unique<OverlayMember>(
-                          environment, options.runtime_dir, std::move(host))
+      overlay_(host ? std::make_unique<OverlayMember>(environment, options,
+                                                      std::move(host))
                     : nullptr),
       plugins_(environment.clock(), *backend_),
       queue_(environment, "networks") {}
@@ -75,7 +83,11 @@ void NetworkStep::Prepare(Launch& launch, Done done) {
   if (launch.config.kind == Kind::kDebug) return done(absl::OkStatus());
   const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
   if (!plan.ok()) return done(plan.status());
-  if (!plan->own_namespace) return AddNameFiles(launch, *plan, std::move(done));
+  if (!plan->owner_task.empty()) {
+    const absl::Status shared = ShareNamespace(launch, *plan);
+    if (!shared.ok()) return done(shared);
+  }
+  if (!plan->own_namespace) return ProvideNames(launch, *plan, std::move(done));
   const absl::Status allowed = CheckHostPorts(launch, *plan);
   if (!allowed.ok()) return done(allowed);
   if (plan->cluster_networks.empty())
@@ -129,14 +141,15 @@ void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
                           const NetworkRecord& record, Done done) {
   if (plan.cluster_networks.empty())
     return AddNameFiles(launch, plan, std::move(done));
-  auto task = LocalTaskOf(plan, record);
+  auto task = LocalTaskOf(plan, record, files_.NamespacePath(launch.config.id),
+                          DefaultDnsOf(launch));
   if (!task.ok()) return done(task.status());
   overlay_->Connect(launch.config.id, *std::move(task),
                     [this, &launch, plan,
                      done = std::move(done)](const absl::Status& status) {
                       if (!status.ok())
                         return done(Annotate(kCannotJoinCluster, status));
-                      AddNameFiles(launch, plan, done);
+                      ProvideNames(launch, plan, done);
                     });
 }
 
@@ -147,6 +160,8 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
   Namespace& added = namespaces_[id];
   added.path = files_.NamespacePath(id);
   added.cluster_networks = plan.cluster_networks;
+  added.sandbox = launch.config.sandbox;
+  added.parameters = plan.parameters;
   added.hostname = plan.hostname.empty() ? DefaultHostname(id) : plan.hostname;
   const int count =
       std::min<int>(plan.networks.size(), record.attachments_size());
@@ -185,6 +200,38 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
   return absl::OkStatus();
 }
 
+// The path of a sandbox names the framework and the executor, whose id is that
+// of a command task.
+absl::Status NetworkStep::ShareNamespace(const Launch& launch,
+                                         const NetworkPlan& plan) {
+  const std::string& sandbox = launch.config.sandbox;
+  const std::string prefix =
+      absl::StrCat(sandbox.substr(0, sandbox.rfind("/executors/")),
+                   "/executors/", plan.owner_task, "/runs/");
+  for (const auto& [id, other] : namespaces_) {
+    if (other.path != files_.NamespacePath(id) ||
+        !other.sandbox.starts_with(prefix) ||
+        !std::ranges::is_permutation(other.cluster_networks,
+                                     plan.cluster_networks))
+      continue;
+    namespaces_[launch.config.id] = other;
+    return absl::OkStatus();
+  }
+  // This path does not exist, so no restart ends up in the host's network.
+  namespaces_[launch.config.id].path = files_.NamespacePath(launch.config.id);
+  return absl::FailedPreconditionError(absl::StrCat(
+      "Cannot join the network of task '", plan.owner_task,
+      "', which does not run on this agent with the same networks"));
+}
+
+DefaultDns NetworkStep::DefaultDnsOf(const Launch& launch) const {
+  const Namespace* network = Find(launch);
+  if (network != nullptr && network->networks.empty()) return {};
+  return SelectDefaultDns(
+      default_dns_, IsDockerType(launch.config.container),
+      network ? network->networks.front().name() : kHostNetworkEntry);
+}
+
 const NetworkStep::Namespace* NetworkStep::Find(const Launch& launch) const {
   for (const Launch* owner = &launch; owner != nullptr; owner = owner->parent) {
     const auto it = namespaces_.find(owner->config.id);
@@ -212,6 +259,23 @@ void NetworkStep::Enter(Launch& launch, const NetworkPlan& plan) const {
   if (!plan.hostname.empty()) launch.isolation.hostname = plan.hostname;
 }
 
+// Each container adds the rules, because 3.1 may have made the namespace.
+void NetworkStep::ProvideNames(Launch& launch, const NetworkPlan& plan,
+                               Done done) {
+  const Namespace* network = Find(launch);
+  if (overlay_ == nullptr || network == nullptr ||
+      network->cluster_networks.empty() || network->addresses.empty())
+    return AddNameFiles(launch, plan, std::move(done));
+  overlay_->RedirectNames(
+      launch.config.id, network->path,
+      overlay::ParseAddress(network->addresses.front()).value_or(0),
+      [this, &launch, plan,
+       done = std::move(done)](const absl::Status& status) {
+        if (!status.ok()) return done(Annotate(kCannotJoinCluster, status));
+        AddNameFiles(launch, plan, done);
+      });
+}
+
 void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
                                Done done) {
   Enter(launch, plan);
@@ -221,22 +285,17 @@ void NetworkStep::AddNameFiles(Launch& launch, const NetworkPlan& plan,
   if (!has_image && launch.isolation.hostname.empty())
     return done(absl::OkStatus());
   NameSources sources{.hostname = launch.isolation.hostname,
-                      .parameters = plan.parameters};
+                      .parameters = plan.parameters,
+                      .default_dns = DefaultDnsOf(launch)};
   if (const Namespace* network = Find(launch)) {
     sources.host_network = false;
     sources.addresses = network->addresses;
     sources.cni_result = network->first_result;
-    if (!network->networks.empty()) {
-      sources.default_dns =
-          SelectDefaultDns(default_dns_, IsDockerType(launch.config.container),
-                           network->networks.front().name());
-    }
-    UseOwnResolver(network->cluster_networks, sources);
+    if (!plan.owner_task.empty()) sources.parameters = network->parameters;
+    if (overlay_ != nullptr && !network->cluster_networks.empty())
+      UseOwnResolver(overlay_->config(), sources);
     HostsReader& reader = AddHostsReader(launch.config.id, *network);
     reader.aliases = sources.aliases = AliasesFor(reader);
-  } else {
-    sources.default_dns = SelectDefaultDns(
-        default_dns_, IsDockerType(launch.config.container), kHostNetworkEntry);
   }
   with_files_.insert(launch.config.id);
   queue_.Run(
@@ -296,6 +355,10 @@ void NetworkStep::PublishAliases() {
   }
 }
 
+void NetworkStep::SetServing(const Launch& launch, bool serving) {
+  if (overlay_) overlay_->SetServing(launch.config.id, serving);
+}
+
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
@@ -350,7 +413,7 @@ void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
         absl::Status status = listed.status();
         std::set<std::string> orphans =
             listed.value_or(std::set<std::string>());
-        for (Launch* launch : live) {
+        for (Launch* launch : OwnersFirst(live)) {
           orphans.erase(launch->config.id);
           status.Update(Restore(*launch, records.at(launch->config.id)));
         }
@@ -363,11 +426,7 @@ void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
 
 void NetworkStep::StartOverlay(std::function<void()> done) {
   if (overlay_ == nullptr) return done();
-  queue_.Run(
-      [this](io::Disk& disk) { return FindForwarders(disk, default_dns_); },
-      [this, done = std::move(done)](std::vector<std::string> servers) {
-        overlay_->Start(std::move(servers), done);
-      });
+  overlay_->Start(FindForwarders(default_dns_), std::move(done));
 }
 
 absl::Status NetworkStep::Restore(Launch& launch,
@@ -384,8 +443,15 @@ absl::Status NetworkStep::Restore(Launch& launch,
     status.Update(
         AddNamespace(launch, *plan, record.value_or(NetworkRecord())));
   }
-  if (overlay_ != nullptr && record.ok() && !plan->cluster_networks.empty()) {
-    auto task = LocalTaskOf(*plan, *record);
+  if (!plan->owner_task.empty()) {
+    const absl::Status shared = ShareNamespace(launch, *plan);
+    LOG_IF(WARNING, !shared.ok())
+        << "container " << launch.config.id << ": " << shared.message();
+  } else if (overlay_ != nullptr && record.ok() &&
+             !plan->cluster_networks.empty()) {
+    auto task =
+        LocalTaskOf(*plan, *record, files_.NamespacePath(launch.config.id),
+                    DefaultDnsOf(launch));
     status.Update(task.status());
     if (task.ok()) overlay_->Restore(launch.config.id, *std::move(task));
   }

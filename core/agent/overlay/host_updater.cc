@@ -63,6 +63,10 @@ void HostUpdater::OnOutput(const absl::StatusOr<std::string>& output) {
     intact_ = true;
   } else if (status.ok() && action == "up") {
     public_key_ = std::string(absl::StripAsciiWhitespace(*output));
+  } else if (!status.ok() && action == "reset") {
+    // The network works without it, and rebuilding would not help.
+    LOG(ERROR) << "cannot reset connections: " << status.message();
+    return CallNext();
   }
   if (status.ok()) return CallNext();
   calls_.clear();

@@ -42,6 +42,8 @@ class HostUpdater {
 
   bool configured() const { return wanted_.has_value(); }
   bool working() const { return configured() && intact_; }
+  // Like working, but false while the whole plan is being applied.
+  bool built() const { return working() && (!rebuilding_ || calls_.empty()); }
   const overlay::HostConfig& config() const { return config_; }
   const absl::Status& problem() const { return problem_; }
   const std::string& public_key() const { return public_key_; }

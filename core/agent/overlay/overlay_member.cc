@@ -11,15 +11,20 @@
 namespace quorate::agent {
 
 OverlayMember::OverlayMember(io::Environment& environment,
-                             const std::string& runtime_dir,
+                             const ProvisioningOptions& options,
                              std::unique_ptr<io::HostNetwork> host)
     : environment_(environment),
       host_(std::move(host)),
-      tag_(absl::StrCat(absl::Hex(Crc32c(runtime_dir), absl::kZeroPad8))),
+      tag_(absl::StrCat(
+          absl::Hex(Crc32c(options.runtime_dir), absl::kZeroPad8))),
+      key_file_(options.work_dir + kOverlayDirectory + "/key"),
       updater_(environment.clock(), *host_, plan_, [this] { ReportChanges(); }),
-      prober_(environment.clock(), *host_, plan_.table(), updater_,
-              [this] { ReportChanges(); }),
-      file_(environment, runtime_dir + kOverlayDirectory, plan_) {}
+      peers_(environment.clock(), *host_, plan_, updater_,
+             [this] { ReportChanges(); }),
+      firewall_(environment.clock(), *host_, updater_,
+                options.networks.bridge_name, [this] { ReportChanges(); }),
+      file_(environment, options.work_dir + kOverlayDirectory,
+            options.runtime_dir + kOverlayDirectory, plan_) {}
 
 void OverlayMember::Restore(const std::string& id, overlay::LocalTask task) {
   memberships_[id] = task.membership;
@@ -31,8 +36,8 @@ void OverlayMember::Start(std::vector<std::string> forwarders,
   forwarders_ = std::move(forwarders);
   file_.Load([this, done = std::move(done)] {
     started_ = true;
-    // Without tasks, the stored table may be from long ago and is not needed.
-    if (!plan_.tasks().empty()) UpdateHost();
+    // Even without tasks, the host's balancer needs the network.
+    UpdateHost();
     Report(/*needs_table=*/true);
     done();
   });
@@ -52,6 +57,7 @@ void OverlayMember::OnUpdate(const std::string& bytes) {
   }
   if (!started_) return;
   following_ |= update.has_self();
+  if (update.off() && HasLease() && plan_.tasks().empty()) file_.Remove();
   if (following_ && update.changes_size() > 0) {
     plan_.Apply(update);
     file_.Add(update);
@@ -74,7 +80,11 @@ void OverlayMember::UpdateHost() {
   if (!HasLease()) return;
   const overlay::Settings& settings = plan_.table().settings();
   const overlay::Host& host = plan_.table()[plan_.self()].host();
-  if (!updater_.configured()) prober_.Start();
+  if (!updater_.configured()) {
+    peers_.Start();
+    firewall_.Start();
+  }
+  if (encryption_trial_ == nullptr) TryEncryption();
   updater_.Configure({.tag = tag_,
                       .range = settings.range(),
                       .port = settings.port(),
@@ -82,8 +92,35 @@ void OverlayMember::UpdateHost() {
                       .address = host.address(),
                       .subnet = host.subnet(),
                       .link_mtu = settings.mtu(),
-                      .forwarders = forwarders_});
+                      .forwarders = forwarders_,
+                      .key_file = key_file_});
   updater_.Update(nullptr);
+}
+
+void OverlayMember::TryEncryption() {
+  encryption_trial_ = nullptr;
+  if (!plan_.table().settings().encryption_pending())
+    return encryption_obstacle_.reset();
+  encryption_trial_ =
+      host_->Run({"try_encryption"}, [this](const auto& output) {
+        // An agent without a working network has nothing to lose.
+        encryption_obstacle_ = std::string(
+            updater_.problem().ok() ? output.status().message() : "");
+        next_trial_ = environment_.clock().RunAfter(
+            HostUpdater::kSlowInterval, [this] { TryEncryption(); });
+        ReportChanges();
+      });
+}
+
+void OverlayMember::SetServing(const std::string& id, bool serving) {
+  plan_.SetServing(id, serving && !withdrawn_);
+  if (updater_.configured()) updater_.Update(nullptr);
+}
+
+void OverlayMember::Withdraw() {
+  withdrawn_ = true;
+  for (const auto& [id, task] : plan_.tasks()) plan_.SetServing(id, false);
+  if (updater_.configured()) updater_.Update(nullptr);
 }
 
 void OverlayMember::Admit(const std::string& id, overlay::Membership membership,
@@ -121,8 +158,22 @@ void OverlayMember::Connect(const std::string& id, overlay::LocalTask task,
     return done(absl::AlreadyExistsError(absl::StrCat(
         "host port ", port.host, " is mapped already; choose another one")));
   }
+  task.serving = !withdrawn_;
   plan_.AddTask(id, std::move(task));
   updater_.Update(std::move(done));
+}
+
+void OverlayMember::RedirectNames(const std::string& id,
+                                  const std::string& network_namespace,
+                                  overlay::Address address, Done done) {
+  redirections_[id] = host_->Run(
+      {"task_rules",
+       {network_namespace},
+       overlay::RenderTaskChains({.subnet = overlay::SubnetOf(address)})},
+      [this, id, done = std::move(done)](const auto& output) {
+        const auto job = redirections_.extract(id);  // It owns this callback.
+        done(output.status());
+      });
 }
 
 void OverlayMember::Disconnect(const std::string& id,
@@ -143,7 +194,10 @@ overlay::Report OverlayMember::Describe() const {
     if (keys.insert(KeyOf(membership)).second)
       *report.add_memberships() = membership;
   }
-  prober_.AddTo(report);
+  peers_.AddTo(report);
+  if (!firewall_.obstacle().empty()) report.set_problem(firewall_.obstacle());
+  if (encryption_obstacle_)
+    report.set_encryption_obstacle(*encryption_obstacle_);
   for (const auto& [id, task] : plan_.tasks()) {
     const overlay::Address subnet = overlay::SubnetOf(task.address);
     if (report.subnet() == 0) report.set_subnet(subnet);

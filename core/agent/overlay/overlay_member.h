@@ -13,17 +13,20 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/agent/launch_steps/options.h"
+#include "core/agent/overlay/firewall_watch.h"
 #include "core/agent/overlay/host_updater.h"
-#include "core/agent/overlay/path_prober.h"
+#include "core/agent/overlay/peer_watch.h"
 #include "core/agent/overlay/table_file.h"
 #include "io/environment.h"
 
 namespace quorate::agent {
 
-// Below the runtime directory.
+// Below the runtime directory, and below the work directory.
 inline constexpr char kOverlayDirectory[] = "/cluster-network";
 
 class OverlayMember {
@@ -34,7 +37,8 @@ class OverlayMember {
   using Done = io::Job::Done;
   using SendReport = std::function<void(const std::string&)>;
 
-  OverlayMember(io::Environment& environment, const std::string& runtime_dir,
+  OverlayMember(io::Environment& environment,
+                const ProvisioningOptions& options,
                 std::unique_ptr<io::HostNetwork> host);
 
   // For each container that has survived a restart; before Start.
@@ -50,8 +54,19 @@ class OverlayMember {
   // task finds its dependencies from its first instant.
   void Admit(const std::string& id, overlay::Membership membership, Done done);
   void Connect(const std::string& id, overlay::LocalTask task, Done done);
+  // Lets container `id` ask for names at overlay::kResolverAddress.
+  void RedirectNames(const std::string& id,
+                     const std::string& network_namespace,
+                     overlay::Address address, Done done);
   // Accepts any container.
   void Disconnect(const std::string& id, std::function<void()> done);
+
+  // While a container does not serve, all hosts prefer other instances for new
+  // connections. They learn that within about a second, without a master. Open
+  // connections stay. Accepts any container.
+  void SetServing(const std::string& id, bool serving);
+  // No container serves from now on.
+  void Withdraw();
 
   // Valid once a container has been admitted.
   const overlay::HostConfig& config() const { return updater_.config(); }
@@ -65,6 +80,7 @@ class OverlayMember {
 
   bool HasLease() const { return plan_.table()[plan_.self()].has_host(); }
   void UpdateHost();
+  void TryEncryption();
   void Decide(const std::string& id, const std::string& refusal);
   overlay::Report Describe() const;
   void Report(bool needs_table);
@@ -73,12 +89,20 @@ class OverlayMember {
   io::Environment& environment_;
   const std::unique_ptr<io::HostNetwork> host_;
   const std::string tag_;
+  const std::string key_file_;
   std::vector<std::string> forwarders_;
   overlay::HostPlan plan_;
   HostUpdater updater_;
-  PathProber prober_;
+  PeerWatch peers_;
+  FirewallWatch firewall_;
+  bool withdrawn_ = false;
+  // These are in use while encryption is pending.
+  std::optional<std::string> encryption_obstacle_;
+  std::unique_ptr<io::Job> encryption_trial_;
+  io::Timer next_trial_;
   std::map<std::string, overlay::Membership> memberships_;  // By container.
   std::map<std::string, Admission> admissions_;             // By container.
+  std::map<std::string, std::unique_ptr<io::Job>> redirections_;  // Likewise.
   bool started_ = false;
   SendReport send_;
   bool following_ = false;  // The whole table has arrived on this link.

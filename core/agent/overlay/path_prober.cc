@@ -5,8 +5,9 @@
 
 namespace quorate::agent {
 
-void PathProber::Start() {
-  timer_ = clock_.RunAfter(kPause, [this] { Probe(); });
+void PathProber::OnAnswer(const io::ProbeAnswer& answer) {
+  if (answer.address != gateway_ || passed_ == Passed::kAll) return;
+  passed_ = answer.bytes > io::kSmallProbeBytes ? Passed::kAll : Passed::kSmall;
 }
 
 // Every other probe repeats a failed one. Each host begins at another peer, so
@@ -19,43 +20,40 @@ const overlay::Entry* PathProber::NextPeer() {
     const auto index = static_cast<int>(round_ / 2 % failures_.size());
     return &table_[std::next(failures_.begin(), index)->first];
   }
-  const overlay::HostConfig& config = updater_.config();
   auto peers = table_.WithPrefix(overlay::kHostPrefix);
   std::erase_if(peers, [&](const overlay::Entry* peer) {
-    return peer->host().address() == config.address;
+    return peer->host().address() == config_.address;
   });
   if (peers.empty()) return nullptr;
-  return peers[(config.subnet / overlay::kSubnetSize + position_++) %
+  return peers[(config_.subnet / overlay::kSubnetSize + position_++) %
                peers.size()];
 }
 
-void PathProber::Probe() {
-  const overlay::Entry* peer = updater_.working() ? NextPeer() : nullptr;
-  if (peer == nullptr) return Start();
-  job_ = host_.Run(
-      {"probe",
-       {overlay::AddressText(peer->host().subnet() + overlay::kGatewayOffset),
-        std::to_string(updater_.config().task_mtu())}},
-      [this, key = peer->key()](const absl::StatusOr<std::string>& result) {
-        problem_ = result.status();
-        if (result.value_or("ok") == "ok") {
-          failures_.erase(key);
-        } else {
-          Failure& failure = failures_[key];
-          failure = {*result, failure.result == *result};
-        }
-        Start();
-        on_result_();
-      });
+void PathProber::NextTurn() {
+  if (passed_ == Passed::kAll) {
+    failures_.erase(peer_);
+  } else {
+    Failure& failure = failures_[peer_];
+    failure = {passed_, failure.passed == passed_};
+  }
+  const overlay::Entry* peer = NextPeer();
+  passed_ = peer == nullptr ? Passed::kAll : Passed::kNone;
+  if (peer == nullptr) return;
+  peer_ = peer->key();
+  gateway_ = peer->host().subnet() + overlay::kGatewayOffset;
+  // The repetition keeps a lost packet from looking like a wrong MTU.
+  for (const uint32_t bytes :
+       {config_.task_mtu(), io::kSmallProbeBytes, config_.task_mtu()}) {
+    host_.SendProbe(gateway_, bytes);
+  }
 }
 
 void PathProber::AddTo(overlay::Report& report) const {
-  if (!problem_.ok()) report.set_problem(std::string(problem_.message()));
   for (const auto& [key, failure] : failures_) {
     if (!failure.repeated || report.bad_paths_size() == kMaxReported) continue;
     overlay::Report::BadPath& path = *report.add_bad_paths();
     path.set_peer(key);
-    if (failure.result == "small") path.set_mtu(updater_.config().link_mtu);
+    if (failure.passed == Passed::kSmall) path.set_mtu(config_.link_mtu);
   }
 }
 

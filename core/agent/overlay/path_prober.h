@@ -4,57 +4,52 @@
 #ifndef QUORATE_CORE_AGENT_OVERLAY_PATH_PROBER_H_
 #define QUORATE_CORE_AGENT_OVERLAY_PATH_PROBER_H_
 
-#include <chrono>
-#include <functional>
 #include <map>
-#include <memory>
 #include <string>
-#include <utility>
 
-#include "core/agent/overlay/host_updater.h"
+#include "core/overlay/host_config.h"
 #include "core/overlay/table.h"
+#include "io/host_network.h"
 
 namespace quorate::agent {
 
 class PathProber {
  public:
-  static constexpr io::Duration kPause = std::chrono::seconds(2);
   static constexpr int kMaxReported = 16;
 
-  // The references outlive the prober. `on_result` runs after each probe.
-  PathProber(io::Clock& clock, io::HostNetwork& host,
-             const overlay::Table& table, const HostUpdater& updater,
-             std::function<void()> on_result)
-      : clock_(clock),
-        host_(host),
-        table_(table),
-        updater_(updater),
-        on_result_(std::move(on_result)) {}
+  // The references outlive the prober.
+  PathProber(io::HostNetwork& host, const overlay::Table& table,
+             const overlay::HostConfig& config)
+      : host_(host), table_(table), config_(config) {}
 
-  // Call it once.
-  void Start();
+  void OnAnswer(const io::ProbeAnswer& answer);
+  // The gateway of the host whose turn it is, unless that has answered; or 0.
+  overlay::Address awaited() const {
+    return passed_ == Passed::kNone ? gateway_ : 0;
+  }
+  // Judges that host, and probes the next.
+  void NextTurn();
   void AddTo(overlay::Report& report) const;
 
  private:
+  enum class Passed { kNone, kSmall, kAll };
   struct Failure {
-    std::string result;
+    Passed passed = Passed::kAll;
     bool repeated = false;  // One failure may come from a peer that starts.
   };
 
   const overlay::Entry* NextPeer();
-  void Probe();
 
-  io::Clock& clock_;
   io::HostNetwork& host_;
   const overlay::Table& table_;
-  const HostUpdater& updater_;
-  const std::function<void()> on_result_;
+  const overlay::HostConfig& config_;
   std::map<std::string, Failure> failures_;  // By the peer's key.
   size_t round_ = 0;
   size_t position_ = 0;
-  absl::Status problem_;
-  std::unique_ptr<io::Job> job_;
-  io::Timer timer_;
+  // These describe the current turn.
+  std::string peer_;
+  overlay::Address gateway_ = 0;
+  Passed passed_ = Passed::kAll;
 };
 
 }  // namespace quorate::agent

@@ -11,7 +11,10 @@ namespace quorate::agent {
 
 void TableFile::Load(std::function<void()> done) {
   queue_.Run(
-      [this](io::Disk& disk) { return ReadIfPresent(disk, path_); },
+      [this](io::Disk& disk) {
+        return ReadIfPresent(
+            disk, disk.Stat(former_path_).ok() ? former_path_ : path_);
+      },
       [this, done = std::move(done)](const absl::StatusOr<std::string>& bytes) {
         wire::FrameDecoder decoder;
         decoder.Add(bytes.value_or(""));
@@ -37,11 +40,14 @@ void TableFile::Add(const overlay::Update& update) {
   const auto write = [this, rewrite, frame = wire::EncodeFrame(bytes)](
                          io::Disk& disk) -> absl::Status {
     if (rewrite) {
+      RETURN_IF_ERROR(RemoveIfPresent(disk, former_path_));
       RETURN_IF_ERROR(disk.MakeDirectories(directory_));
       return disk.WriteFileDurably(path_, frame);
     }
     const auto file = disk.Open(path_, io::Disk::Mode::kReadWrite);
-    return file.ok() ? (*file)->Append(frame) : file.status();
+    RETURN_IF_ERROR(file.status());
+    RETURN_IF_ERROR((*file)->Append(frame));
+    return (*file)->Sync();
   };
   queue_.Run(
       [this, write](io::Disk& disk) {
@@ -55,6 +61,15 @@ void TableFile::Add(const overlay::Update& update) {
         room_ = 0;
         LOG(WARNING) << "cannot store the cluster network's table: " << status;
       });
+}
+
+void TableFile::Remove() {
+  room_ = 0;
+  queue_.Run([this](io::Disk& disk) { return RemoveIfPresent(disk, path_); },
+             [](const absl::Status& status) {
+               LOG_IF(WARNING, !status.ok())
+                   << "cannot remove the cluster network's table: " << status;
+             });
 }
 
 }  // namespace quorate::agent

@@ -1,6 +1,5 @@
-// The agent's copy of the cluster network's table, for a restart without a
-// master: a whole table and the updates since, as frames. Updates are not
-// synced, because after a reboot no task starts without a master.
+// The agent's copy of the cluster network's table, for a restart or a reboot
+// without a master: a whole table and the updates since, as frames.
 
 #ifndef QUORATE_CORE_AGENT_OVERLAY_TABLE_FILE_H_
 #define QUORATE_CORE_AGENT_OVERLAY_TABLE_FILE_H_
@@ -17,11 +16,13 @@ namespace quorate::agent {
 
 class TableFile {
  public:
-  // The references outlive this object.
+  // The references outlive this object. Version 3.1 kept the table in
+  // `former_directory`.
   TableFile(io::Environment& environment, std::string directory,
-            overlay::HostPlan& plan)
+            const std::string& former_directory, overlay::HostPlan& plan)
       : directory_(std::move(directory)),
         path_(directory_ + "/table"),
+        former_path_(former_directory + "/table"),
         plan_(plan),
         queue_(environment, "cluster network") {}
 
@@ -29,10 +30,12 @@ class TableFile {
   void Load(std::function<void()> done);
   // Stores an update that the plan has just been given.
   void Add(const overlay::Update& update);
+  void Remove();
 
  private:
   const std::string directory_;
   const std::string path_;
+  const std::string former_path_;
   overlay::HostPlan& plan_;
   size_t room_ = 0;  // The bytes that may be appended before the next rewrite.
   DiskQueue queue_;

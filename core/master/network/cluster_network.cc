@@ -93,6 +93,7 @@ void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
     overlay::Update update;
     update.set_answered(report.sequence());
     update.set_refusal(std::string(available.message()));
+    update.set_off(!leases_);
     Send(agent.id, update);
   }
   if (!leases_) return;
@@ -156,10 +157,42 @@ void ClusterNetwork::OnPublication(const Framework& framework,
   Store();
 }
 
+// Hosts with and without encryption cannot reach each other, so the change
+// waits for every agent that may be using the network.
+absl::Status ClusterNetwork::CheckCanEncrypt() const {
+  for (const auto* host : leases_->table().WithPrefix(overlay::kHostPrefix)) {
+    const std::string id = AgentIdOf(host->key());
+    if (!context_.registry->state().admitted().contains(id)) continue;
+    std::string obstacle = "its agent must be running, and newer than 3.1";
+    if (const auto member = condition_.agents.find(id);
+        member != condition_.agents.end() &&
+        member->second.report.has_encryption_obstacle()) {
+      obstacle = member->second.report.encryption_obstacle();
+    }
+    if (obstacle.empty()) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "traffic is not encrypted yet, because of the host ",
+        overlay::AddressText(host->host().address()), ": ", obstacle));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ClusterNetwork::Configure() {
+  overlay::Settings settings = SettingsOf(context_.options.network);
+  absl::Status status;
+  if (settings.encrypted() && !leases_->table().settings().encrypted())
+    status = CheckCanEncrypt();
+  if (!status.ok()) {
+    settings.set_encrypted(false);
+    settings.set_encryption_pending(true);
+  }
+  status.Update(leases_->Configure(std::move(settings)));
+  return status;
+}
+
 void ClusterNetwork::Sweep() {
   timer_ = context_.clock().RunAfter(kSweepInterval, [this] { Sweep(); });
-  condition_.settings =
-      leases_->Configure(SettingsOf(context_.options.network));
+  condition_.settings = Configure();
   condition_.settings.Update(CheckAvailable());
   SweepHosts();
   SweepServices();

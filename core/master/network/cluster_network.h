@@ -36,6 +36,8 @@ class ClusterNetwork {
   void OnPublication(const Framework& framework, const std::string& bytes);
   absl::Status Lease(const Agent& agent, const overlay::Report& report);
 
+  absl::Status CheckCanEncrypt() const;
+  absl::Status Configure();
   void Sweep();
   void SweepHosts();
   void SweepServices();

@@ -2,7 +2,7 @@
 # Carries out the actions of io/host_network.h. The agent writes this script into
 # its runtime directory, where the state of the actions is kept as well.
 #
-# usage: host_network.sh ACTION [ARGUMENT...]
+# usage: RESOLVER=PROGRAM host_network.sh ACTION [ARGUMENT...]
 set -eu
 PATH=$PATH:/usr/sbin:/sbin
 umask 077
@@ -19,7 +19,7 @@ need() {
 }
 
 load_settings() {
-  read -r table device port mac gateway source wireguard resolver <settings
+  read -r table device port mac gateway source wireguard unbound_files <settings
 }
 
 # A daemon holds a lock on its pid file, so a reused pid is never signalled.
@@ -55,10 +55,18 @@ await() {
 
 has_link() { ip link show dev "$1" >/dev/null 2>&1; }
 
+# 3.1 ran Unbound, and added its directory to the settings.
+stop_former_resolvers() {
+  stop former-resolver
+  stop unbound
+  [ -z "$unbound_files" ] || rm -rf "$unbound_files"
+}
+
 remove() {
   [ -e settings ] || return 0
   load_settings
-  stop unbound
+  stop resolver
+  stop_former_resolvers
   stop wireguard-go
   if [ "$wireguard" != none ] && has_link "$wireguard"; then
     ip link delete "$wireguard"
@@ -70,7 +78,9 @@ remove() {
   fi
   nft "add table ip $table; delete table ip $table"
   stop guard
-  rm -rf "$resolver" settings
+  close_iptables
+  rm -f firewall.passed firewall.obstacle
+  rm settings
 }
 
 wireguard_up() {
@@ -81,29 +91,38 @@ wireguard_up() {
     start wireguard-go wireguard-go -f "$wireguard"
     await wireguard-go wg show "$wireguard"
   fi
-  [ -s key ] || wg genkey >key
+  if [ ! -s "$stored_key" ]; then
+    [ -s key ] || wg genkey >key
+    install -D -m 600 key "$stored_key"
+    sync "$stored_key"
+  fi
+  cp "$stored_key" key
   ip address replace "$source/32" dev "$wireguard"
   ip link set "$wireguard" mtu $((mtu + 50)) up
   wg set "$wireguard" listen-port $((port + 1)) private-key key
   wg pubkey <key
 }
 
+try_encryption() {
+  need wg wireguard-tools
+  if unshare --net ip link add trial type wireguard 2>/dev/null; then return; fi
+  need wireguard-go wireguard-go
+  unshare --net ip tuntap add trial mode tun 2>/dev/null ||
+    fail "the kernel has neither WireGuard nor /dev/net/tun; load the module" \
+      "wireguard or tun"
+}
+
 up() {
-  range=$1 mtu=$2
-  shift 2
-  # AppArmor lets Debian's Unbound use only this directory.
-  directory=$state/resolver
-  if grep -qs '^unbound ' /sys/kernel/security/apparmor/profiles; then
-    directory=/var/lib/unbound/$1
-  fi
-  if [ ! -e settings ] || [ "$(cat settings)" != "$* $directory" ]; then
+  range=$1 mtu=$2 stored_key=$3
+  shift 3
+  if [ ! -e settings ] || [ "$(cut -d ' ' -f "1-$#" settings)" != "$*" ]; then
     remove
     ! ip -o -4 address show to "$5/32" | grep -q ' quorate' ||
       fail "another agent of this machine has the address $5; run the" \
         "cluster-network/remove.sh in its --runtime_dir, or reboot"
     # shellcheck disable=SC2016
     echo 'exec sh "$(dirname "$0")/host_network.sh" remove' >remove.sh
-    echo "$* $directory" >settings
+    echo "$*" >settings
   fi
   load_settings
   if ! runs guard; then
@@ -125,66 +144,218 @@ up() {
 # Listing would read every element, so this adds a chain that exists already.
 check() {
   nft add chain ip "$table" pick0 2>/dev/null || fail "the nftables table has gone"
+  read -r forwards </proc/sys/net/ipv4/ip_forward
+  [ "$forwards" = 1 ] || fail "IP forwarding was turned off"
   runs guard || fail "the guard table has gone"
-  runs unbound || fail "Unbound has exited"
+  runs resolver || fail "the resolver has exited"
   [ "$wireguard" = none ] || has_link "$wireguard" || fail "$wireguard has gone"
   [ -n "$(ip route show dev "$device" scope link)" ] ||
     fail "the routes of $device have gone"
 }
 
-control() {
-  answer=$(unbound-control -c control.conf "$@") || fail "Unbound: $answer"
+# Passes the line $1 and the input to the resolver. The first newline ends any
+# line that an interrupted call has left.
+send_names() {
+  runs resolver || fail "the resolver has exited: $(tail -n 3 resolver.log)"
+  { printf '\n%s\n' "$1" && cat && echo commit; } 1<>names.fifo
 }
 
+# After an upgrade, the old program answers until the new one has the UDP port.
 load_resolver() {
-  umask 022
-  mkdir -p "$resolver"
-  cd "$resolver"
-  cat >unbound.conf
-  grep -v '^  local-data' unbound.conf >control.conf
-  if runs unbound; then
-    control reload
-  else
-    start unbound unbound -c unbound.conf
+  version=$(stat -L -c '%i %Y' "$RESOLVER")
+  if runs resolver && [ "$version" = "$(cat resolver.version)" ]; then
+    send_names reset
+    return
   fi
-  await unbound unbound-control -c control.conf status
+  if runs resolver; then
+    stop former-resolver
+    mv resolver.pid former-resolver.pid
+  fi
+  : >resolver.version
+  rm -f names.fifo
+  mkfifo names.fifo
+  exec 8<>names.fifo
+  start resolver sh -c 'exec "$@" <&8' sh "$RESOLVER" "$gateway"
+  send_names reset
+  await resolver grep -x bound resolver.log
+  stop_former_resolvers
+  await resolver grep -x ready resolver.log
+  echo "$version" >resolver.version
 }
 
-# Unbound cannot replace records, so a view has the new ones in the meantime.
-replace_names() {
-  cd "$resolver"
-  : >old
-  : >new
-  awk '{ print > (NF == 1 ? "old" : "new") }'
-  if [ -s old ]; then
-    control view_local_datas changing <new
-    control local_datas_remove <old
-  fi
-  control local_datas <new
-  if [ -s old ]; then
-    cut -d ' ' -f 1 new | control view_local_datas_remove changing
-  fi
-}
-
+# Each line of the input completes the filter in the arguments.
 forget_flows() {
   while read -r filter; do
     # shellcheck disable=SC2086
-    answer=$(conntrack -D -p udp $filter 2>&1 >/dev/null) ||
+    answer=$(conntrack -D "$@" $filter 2>&1 >/dev/null) ||
       case $answer in *" 0 flow entries"*) ;; *) fail "$answer" ;; esac
   done
 }
 
-answers() { ping -n -q -c 1 -i 0.3 -w 1 -M 'do' -s "$2" "$1" >/dev/null 2>&1; }
+# Writes the open flows that match a filter to the file $1, as lines of
+# CLIENT CLIENT_PORT DIALLED_ADDRESS SERVER.
+list_flows() {
+  file=$1
+  shift
+  answer=$(conntrack -L -f ipv4 "$@" 2>&1 >"$file.all") || fail "$answer"
+  awk '/sport=/ && !/ (TIME_WAIT|CLOSE) / {
+    split(substr($0, index($0, "src=")), word, /( \[UNREPLIED\])? ?[a-z]+=/)
+    print word[2], word[4], word[3], word[/packets=/ ? 8 : 6]
+  }' "$file.all" >"$file"
+  rm "$file.all"
+}
 
-probe() {
-  need ping iputils-ping
-  if answers "$1" $(($2 - 28)); then
-    printf ok
-  elif answers "$1" 56; then
-    printf small
-  else
-    printf none
+connections() {
+  list_flows open --orig-src "${gateway%.*}.0/24"
+  cut -d ' ' -f 4 open | grep "^${gateway%%.*}\." | sort -u
+}
+
+# Prints a filter of `ss` and its namespace for each socket that "reset" selects.
+select_sockets() {
+  awk -v gateway="$gateway" '
+    function lost(address, subnet) {
+      subnet = address
+      sub(/[0-9]+$/, "0", subnet)
+      return address in peers || subnet in peers
+    }
+    BEGIN { namespaces[gateway] = "/proc/self/ns/net"; OFS = "\t" }
+    $1 == "task" { namespaces[$2] = substr($0, length($1 $2) + 3); next }
+    $1 == "peer" { peers[$2]; next }
+    $1 == "only" { only[$2] = $0 " "; next }
+    $1 in namespaces && (lost($4) || $3 in only && !index(only[$3], " " $4 " ")) {
+      print namespaces[$1], "( dst " $3 " and sport = :" $2 " )"
+    }
+    $4 in namespaces && lost($1) { print namespaces[$4], "dst " $1 }
+  ' - flows | sort -u | awk -F '\t' '
+    $1 == last && ++count < 200 { printf " or %s", $2; next }
+    { printf "%s%s", (NR > 1 ? "\n" : ""), $0; last = $1; count = 0 }
+    END { if (NR) print "" }'
+}
+
+# An idle socket sends nothing that a rule could reject, so the kernel is asked
+# to abort it. One that the peer has closed stays, as it may hold unread data.
+reset_connections() {
+  list_flows flows -p tcp
+  select_sockets | while IFS=$(printf '\t') read -r namespace filter; do
+    nsenter --net="$namespace" ss -KHnt state established state syn-sent \
+      state fin-wait-1 state fin-wait-2 "$filter" >/dev/null ||
+      [ ! -e "$namespace" ]
+  done
+}
+
+# Prints the variants of iptables that may have rules. Running the legacy one
+# would create its tables.
+iptables_in_use() {
+  command -v iptables-nft || true
+  if grep -qsx filter /proc/net/ip_tables_names; then
+    command -v iptables-legacy || true
   fi
+}
+
+# The rule is appended, so it overrides a policy but no rule of the operator.
+admit() {
+  for tool in $(iptables_in_use); do
+    "$tool" -w -S "$1" 2>/dev/null | grep -qx -- "-P $1 DROP" || continue
+    "$tool" -w -C "$@" -m comment --comment "$table" -j ACCEPT 2>/dev/null ||
+      "$tool" -w -A "$@" -m comment --comment "$table" -j ACCEPT
+  done
+}
+
+# The agent's own table still decides who reaches a task or the tunnel.
+open_iptables() {
+  subnet=${gateway%.*}.0/24 tunnel_ports=$port
+  [ "$wireguard" = none ] || tunnel_ports=$port:$((port + 1))
+  admit FORWARD -s "$subnet"
+  admit FORWARD -d "$subnet"
+  admit FORWARD -o "$device"
+  admit FORWARD -i "$device" -m conntrack --ctstate RELATED,ESTABLISHED
+  admit FORWARD -i "$bridge"
+  admit FORWARD -o "$bridge" -m conntrack --ctstate RELATED,ESTABLISHED,DNAT
+  admit INPUT -p udp --dport "$tunnel_ports"
+  admit INPUT -s "$range" -d "$gateway" -p icmp
+  admit INPUT -s "$subnet" -d "$gateway" -p udp --dport 53
+  admit INPUT -s "$subnet" -d "$gateway" -p tcp --dport 53
+}
+
+close_iptables() {
+  for tool in $(iptables_in_use); do
+    "$tool" -w -S 2>/dev/null | sed -n "/--comment $table /s/^-A/-D/p" |
+      xargs -r -L 1 "$tool" -w
+  done
+}
+
+# Prints all firewall rules but those in the agents' own tables.
+other_rules() {
+  nft --stateless --terse list ruleset 2>/dev/null |
+    sed '/^table ip quorate_/,/^}/d'
+  if legacy=$(iptables_in_use | grep legacy); then "$legacy" -w -S; fi
+}
+
+# Connects a namespace as a task's is, with the unused address .$1 of the subnet.
+# It lasts as long as the process $holder.
+add_trial_task() {
+  address=${gateway%.*}.$1 link=veth${table#*_}$1
+  holder=$(unshare --net sh -c 'sleep 60 >/dev/null 2>&1 & echo $!')
+  ip link delete "$link" 2>/dev/null || true
+  ip -batch - <<END
+link add $link up type veth peer name eth0 netns $holder
+address add $gateway/32 dev $link
+END
+  nsenter --net --target "$holder" ip -batch - <<END
+link set eth0 up
+address add $address/32 dev eth0
+route add default via $gateway dev eth0 onlink
+END
+  ip route replace "$address" dev "$link"
+}
+
+segments() { awk '/^Tcp: [0-9]/ { print $11 }' "/proc/$1/net/snmp"; }
+
+# Succeeds if the client's SYN gets any TCP answer. Firewalls often let ping pass.
+is_answered() {
+  before=$(segments "$client")
+  nsenter --net --target "$client" timeout 4 bash -c ": </dev/tcp/$1/$2" \
+    2>/dev/null || [ "$(segments "$client")" != "$before" ]
+}
+
+# Prints the traffic of tasks that does not pass.
+try_forwarding() {
+  add_trial_task 0
+  client=$holder
+  add_trial_task 255
+  if ! is_answered "$address" 9 || [ "$(segments "$holder")" = 0 ]; then
+    echo "forwarding from and to $range"
+  elif ! is_answered "$gateway" 53; then
+    echo "input from $range to TCP and UDP port 53"
+  fi
+  kill "$client" "$holder"
+}
+
+remedy_for() {
+  case $1 in
+    *"table inet firewalld"*)
+      echo "run 'firewall-cmd --permanent --zone=trusted --add-source=$range'" \
+        "and 'firewall-cmd --reload'"
+      ;;
+    *) echo "accept that in the rules that 'nft list ruleset' or 'iptables -S' shows" ;;
+  esac
+}
+
+# `mesos init` and `mesos join` read the file firewall.obstacle.
+firewall() {
+  range=$1 bridge=$2 blocked=
+  rules=$(other_rules)
+  if printf %s "$rules" | grep -qiE 'drop|reject' &&
+    [ "$* $rules" != "$(cat firewall.passed 2>/dev/null)" ]; then
+    open_iptables
+    opened=$(other_rules)
+    blocked=$(try_forwarding)
+    [ -n "$blocked" ] || printf %s "$* $opened" >firewall.passed
+  fi
+  if [ -n "$blocked" ]; then
+    printf %s "the firewall blocks $blocked, which tasks need; $(remedy_for "$rules")"
+  fi | tee firewall.new
+  mv firewall.new firewall.obstacle
 }
 
 inspect() {
@@ -192,7 +363,6 @@ inspect() {
   need ip iproute2
   need nft nftables
   need conntrack conntrack
-  need unbound unbound
   routes=$(ip -j -4 route)
   links=$(ip -j -4 address)
   printf '{"routes":%s,"links":%s}' "$routes" "$links"
@@ -200,9 +370,9 @@ inspect() {
 
 action=$1
 shift
-case $action in inspect | up | remove | probe) ;; *) load_settings ;; esac
+case $action in inspect | up | remove | try_encryption) ;; *) load_settings ;; esac
 case $action in
-  inspect | up | remove | check | probe) "$action" "$@" ;;
+  inspect | up | remove | check | connections | firewall | try_encryption) "$action" "$@" ;;
   rules) exec nft -f - ;;
   routes) exec ip -batch - ;;
   forwarding) exec bridge -batch - ;;
@@ -219,7 +389,13 @@ case $action in
     done
     ;;
   resolver) load_resolver ;;
-  names) replace_names ;;
-  flows) forget_flows ;;
+  names) send_names "" ;;
+  task_rules)
+    exec nsenter --net="$1" sh -ec \
+      'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet; exec nft -f -'
+    ;;
+  flows) forget_flows -p udp ;;
+  redirect) forget_flows -p tcp --state SYN_SENT --reply-src ;;
+  reset) reset_connections ;;
   *) fail "unknown action $action" ;;
 esac

@@ -2,10 +2,13 @@
 
 #include <sys/stat.h>
 
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "io/status_macros.h"
+#include "prod/containers/networks/nftables_reader.h"
+#include "prod/containers/networks/probe_socket.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
 
@@ -19,16 +22,20 @@ constexpr size_t kMaxScriptErrorBytes = 500;
 
 class LinuxHostNetwork final : public io::HostNetwork {
  public:
-  LinuxHostNetwork(EventLoop* loop, std::string directory)
+  LinuxHostNetwork(EventLoop* loop, std::string directory,
+                   const std::string& launcher_dir)
       : tools_(loop),
         directory_(std::move(directory)),
-        script_(directory_ + "/host_network.sh") {}
+        script_(directory_ + "/host_network.sh"),
+        resolver_(std::filesystem::absolute(launcher_dir + "/mesos-resolver")) {
+  }
 
   std::unique_ptr<io::Job> Run(const io::HostCall& call,
                                OnOutput done) override {
     if (absl::Status status = Install(); !status.ok())
       return tools_.Report(std::move(status), std::move(done));
     ToolCall tool{.arguments = {"/bin/sh", script_, call.action},
+                  .environment = {"RESOLVER=" + resolver_},
                   .input = call.input};
     tool.arguments.insert(tool.arguments.end(), call.arguments.begin(),
                           call.arguments.end());
@@ -38,6 +45,20 @@ class LinuxHostNetwork final : public io::HostNetwork {
       done(absl::UnavailableError(absl::StripAsciiWhitespace(result.errors)
                                       .substr(0, kMaxScriptErrorBytes)));
     });
+  }
+
+  void SendProbe(uint32_t address, uint32_t bytes) override {
+    probes_.Send(address, bytes);
+  }
+  absl::StatusOr<std::vector<io::ProbeAnswer>> TakeAnswers() override {
+    return probes_.TakeAnswers();
+  }
+  absl::StatusOr<std::vector<uint32_t>> Called(
+      const std::string& table) override {
+    return nftables_.Addresses(table, "called");
+  }
+  absl::StatusOr<uint32_t> RulesGeneration() override {
+    return nftables_.Generation();
   }
 
  private:
@@ -51,16 +72,20 @@ class LinuxHostNetwork final : public io::HostNetwork {
   }
 
   ToolRunner tools_;
+  ProbeSocket probes_;
+  NftablesReader nftables_;
   const std::string directory_;
   const std::string script_;
+  const std::string resolver_;
   bool installed_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(EventLoop* loop,
-                                                     std::string directory) {
-  return std::make_unique<LinuxHostNetwork>(loop, std::move(directory));
+std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
+    EventLoop* loop, std::string directory, const std::string& launcher_dir) {
+  return std::make_unique<LinuxHostNetwork>(loop, std::move(directory),
+                                            launcher_dir);
 }
 
 }  // namespace quorate::prod

@@ -22,10 +22,18 @@ std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewHttps(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
 std::unique_ptr<Feature> NewMoves(Stack& stack);
+std::unique_ptr<Feature> NewConnections(Stack& stack);
+std::unique_ptr<Feature> NewDockerNames(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);
+std::unique_ptr<Feature> NewPlannedChanges(Stack& stack);
 std::unique_ptr<Feature> NewProjects(Stack& stack);
 std::unique_ptr<Feature> NewReleases(Stack& stack);
+std::unique_ptr<Feature> NewReplicas(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);
+std::unique_ptr<Feature> NewRestarts(Stack& stack);
+
+// The directory on its host in which the database has the file "rows".
+std::string DataDirectoryOf(const Instance& db);
 
 }  // namespace quorate::sim::stack
 

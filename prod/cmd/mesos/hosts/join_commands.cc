@@ -13,6 +13,7 @@
 #include "core/client/cluster.h"
 #include "core/client/hosts.h"
 #include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
@@ -292,6 +293,7 @@ void StartFounder(Session& session, const LocalMember& member) {
   RequireStep(session, InstallKeys({{kFormedFile, ""}}));
   RequireStep(session, InstallSettings(plan));
   ShowFounded(session, cluster, member);
+  NoteFirewall(session, member.identity.enrollment.name, plan);
 }
 
 void InitCluster(Session& session) {
@@ -365,6 +367,7 @@ void JoinCluster(Session& session) {
                     .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
   }
   ShowJoined(session, identity.enrollment.name, plan);
+  NoteFirewall(session, identity.enrollment.name, plan);
 }
 
 }  // namespace quorate::prod

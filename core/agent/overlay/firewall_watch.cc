@@ -1,0 +1,33 @@
+#include "core/agent/overlay/firewall_watch.h"
+
+#include <glog/logging.h>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::agent {
+
+void FirewallWatch::Start() {
+  timer_ = clock_.RunAfter(kInterval, [this] { Look(); });
+}
+
+void FirewallWatch::Look() {
+  if (!updater_.built()) return Start();
+  // If the generation cannot be read, kMaxAge still applies.
+  const uint32_t generation = host_.RulesGeneration().value_or(generation_);
+  if (generation == generation_ && clock_.Now() < due_) return Start();
+  generation_ = generation;
+  due_ = clock_.Now() + kMaxAge;
+  timer_ = clock_.RunAfter(HostUpdater::kCallTimeout, [this] { Look(); });
+  job_ = host_.Run(
+      {"firewall", {updater_.config().range, bridge_}},
+      [this](const absl::StatusOr<std::string>& output) {
+        std::string found = output.value_or(absl::StrCat(
+            "cannot check the firewall: ", output.status().message()));
+        LOG_IF(ERROR, !found.empty() && found != obstacle_) << found;
+        obstacle_ = std::move(found);
+        Start();
+        on_result_();
+      });
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,102 @@
+#include "core/agent/overlay/peer_watch.h"
+
+#include <glog/logging.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "io/status_macros.h"
+
+namespace quorate::agent {
+namespace {
+
+void LogHostVerdicts(const overlay::ReachMap& before,
+                     const overlay::ReachMap& after) {
+  const auto log = [](const overlay::ReachMap& in,
+                      const overlay::ReachMap& not_in, const char* event) {
+    for (const auto& [address, reach] : in) {
+      LOG_IF(WARNING,
+             address == overlay::SubnetOf(address) && !not_in.contains(address))
+          << "the host with the subnet " << overlay::AddressText(address)
+          << "/24 " << event;
+    }
+  };
+  log(after, before, "does not answer, so its instances are avoided");
+  log(before, after, "is no longer avoided");
+}
+
+}  // namespace
+
+void PeerWatch::Start() {
+  timer_ = clock_.RunAfter(overlay::Reachability::kRound, [this] {
+    if (updater_.built()) {
+      problem_ = RunRound();
+      if (round_++ % kRoundsPerPathProbe == 0) on_result_();
+    }
+    Start();
+  });
+}
+
+absl::Status PeerWatch::RunRound() {
+  const auto called = host_.Called(updater_.config().table());
+  // The updater restores a table that has gone.
+  if (!absl::IsNotFound(called.status())) RETURN_IF_ERROR(called.status());
+  const auto answers = host_.TakeAnswers();
+  RETURN_IF_ERROR(answers.status());
+  if (called.ok()) {
+    for (const overlay::Address address : *called) Watch(address);
+  }
+  if (round_ % kRoundsPerListing == 0 && (!listed_ || !reachability_.empty()))
+    ListConnections();
+  for (const io::ProbeAnswer& answer : *answers) paths_.OnAnswer(answer);
+  if (round_ % kRoundsPerPathProbe == 0) {
+    // A silent host may have connections to our tasks, which must end too.
+    Watch(paths_.awaited());
+    paths_.NextTurn();
+  }
+  for (const overlay::Address address : reachability_.NextRound(*answers)) {
+    host_.SendProbe(address, io::kSmallProbeBytes);
+  }
+  overlay::ReachMap verdicts = reachability_.Verdicts();
+  for (const auto& [address, reach] : verdicts) {
+    // An avoided backend gets no calls, but would get them if it were
+    // forgotten.
+    if (plan_.routing().IsBackend(address)) Watch(address);
+  }
+  if (verdicts == plan_.verdicts()) return absl::OkStatus();
+  LogHostVerdicts(plan_.verdicts(), verdicts);
+  plan_.SetVerdicts(std::move(verdicts));
+  updater_.Update(nullptr);
+  return absl::OkStatus();
+}
+
+void PeerWatch::Watch(overlay::Address address) {
+  const overlay::Address subnet = overlay::SubnetOf(address);
+  if (subnet != updater_.config().subnet && plan_.IsLeased(subnet))
+    reachability_.Watch(address);
+}
+
+void PeerWatch::ListConnections() {
+  listing_ = host_.Run(
+      {"connections"}, [this](const absl::StatusOr<std::string>& lines) {
+        listed_ = lines.ok();
+        if (!listed_) {
+          LOG(WARNING) << "cannot list open connections: " << lines.status();
+          return;
+        }
+        for (const absl::string_view line : absl::StrSplit(*lines, '\n')) {
+          Watch(overlay::ParseAddress(line).value_or(0));
+        }
+      });
+}
+
+void PeerWatch::AddTo(overlay::Report& report) const {
+  if (!problem_.ok()) {
+    report.set_problem(
+        absl::StrCat("cannot probe other hosts: ", problem_.message()));
+  }
+  paths_.AddTo(report);
+}
+
+}  // namespace quorate::agent

@@ -1,0 +1,46 @@
+#include "prod/cmd/mesos/hosts/firewall_notes.h"
+
+#include <chrono>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/units.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kObstacleFile[] =
+    "/var/run/mesos/cluster-network/firewall.obstacle";
+constexpr io::Duration kMaxWaitForTrial = std::chrono::seconds(20);
+
+std::string AwaitObstacle(Session& session) {
+  const io::Instant deadline = session.loop().Now() + kMaxWaitForTrial;
+  while (!PathExists(kObstacleFile) && session.loop().Now() < deadline) {
+    session.Sleep(std::chrono::milliseconds(50));
+  }
+  return ReadSmallFile(kObstacleFile)
+      .value_or("the cluster network is not up yet; 'mesos status' says why");
+}
+
+}  // namespace
+
+void NoteFirewall(Session& session, const std::string& name,
+                  const HostPlan& plan) {
+  const std::string obstacle =
+      plan.cluster_network.empty() ? "" : AwaitObstacle(session);
+  if (!obstacle.empty()) session.Note(absl::StrCat(name, ": ", obstacle));
+  // Which outside clients may connect is the operator's decision.
+  if (plan.role == hosts::Role::kMaster &&
+      absl::StrContains(ReadSmallFile("/etc/ufw/ufw.conf").value_or(""),
+                        "\nENABLED=yes")) {
+    session.Note(absl::StrCat(
+        name,
+        ": ufw is on, and also filters published TCP ports; open them as with "
+        "'ufw allow 80,443/tcp', and run 'ufw allow from ADDRESS' for each "
+        "other host of the cluster"));
+  }
+}
+
+}  // namespace quorate::prod
