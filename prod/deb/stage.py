@@ -10,15 +10,16 @@ from prod.manual import formats, help_text
 # Package to the files that it takes from prod/deb/systemd.
 _SERVICES = {
     "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
-                "mesos-backup.*",
+                "mesos-backup.*", "mesos-shutdown.service",
                 "mesos-renew.service", "mesos.default", "system-slice.conf"),
     "quorate-marathon": ("marathon.*",),
     "quorate-chronos": ("chronos.*",),
-    "quorate-haproxy": ("marathon-haproxy.*",),
+    "quorate-haproxy": ("marathon-haproxy.*", "marathon-floating-address.*"),
     "quorate-dns": ("marathon-dns.*",),
 }
 _DESTINATIONS = {
     ".service": "lib/systemd/system/{}.service",
+    ".path": "lib/systemd/system/{}.path",
     ".timer": "lib/systemd/system/{}.timer",
     ".default": "etc/default/{}",
     ".sysusers": "usr/lib/sysusers.d/{}.conf",
@@ -96,6 +97,9 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
     shutil.copytree(source / "docs", stage / "quorate/usr/share/doc/quorate",
                     ignore=shutil.ignore_patterns("BUILD.bazel"),
                     copy_function=shutil.copyfile)
+    for file in (source / "prod/examples/postgres").glob("*.*"):
+        shutil.copyfile(file, new_file(
+            stage / "quorate/usr/share/quorate/examples/postgres" / file.name))
     for package, patterns in _SERVICES.items():
         _add_programs(package, binaries, stage / package, built)
         for pattern in patterns:
@@ -106,6 +110,8 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
             (stage / package / "etc" / path).mkdir(parents=True)
     (stage / "quorate/lib/systemd/system/mesos-slave.service").symlink_to(
         "mesos-agent.service")
+    shutil.copy(source / "prod/cmd/haproxy/floating_address.sh",
+                stage / "quorate-haproxy" / programs.DIRECTORY)
     for path, names in _MONITORING.items():
         for name in names:
             shutil.copyfile(

@@ -50,6 +50,7 @@ struct App : marathon::Service {
   // The definition as `mesos deploy` reads it: ToSpec(), and the key `files`.
   absl::StatusOr<json::Value> ToJson() const;
 
+  bool has_replica_volumes = false;
   bool has_exclusive_volume = false;
   bool has_host_port = false;
 };

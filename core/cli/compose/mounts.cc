@@ -11,11 +11,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/compose/implied_mounts.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/compose/replicas.h"
 #include "core/crypto/secret.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -26,12 +29,19 @@ using UploadKind = Mount::Upload::Kind;
 
 constexpr size_t kMaxMounts = 100;
 
+bool IsDockersPath(const std::string& path) {
+  return IsOneOf(BaseName(path),
+                 {"docker.sock", "podman.sock", "containerd.sock"}) ||
+         IsWithin(path, "/var/lib/docker");
+}
+
 class MountTranslator {
  public:
   MountTranslator(const Context& context, const Field& service, App& app)
       : context_(context), service_(service), app_(app) {}
 
   void Run() {
+    app_.has_replica_volumes = HasVolumePerReplica(context_, service_);
     const std::vector<Field> mounts = service_["volumes"].Items();
     if (mounts.size() > kMaxMounts)
       return service_["volumes"].Refuse(
@@ -44,27 +54,52 @@ class MountTranslator {
         mount.Refuse("another mount has the same target; remove one");
     }
     for (const auto& [target, mount] : by_target_) Add(mount);
-    if (needs_anchor_) AddAnchor();
-    // Only the agent knows the image's VOLUMEs.
-    if (app_.mode == ServiceMode::kReplicated && !has_chosen_storage_ &&
-        !IsCache())
-      app_.image_volumes = marathon::ImageVolumes::kRequireMount;
+    // A later service takes precedence, and the service's own mounts over all.
+    const std::vector<Field> donors = service_["volumes_from"].Items();
+    for (auto it = donors.rbegin(); it != donors.rend(); ++it) AddFrom(*it);
+    AddImageVolumes(context_, service_, app_);
+    const auto is_pin = [](const Mount& each) {
+      return each.As<Mount::HostPin>() != nullptr;
+    };
+    if (needs_anchor_ && std::ranges::none_of(app_.mounts, is_pin)) AddAnchor();
   }
 
  private:
-  bool IsCache() const {
-    const std::string program =
-        Cut(BaseName(Cut(service_["image"].Text(), "@").first), ":").first;
-    return IsOneOf(program, {"redis", "valkey", "keydb", "dragonfly"}) &&
-           !absl::StrContains(absl::StrJoin(service_["command"].Words(), " "),
-                              "appendonly yes");
+  void AddFrom(const Field& item) {
+    for (Mount& mount : MountsOfDonor(context_, item)) {
+      if (by_target_.contains(mount.target) ||
+          std::ranges::count(app_.mounts, mount.target, &Mount::target) > 0)
+        continue;
+      auto* volume = std::get_if<Mount::NamedVolume>(&mount.source);
+      if ((volume != nullptr || mount.As<Mount::HostPin>()) &&
+          NeedsSeveralAgents())
+        return item.Refuse(
+            "those volumes are on one agent, and this service needs several; "
+            "mount an absolute path of the agents instead");
+      if (app_.mounts.size() >= kMaxMounts)
+        return item.Refuse(
+            "a service may have 100 mounts; mount whole directories");
+      if (volume != nullptr) {
+        volume->shared = app_.instances > 1;
+        app_.has_exclusive_volume |= !volume->shared && !mount.read_only;
+      }
+      app_.mounts.push_back(mount);
+    }
+    if (app_.has_exclusive_volume) app_.upgrade.capacity = {0, 0};
+    std::ranges::stable_sort(app_.mounts, {}, &Mount::target);
   }
 
   void Add(const Field& mount) {
+    if (mount.node()["type"].text == "image")
+      return mount.Refuse(
+          "an instance has only one image; add the files to it with COPY "
+          "--from, or let a pre_start step copy them to a volume");
     const std::string type = mount["type"].Choice({"volume", "bind", "tmpfs"});
     const Field source = mount["source"];
     if (mount["target"].Text().empty()) mount.Refuse("needs a target");
-    if (!source.node().unset.empty())
+    // A volume's name must be declared, and Marathon notices if it changes.
+    if (!source.node().unset.empty() &&
+        (type != "volume" || source.Text().empty()))
       mount.Refuse("would mount another place, because " + source.node().unset +
                    " is not set; set that variable");
     // These need no action on an agent.
@@ -93,30 +128,29 @@ class MountTranslator {
   }
 
   void AddAnonymous(const Field& mount) {
-    if (app_.instances > 1 || app_.mode == ServiceMode::kEveryAgent) {
-      has_chosen_storage_ = true;
+    if (!app_.has_replica_volumes &&
+        (app_.instances > 1 || app_.mode == ServiceMode::kEveryAgent)) {
       return mount.Warn(
           "its files end with each instance, because there are several; give "
           "the volume a name");
     }
-    AddNamed(mount,
-             absl::StrCat(app_.id, "/", UniqueSegment(mount["target"].Text())));
+    AddNamed(mount, AnonymousVolumeName(app_, mount["target"].Text()));
   }
 
   void AddDeclared(const Field& mount) {
     const Field entry =
         FindEntry(context_, "volumes", mount["source"].Text(), mount);
     const Field options = entry["driver_opts"];
-    const std::string name = PathOfEntry(context_, entry);
+    const std::string name = PathOfVolume(context_, entry, app_);
     if (entry["driver"].Text("local") != "local") {
       return entry["driver"].Refuse(
           "volume drivers are not supported; remove it to keep the data on one "
           "agent, or mount the storage on the agents and use its path");
     }
-    if (absl::StrContains(GivenName(entry), "{{"))
+    if (NamesSlot(name) && (IsExternal(entry) || !options.Members().empty()))
       return entry["name"].Refuse(
-          "placeholders are not supported here; write a service and a volume "
-          "for each instance");
+          "cannot have {{.Task.Slot}} with external or driver_opts; remove "
+          "those");
     if (!options.Members().empty()) {
       if (absl::StrContains(options["o"].Text(), "bind")) {
         read_only_ |=
@@ -141,20 +175,8 @@ class MountTranslator {
     return volumes && volumes->contains(volume);
   }
 
-  // A setting such as PGDATA may move the data out of the image's VOLUME.
-  bool IsNamedInSettings(const Field& mount) const {
-    const std::string target = mount["target"].Text();
-    std::vector<std::string> settings = service_["command"].Words();
-    for (const auto& [name, value] : app_.task.env)
-      settings.push_back(value.text);
-    return !read_only_ &&
-           std::ranges::any_of(settings, [&](const std::string& text) {
-             return absl::StrContains(text, target);
-           });
-  }
-
   bool NeedsSeveralAgents() const {
-    return app_.mode == ServiceMode::kEveryAgent ||
+    return app_.has_replica_volumes || app_.mode == ServiceMode::kEveryAgent ||
            app_.instances >
                service_["deploy"]["placement"]["max_replicas_per_node"].Count(
                    app_.instances) ||
@@ -162,17 +184,22 @@ class MountTranslator {
   }
 
   void AddNamed(const Field& mount, const std::string& name) {
-    const bool is_shared = app_.instances > 1;
-    if (NeedsSeveralAgents()) {
+    const bool is_shared = app_.instances > 1 && !app_.has_replica_volumes;
+    if (app_.has_replica_volumes && app_.mode != ServiceMode::kEveryAgent) {
+      app_.task.indexed = app_.has_exclusive_volume = true;
+      if (!NamesSlot(name))
+        mount.Refuse(
+            "a volume is on one agent, and the replicas are on several; use "
+            "one whose name has {{.Task.Slot}}");
+    } else if (NeedsSeveralAgents()) {
       mount.Refuse(
           "a volume is on one agent, and this service needs several; mount an "
           "absolute path of the agents instead");
     } else if (is_shared && !read_only_) {
       mount.Warn(
           "all replicas run on one agent and share these files; for separate "
-          "data, write a service for each");
+          "data, put {{.Task.Slot}} in the volume's name");
     }
-    has_chosen_storage_ |= IsNamedInSettings(mount);
     app_.has_exclusive_volume |= !is_shared && !read_only_;
     if (app_.has_exclusive_volume) app_.upgrade.capacity = {0, 0};
     // A bind mount hides the image's files.
@@ -207,13 +234,32 @@ class MountTranslator {
   bool BecomesVolume(const Node& mount) const {
     const Files::Kind kind = context_.files.KindOf(mount["source"].text);
     if (kind != Files::Kind::kDirectory) return kind != Files::Kind::kFile;
-    const bool is_uploaded =
-        std::ranges::any_of(Deployed(), [&](const DeployedMount& each) {
-          return each.provider == "files" &&
-                 each.target == mount["target"].text;
-        });
-    return Exists(VolumeFor(mount)) && !is_uploaded &&
-           !context_.options.replace_volumes;
+    return IsImported(mount["source"].text) ||
+           (Exists(VolumeFor(mount)) && !WasUploaded(mount) &&
+            !context_.options.replace_volumes);
+  }
+
+  bool IsImported(const std::string& path) const {
+    return std::ranges::count(context_.options.imported, path) > 0;
+  }
+
+  bool WasUploaded(const Node& mount) const {
+    return std::ranges::any_of(Deployed(), [&](const DeployedMount& each) {
+      return each.provider == "files" && each.target == mount["target"].text;
+    });
+  }
+
+  void AddImport(const std::string& volume, const std::string& path) {
+    Import& import = context_.result.imports[volume];
+    import.directory = path;
+    for (const marathon::Constraint& each : app_.task.constraints) {
+      if (each.field == "hostname" && each.op == marathon::Constraint::Op::kIs)
+        import.host = each.value;
+    }
+    const auto& agents = context_.options.cluster.volume_agents;
+    for (const DeployedMount& other : Deployed()) {
+      if (agents.contains(other.source)) import.host = agents.at(other.source);
+    }
   }
 
   void AddLocal(const Field& mount, const std::string& path) {
@@ -221,10 +267,18 @@ class MountTranslator {
     if (!BecomesVolume(mount.node())) return AddUpload(mount, shown);
     const std::string name = VolumeFor(mount.node());
     const Files::Kind kind = context_.files.KindOf(path);
-    if (kind == Files::Kind::kDirectory) {
-      mount.Warn(absl::StrCat(
-          "the files in ", shown, " are not uploaded, because the volume ",
-          name, " stands for it; --replace-volumes uploads them instead"));
+    if (kind == Files::Kind::kDirectory && !Exists(name)) {
+      AddImport(name, path);
+      mount.Warn(
+          absl::StrCat(shown, " is copied into the volume ", name,
+                       " once, so stop whatever writes to it first; with "
+                       "':ro', it would be uploaded at each deployment"));
+    } else if (kind == Files::Kind::kDirectory) {
+      mount.Warn(
+          absl::StrCat("the files in ", shown,
+                       " are not uploaded, because the volume ", name,
+                       " stands for it; --replace-volumes uploads them "
+                       "instead, and 'mesos volume import' copies them"));
     } else if (kind == Files::Kind::kMissing &&
                mount["bind"]["create_host_path"].Text() == "false") {
       mount.Refuse(shown + " does not exist; create it");
@@ -279,6 +333,8 @@ class MountTranslator {
   void AddUpload(const Field& mount, const std::string& shown) {
     RefuseImplicitSecrets(mount);
     const std::string target = mount["target"].Text();
+    const bool is_directory = context_.files.KindOf(mount["source"].Text()) ==
+                              Files::Kind::kDirectory;
     const auto next = by_target_.lower_bound(target + "/");
     const bool is_copy = !read_only_ && next != by_target_.end() &&
                          IsWithin(next->first, target);
@@ -287,7 +343,16 @@ class MountTranslator {
           shown,
           is_copy ? " is uploaded, and changes to it end with each instance; "
                   : " is uploaded and read-only; add ':ro', or ",
-          "use a named volume for data"));
+          "use a named volume for data",
+          is_directory ? " (--import=" + shown + " copies it into one)" : ""));
+    }
+    if (is_directory && !read_only_ && !is_copy && !WasUploaded(mount.node())) {
+      const auto& image = app_.task.resolved_image;
+      context_.result.writable_uploads[mount["source"].Text()] |=
+          image && app_.instances == 1 &&
+          std::ranges::any_of(image->volumes, [&](const std::string& volume) {
+            return AbsolutePath("/", volume) == AbsolutePath("/", target);
+          });
     }
     app_.mounts.push_back(
         {target, !is_copy,
@@ -296,14 +361,18 @@ class MountTranslator {
 
   void AddHostPath(const Field& mount, const std::string& path) {
     if (IsDockersPath(path))
-      return mount.Refuse(path +
-                          " belongs to a Docker daemon, which agents do not "
-                          "have; remove the service, or give it a profile");
+      return mount.Refuse(
+          path +
+          " belongs to a Docker daemon, which agents do not have. The cluster "
+          "has load balancers for routes, "
+          "'mesos logs' and /metrics for monitoring, a web UI, 'mesos deploy "
+          "--pull' for updates and jobs for schedules, and prunes images "
+          "itself; "
+          "--skip-docker-socket deploys the project without such services");
     if (!path.starts_with('/'))
       return mount.Refuse("needs an absolute path as its source");
     if (!IsSystemPath(path)) {
       needs_anchor_ = !NeedsSeveralAgents();
-      has_chosen_storage_ |= IsNamedInSettings(mount);
       mount.Warn(absl::StrCat(
           path,
           needs_anchor_
@@ -319,13 +388,17 @@ class MountTranslator {
   // Those with constraints may need different agents.
   void AddAnchor() {
     const std::string own = app_.id + "/host.anchor";
-    std::string name = Exists(own) || !app_.task.constraints.empty()
-                           ? own
-                           : context_.group() + "/host.anchor";
+    std::string name;
     for (const DeployedMount& mount : Deployed()) {
       if (mount.target == marathon::kHostPinTarget &&
           !context_.options.replace_volumes)
         name = mount.source;
+    }
+    if (name.empty()) {
+      name = PinWithHostPaths(context_, app_,
+                              Exists(own) || !app_.task.constraints.empty()
+                                  ? own
+                                  : context_.group() + "/host.anchor");
     }
     app_.mounts.push_back({.read_only = true, .source = Mount::HostPin{name}});
   }
@@ -342,7 +415,6 @@ class MountTranslator {
   App& app_;
   std::map<std::string, Field> by_target_;
   bool read_only_ = false;  // Applies to the mount that is being added.
-  bool has_chosen_storage_ = false;  // The file says where the data goes.
   bool needs_anchor_ = false;
 };
 
@@ -438,10 +510,11 @@ void AddConfigOrSecret(const Context& context, const std::string& section,
 
 }  // namespace
 
-bool IsDockersPath(const std::string& path) {
-  return IsOneOf(BaseName(path),
-                 {"docker.sock", "podman.sock", "containerd.sock"}) ||
-         IsWithin(path, "/var/lib/docker");
+bool NeedsDocker(const Node& service) {
+  return service["use_api_socket"].text == "true" ||
+         std::ranges::any_of(service["volumes"].items, [](const Node& mount) {
+           return IsDockersPath(mount["source"].text);
+         });
 }
 
 void TranslateMounts(const Context& context, const Field& service, App& app) {

@@ -41,6 +41,10 @@ int64_t CountGpus(const Field& request) {
     request["driver"].Text();  // An agent's CDI files decide on the vendor.
     for (const Field& each : request["capabilities"].Items())
       each.Choice({"gpu", "compute", "utility", "video", "graphics"});
+    if (const Field ids = request["device_ids"]; !ids.Items().empty()) {
+      ids.Warn("gets as many GPUs, but the host chooses them; write a count");
+      return std::ssize(ids.Items());
+    }
   }
   if (count.Text("all") != "all") return count.Count(1);
   count.Warn("gets one GPU instead of all; write a count");
@@ -75,6 +79,16 @@ void TranslateResources(const Field& service, App& app) {
   for (const Field& each :
        devices.node().is_text() ? std::vector{devices} : devices.Items())
     gpus += CountGpus(each);
+  for (const Field& each : service["devices"].Items()) {
+    if (!IsGpuDevice(each.node())) continue;
+    each.Warn("gets one GPU, which the host chooses; write a count in 'gpus'");
+    ++gpus;
+  }
+  if (service["runtime"].Choice({"runc", "crun", "nvidia"}) == "nvidia" &&
+      gpus == 0) {
+    service["runtime"].Warn("gets one GPU; write a count in 'gpus'");
+    gpus = 1;
+  }
   app.task.resources.gpus =
       static_cast<int>(std::min<int64_t>(gpus, INT32_MAX));
 }
@@ -145,15 +159,20 @@ void TranslateRestarts(const Field& service, App& app) {
     retries = 9;
   if (retries > 0)
     app.restart.max_failures = std::min(retries, INT32_MAX - 1) + 1;
-  const bool is_server = !app.routes.empty() ||
-                         service["healthcheck"].present() ||
-                         service["deploy"].present();
+  // Swarm restarts after any exit. Compose has these two keys as well.
+  const bool is_for_swarm = std::ranges::any_of(
+      service.node()["deploy"].members, [](const auto& each) {
+        return !IsOneOf(each.first, {"replicas", "resources"});
+      });
+  const bool is_server =
+      !app.routes.empty() || service["healthcheck"].present() || is_for_swarm;
   if (app.mode == ServiceMode::kOnce ||
       (condition.empty() ? is_server : !may_end))
     return;
   if (app.mode == ServiceMode::kReplicated && !HasSlots(app) &&
       !app.labels.contains(marathon::kCanaryInstancesLabel)) {
     app.restart.only_on_failure = true;
+    if (may_end && condition != "on-failure") app.restart.max_failures = 1;
   } else if (may_end) {
     restart.Warn(
         "has no effect on a service that is global or has slots or canaries, "
@@ -213,6 +232,12 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
           "time; remove it");
     return;
   }
+  // Marathon reads this as one replica at a time, however the service is
+  // scaled.
+  if (parallelism == 1 && app.has_replica_volumes) {
+    app.upgrade.capacity = {1, 0};
+    return;
+  }
   // Rounding the share up keeps Marathon's own rounding from losing an
   // instance.
   const double ratio = static_cast<double>(parallelism) /
@@ -226,6 +251,11 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
 }
 
 }  // namespace
+
+bool IsGpuDevice(const Node& device) {
+  return !device.text.starts_with('/') &&
+         absl::StrContains(device.text, "/gpu=");
+}
 
 void TranslateScheduling(const Context& context, const Field& service,
                          App& app) {

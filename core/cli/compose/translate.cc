@@ -9,12 +9,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/crc32c.h"
 #include "core/cli/compose/app.h"
 #include "core/cli/compose/images.h"
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/networking.h"
 #include "core/cli/compose/process.h"
+#include "core/cli/compose/replicas.h"
 #include "core/cli/compose/scheduling.h"
 #include "core/cli/compose/selection.h"
 #include "core/cli/compose/traefik.h"
@@ -77,6 +79,25 @@ void CheckUnsetVariables(const Field& service, const json::Value& before,
   }
 }
 
+void WarnOfCaddysLabels(const Field& service) {
+  for (const Field& labels : {service["labels"], service["deploy"]["labels"]}) {
+    for (const Field& label : labels.Members()) {
+      if (label.key().substr(0, label.key().find_first_of("._")) != "caddy")
+        continue;
+      return label.Warn(
+          "makes no route, because the load balancers do not read Caddy's "
+          "labels; "
+          "write traefik.http.routers.NAME.rule=Host(`HOST`)");
+    }
+  }
+}
+
+std::string StepsChecksum(const std::string& earlier, const json::Value& step) {
+  return absl::StrCat(absl::Hex(Crc32c(absl::StrCat(
+      earlier, json::ToText(step["args"]), json::ToText(step["env"]),
+      json::ToText(step["container"]["docker"])))));
+}
+
 class Translator {
  public:
   Translator(const Context& context, Report& report)
@@ -96,6 +117,8 @@ class Translator {
         service.Warn(
             "is not deployed, nor is its dashboard; the cluster's load "
             "balancers serve the routes of the other services");
+      } else if (IsLeftOut(name)) {
+        service.Warn("is not deployed, because it needs Docker's socket");
       } else {
         AddService(service);
         service.ReportUnreadKeys();
@@ -154,6 +177,34 @@ class Translator {
     }
   }
 
+  // Two stack files in one directory must not replace each other's services.
+  void RecordFile(const Field& service, App& app) const {
+    using marathon::kComposeFileLabel;
+    const Project& project = context_.project;
+    const DeployedApp* old = context_.options.cluster.project.Find(app.id);
+    if (old != nullptr && !old->labels.contains(kComposeFileLabel)) return;
+    if (project.is_named_after_directory && old != nullptr &&
+        old->labels.at(kComposeFileLabel) != project.stack_file) {
+      service.Refuse(absl::StrCat("would replace ", app.id,
+                                  ", which was deployed from ",
+                                  old->labels.at(kComposeFileLabel),
+                                  "; give this file another name with "
+                                  "--project=NAME, or add --project=",
+                                  project.name, " if it is the same project"));
+    }
+    if (!project.stack_file.empty() &&
+        (old != nullptr || project.is_named_after_directory))
+      app.labels[kComposeFileLabel] = project.stack_file;
+  }
+
+  // Returns whether the service is left out because it works with Docker
+  // itself.
+  bool IsLeftOut(const std::string& name) const {
+    return traefik_.Replaces(name) ||
+           (context_.options.skip_docker_socket &&
+            NeedsDocker(context_.project.root["services"][name]));
+  }
+
   void AddDependencies(const Field& service, App& app) const {
     for (const char* key : {"profiles", "links"}) service[key].Items();
     for (const Field& entry : service["depends_on"].Members()) {
@@ -168,7 +219,7 @@ class Translator {
     if (const auto label = app.labels.extract(marathon::kAwaitStartLabel))
       app.start_only_dependencies = {label.mapped()};
     for (const auto& [name, entry] : DependenciesOf(service.node())) {
-      if (traefik_.Replaces(name)) continue;
+      if (IsLeftOut(name)) continue;
       app.dependencies.push_back(IdOf(name));
       if (IsOneOf((*entry)["condition"].text, {"", "service_started"}))
         app.start_only_dependencies.push_back(IdOf(name));
@@ -183,13 +234,15 @@ class Translator {
         app.labels[label.key()] = label.Text();
     }
     app.compose = {service.key(), origin_};
+    RecordFile(service, app);
     AddDependencies(service, app);
     TranslateScheduling(context_, service, app);
     TranslateImage(context_, service, app);
     TranslateProcess(context_, service, app);
     TranslateNetworks(context_, service, app);
-    TranslatePorts(service, app);
+    TranslatePorts(context_, service, app);
     traefik_.AddRoutes(service, app);
+    WarnOfCaddysLabels(service);
     TranslateMounts(context_, service, app);
     TranslateConfigsAndSecrets(context_, service, app);
     const std::vector<Field> steps = service["pre_start"].Items();
@@ -199,8 +252,11 @@ class Translator {
       const std::string id = absl::StrCat(app.id, "-pre-start-", i + 1);
       AddStep(service, steps[i], id, app);
       app.dependencies = {id};
+      app.compose.steps =
+          StepsChecksum(app.compose.steps, context_.result.apps.back());
       app.start_only_dependencies.clear();
     }
+    TranslatePrimaryCheck(service["x-primary"], app);
     TranslatePolicies(context_, service, app);
     Add(service, app);
     if (const DeployedApp* old = context_.options.cluster.project.Find(app.id))
@@ -216,6 +272,8 @@ class Translator {
     app.balancer_group.clear();
     app.aliases.clear();
     app.task.health_checks.clear();
+    app.task.hooks.clear();
+    app.compose.steps.clear();
     app.image_volumes = marathon::ImageVolumes::kWarn;
     std::erase_if(app.labels, [](const auto& label) {
       return !IsOneOf(label.first,
@@ -224,6 +282,7 @@ class Translator {
     const bool has_image = step["image"].present();
     if (has_image) {
       app.image().name = step["image"].Text();
+      ResolveImage(context_, step, app);
       app.RemoveParameter("entrypoint");
     }
     TranslateCommand(has_image ? step : service, step, app);

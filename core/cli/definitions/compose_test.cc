@@ -91,6 +91,39 @@ class ComposeTest : public testing::Test {
 #define EXPECT_HAS(text, part) \
   EXPECT_PRED_FORMAT2(testing::IsSubstring, part, text)
 
+TEST_F(ComposeTest, GivesEachReplicaAVolume) {
+  const auto named = [this](const std::string& name,
+                            const std::string& more = "") {
+    return Web("scale: 3, volumes: ['v:/a'" + more + "]",
+               "volumes: {w: {}, v: {name: '" + name + "'}}");
+  };
+  const std::string first = "web.container.volumes.0.external.name";
+  ASSERT_EQ(named("{{.Service.Name}}-{{ .Task.Slot }}", ", /b"), "");
+  EXPECT_EQ(warnings_, "");
+  EXPECT_EQ(At(first), "/shop/web-{{.Task.Slot}}");
+  EXPECT_HAS(At("web.container.volumes.1.external.name"), "-{{.Task.Slot}}");
+  EXPECT_EQ(At("web.labels.QUORATE_INDEXED"), "true");
+  ASSERT_EQ(named("pg_{{.Task.Slot}}"), "");
+  EXPECT_EQ(At(first), "/pg_{{.Task.Slot}}");
+  EXPECT_HAS(named("r{{.Task.Slot}}", ", 'w:/b'"),
+             "the replicas are on several");
+  EXPECT_HAS(named("r{{.Task.ID}}"), "would not lead to the same volume");
+  EXPECT_HAS(named("/r{{.Task.Slot}}/a"), "only once, in its last part");
+  EXPECT_HAS(named(std::string(45, 'r') + "{{.Task.Slot}}"), "shorten it");
+}
+
+TEST_F(ComposeTest, ReadsThePrimaryCheck) {
+  ASSERT_EQ(Web("x-primary: {port: 8008, path: /primary}"), "");
+  EXPECT_EQ(At("web.labels.QUORATE_PRIMARY_CHECK"), "true");
+  EXPECT_EQ(At("web.check.http.port"), "8008");
+  ASSERT_EQ(Web("x-primary: {command: [leads, -q], interval: 2s}"), "");
+  EXPECT_HAS(At("web.check"), "[leads,-q]");
+  EXPECT_EQ(At("web.check.intervalSeconds"), "2");
+  EXPECT_HAS(Web("x-primary: {port: 1}"), "either a command, or a port and");
+  EXPECT_HAS(Web("x-primary: {command: a, intervall: 2s}"), "intervall");
+  EXPECT_HAS(Web("x-primary: {command: a}, deploy: {mode: global}"), "no mode");
+}
+
 TEST_F(ComposeTest, ReplacesVariables) {
   load_.environment = {{"A", "shell"}, {"E", ""}};
   files_["/shop/.env"] =
@@ -172,7 +205,7 @@ TEST_F(ComposeTest, ReportsEachKeyThatItDoesNotHonour) {
              "did you mean 'internal'");
   EXPECT_HAS(Read("name:\u00a0x\nservices: {}"), "line 1 has a no-break space");
   EXPECT_HAS(Read("```yaml\nservices: {}\n```"), "code fence");
-  EXPECT_HAS(Web("volumes_from: [a]"), "mount the same named volume");
+  EXPECT_HAS(Web("volumes_from: [a]"), "which is not a service");
   EXPECT_HAS(Web("volumes: ['/var/run/docker.sock:/s']"), "Docker daemon");
   EXPECT_HAS(Web("cap_add: [FLY]"), "services.web.cap_add: ");
   EXPECT_HAS(Web("depends_on: [db]", "  db: {image: i, depends_on: [web]}"),
@@ -231,6 +264,30 @@ TEST_F(ComposeTest, StepsPrecedeTheirService) {
   EXPECT_EQ(At("web.dependencies"), "[/shop/web-pre-start-1]");
 }
 
+TEST_F(ComposeTest, AUdpPortNeedsNoOfferUnlessItIsTheAgents) {
+  ASSERT_EQ(Web("ports: ['69:69/udp', '69:69', '31053:53/udp']"), "");
+  EXPECT_EQ(At("web.container.portMappings.0.hostPort"), "null");
+  EXPECT_EQ(At("web.container.portMappings.2.hostPort"), "31053");
+  ASSERT_EQ(
+      Web("ports: [{target: 69, published: 69, protocol: udp, mode: host}]"),
+      "");
+  Deploy();
+  ASSERT_EQ(Web("ports: ['69:69/udp']"), "");
+  EXPECT_EQ(At("web.container.portMappings.0.hostPort"), "69");
+}
+
+TEST_F(ComposeTest, ASidecarJoinsTheEndOfItsChain) {
+  const std::string others =
+      "  a: {image: i, network_mode: 'service:my_b'}\n  my_b: {image: i}\n";
+  ASSERT_EQ(Web("network_mode: 'service:a'", others), "");
+  EXPECT_NE(At("web.container.docker").find("container:my-b"),
+            std::string::npos);
+  for (const char* keys :
+       {"network_mode: 'service:web'", "network_mode: 'service:c'",
+        "network_mode: 'service:'", "network_mode: 'service:a', ports: [80]"})
+    EXPECT_NE(Web(keys, others), "") << keys;
+}
+
 TEST_F(ComposeTest, OpensNoPortWiderThanTheFileSays) {
   ASSERT_EQ(Web("expose: [9], ports: ['127.0.0.1:81:80', "
                 "'127.0.0.1:53:53/udp', '[::1]:82:80']"),
@@ -280,6 +337,9 @@ TEST_F(ComposeTest, TranslatesTraefiksPasswordsHeadersAndH2c) {
   EXPECT_HAS(Routed(route + "'u:$$apr1$$a$$b'"), "htpasswd -nB");
   EXPECT_HAS(Routed(route + "'u:$$2y$$14$$" + hash + "'"), "cost up to 10");
   EXPECT_HAS(Routed(route + "''"), "htpasswd -nB");
+  EXPECT_HAS(Routed("R.a.rule: Host(`a.test`), R.a.middlewares: m, "
+                    "M.m.forwardAuth.address: 'http://sso'"),
+             "oauth2-proxy");
 }
 
 TEST_F(ComposeTest, OpensNoRouteWiderThanTraefik) {
@@ -350,19 +410,79 @@ TEST_F(ComposeTest, VolumesKeepTheirNames) {
             "/shop/home.d/x /srv/x /shop/host.anchor");
 }
 
-TEST_F(ComposeTest, AsksTheAgentToGuardTheImagesVolumes) {
-  const auto guards = [&](const std::string& keys) {
-    EXPECT_EQ(Read("services: {db: {" + keys + "}}"), "");
-    return At("db.labels.QUORATE_IMAGE_VOLUMES") == "require-mount";
-  };
-  EXPECT_TRUE(guards("image: any"));
-  EXPECT_TRUE(guards("image: postgres, volumes: ['./b:/backups']"));
-  EXPECT_TRUE(guards("image: redis, command: redis-server --appendonly yes"));
-  EXPECT_FALSE(guards("image: 'redis@sha256:" + std::string(64, 'a') + "'"));
-  EXPECT_FALSE(guards("image: any, labels: [QUORATE_IMAGE_VOLUMES=discard]"));
-  EXPECT_FALSE(guards("image: any, volumes: [/d], deploy: {replicas: 2}"));
-  EXPECT_FALSE(guards(
-      "image: postgres, volumes: ['./d:/pg'], environment: [PGDATA=/pg/16]"));
+TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
+  options_.images["i"].image = {
+      .name = "i", .digest = "sha256:1", .volumes = {"/d/", "/tmp"}};
+  const std::string first = "web.container.volumes.0.external.name";
+  for (const char* keys : {"", "volumes: [/d]",
+                           "volumes: [/backups], environment: [TO=/backups]"}) {
+    ASSERT_EQ(Web(keys), "");
+    EXPECT_EQ(At(first), "/shop/web/d-4823e769") << keys;
+  }
+  for (const char* keys :
+       {"tmpfs: /d", "labels: [QUORATE_IMAGE_VOLUMES=discard]", "scale: 2"}) {
+    ASSERT_EQ(Web(keys), "");
+    EXPECT_EQ(At(first), "null") << keys;
+  }
+  EXPECT_HAS(warnings_, "VOLUME /d end with each instance");
+  ASSERT_EQ(Web("volumes_from: ['db:ro']", "  db: {image: i}"), "");
+  EXPECT_EQ(At(first) + At("web.container.volumes.0.mode"),
+            "/shop/db/d-4823e769RO");
+  ASSERT_EQ(Web("volumes: ['/usr/src/app/data:/d']"), "");
+  EXPECT_HAS(At("web.container.volumes"), "host.anchor");
+}
+
+TEST_F(ComposeTest, AServiceOfRelease31IsResolvedOnlyByAPull) {
+  ASSERT_EQ(Web("labels: [QUORATE_IMAGE_VOLUMES=require-mount]"), "");
+  const std::string released = At("web");
+  Deploy();
+  options_.images["i"].image = {.name = "i",
+                                .ports = {"53/udp", "90/tcp", "91/tcp"}};
+  ASSERT_EQ(Web(""), "");
+  EXPECT_EQ(At("web"), released);
+  options_.pull = true;
+  ASSERT_EQ(Web("labels: {traefik.http.routers.a.rule: Host(`a.test`)}"), "");
+  EXPECT_EQ(At("web.container.portMappings.0.containerPort"), "90");
+}
+
+TEST_F(ComposeTest, ReadsTheFilesAndTheProjectThatAreMeant) {
+  files_["/shop/.env"] = "COMPOSE_FILE=blog.yml:prod.yml";
+  EXPECT_EQ(absl::StrJoin(FilesOfDirectory("/shop", files_, load_), " "),
+            "/shop/blog.yml /shop/prod.yml");
+  files_["/shop/blog.yml"] = files_["/shop/wiki.yml"] =
+      "services: {web: {image: i}}";
+  load_.files = {"/shop/blog.yml"};
+  ASSERT_EQ(Read(""), "");
+  Deploy();
+  EXPECT_EQ(Read(""), "");
+  load_.files = {"/shop/wiki.yml"};
+  EXPECT_HAS(Read(""), "deployed from blog.yml");
+  load_.name = "shop";
+  EXPECT_EQ(Read(""), "");
+}
+
+TEST_F(ComposeTest, TakesRarerForms) {
+  files_["/shop/lib.yml"] = "services: {empty: }";
+  files_["/shop/inc.yml"] = "secrets: {k: {environment: K}}";
+  files_["/shop/inc.env"] = "K=v";
+  ASSERT_EQ(
+      Web("extends: {file: lib.yml, service: empty}, secrets: [k], volumes: "
+          "['${P}data:/d'], labels: [caddy=a.test]",
+          "include: [{path: inc.yml, env_file: inc.env}]\nvolumes: {data: }"),
+      "");
+  EXPECT_EQ(result_.secrets.begin()->second, "v");
+  EXPECT_HAS(warnings_, "makes no route");
+  for (const char* keys : {"runtime: nvidia", "devices: [nvidia.com/gpu=all]",
+                           "gpus: [{device_ids: [3]}]"}) {
+    ASSERT_EQ(Web(keys), "");
+    EXPECT_EQ(At("web.gpus"), "1") << keys;
+  }
+  options_.skip_docker_socket = true;
+  ASSERT_EQ(Web("depends_on: [ui]",
+                "  ui: {image: i, volumes: ['/run/docker.sock:/s']}"),
+            "");
+  EXPECT_EQ(At("ui"), "no app");
+  EXPECT_FALSE(absl::StrContains(At("web"), "/shop/ui"));
 }
 
 TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
@@ -431,6 +551,12 @@ TEST_F(ComposeTest, ASelectionNamesTheOtherServices) {
 
 // Any difference would change a running stack at its next deployment.
 TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
+  options_.cluster.project.apps = {
+      {.id = "/shop/web",
+       .image = "i",
+       .origin = "desk:/shop",
+       .labels = {{"QUORATE_IMAGE_VOLUMES", "require-mount"}},
+       .instances = 1}};
   ASSERT_EQ(Read(R"(services:
   web:
     image: i
@@ -527,7 +653,7 @@ TEST_F(ComposeTest, OnlyAChangeOfTheContainerNeedsNewInstances) {
   EXPECT_FALSE(
       replaces("volumes: ['./d:/d']", "volumes: ['./d:/d'], scale: 2"));
   EXPECT_TRUE(replaces("volumes: ['./d:/d'], scale: 2", "volumes: ['./d:/d']"));
-  EXPECT_TRUE(replaces("labels: [QUORATE_IMAGE_VOLUMES=discard]", ""));
+  EXPECT_TRUE(replaces("", "labels: [QUORATE_IMAGE_VOLUMES=require-mount]"));
 }
 
 TEST_F(ComposeTest, OnlyAServiceWithoutDataIsReplacedOnSuspicion) {

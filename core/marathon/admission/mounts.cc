@@ -56,8 +56,10 @@ std::set<std::string> WrittenAloneBy(const RunSpecPtr& spec) {
   std::set<std::string> names;
   if (!spec) return names;
   for (const VolumeSpec& volume : VolumesOf(*spec)) {
-    if (IsExclusive(volume) && !RunsOnce(*spec))
-      names.insert(FullName(*spec, *volume.external));
+    if (!IsExclusive(volume) || RunsOnce(*spec)) continue;
+    for (int index = std::clamp(spec->instances, 1, kMaxReplicas); index > 0;
+         --index)
+      names.insert(FullName(*spec, *volume.external, index));
   }
   return names;
 }
@@ -97,6 +99,7 @@ void CheckLostUploads(Review& review, const SpecChange& entry) {
   }
   for (const auto& [source, mount] : DataMountsOf(*entry.after)) {
     if (source.is_named && uploaded.contains(mount->container_path) &&
+        !review.intent.project->imported_volumes.contains(source.name) &&
         (absl::StrContains(source.name, "/local.d/") ||
          absl::StrContains(source.name, "/home.d/"))) {
       review.Object(entry.after->id,

@@ -47,12 +47,16 @@ http::Response CreateNamedVolume(const Call& call);
 http::Response ExpectNamedVolume(const Call& call);
 http::Response DeleteNamedVolume(const Call& call);
 http::Response RestoreNamedVolume(const Call& call);
+http::Response ListReplicas(const Call& call);
+http::Response ReplaceReplica(const Call& call);
 http::Response EndVolumeSearch(const Call& call);
 http::Response DisregardVolumes(const Call& call);
 
 // transfers.cc
 http::Response ListTransfers(const Call& call);
 http::Response PostTransfers(const Call& call);
+http::Response ImportVolume(const Call& call);
+http::Response ExportVolume(const Call& call);
 http::Response CancelTransfers(const Call& call);
 http::Response DeleteBackupSchedule(const Call& call);
 
@@ -89,6 +93,8 @@ http::Response ListSummaries(const Call& call);
 http::Response GetProgress(const Call& call);
 http::Response ListBalancers(const Call& call);
 http::Response PutBalancer(const Call& call);
+http::Response PutFloatingAddress(const Call& call);
+http::Response DeleteFloatingAddress(const Call& call);
 http::Response RetireBalancer(const Call& call);
 
 // rollouts.cc

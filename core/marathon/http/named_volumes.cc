@@ -67,7 +67,7 @@ bool HasReachableUser(const State& state, const VolumeCopy& copy) {
   for (const auto& [id, workload] : state.workloads) {
     for (const auto& [instance_id, instance] : workload.instances.all()) {
       if (!instance.unreachable_since && instance.agent->id == copy.agent->id &&
-          UsesVolume(*instance.spec, copy.name))
+          UsesVolume(instance, copy.name))
         return true;
     }
   }
@@ -76,7 +76,7 @@ bool HasReachableUser(const State& state, const VolumeCopy& copy) {
 
 absl::Status CheckUnused(const Call& call) {
   const VolumeCopy* current = call.state().FindVolume(call.id);
-  if (current != nullptr && !current->hold.empty()) {
+  if (current != nullptr && !current->hold.empty() && !AwaitsImport(*current)) {
     return absl::FailedPreconditionError(
         absl::StrCat(call.id, " cannot be deleted now: ", current->hold));
   }
@@ -119,6 +119,22 @@ absl::StatusOr<CopyList> CopiesToPurge(const Call& call) {
   return copies;
 }
 
+absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
+  const CopyList deleted = call.engine.named_volumes().DeletedCopiesOf(call.id);
+  if (deleted.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat("No deleted volume '", call.id,
+                     "' is kept; see 'mesos volume list --deleted'"));
+  }
+  if (call.state().CopiesOf(call.id).empty()) return deleted.front();
+  return absl::AlreadyExistsError(absl::StrCat(
+      "A new volume has the name ", call.id, "; 'mesos volume restore ",
+      call.id, " --copy=", deleted.front()->id,
+      "' replaces it with the deleted one"));
+}
+
+}  // namespace
+
 absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
   if (const absl::Status name = volumes::ValidateName(call.id); !name.ok())
     return absl::InvalidArgumentError(
@@ -138,22 +154,6 @@ absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
                        : absl::FailedPreconditionError(limit);
 }
 
-absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
-  const CopyList deleted = call.engine.named_volumes().DeletedCopiesOf(call.id);
-  if (deleted.empty()) {
-    return absl::NotFoundError(
-        absl::StrCat("No deleted volume '", call.id,
-                     "' is kept; see 'mesos volume list --deleted'"));
-  }
-  if (call.state().CopiesOf(call.id).empty()) return deleted.front();
-  return absl::AlreadyExistsError(absl::StrCat(
-      "A new volume has the name ", call.id, "; 'mesos volume restore ",
-      call.id, " --copy=", deleted.front()->id,
-      "' replaces it with the deleted one"));
-}
-
-}  // namespace
-
 void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
                     ObjectWriter& out) {
   VolumeSurvey& survey = call.engine.volume_survey();
@@ -161,6 +161,13 @@ void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
   const VolumeSurvey::Usage usage = survey.UsageOf(agent.id, id);
   if (usage.bytes) out.Put("usedBytes", static_cast<int64_t>(*usage.bytes));
   out.Put("measuring", usage.measuring);
+  if (usage.fills_disk_percent > 0)
+    out.Put("fillsDiskPercent", usage.fills_disk_percent);
+  const AgentTable& agents = call.state().agents;
+  const KnownAgent* known = agents.Find(agent.id);
+  if (agents.IsSuspected(agent.id) ||
+      (agents.detailed() && !agent.id.empty() && !(known && known->listed)))
+    out.Put("hostSilent", true);
 }
 
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
@@ -168,6 +175,7 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   out.Put("kind", "named").Put("name", copy.name).Put("copyId", copy.id);
   out.Put("host", copy.agent->hostname).Put("agentId", copy.agent->id);
   out.Put("state", CopyStateOf(copy));
+  if (copy.has_later_writes) out.Put("laterWrites", true);
   out.PutIfSet("reason", copy.report && !copy.report->error.empty()
                              ? copy.report->error
                              : copy.hold);

@@ -227,6 +227,7 @@ void ReadStrategies(const Field& field, RunSpec& spec) {
   const bool has_residency = field["residency"].IsObject();
   if (has_residency || HasPersistentVolumes(spec)) SetResidentDefaults(spec);
   if (HasExclusiveVolume(spec)) spec.upgrade = {0, 0};
+  if (HasReplicaVolumes(spec)) spec.upgrade = {1, 0};
   if (RunsOnEveryAgent(spec)) spec.upgrade.maximum_over_capacity = 0;
   if (const Field upgrade = field["upgradeStrategy"]; upgrade.IsObject()) {
     upgrade["minimumHealthCapacity"].Read(spec.upgrade.minimum_health_capacity);

@@ -4,9 +4,11 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/marathon/state/replicas.h"
 
 namespace quorate::marathon {
 namespace {
@@ -88,6 +90,23 @@ std::optional<std::vector<Instance*>> ChooseExcessByIndex(
   return victims;
 }
 
+Instance* NextScaledAway(const InstanceSet& instances, const RunSpec& spec) {
+  const auto configs = {Config::kOutdated, Config::kCurrent};
+  std::vector<Instance*> beyond = ByUsefulness(instances, configs);
+  for (const Config config : configs) {
+    const auto& stopping = instances.bucket(config, Availability::kStopping);
+    beyond.insert(beyond.end(), stopping.begin(), stopping.end());
+  }
+  std::erase_if(beyond, [&](const Instance* each) {
+    return each->index <= spec.instances;
+  });
+  if (beyond.empty()) return nullptr;
+  const Instance* const primary = PrimaryOf(instances);
+  return std::ranges::max(beyond, {}, [&](const Instance* each) {
+    return std::tuple(each->decommissioned, each != primary, each->index);
+  });
+}
+
 bool StopsNeededIndex(const InstanceSet& instances, const RunSpec& spec) {
   using enum Availability;
   const auto victims = ChooseExcessByIndex(
@@ -112,11 +131,13 @@ int TakeReplacedFirst(const InstanceSet& instances, const RunSpec& spec,
   for (const Instance* each :
        instances.bucket(Config::kCurrent, Availability::kAvailable))
     replaced.insert(each->index);
+  const Instance* const primary = PrimaryOf(instances);
   std::vector<Instance*> ordered(bucket.begin(), bucket.end());
   std::ranges::stable_sort(ordered, {}, [&](const Instance* each) {
     const bool is_needed =
         each->index <= spec.instances && !replaced.contains(each->index);
-    return std::pair(is_needed, each->index);
+    return std::tuple(each == primary && (is_needed || each->index == 0),
+                      is_needed, each->index);
   });
   victims.insert(victims.end(), ordered.begin(), ordered.begin() + count);
   return count;

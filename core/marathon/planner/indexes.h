@@ -24,12 +24,16 @@ std::optional<std::vector<Instance*>> ChooseExcessByIndex(
     const InstanceSet& instances, const RunSpec& spec, int wanted,
     std::initializer_list<Config> configs);
 
+// The next replica beyond spec.instances to stop: one that already stops, or
+// else the highest, and the primary last. Null if there is none.
+Instance* NextScaledAway(const InstanceSet& instances, const RunSpec& spec);
+
 // True if scaling down to `spec` would stop a working instance, and leave fewer
 // than spec.instances that work.
 bool StopsNeededIndex(const InstanceSet& instances, const RunSpec& spec);
 
 // Appends up to `limit` instances of `bucket`, first those whose successor is
-// available. Returns how many.
+// available, and the primary last. Returns how many.
 int TakeReplacedFirst(const InstanceSet& instances, const RunSpec& spec,
                       const InstanceSet::Bucket& bucket, int limit,
                       std::vector<Instance*>& victims);

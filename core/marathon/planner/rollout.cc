@@ -10,7 +10,9 @@
 #include "core/base/mutation.h"
 #include "core/marathon/planner/indexes.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/state/replicas.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
@@ -147,9 +149,26 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
 int TakeReplaced(const InstanceSet& instances, const RunSpec& spec,
                  const InstanceSet::Bucket& bucket, int limit,
                  Victims& victims) {
-  return IsIndexed(spec)
+  return IsIndexed(spec) || HasPrimaryCheck(spec)
              ? TakeReplacedFirst(instances, spec, bucket, limit, victims)
              : Take(bucket, spec.kill_selection, limit, victims);
+}
+
+// Replicas that have never been healthy may need each other's new version to
+// form a quorum, so they do not take turns.
+bool TakeNeverHealthy(const InstanceSet& instances, Victims& victims) {
+  for (const Availability availability :
+       {Availability::kFailing, Availability::kPending}) {
+    for (Instance* each : instances.bucket(Config::kOutdated, availability)) {
+      if (!each->PassesChecks() &&
+          std::ranges::none_of(each->tasks.front().health,
+                               [](const HealthResult& result) {
+                                 return result.first_success.has_value();
+                               }))
+        victims.push_back(each);
+    }
+  }
+  return !victims.empty();
 }
 
 // Chooses the outdated instances that the minimum capacity can do without.
@@ -163,13 +182,17 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
                         instances.bucket(Config::kOutdated, availability),
                         limit, victims);
   };
+  const bool has_replicas = HasReplicaVolumes(spec);
+  if (has_replicas && TakeNeverHealthy(instances, victims)) return;
   // An old instance that is not available may be about to recover, so it goes
   // only when an available new one has taken its place.
   int surplus = instances.Count(Config::kCurrent, Availability::kAvailable) +
                 instances.Live(Config::kOutdated) - minimum;
   surplus -= take(Availability::kFailing, surplus);
   surplus -= take(Availability::kPending, surplus);
-  const int spare = instances.Count(Availability::kAvailable) - minimum;
+  const int spare = (has_replicas ? CountDependable(instances)
+                                  : instances.Count(Availability::kAvailable)) -
+                    minimum;
   if (spare < 0) return;
   // One that returned after the upgrade could displace a new instance.
   if (instances.Count(Config::kCurrent, Availability::kAvailable) >=
@@ -178,7 +201,8 @@ void ChooseOutdated(const InstanceSet& instances, const RunSpec& spec,
          instances.Count(Config::kOutdated, Availability::kInactive));
   }
   take(Availability::kUnconfirmed, surplus);
-  if (instances.all().size() > kMaxBalancedUpgrade || IsIndexed(spec)) {
+  if (instances.all().size() > kMaxBalancedUpgrade || IsIndexed(spec) ||
+      HasPrimaryCheck(spec)) {
     take(Availability::kAvailable, spare);
     return;
   }
@@ -218,7 +242,7 @@ Capacity CapacityOf(const RunSpec& spec) {
       .maximum = static_cast<int>(std::floor(
           count * (1 + spec.upgrade.maximum_over_capacity) + kEpsilon))};
   if (spec.instances > 0 && capacity.minimum_healthy == capacity.maximum) {
-    if (HasPersistentVolumes(spec)) {
+    if (HasPersistentVolumes(spec) || HasReplicaVolumes(spec)) {
       --capacity.minimum_healthy;
     } else {
       ++capacity.maximum;
@@ -249,6 +273,10 @@ std::vector<Instance*> ChooseKills(const InstanceSet& instances,
                           std::back_inserter(victims));
       }
     }
+  } else if (Instance* next = HasReplicaVolumes(*spec)
+                                  ? NextScaledAway(instances, *spec)
+                                  : nullptr) {
+    if (!next->decommissioned) victims.push_back(next);
   } else if (mode == Mode::kMaintain) {
     ChooseExcess(instances, *spec, spec->instances,
                  {Config::kOutdated, Config::kCurrent}, victims);

@@ -98,12 +98,17 @@ Labels EncodeLabels(const Service& service) {
   choice(kModeLabel, service.mode);
   choice(kIndexedLabel, service.task.indexed);
   choice(kTemplatesLabel, service.task.placeholders);
+  choice(kPrimaryCheckLabel, service.task.check_selects_primary);
   text(kAwaitStartLabel, absl::StrJoin(service.start_only_dependencies, ","));
   text(kComposeServiceLabel, service.compose.service);
   text(kComposeOriginLabel, service.compose.origin);
+  text(kComposeStepsLabel, service.compose.steps);
+  text(kHooksLabel, service.task.hooks);
   // The user's labels override those that follow.
   labels.insert(service.labels.begin(), service.labels.end());
   choice(kImageVolumesLabel, service.image_volumes);
+  if (const auto& image = service.task.resolved_image)
+    text(kImageLabel, EncodeResolvedImage(*image));
   choice(kDnsInstancesLabel, service.lists_unhealthy);
   choice(kRestartLabel, service.restart.only_on_failure);
   number(kMaxFailuresLabel, service.restart.max_failures);
@@ -217,7 +222,8 @@ ImageVolumes ImageVolumesOf(const RunSpec& spec) {
 
 ComposeSource ComposeSourceOf(const RunSpec& spec) {
   return {TextIn(spec.labels, kComposeServiceLabel),
-          TextIn(spec.labels, kComposeOriginLabel)};
+          TextIn(spec.labels, kComposeOriginLabel),
+          TextIn(spec.labels, kComposeStepsLabel)};
 }
 
 std::vector<std::string> StartOnlyDependenciesOf(const RunSpec& spec) {
@@ -229,12 +235,33 @@ bool IsComposeService(const RunSpec& spec) {
   return spec.app() && !TextIn(spec.labels, kComposeServiceLabel).empty();
 }
 
+bool FollowsDocker(const RunSpec& spec) {
+  if (!IsComposeService(spec)) return false;
+  const auto& container = spec.app()->container;
+  return container && container->image &&
+         container->type == AppContainer::Type::kDocker;
+}
+
+const std::string& HooksOf(const RunSpec& spec) {
+  return TextIn(spec.labels, kHooksLabel);
+}
+
+bool WritesToVolume(const RunSpec& spec) {
+  return std::ranges::any_of(MountsOf(spec), [](const Mount& mount) {
+    return !mount.read_only && !mount.is_files();
+  });
+}
+
 bool IsIndexed(const RunSpec& spec) {
   return ChoiceIn<bool>(spec, kIndexedLabel);
 }
 
 bool UsesTemplates(const RunSpec& spec) {
   return ChoiceIn<bool>(spec, kTemplatesLabel);
+}
+
+bool HasPrimaryCheck(const RunSpec& spec) {
+  return ChoiceIn<bool>(spec, kPrimaryCheckLabel);
 }
 
 bool ListsAllRunning(const RunSpec& spec) {
@@ -301,6 +328,9 @@ Service DecodeService(const RunSpec& spec) {
   CopyTaskFields(spec, task);
   task.indexed = IsIndexed(spec);
   task.placeholders = UsesTemplates(spec);
+  task.hooks = HooksOf(spec);
+  task.resolved_image = ResolvedImageOf(spec);
+  task.check_selects_primary = HasPrimaryCheck(spec);
   for (NetworkSpec& network : task.networks) {
     if (!overlay::IsClusterNetwork(network.name)) continue;
     if (const auto label = network.labels.extract(overlay::kAliasesLabel))

@@ -35,8 +35,15 @@ std::vector<std::string> StartOnlyDependenciesOf(const RunSpec& spec);
 std::vector<Mount> MountsOf(const RunSpec& spec);
 Mount DecodeMount(const VolumeSpec& volume);
 bool IsComposeService(const RunSpec& spec);
+// True for a Compose service with an image. It gets Docker's variables and
+// restarts instead of Marathon's.
+bool FollowsDocker(const RunSpec& spec);
+const std::string& HooksOf(const RunSpec& spec);
+// Host paths count as volumes.
+bool WritesToVolume(const RunSpec& spec);
 bool IsIndexed(const RunSpec& spec);
 bool UsesTemplates(const RunSpec& spec);
+bool HasPrimaryCheck(const RunSpec& spec);
 bool IsSingleInstance(const RunSpec& spec);
 // True if the definition asks anything of the load balancers.
 bool UsesBalancers(const RunSpec& spec);

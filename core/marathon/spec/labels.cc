@@ -8,6 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/flags/text.h"
+#include "core/marathon/spec/one_off.h"
+#include "core/marathon/spec/resolved_image.h"
 
 namespace quorate::marathon {
 namespace {
@@ -21,6 +23,7 @@ constexpr LabelRule kLabelRules[] = {
     {kModeLabel, {"", "once", "every-agent"}},
     {kIndexedLabel, {"false", "true"}},
     {kTemplatesLabel, {"false", "true"}},
+    {kPrimaryCheckLabel, {"false", "true"}},
     {kImageVolumesLabel, {"", "require-mount", "discard"}},
     {kDnsInstancesLabel, {"healthy", "running"}},
     {kRestartLabel, {"always", "on-failure"}},
@@ -35,6 +38,11 @@ constexpr LabelRule kLabelRules[] = {
     {kAwaitStartLabel},
     {kComposeServiceLabel},
     {kComposeOriginLabel},
+    {kComposeStepsLabel},
+    {kHooksLabel},
+    {kOneOffLabel, {"false", "true"}},
+    {kComposeFileLabel},
+    {kImageLabel},
     {"QUORATE_RESTARTED_AT"}};
 
 // /v2 has always refused these unknown names, and must accept all others.

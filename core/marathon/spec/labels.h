@@ -20,8 +20,12 @@ inline constexpr char kRestartLabel[] = "QUORATE_RESTART";
 inline constexpr char kLostHostLabel[] = "QUORATE_LOST_HOST";
 inline constexpr char kAwaitStartLabel[] = "QUORATE_AWAIT_START";
 inline constexpr char kIndexedLabel[] = "QUORATE_INDEXED";
+inline constexpr char kPrimaryCheckLabel[] = "QUORATE_PRIMARY_CHECK";
 inline constexpr char kTemplatesLabel[] = "QUORATE_TEMPLATES";
 inline constexpr char kComposeServiceLabel[] = "QUORATE_COMPOSE_SERVICE";
+inline constexpr char kComposeFileLabel[] = "QUORATE_COMPOSE_FILE";
+inline constexpr char kHooksLabel[] = "QUORATE_HOOKS";
+inline constexpr char kComposeStepsLabel[] = "QUORATE_COMPOSE_STEPS";
 inline constexpr char kComposeOriginLabel[] = "QUORATE_COMPOSE_ORIGIN";
 
 // A label holds a choice, a number, or else any text.

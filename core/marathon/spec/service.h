@@ -19,6 +19,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/spec/run_spec.h"
 
 namespace quorate::marathon {
@@ -42,6 +43,10 @@ struct TaskTemplate : App {
   std::optional<ResourceSpec> executor_resources;
   bool indexed = false;       // Each instance has a number, from 1.
   bool placeholders = false;  // {{.Task.Slot}} and the like are filled in.
+  // Only the instance that passes `check` gets the service's connections.
+  bool check_selects_primary = false;
+  std::optional<ResolvedImage> resolved_image;
+  std::string hooks;  // See launch_spec::ParseHooks.
   bool operator==(const TaskTemplate&) const = default;
 };
 
@@ -144,11 +149,12 @@ struct LostHostPolicy {
   UnreachableStrategy unreachable;
 };
 
-// Both fields are empty unless the service comes from a Compose file.
+// The fields are empty unless the service comes from a Compose file.
 struct ComposeSource {
   std::string service;
   // The host and the directory from which the project was first deployed.
   std::string origin;
+  std::string steps = {};  // A checksum of its pre_start steps.
 };
 
 struct Service {

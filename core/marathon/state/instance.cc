@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::marathon {
 namespace {
@@ -38,7 +39,14 @@ constexpr std::array kPrecedence = {
     Condition::kFailed,      Condition::kGone,    Condition::kDropped,
     Condition::kUnknown,     Condition::kKilled,  Condition::kFinished};
 
+bool HasItsProcesses(const Instance& instance) {
+  return std::ranges::all_of(instance.tasks, &TaskProcess::is_up,
+                             &Task::process);
+}
+
 bool AwaitsReadinessCheck(const Instance& instance) {
+  if (!HasItsProcesses(instance)) return true;
+  if (instance.awaits_ports) return true;
   const App* app = instance.spec->app();
   return instance.awaits_readiness && app && !app->readiness_checks.empty() &&
          !(instance.readiness && instance.readiness->ready);
@@ -83,6 +91,7 @@ std::optional<bool> Instance::healthy() const {
   bool complete = true;
   for (size_t i = 0; i < tasks.size(); ++i) {
     if (tasks[i].condition == Condition::kFinished) continue;
+    if (tasks[i].process.is_failing()) return false;
     if (!std::ranges::all_of(tasks[i].health, &HealthResult::alive)) {
       return false;
     }
@@ -106,13 +115,15 @@ Availability Instance::availability() const {
   const Condition now = condition();
   if (now < Condition::kRunning) return Availability::kPending;
   if (now > Condition::kRunning) return Availability::kFailing;
+  if (!HasItsProcesses(*this))
+    return healthy() == false ? Availability::kFailing : Availability::kPending;
   if (!probed) return Availability::kUnconfirmed;
   if (HasHealthChecks(*spec)) {
     const std::optional<bool> health = healthy();
     if (!health.has_value()) return Availability::kPending;
     if (!*health) return Availability::kFailing;
   }
-  if (awaits_readiness) return Availability::kPending;
+  if (awaits_readiness || awaits_ports) return Availability::kPending;
   return evacuating ? Availability::kLeaving : Availability::kAvailable;
 }
 
@@ -142,6 +153,11 @@ bool Instance::MayStillServe() const {
     }
   }
   return true;
+}
+
+bool UsesVolume(const Instance& instance, const std::string& name) {
+  return std::ranges::count(NamedVolumesOf(*instance.spec, instance.index),
+                            name) > 0;
 }
 
 }  // namespace quorate::marathon

@@ -80,6 +80,10 @@ struct CheckResult {
   std::optional<int> exit_code;
   std::optional<int> http_status;
   std::optional<bool> tcp_succeeded;
+  bool passed() const {
+    return exit_code == 0 || tcp_succeeded == true ||
+           http_status.value_or(0) / 100 == 2;
+  }
   bool operator==(const CheckResult&) const = default;
 };
 
@@ -91,6 +95,27 @@ struct ReadinessResult {
   std::string body;
   // The instance is ready, but has yet to serve for its minimum uptime.
   bool awaits_uptime = false;
+};
+
+// The process of a task that its agent restarts in place.
+struct TaskProcess {
+  // The numbers are stored, and are those of launch_spec::ProcessReport.
+  enum class State : uint8_t {
+    kUp = 0,
+    kDown = 1,
+    kInHook = 2,
+    kHookFailed = 3
+  };
+  State state = State::kUp;
+  int restarts = 0;
+  int failures = 0;  // Those in a row that led to a restart.
+  std::optional<io::WallTime> restarted_at;
+  std::string message;  // Describes the latest exit or failed hook.
+  std::string rule;  // The agent's RestartRule. Empty if it does not restart.
+
+  bool is_up() const { return state == State::kUp; }
+  bool is_failing() const { return !is_up() && state != State::kInHook; }
+  bool operator==(const TaskProcess&) const = default;
 };
 
 struct Task {
@@ -110,6 +135,9 @@ struct Task {
   std::string image_digest;
   // The agent's list of the image's VOLUMEs that nothing mounts.
   std::string unmounted_volumes;
+  // When a primary check last began to pass.
+  std::optional<io::WallTime> promoted_at;
+  TaskProcess process;
 };
 
 // What an instance contributes to the capacity of its app or pod. The first
@@ -177,6 +205,12 @@ struct Instance {
   int index = 0;
   // It ran before `spec` took effect. Not stored.
   bool predates_spec = false;
+  // A backup has frozen it, or is about to. Not stored.
+  bool paused = false;
+  // It has no health check, and has yet to listen where its predecessor did.
+  bool awaits_ports = false;
+  int closed_port = 0;  // One of those ports, if it is known. Not stored.
+  int slot = 0;         // See slots.h.
 
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is
@@ -190,6 +224,9 @@ struct Instance {
   // Marathon cannot reach its host. Its clients may still reach it.
   bool MayStillServe() const;
 };
+
+// True if the instance mounts the named volume.
+bool UsesVolume(const Instance& instance, const std::string& name);
 
 }  // namespace quorate::marathon
 

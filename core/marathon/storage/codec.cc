@@ -97,6 +97,25 @@ CheckResult Read(const records::Instance::Check& in) {
   return check;
 }
 
+void Write(const TaskProcess& process, records::Instance::Process* out) {
+  out->set_state(static_cast<uint32_t>(process.state));
+  out->set_restarts(process.restarts);
+  out->set_failures(process.failures);
+  if (process.restarted_at) out->set_restarted_at(Nanos(*process.restarted_at));
+  out->set_message(process.message);
+  out->set_rule(process.rule);
+}
+
+TaskProcess Read(const records::Instance::Process& in) {
+  TaskProcess process{.state = static_cast<TaskProcess::State>(in.state()),
+                      .restarts = in.restarts(),
+                      .failures = in.failures(),
+                      .message = in.message(),
+                      .rule = in.rule()};
+  if (in.has_restarted_at()) process.restarted_at = Time(in.restarted_at());
+  return process;
+}
+
 void Write(const Task& task, records::Instance::Task* out) {
   out->set_id(task.id);
   out->set_condition(static_cast<uint32_t>(task.condition));
@@ -108,6 +127,9 @@ void Write(const Task& task, records::Instance::Task* out) {
     Write(health, out->add_health());
   }
   if (task.check) Write(*task.check, out->mutable_check());
+  if (task.promoted_at) out->set_promoted_at(Nanos(*task.promoted_at));
+  if (task.process != TaskProcess())
+    Write(task.process, out->mutable_process());
   if (!task.image_digest.empty()) out->set_image_digest(task.image_digest);
   if (!task.unmounted_volumes.empty())
     out->set_unmounted_volumes(task.unmounted_volumes);
@@ -123,6 +145,8 @@ Task Read(const records::Instance::Task& in) {
   if (in.has_started_at()) task.started_at = Time(in.started_at());
   for (const auto& health : in.health()) task.health.push_back(Read(health));
   if (in.has_check()) task.check = Read(in.check());
+  if (in.has_promoted_at()) task.promoted_at = Time(in.promoted_at());
+  task.process = Read(in.process());
   task.image_digest = in.image_digest();
   task.unmounted_volumes = in.unmounted_volumes();
   return task;
@@ -200,6 +224,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     record.set_finished_config(Nanos(workload.finished_config));
     record.set_finished_config_runs(workload.finished_config_runs);
   }
+  if (workload.created_at) record.set_created_at(Nanos(*workload.created_at));
   if (workload.replaces_working) record.set_replaces_working(true);
   for (const std::string& id : workload.vacated) record.add_vacated(id);
   if (workload.time_to_readiness)
@@ -250,6 +275,7 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
   workload.finished_runs = record.finished_runs();
   workload.finished_config = Time(record.finished_config());
   workload.finished_config_runs = record.finished_config_runs();
+  if (record.has_created_at()) workload.created_at = Time(record.created_at());
   workload.replaces_working = record.replaces_working();
   workload.vacated = {record.vacated().begin(), record.vacated().end()};
   if (record.has_time_to_readiness())
@@ -278,7 +304,9 @@ std::string EncodeInstance(const Instance& instance) {
   if (instance.awaits_readiness) record.set_awaits_readiness(true);
   if (instance.readiness && instance.readiness->awaits_uptime)
     record.set_passed_readiness(true);
+  if (instance.awaits_ports) record.set_awaits_ports(true);
   if (instance.move_requested) record.set_move_requested(true);
+  if (instance.slot > 0) record.set_slot(instance.slot);
   if (instance.index > 0) record.set_index(instance.index);
   return record.SerializeAsString();
 }
@@ -302,10 +330,12 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
       .awaits_readiness = record.awaits_readiness(),
       .move_requested = record.move_requested(),
       .index = record.index()};
+  instance.slot = record.slot();
   instance.evacuating = instance.move_requested &&
                         !HasLocalData(*instance.spec) &&
                         IsReplicated(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
+  instance.awaits_ports = record.awaits_ports();
   if (record.passed_readiness())
     instance.readiness = {.ready = true, .awaits_uptime = true};
   if (record.has_unreachable_since()) {
@@ -327,6 +357,7 @@ std::string EncodeReservation(const Reservation& reservation) {
   if (reservation.spare) record.set_spare(true);
   if (reservation.resized) record.set_resized(true);
   if (reservation.agent_gone) record.set_agent_gone(true);
+  if (reservation.has_later_writes) record.set_has_later_writes(true);
   if (reservation.copy != Reservation::Copy::kCurrent)
     record.set_copy(static_cast<uint32_t>(reservation.copy));
   if (!reservation.origin.empty()) record.set_origin(reservation.origin);
@@ -376,7 +407,8 @@ absl::StatusOr<Reservation> DecodeReservation(std::string id,
       .agent_gone = record.agent_gone(),
       .copy = static_cast<Reservation::Copy>(record.copy()),
       .origin = record.origin(),
-      .index = record.index()};
+      .index = record.index(),
+      .has_later_writes = record.has_later_writes()};
   if (record.has_expires_at()) {
     const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(record.definition());
     if (!spec.ok()) return spec.status();
@@ -397,6 +429,7 @@ std::string EncodeVolumeCopy(const VolumeCopy& copy) {
   record.set_hold(copy.hold);
   if (copy.expires_at) record.set_expires_at(Nanos(*copy.expires_at));
   if (copy.deleted_at) record.set_deleted_at(Nanos(*copy.deleted_at));
+  if (copy.has_later_writes) record.set_has_later_writes(true);
   return record.SerializeAsString();
 }
 
@@ -417,6 +450,7 @@ absl::StatusOr<VolumeCopy> DecodeVolumeCopy(std::string id,
                   .hold = record.hold()};
   if (record.has_expires_at()) copy.expires_at = Time(record.expires_at());
   if (record.has_deleted_at()) copy.deleted_at = Time(record.deleted_at());
+  copy.has_later_writes = record.has_later_writes();
   return copy;
 }
 

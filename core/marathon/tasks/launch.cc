@@ -1,5 +1,6 @@
 #include "core/marathon/tasks/launch.h"
 
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -8,13 +9,19 @@
 #include "absl/strings/str_replace.h"
 #include "core/auth/secret_name.h"
 #include "core/marathon/json/stored.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/checks.h"
 #include "core/marathon/tasks/containers.h"
 #include "core/marathon/tasks/environment.h"
 #include "core/marathon/tasks/ids.h"
+#include "core/marathon/tasks/service_settings.h"
+#include "core/overlay/names.h"
 #include "core/wire/agent_list.h"
 
 namespace quorate::marathon {
@@ -41,9 +48,14 @@ void SetProgram(const std::string& shell, const std::vector<std::string>& argv,
 }
 
 void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
-  Env env = TaskEnvironment(launch.instance, task, launch.ports,
-                            launch.settings.env_vars_prefix,
-                            launch.settings.enforce_role);
+  // HOST and PORT would hide the image's own. A service that 3.1 has created
+  // may rely on them.
+  const bool is_prefixed =
+      launch.settings.created_at && FollowsDocker(launch.spec);
+  Env env = TaskEnvironment(
+      launch.instance, task, launch.ports,
+      is_prefixed ? "QUORATE_" : launch.settings.env_vars_prefix,
+      launch.settings.enforce_role);
   for (auto& [name, value] : env) {
     auto& variable = *command->mutable_environment()->add_variables();
     variable.set_name(name);
@@ -149,6 +161,30 @@ void ExpandHostname(const Instance& instance, mesos::v1::ContainerInfo* info) {
   }
 }
 
+RunSpec WithOwnVolumes(const Instance& instance) {
+  RunSpec spec = *instance.spec;
+  for (VolumeSpec& volume : std::get<App>(spec.body).container->volumes) {
+    if (IsPerReplica(volume))
+      volume.external->name = FullName(spec, *volume.external, instance.index);
+  }
+  return spec;
+}
+
+// Images for Docker listen on their own names. The name of a service with a
+// primary leads to that one, also from the other replicas.
+void SetOwnNames(const Instance& instance, mesos::v1::ContainerInfo* info) {
+  const RunSpec& spec = *instance.spec;
+  if (info->network_infos().empty() || !IsOnClusterNetwork(spec)) return;
+  std::vector<std::string> names;
+  if (IsComposeService(spec) && !HasPrimaryCheck(spec))
+    names.push_back(ReversedId(spec.id));
+  if (instance.index > 0)
+    names.push_back(ReversedId(absl::StrCat(spec.id, "-", instance.index)));
+  if (names.empty()) return;
+  SetLabels({{overlay::kOwnNamesLabel, absl::StrJoin(names, ",")}},
+            info->mutable_network_infos(0)->mutable_labels());
+}
+
 void BuildAppTask(const Launch& launch, Allocation& allocation,
                   TaskInfo* task) {
   const RunSpec& spec = launch.spec;
@@ -160,21 +196,30 @@ void BuildAppTask(const Launch& launch, Allocation& allocation,
   SetProgram(app.cmd, app.args, app.container && app.container->image, command);
   if (!spec.user.empty()) command->set_user(spec.user);
   AddArtifacts(app.fetch, command);
-  if (!spec.labels.empty()) SetLabels(spec.labels, task->mutable_labels());
+  Labels labels = spec.labels;
+  labels.erase(
+      kHooksLabel);  // It has variables, which the master does not show.
+  if (!labels.empty()) SetLabels(labels, task->mutable_labels());
   SetSecretScope(spec, task);
   if (RunsOnEveryAgent(spec))
     SetLabels({{wire::kDrainLastLabel, "true"}}, task->mutable_labels());
   SetLimits(app.limits, task);
   SetGracePeriod(app.kill_grace_period_seconds, task);
   if (app.container || app.tty.value_or(false)) {
-    SetAppContainer(spec, launch.settings, launch.ports,
+    std::optional<RunSpec> own;
+    if (HasReplicaVolumes(spec)) own = WithOwnVolumes(launch.instance);
+    SetAppContainer(own ? *own : spec, launch.settings, launch.ports,
                     task->mutable_container());
     ExpandHostname(launch.instance, task->mutable_container());
+    SetOwnNames(launch.instance, task->mutable_container());
   }
   SetHealthCheck(app.health_checks, launch.ports, task);
   if (app.check) SetCheck(*app.check, launch.ports, task);
   if (!app.executor.empty() && app.executor != "//cmd") {
     UseCustomExecutor(launch, allocation, task);
+  } else if (FollowsDocker(spec)) {
+    AddServiceSettings(launch.instance,
+                       launch.settings.created_at.value_or(Version()), *task);
   }
 }
 

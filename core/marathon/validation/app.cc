@@ -7,7 +7,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/validation/parts.h"
 #include "core/volume_protocol/files/archive.h"
@@ -82,10 +84,22 @@ void ValidateVolumeName(const std::string& path, const Scope& scope) {
 
 void ValidateNamedVolume(const ExternalVolume& volume, const Scope& scope) {
   // An empty variable in the name must not lead to another volume.
-  const std::string& given = volume.name;
+  const std::string given =
+      absl::StrReplaceAll(volume.name, {{kSlotTemplate, "1"}});
+  const size_t slot = volume.name.find(kSlotTemplate);
+  scope["name"].Check(
+      slot == volume.name.rfind(kSlotTemplate) &&
+          volume.name.find('/', slot) == std::string::npos,
+      absl::StrCat("may have ", kSlotTemplate, " only once, in its last part"));
+  scope["name"].Check(
+      slot != std::string::npos || !HasReplicaVolumes(scope.spec()),
+      absl::StrCat("needs ", kSlotTemplate,
+                   " like the other volumes, because the replicas are on "
+                   "different hosts"));
   absl::Status name =
       volumes::ValidateName(given.starts_with('/') ? given : "/" + given);
-  name.Update(volumes::ValidateName(FullName(scope.spec(), volume)));
+  name.Update(
+      volumes::ValidateName(FullName(scope.spec(), volume, kMaxReplicas)));
   scope["name"].Check(name.ok(), name.message());
   for (const auto& [key, value] : volume.options) {
     const absl::Status option = volumes::ValidateOption(key, value);

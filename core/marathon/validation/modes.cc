@@ -6,6 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/launch_spec/service.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/lost_hosts.h"
 #include "core/marathon/spec/modes.h"
@@ -110,6 +112,10 @@ void ValidateModes(const Scope& scope) {
   scope["labels"][kAwaitStartLabel].Check(
       unknown.empty(),
       "must list absolute ids that are also in 'dependencies'");
+  if (IsComposeService(spec)) {
+    const absl::Status hooks = launch_spec::ParseHooks(HooksOf(spec)).status();
+    scope["labels"][kHooksLabel].Check(hooks.ok(), hooks.message());
+  }
   if (RunsOnce(spec)) ValidateOneShot(scope);
   if (RunsOnEveryAgent(spec)) ValidateEveryAgent(scope);
   if (RestartsOnlyOnFailure(spec))
@@ -119,7 +125,16 @@ void ValidateModes(const Scope& scope) {
         IsReplicated(spec),
         absl::StrCat("must be left out with the label ", kModeLabel));
   }
-  if (UsesTemplates(spec) && NamesSlot(spec)) {
+  scope["labels"][kPrimaryCheckLabel].Check(
+      !HasPrimaryCheck(spec) ||
+          (spec.app() && spec.app()->check && IsReplicated(spec) &&
+           spec.instances <= kMaxReplicas),
+      absl::StrCat("needs an app with a 'check', no mode and at most ",
+                   kMaxReplicas, " instances"));
+  scope["labels"][kCanaryInstancesLabel].Check(
+      !HasReplicaVolumes(spec) || !spec.labels.contains(kCanaryInstancesLabel),
+      "must be left out with a volume for each replica");
+  if (HasReplicaVolumes(spec) || (UsesTemplates(spec) && NamesSlot(spec))) {
     scope["labels"][kIndexedLabel].Check(
         IsIndexed(spec) || RunsOnEveryAgent(spec),
         absl::StrCat("must be 'true' in order to use ", kSlotTemplate));

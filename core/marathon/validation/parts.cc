@@ -216,7 +216,10 @@ void ValidateUpgradeStrategy(const Scope& scope) {
     maximum.Check(upgrade.maximum_over_capacity == 0,
                   "must be 0 with persistent volumes");
   }
-  if (HasExclusiveVolume(scope.spec())) {
+  if (HasReplicaVolumes(scope.spec())) {
+    maximum.Check(upgrade.maximum_over_capacity == 0,
+                  "must be 0 with a volume for each replica");
+  } else if (HasExclusiveVolume(scope.spec())) {
     constexpr char kError[] =
         "must be 0 with a named volume, unless that has the mode RO or "
         "\"shared\": true";

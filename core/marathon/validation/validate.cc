@@ -5,10 +5,13 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/validation/modes.h"
 #include "core/marathon/validation/parts.h"
@@ -75,6 +78,24 @@ void ValidateNetworks(const Scope& scope) {
   });
 }
 
+void ValidatePublishedUdp(const Scope& scope) {
+  const App* app = scope.spec().app();
+  if (app == nullptr || !app->container) return;
+  std::set<int> taken = {0};
+  scope.Each(app->container->port_mappings, [&](const PortMapping& port,
+                                                const Scope& item) {
+    if (!port.labels.contains(kPublishedUdpLabel)) return;
+    item.Check(taken.insert(PublishedUdpPortOf(port)).second,
+               "must publish a UDP port from 1 to 65535 that no other mapping "
+               "publishes");
+    item.Check(port.protocol == "udp" && port.container_port != 0 &&
+                   IsOnClusterNetwork(scope.spec()),
+               absl::StrCat("needs the protocol udp, a containerPort and a "
+                            "cluster network for the label ",
+                            kPublishedUdpLabel));
+  });
+}
+
 bool HasUnsharedExternalVolume(const RunSpec& spec) {
   return std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& volume) {
     return volume.external && !volume.external->shared && !IsNamed(volume) &&
@@ -103,9 +124,17 @@ void ValidateInstances(const RunSpec& spec, absl::string_view path,
       absl::StrCat("must be at most 1 with the label ", kSingleInstanceLabel));
   scope.Check(!HasUnsharedExternalVolume(spec),
               "must be at most 1 with an external volume that is not shared");
-  scope.Check(!HasExclusiveVolume(spec),
-              "must be at most 1 with a named volume, unless that has the mode "
-              "RO or \"shared\": true");
+  scope.Check(!HasReplicaVolumes(spec) || spec.instances <= kMaxReplicas,
+              absl::StrCat("must be at most ", kMaxReplicas,
+                           " with a volume for each replica"));
+  scope.Check(
+      !HasExclusiveVolume(spec) || HasReplicaVolumes(spec),
+      IsComposeService(spec)
+          ? "must be at most 1, because the service writes to a volume; set "
+            "'replicas' in its file to share that, or put {{.Task.Slot}} in "
+            "the volume's name for one each"
+          : "must be at most 1 with a named volume, unless that has the mode "
+            "RO or \"shared\": true");
 }
 
 void Validate(const RunSpec& spec, const SpecRules& rules,
@@ -124,6 +153,7 @@ void Validate(const RunSpec& spec, const SpecRules& rules,
   ValidatePolicyLabels(spec.labels, scope["labels"].path(), problems);
   ValidateModes(scope);
   ValidateNetworks(scope["networks"]);
+  ValidatePublishedUdp(scope["container"]["portMappings"]);
   scope["dependencies"].Each(spec.dependencies, ValidateAnyId);
   for (const auto& [name, source] : spec.secrets) {
     scope["secrets"].NeedsFeature("secrets");

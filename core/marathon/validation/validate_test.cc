@@ -75,6 +75,15 @@ constexpr Case kApps[] = {
     {"'labels':{'QUORATE_INDEXED':'true'},'instances':1001", "/instances"},
     {"'labels':{'QUORATE_TEMPLATES':'true'},'env':{'A':'{{.Task.Slot}}'}",
      "/labels/QUORATE_INDEXED"},
+    {"'labels':{'QUORATE_PRIMARY_CHECK':'true'}",
+     "/labels/QUORATE_PRIMARY_CHECK"},
+    {"'container':{'type':'MESOS','volumes':[{'containerPath':'d','mode':'RW','"
+     "external':{'name':'d{{.Task.Slot}}'}}]},'instances':3",
+     "/labels/QUORATE_INDEXED"},
+    {"'container':{'type':'MESOS','volumes':[{'containerPath':'d','mode':'RW','"
+     "external':{'name':'d{{.Task.Slot}}'}}]},'instances':51,'labels':{'"
+     "QUORATE_INDEXED':'true'}",
+     "/instances"},
     // Placement.
     {"'constraints':[['r','LIKE','.*'],['r','GROUP_BY']]", "ok"},
     {"'constraints':[['r','LIKE','*']]", "/constraints(0)"},

@@ -17,6 +17,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/replacement.h"
 #include "core/marathon/state/ports.h"
+#include "core/marathon/state/replicas.h"
 #include "core/marathon/views/tasks.h"
 
 namespace quorate::marathon {
@@ -50,16 +51,34 @@ absl::string_view StateOf(const Instance& instance) {
   return instance.PassesChecks() ? "serving" : "starting";
 }
 
+// An instance that lacks one of its predecessor's ports may serve the others.
+bool MayListen(const Instance& instance) {
+  return instance.awaits_ports && IsInService(instance) &&
+         instance.healthy().value_or(!HasHealthChecks(*instance.spec));
+}
+
+// The instances that may get connections to the app.
+Instances RoutedInstancesOf(const State& state, const std::string& id) {
+  const Workload* workload = state.FindWorkload(id);
+  if (workload == nullptr || !RoutesToPrimary(workload->instances))
+    return InstancesOf(state, id);
+  const Instance* primary = PrimaryOf(workload->instances);
+  return primary ? Instances{primary} : Instances();
+}
+
 // The running instances. If none is known to serve, those that only the master
 // or Marathon has lost count as serving, since no address would be worse.
 std::vector<ListedInstance> ListInstances(const Instances& all) {
+  // A primary serves to its end, since no other instance can take its clients.
+  if (all.size() == 1 && all.front()->tasks.front().promoted_at)
+    return {{all.front(), "serving"}};
   const bool in_doubt = std::ranges::none_of(all, [](const Instance* each) {
     return each->condition() == Condition::kRunning && Serves(*each) &&
            each->unanswered_probes == 0;
   });
   std::vector<ListedInstance> listed;
   for (const Instance* instance : all) {
-    if (in_doubt && instance->MayStillServe()) {
+    if (in_doubt && (instance->MayStillServe() || MayListen(*instance))) {
       listed.push_back({instance, "serving"});
     } else if (instance->condition() == Condition::kRunning) {
       listed.push_back({instance, StateOf(*instance)});
@@ -242,12 +261,12 @@ bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
 
 void PutServiceInstances(const State& state, const RunSpec& app,
                          ObjectWriter& out) {
-  out.PutEach("instances", ListInstances(InstancesOf(state, app.id)),
+  out.PutEach("instances", ListInstances(RoutedInstancesOf(state, app.id)),
               WriteServiceInstance);
 }
 
 void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
-  const Instances instances = InstancesOf(state, app.id);
+  const Instances instances = RoutedInstancesOf(state, app.id);
   out.Put("id", app.id).Put("labels", app.labels);
   out.Put("claimsSince", std::chrono::floor<std::chrono::milliseconds>(
                              app.claims_since.time_since_epoch())

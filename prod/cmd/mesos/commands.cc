@@ -10,21 +10,24 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/version.h"
+#include "core/cli/commands/balancer_command.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
-#include "core/cli/commands/deploy_command.h"
+#include "core/cli/commands/down_command.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/promote_command.h"
+#include "core/cli/commands/ps_command.h"
 #include "core/cli/commands/rebalance_command.h"
+#include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/secret_command.h"
 #include "core/cli/commands/status_commands.h"
 #include "core/cli/commands/view_commands.h"
-#include "core/cli/commands/volume_command.h"
 #include "core/flags/flags.h"
 #include "core/flags/text.h"
+#include "prod/cmd/mesos/copy_command.h"
 #include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
@@ -41,6 +44,7 @@
 #include "prod/cmd/mesos/simulate_command.h"
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
+#include "prod/cmd/mesos/volume_stream_command.h"
 
 namespace quorate::prod {
 namespace {
@@ -57,8 +61,9 @@ struct Command {
 // clang-format off
 const Command kCommands[] = {
     {"apps and jobs"},
-    {"deploy", "creates or changes apps, pods, groups and jobs", commands::Deploy},
+    {"deploy", "creates or changes apps, pods, groups and jobs", DeployWithImports},
     {"projects", "lists the Compose projects", commands::ShowProjects},
+    {"ps", "lists the containers of a project", commands::ShowContainers},
     {"apps", "lists the apps and pods", commands::ShowApps},
     {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
     {"show", "the state, definition and tasks of one app or job", commands::ShowWorkload},
@@ -66,19 +71,24 @@ const Command kCommands[] = {
     {"events", "what has happened to apps, jobs and hosts", ShowEvents},
     {"logs", "the output of an app, a job or a task", ShowLogs},
     {"exec", "runs a command inside a task", Exec},
+    {"cp", "copies files out of or into a container", CopyTaskFiles},
     {"scale", "sets the number of instances", commands::Scale},
     {"restart", "replaces all instances", commands::Restart},
     {"stop", "stops an app or a project, or ends the runs of a job", commands::Stop},
     {"start", "starts a stopped project again", commands::StartProject},
     {"delete", "deletes an app, a pod or a job", commands::Delete},
+    {"down", "deletes a project, and keeps its volumes", commands::TakeProjectDown},
     {"history", "the versions of an app or a project, or the runs of a job", commands::ShowHistory},
     {"rollback", "returns to the previous version", commands::Rollback},
     {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
-    {"run", "runs a job now", commands::RunJob},
+    {"replicas", "the numbered replicas of an app, and its primary", commands::ShowReplicas},
+    {"replace", "starts a lost replica anew with empty volumes", commands::ReplaceReplica},
+    {"run", "runs a job now, or a command in a new container of a service", RunJobOrService},
     {"names", "the names of all apps and jobs, for completion", commands::ListNames},
-    {"volume", "lists volumes, and restores or purges kept ones", commands::RunVolumeCommand},
+    {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommandWithStreams},
     {"secret", "sets, lists and deletes the secrets of tasks", commands::RunSecretCommand},
     {"https", "the public certificates of apps, and their source", RunHttpsCommand},
+    {"balancer", "the load balancers, and their floating address", commands::RunBalancerCommand},
 
     {"the cluster"},
     {"init", "founds a secured cluster on this host", InitCluster},
@@ -149,20 +159,49 @@ std::string HelpOfAllCommands() {
   return text + kCommonHelp;
 }
 
-std::string UnknownCommand(const std::string& word) {
-  // The words that other schedulers use.
+std::string UnknownCommand(const std::string& word,
+                           const std::vector<std::string>& arguments) {
+  // The words that Docker and other schedulers use.
   const std::map<std::string, std::string> synonyms = {
-      {"apply", "deploy"},  {"describe", "show"},   {"kill", "stop"},
-      {"ls", "apps"},       {"nodes", "agents"},    {"ps", "tasks"},
-      {"remove", "delete"}, {"revert", "rollback"}, {"rm", "delete"},
+      {"apply", "deploy"},
+      {"describe", "show"},
+      {"kill", "stop"},
+      {"ls", "apps"},
+      {"nodes", "agents"},
+      {"attach", "logs -f"},
+      {"build", "deploy . --registry=HOST"},
+      {"config", "deploy . --print"},
+      {"create", "deploy"},
+      {"images", "ps"},
+      {"info", "status"},
+      {"inspect", "show"},
+      {"node", "hosts"},
+      {"pause", "stop"},
+      {"port", "ps"},
+      {"pull", "deploy . --pull"},
+      {"push", "deploy . --registry=HOST"},
+      {"service", "apps"},
+      {"stack", "projects"},
+      {"stats", "tasks"},
+      {"swarm", "init"},
+      {"top", "exec NAME ps"},
+      {"unpause", "start"},
+      {"up", "deploy ."},
+      {"update", "deploy"},
+      {"volumes", "volume list"},
+      {"remove", "delete"},
+      {"revert", "rollback"},
+      {"rm", "delete"},
       {"slaves", "agents"}};
   std::vector<std::string> names;
   for (const Command& command : kCommands) {
     if (command.run != nullptr) names.emplace_back(command.name);
   }
-  const std::optional<std::string> near = synonyms.contains(word)
-                                              ? synonyms.at(word)
-                                              : flags::Nearest(word, names, 2);
+  const std::string& verb =
+      word == "compose" && !arguments.empty() ? arguments[0] : word;
+  const std::optional<std::string> near = synonyms.contains(verb)
+                                              ? synonyms.at(verb)
+                                              : flags::Nearest(verb, names, 2);
   return absl::StrCat("there is no command '", flags::Printable(word), "'",
                       near ? "; did you mean 'mesos " + *near + "'?" : "",
                       "\nTry 'mesos --help'.");
@@ -196,7 +235,7 @@ void RunCommand(const std::string& command,
     row.run(session);
     session.Exit(Session::kOk);
   }
-  session.Fail(UnknownCommand(command), Session::kUsageError);
+  session.Fail(UnknownCommand(command, arguments), Session::kUsageError);
 }
 
 }  // namespace quorate::prod

@@ -21,6 +21,7 @@
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/promote_command.h"
 #include "core/cli/commands/rebalance_command.h"
+#include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/secret_command.h"
 #include "core/cli/commands/status_commands.h"
 #include "core/cli/commands/volume_command.h"
@@ -47,6 +48,8 @@ void Dispatch(const std::string& name, Session& session) {
       {"drain", commands::Drain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
+      {"replace", commands::ReplaceReplica},
+      {"replicas", commands::ShowReplicas},
       {"rebalance", commands::Rebalance},
       {"restart", commands::Restart},
       {"rollback", commands::Rollback},
@@ -212,7 +215,9 @@ std::string LoginOf(const std::string& user) {
 bool Exit::held() const { return absl::StrContains(message, " is held"); }
 
 Terminal::Terminal(World& world, Network& network, Options options)
-    : world_(world), options_(std::move(options)), host_(world, network) {}
+    : world_(world),
+      options_(std::move(options)),
+      host_(world, network, options_.client_number) {}
 
 Exit Terminal::Run(const std::string& line, const RunOptions& options) {
   const std::vector<std::string> words =

@@ -7,10 +7,20 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/agents/instance_names.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/state/replicas.h"
 #include "core/overlay/addresses.h"
 #include "core/overlay/names.h"
 #include "core/overlay/overlay.pb.h"
@@ -64,6 +74,15 @@ void AddOverlayNames(const RunSpec& spec, std::set<std::string>& names) {
   }
 }
 
+void RouteToPrimary(const InstanceSet& instances, overlay::Service& service) {
+  service.set_exclusive(true);
+  service.clear_backends();
+  if (const Instance* primary = PrimaryOf(instances)) {
+    if (const auto address = OverlayAddressOf(*primary))
+      service.add_backends(*address);
+  }
+}
+
 // The names of an earlier version last as long as its instances.
 std::optional<overlay::Service> OverlayServiceOf(const State& state,
                                                  const std::string& id,
@@ -96,6 +115,15 @@ std::optional<overlay::Service> OverlayServiceOf(const State& state,
   }
   if (specs.empty()) return std::nullopt;
   service.set_id(id);
+  AddInstanceNames(*workload, service);
+  for (const auto& [published, target] :
+       PublishedUdpPortsOf(*specs.rbegin()->second)) {
+    overlay::Service::UdpPort& port = *service.add_udp_ports();
+    port.set_published(published);
+    port.set_target(target);
+  }
+  if (RoutesToPrimary(workload->instances))
+    RouteToPrimary(workload->instances, service);
   for (const NetworkSpec& network : specs.rbegin()->second->networks) {
     service.add_networks(network.name);
   }
@@ -103,6 +131,71 @@ std::optional<overlay::Service> OverlayServiceOf(const State& state,
   for (const auto& [version, spec] : specs) AddOverlayNames(*spec, names);
   service.mutable_names()->Add(names.begin(), names.end());
   return service;
+}
+
+// Separates the id of an app from an index, and occurs in no id.
+constexpr char kReplicaMark[] = "#";
+
+// The host name of a replica's container, if it differs from the others'.
+std::string OwnHostnameOf(const RunSpec& spec, int index) {
+  if (!UsesTemplates(spec) || !spec.app() || !spec.app()->container) return "";
+  for (const auto& [key, value] : spec.app()->container->parameters) {
+    if (key == "hostname" && absl::StrContains(value, kSlotTemplate))
+      return absl::StrReplaceAll(value, {{kSlotTemplate, absl::StrCat(index)}});
+  }
+  return "";
+}
+
+// A replica has its address before it runs and while it is unhealthy, because
+// the members of a database must meet in order to become healthy.
+overlay::Service ReplicaServiceOf(const Workload& workload, const RunSpec& spec,
+                                  int index) {
+  overlay::Service service;
+  service.set_id(absl::StrCat(spec.id, kReplicaMark, index));
+  for (const NetworkSpec& network : spec.networks) {
+    service.add_networks(network.name);
+    for (const std::string& name :
+         overlay::NamesOn(network.name, ReplicaName(spec.id, index),
+                          OwnHostnameOf(spec, index))) {
+      if (overlay::IsServiceName(name)) service.add_names(name);
+    }
+  }
+  service.set_exclusive(true);
+  std::map<BackendRank, overlay::Address> ranked;
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (instance.index != index || instance.address_reused ||
+        !IsOnClusterNetwork(*instance.spec))
+      continue;
+    if (const auto address = OverlayAddressOf(instance))
+      ranked.emplace(BackendRankOf(instance), *address);
+  }
+  if (!ranked.empty()) {
+    service.add_backends(ranked.begin()->second);
+    service.add_instances(ranked.begin()->second);
+  }
+  return service;
+}
+
+using ServicesById = std::map<std::string, std::optional<overlay::Service>>;
+
+void AddReplicaServices(const State& state, const std::string& id,
+                        ServicesById& services) {
+  const Workload* workload = state.FindWorkload(id);
+  if (workload == nullptr) return;
+  const RunSpecPtr spec =
+      workload->active ? workload->active : state.catalog.FindSpec(id);
+  if (!spec || !IsIndexed(*spec) || !IsReplicated(*spec) ||
+      !IsOnClusterNetwork(*spec))
+    return;
+  int count = spec->instances;
+  for (const auto& [key, instance] : workload->instances.all())
+    count = std::max(count, instance.index);
+  for (int index = 1; index <= std::min(count, kMaxReplicas); ++index) {
+    // An app of that name has precedence.
+    if (state.FindWorkload(ReplicaName(id, index))) continue;
+    const overlay::Service service = ReplicaServiceOf(*workload, *spec, index);
+    services[service.id()] = service;
+  }
 }
 
 }  // namespace
@@ -114,12 +207,29 @@ std::pair<int, uint32_t> NetworkPublisher::StateOf(const Instance& instance) {
 }
 
 void NetworkPublisher::Flush() {
+  // An id without a value has no service any longer.
+  ServicesById services;
+  std::set<std::string> apps;
+  for (const std::string& id : std::exchange(touched_, {})) {
+    services[id] =
+        OverlayServiceOf(context_.state, id, published_.contains(id));
+    apps.insert(id);
+    // The app /db-2 takes its name from a replica of /db, or gives it back.
+    if (absl::ascii_isdigit(id.back()))
+      apps.insert(id.substr(0, id.rfind('-')));
+  }
+  for (const std::string& id : apps) {
+    const std::string prefix = id + kReplicaMark;
+    for (auto it = published_.lower_bound(prefix);
+         it != published_.end() && it->first.starts_with(prefix); ++it)
+      services.try_emplace(it->first);
+    AddReplicaServices(context_.state, id, services);
+  }
   // Serialized messages can be merged by concatenation.
   std::string batch;
-  for (const std::string& id : std::exchange(touched_, {})) {
+  for (auto& [id, service] : services) {
     overlay::Publication change;
-    if (auto service =
-            OverlayServiceOf(context_.state, id, published_.contains(id))) {
+    if (service) {
       const std::string bytes = service->SerializeAsString();
       if (std::exchange(published_[id], bytes) == bytes) continue;
       *change.add_services() = *std::move(service);
@@ -134,6 +244,7 @@ void NetworkPublisher::Flush() {
 }
 
 void NetworkPublisher::PublishAll(bool asked) {
+  for (auto& [id, bytes] : published_) bytes.clear();
   for (const auto& [id, workload] : context_.state.workloads) {
     published_[id].clear();
     Touch(id);

@@ -10,11 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/port_rivals.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
 
@@ -30,8 +32,10 @@ bool HasWorked(const Instance& instance, const Task& task, io::WallTime now,
   const auto was_alive = [](const HealthResult& result) {
     return result.first_success.has_value();
   };
-  return task.started_at && now - *task.started_at > least &&
-         (!HasHealthChecks(*instance.spec) ||
+  // The results of the checks end with a service's process.
+  return task.started_at &&
+         now - task.process.restarted_at.value_or(*task.started_at) > least &&
+         (!HasHealthChecks(*instance.spec) || !task.process.is_up() ||
           std::ranges::any_of(task.health, was_alive));
 }
 
@@ -63,7 +67,8 @@ void RateAgent(Context& context, const Instance& instance, const Task& task,
                                         now);
 }
 
-void CountFailure(Context& context, Workload& workload) {
+void CountFailure(Context& context, Workload& workload, const Task& task) {
+  workload.failures = std::max(workload.failures, task.process.failures);
   const std::optional<int> limit =
       RestartPolicyOf(*workload.active).max_failures;
   if (!limit || workload.suspended || ++workload.failures < *limit) return;
@@ -138,6 +143,18 @@ bool MayEndForGood(const Workload& workload, const Instance& instance) {
           !FailsVerification(workload, instance, Ending::kFinished));
 }
 
+TaskFailure FailureOfTask(const Instance& instance, const Task& task,
+                          Condition condition, const std::string& message,
+                          io::WallTime now) {
+  return {.task_id = task.id,
+          .agent_id = instance.agent->id,
+          .host = instance.agent->hostname,
+          .condition = condition,
+          .message = message,
+          .time = now,
+          .version = instance.spec->version};
+}
+
 void RecordSuccess(Context& context, Workload& workload) {
   CountFinishedRun(workload);
   Resume(context, workload);
@@ -185,20 +202,16 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   if (ending == Ending::kFinished && MayEndForGood(workload, instance))
     return RecordSuccess(context, workload);
   const io::WallTime now = context.clock.WallNow();
-  const bool rejects = workload.instances.IsCurrent(instance) &&
-                       FailsVerification(workload, instance, ending) &&
-                       !MayBlameAgent(workload, instance, task, condition);
+  const bool rejects =
+      workload.instances.IsCurrent(instance) &&
+      FailsVerification(workload, instance, ending) &&
+      !(task.started_at && MayBeLaunchedAgain(context.state, workload, now)) &&
+      !MayBlameAgent(workload, instance, task, condition);
   const io::WallTime previous =
       workload.last_failure ? workload.last_failure->time : now;
-  if (ending != Ending::kFinished) {
-    workload.last_failure = {.task_id = task.id,
-                             .agent_id = instance.agent->id,
-                             .host = instance.agent->hostname,
-                             .condition = condition,
-                             .message = message,
-                             .time = now,
-                             .version = instance.spec->version};
-  }
+  if (ending != Ending::kFinished)
+    workload.last_failure =
+        FailureOfTask(instance, task, condition, message, now);
   UnpinMissingImages(message, workload);
   const bool delays = ending != Ending::kUnhealthy && ending != Ending::kLost;
   if (IsAwaitedRun(workload, instance)) {
@@ -218,7 +231,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
     }
     if (delays) Delay(context, workload, instance);
     if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
-      CountFailure(context, workload);
+      CountFailure(context, workload, task);
     }
     if (rejects) {
       RejectDefinition(context, workload,
@@ -229,6 +242,57 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
     Delay(context, workload, instance);
   }
   context.Save(workload);
+}
+
+void RecordSetback(Context& context, const Instance& instance, Ending ending) {
+  Workload& workload = context.state.WorkloadOf(instance);
+  const Task& task = instance.tasks.front();
+  const bool failed = ending != Ending::kFinished;
+  const Condition condition =
+      failed ? Condition::kFailed : Condition::kFinished;
+  if (failed) ++workload.total_failures;
+  if (workload.suspended) return;
+  if (failed)
+    workload.last_failure =
+        FailureOfTask(instance, task, condition, task.process.message,
+                      context.clock.WallNow());
+  context.Save(workload);
+  if (!workload.instances.IsCurrent(instance) ||
+      (ending == Ending::kCrashed &&
+       BlamePortRivals(context, workload, instance)))
+    return;
+  if (FailsVerification(workload, instance, ending) &&
+      !IsInFirstStart(context.state, workload))
+    RejectDefinition(
+        context, workload,
+        RejectionOf(instance, task, condition, task.process.message));
+  RestartPortRivals(context, workload);
+}
+
+void RecordFailedCheck(Context& context, const Instance& instance) {
+  // Only the agent knows an image's own number. This is Docker's default.
+  constexpr int kRetriesOfImage = 3;
+  Workload& workload = context.state.WorkloadOf(instance);
+  if (instance.slot == 0 || !HasReplicaVolumes(*instance.spec) ||
+      instance.decommissioned || !workload.replacing ||
+      !workload.instances.IsCurrent(instance) ||
+      !FailsVerification(workload, instance, Ending::kUnhealthy) ||
+      IsInFirstStart(context.state, workload))
+    return;
+  const Task& task = instance.tasks.front();
+  for (const HealthResult& result : task.health) {
+    int retries = instance.spec->app()
+                      ->health_checks[result.check]
+                      .max_consecutive_failures;
+    if (retries == HealthCheckSpec::kAsInImage) retries = kRetriesOfImage;
+    if (result.first_success || retries == 0 ||
+        result.consecutive_failures < retries)
+      continue;
+    RejectDefinition(
+        context, workload,
+        absl::StrCat("the new task ", task.id, " on ", instance.agent->hostname,
+                     " has not become healthy: ", result.last_failure_cause));
+  }
 }
 
 void Suspend(Context& context, Workload& workload) {

@@ -23,6 +23,14 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
                   Ending ending, Condition condition,
                   const std::string& message);
 
+// The process of a task has exited, or a hook has failed, and the agent tries
+// again. That delays no launch, but counts in a verification.
+void RecordSetback(Context& context, const Instance& instance, Ending ending);
+
+// A health check has failed. A new replica is left running, but fails its
+// upgrade if it has used up its retries without ever passing.
+void RecordFailedCheck(Context& context, const Instance& instance);
+
 // The failed launch that the running verified deployment has blamed on its
 // agent, which further launches then avoid. Null if there is none.
 const TaskFailure* ExcusedFailure(const Workload& workload);

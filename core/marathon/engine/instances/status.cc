@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "core/marathon/engine/deployments/pinned_images.h"
+#include "core/marathon/engine/instances/restarts.h"
 #include "core/marathon/health/checks.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/tasks/checks.h"
 
 namespace quorate::marathon {
@@ -49,13 +51,20 @@ bool UpdateAddresses(const TaskStatus& status, Task& task) {
   return true;
 }
 
-bool UpdateCheck(const TaskStatus& status, Task& task) {
+bool UpdateCheck(const TaskStatus& status, const RunSpec& spec, Task& task,
+                 io::WallTime now) {
   if (!status.has_check_status()) return false;
   const mesos::v1::CheckStatusInfo& in = status.check_status();
   CheckResult result;
   if (in.command().has_exit_code()) result.exit_code = in.command().exit_code();
   if (in.http().has_status_code()) result.http_status = in.http().status_code();
   if (in.tcp().has_succeeded()) result.tcp_succeeded = in.tcp().succeeded();
+  if (HasPrimaryCheck(spec)) {
+    // A busy primary must not lose its connections to one late answer.
+    if (result == CheckResult()) return false;
+    if (result.passed() && !(task.check && task.check->passed()))
+      task.promoted_at = now;
+  }
   return std::exchange(task.check, result) != result;
 }
 
@@ -109,8 +118,9 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
   if (effect.task_changed || is_progress) {
     task.message = status.message().substr(0, kMaxMessageBytes);
   }
+  effect.task_changed |= ApplyProcessReport(status, instance, now);
   effect.task_changed |= UpdateAddresses(status, task);
-  effect.task_changed |= UpdateCheck(status, task);
+  effect.task_changed |= UpdateCheck(status, *instance.spec, task, now);
   effect.task_changed |= UpdateUnmountedVolumes(status, task);
   if (task.image_digest.empty()) {
     task.image_digest = ImageDigestOf(status);
@@ -125,7 +135,9 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
     instance.inactive = false;
     instance.probed = !HasOwnHealthChecks(*instance.spec);
   }
-  if (!status.has_healthy() || task.condition != Condition::kRunning) {
+  if (!status.has_healthy() ||
+      task.process.state == TaskProcess::State::kDown ||
+      task.condition != Condition::kRunning) {
     return effect;
   }
   const Verdict verdict{.alive = status.healthy(),

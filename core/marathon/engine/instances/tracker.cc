@@ -11,12 +11,16 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/instances/restarts.h"
+#include "core/marathon/engine/instances/socket_watch.h"
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/durations.h"
+#include "core/marathon/state/replicas.h"
+#include "core/marathon/state/slots.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/wire/pending_end.h"
 
@@ -128,6 +132,8 @@ void Tracker::Recover() {
 }
 
 const Instance& Tracker::Add(Instance instance) {
+  instance.slot = ChooseSlot(context_.state.WorkloadOf(instance), instance);
+  instance.awaits_ports = sockets_ && sockets_->ExpectsPortsOf(instance);
   Instance& added = context_.state.AddInstance(std::move(instance));
   context_.journal.Save(added);
   context_.Touch(context_.state.WorkloadOf(added));
@@ -148,6 +154,14 @@ void Tracker::Decommission(Instance& instance) {
   Follow(instance);
 }
 
+void Tracker::OnPortsOpen(Instance& instance) {
+  Update(instance, [&] { instance.awaits_ports = false; });
+  instance.closed_port = 0;
+  context_.journal.Save(instance);
+  context_.Emit({.type = Type::kInstanceChanged}, instance);
+  Follow(instance);
+}
+
 void Tracker::SetEvacuating(Instance& instance, bool evacuating) {
   if (evacuating && !instance.decommissioned) {
     context_.Record(instance, history::kind::kMoving,
@@ -163,8 +177,13 @@ void Tracker::SetMoveRequested(Instance& instance, bool requested) {
   context_.journal.Save(instance);
 }
 
+void Tracker::SetPaused(Instance& instance, bool paused) {
+  Update(instance, [&] { instance.paused = paused; });
+}
+
 void Tracker::OnReconfigured(Workload& workload) {
   for (const auto& [id, instance] : workload.instances.all()) {
+    if (calls_) SendRestartRule(*calls_, instance);
     if (instance.suspicion != Suspicion::kNone) suspicions_.ReassessSoon();
     if (instance.unreachable_since && instance.confirmed)
       ArmTimeout(*workload.instances.Find(id));
@@ -240,6 +259,7 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
   }
   const bool was_reachable = !instance.unreachable_since;
   const Condition before = task.condition;
+  const TaskProcess process = task.process;
   StatusEffect effect;
   Update(instance, [&] {
     effect = ApplyStatus(status, instance, index, context_.clock.WallNow());
@@ -248,10 +268,12 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
   suspicions_.OnReported(instance);
   if (context_.recorder)
     context_.recorder->OnStatus(status, instance, task, before);
+  if (!instance.decommissioned) OnProcessReport(status, instance, process);
   if (effect.task_changed || !effect.changed_checks.empty()) {
     context_.journal.Save(instance);
     context_.Emit({.type = Type::kStatusUpdate, .task = index}, instance);
   }
+  if (!effect.failed_checks.empty()) RecordFailedCheck(context_, instance);
   for (const size_t check : effect.failed_checks) {
     context_.Emit({.type = Type::kFailedHealthCheck,
                    .task = index,
@@ -281,6 +303,31 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
   Follow(instance);
 }
 
+// A process that has been restarted has to prove itself like a new instance.
+void Tracker::OnProcessReport(const TaskStatus& status, Instance& instance,
+                              const TaskProcess& before) {
+  if (instance.slot == 0) return;
+  if (calls_) SendRestartRule(*calls_, instance);
+  const TaskProcess& process = instance.tasks.front().process;
+  if (process.state == before.state && process.restarts == before.restarts)
+    return;
+  RecordProcessChange(context_, status, instance, before);
+  monitor_.Forget(instance);
+  if (process.restarts != before.restarts) {
+    // Without another instance, clients gain nothing from waiting for its
+    // ports.
+    const bool has_peer = context_.state.WorkloadOf(instance).instances.Count(
+                              Availability::kAvailable) > 0;
+    Update(instance, [&] {
+      instance.awaits_readiness = true;
+      instance.readiness.reset();
+      instance.awaits_ports |=
+          has_peer && sockets_ && sockets_->ExpectsPortsOf(instance);
+    });
+  }
+  context_.Emit({.type = Type::kInstanceChanged}, instance);
+}
+
 void Tracker::OnTaskEnded(const TaskStatus& status, const Instance& instance,
                           const Task& task) {
   std::optional<Ending> ending = EndingOf(status, task);
@@ -307,6 +354,7 @@ void Tracker::OnTaskEnded(const TaskStatus& status, const Instance& instance,
 
 void Tracker::OnHealth(Instance& instance, int check,
                        const std::optional<Verdict>& verdict, bool all_probed) {
+  if (instance.paused && verdict && !verdict->alive) return;
   Task& task = instance.tasks.front();
   const bool counts = instance.confirmed || probes_decide_;
   const int limit =
@@ -402,15 +450,23 @@ void Tracker::Update(Instance& instance, const std::function<void()>& change) {
   const std::optional<bool> healthy = instance.healthy();
   const auto published = NetworkPublisher::StateOf(instance);
   const bool was_away = IsOutOfReach(instance);
+  const bool was_dependable = IsDependable(instance);
+  const auto primary = [&] {
+    return HasPrimaryCheck(*instance.spec) ? PrimaryOf(workload.instances)
+                                           : nullptr;
+  };
+  const Instance* const former_primary = primary();
   workload.instances.Update(instance, change);
   if (context_.recorder && IsOutOfReach(instance) != was_away &&
       !IsTerminal(instance.condition())) {
     context_.recorder->OnReachability(instance, /*reachable=*/was_away);
   }
-  if (instance.availability() != availability ||
+  const bool failed_over = primary() != former_primary;
+  if (instance.availability() != availability || failed_over ||
+      IsDependable(instance) != was_dependable ||
       NetworkPublisher::StateOf(instance) != published)
     context_.Touch(workload);
-  if (instance.condition() != condition) {
+  if (instance.condition() != condition || failed_over) {
     context_.Emit({.type = Type::kInstanceChanged}, instance);
   }
   if (instance.healthy() != healthy && !IsTerminal(instance.condition())) {
@@ -433,6 +489,7 @@ void Tracker::Follow(Instance& instance) {
   } else {
     monitor_.Forget(instance);
   }
+  if (sockets_) sockets_->WatchStart(instance);
   ArmTimeout(instance);
 }
 
@@ -524,8 +581,11 @@ void Tracker::KillTasks(const Instance& instance) {
   const bool in_use =
       instance.condition() == Condition::kRunning &&
       instance.healthy().value_or(!HasHealthChecks(*instance.spec));
-  const io::Duration delay =
-      in_use ? DrainTimeOf(*instance.spec) : io::Duration::zero();
+  io::Duration delay = io::Duration::zero();
+  if (in_use) {
+    delay =
+        sockets_ ? sockets_->WatchStop(instance) : DrainTimeOf(*instance.spec);
+  }
   for (const Task& task : instance.tasks) {
     if (IsKillable(task.condition))
       killer_.Kill(task.id, instance.agent->id, delay);

@@ -24,6 +24,8 @@
 
 namespace quorate::marathon {
 
+class SocketWatch;
+
 class Tracker final : private HealthMonitor::Listener {
  public:
   Tracker(Context& context, Killer& killer, io::Network& network);
@@ -35,9 +37,16 @@ class Tracker final : private HealthMonitor::Listener {
   // Kills the instance's tasks. An unreachable or inactive one is expunged at
   // once, which destroys `instance`; its tasks are killed if they return.
   void Decommission(Instance& instance);
+  // Expunges a decommissioned instance whose host is known to be off.
+  void GiveUp(const Instance& instance) { Expunge(instance); }
+
+  void set_calls(CallQueue* calls) { calls_ = calls; }
+  void set_socket_watch(SocketWatch* sockets) { sockets_ = sockets; }
+  void OnPortsOpen(Instance& instance);
 
   void SetEvacuating(Instance& instance, bool evacuating);
   void SetMoveRequested(Instance& instance, bool requested);
+  void SetPaused(Instance& instance, bool paused);
 
   // A task that belongs to no instance is killed.
   void OnStatus(const mesos::v1::TaskStatus& status);
@@ -64,6 +73,8 @@ class Tracker final : private HealthMonitor::Listener {
   void OnTaskStatus(const mesos::v1::TaskStatus& status, Instance& instance,
                     size_t task);
   void OnUnknownTask(const mesos::v1::TaskStatus& status);
+  void OnProcessReport(const mesos::v1::TaskStatus& status, Instance& instance,
+                       const TaskProcess& before);
   void OnTaskEnded(const mesos::v1::TaskStatus& status,
                    const Instance& instance, const Task& task);
   void OnTimeout(Instance& instance);
@@ -80,6 +91,8 @@ class Tracker final : private HealthMonitor::Listener {
 
   Context& context_;
   Killer& killer_;
+  CallQueue* calls_ = nullptr;      // Null outside an Engine.
+  SocketWatch* sockets_ = nullptr;  // Null outside an Engine.
   Prober prober_;
   HealthMonitor monitor_;
   HostSurvey survey_;

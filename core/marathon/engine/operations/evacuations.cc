@@ -16,6 +16,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/state/replicas.h"
 #include "core/wire/evacuation/evacuation.h"
 
 namespace quorate::marathon {
@@ -36,8 +37,7 @@ int MinimumOf(const Workload& workload) {
 int64_t AvailableElsewhere(const Workload& workload, const Instance& instance) {
   return std::ranges::count_if(workload.instances.all(), [&](const auto& each) {
     const Instance& other = each.second;
-    return other.agent->id != instance.agent->id && !other.move_requested &&
-           other.availability() == Availability::kAvailable;
+    return other.agent->id != instance.agent->id && IsDependable(other);
   });
 }
 
@@ -217,7 +217,9 @@ bool ReportMove(const records::Transfer& move, wire::EvacuationReport& report) {
     report.add_waiting(absl::StrCat(name, ": ", move.step()));
     return false;
   }
-  if (move.switched()) {
+  if (move.has_undone_by()) {
+    report.add_notes(absl::StrCat(name, " is moving back to ", move.from()));
+  } else if (move.switched()) {
     report.add_notes(absl::StrCat(
         name, " is now on ", move.to(), ". Its former data stays on ",
         move.from(), " for a time; 'mesos volume restore ", move.volume(),

@@ -9,6 +9,7 @@
 
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
@@ -65,10 +66,29 @@ bool AwaitsReadiness(const Workload& workload, const RunSpec& spec) {
   if (workload.deploying && (workload.verifying || NeedsReadiness(spec)))
     return true;
   return (workload.instances.Count(Availability::kLeaving) > 0 ||
-          !workload.vacated.empty()) &&
+          !workload.vacated.empty() || HasReplicaVolumes(spec)) &&
          (NeedsReadiness(spec) || !HasHealthChecks(spec) ||
           HasImageCheck(spec));
 }
+
+// Finds the sharers once for each replica that an offer could start.
+class SharersByIndex {
+ public:
+  SharersByIndex(const State& state, const RunSpec& spec)
+      : state_(state), spec_(spec) {}
+
+  const VolumeSharers& For(const OpenOffer& offer) {
+    const int index =
+        IndexAdmittedOn(state_, spec_, *offer.agent()).value_or(0);
+    return found_.try_emplace(index, state_, NamedVolumesOf(spec_, index))
+        .first->second;
+  }
+
+ private:
+  const State& state_;
+  const RunSpec& spec_;
+  std::map<int, VolumeSharers> found_;
+};
 
 // True if an app that runs on every agent wants no new instance on this one.
 bool IsCovered(const Workload& workload, const OpenOffer& offer) {
@@ -140,10 +160,12 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
                            context_.random.Next()),
         .arrived_at = context_.clock.Now(),
         .position = slots.size()}));
-    latest_[offer.agent_id().value()] = slots.back();
-    reservations_.OnOffer(slot.offer, slot.operations());
+    const bool is_for_apps = !IsForVolumeReader(offer);
+    if (is_for_apps) reservations_.OnOffer(slot.offer, slot.operations());
     if (transfers_)
       transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_});
+    if (!is_for_apps) continue;
+    latest_[offer.agent_id().value()] = slots.back();
     RoleOffers& of_role = by_role[slot.role()];
     of_role.pool.Put(slot);
     if (!slot.offer.reserved().empty())
@@ -258,13 +280,14 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
   const Matcher& matcher = candidate.matcher;
   const RunSpec& spec = *matcher.spec();
   const bool resident = HasPersistentVolumes(spec);
-  const VolumeSharers sharers(context_.state, NamedVolumesOf(spec));
+  SharersByIndex sharers(context_.state, spec);
   const auto fits = [&](const OfferSlot& slot) {
     if (CheckNew(candidate, slot.offer).any()) return false;
     const bool waits =
         !may_share && !resident &&
         (IsSecondChoice(*candidate.workload, matcher, slot.offer) ||
-         !sharers.Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
+         !sharers.For(slot.offer)
+              .Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
     candidate.could_share |= waits;
     return !waits;
   };
@@ -340,10 +363,11 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
   const auto check = [&](const Spread& spread) {
     return candidate.matcher.Check(offer, spread, ContextFor(candidate));
   };
-  if (!NamedVolumesAdmit(context_.state, spec, offer.agent()->id) ||
+  if (!IndexAdmittedOn(context_.state, spec, *offer.agent()) ||
       !ReservationObstacle(context_.state, spec).empty())
     return Only(Rejection::kNoCorrespondingReservationFound);
   if (IsCovered(workload, offer) ||
+      !KeepsSidecarsTogether(context_.state, spec, *offer.agent()) ||
       HasSuspectOn(workload.instances, offer.agent()->id))
     return Only(Rejection::kUnfulfilledConstraint);
   if (!HasPersistentVolumes(spec)) {
@@ -373,7 +397,9 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   const RunSpecPtr& spec = candidate.matcher.spec();
   const AgentPtr& agent = slot.offer.agent();
   const io::WallTime now = context_.clock.WallNow();
-  for (const std::string& name : NamedVolumesOf(*spec)) {
+  const int replica =
+      IndexAdmittedOn(context_.state, *spec, *agent).value_or(0);
+  for (const std::string& name : NamedVolumesOf(*spec, replica)) {
     if (!context_.state.FindVolume(name)) named_volumes_->Create(name, agent);
   }
   const int incarnation =
@@ -384,7 +410,8 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
     instance.volume_ids =
         context_.state.reservations.at(instance.id).volume_ids;
   }
-  if (IsIndexed(*spec)) {
+  instance.index = replica;
+  if (replica == 0 && IsIndexed(*spec)) {
     instance.index = RunsOnce(*spec)
                          ? workload.finished_runs + 1
                          : NextIndex(context_.state, *spec, instance.id);
@@ -404,6 +431,7 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),
               SettingsFor(*spec), &launch);
   UsePinnedImages(workload, *spec, launch);
+  JoinNetworkOwner(context_.state, *spec, *agent, launch);
   ++slot.launches;
   workload.queue->offers.RecordUsed(agent->id, now);
   workload.queue->lack_of_room.clear();
@@ -418,7 +446,8 @@ LaunchSettings Launcher::SettingsFor(const RunSpec& spec) const {
           .env_vars_prefix = options.env_vars_prefix,
           .bridge_name = options.mesos_bridge_name,
           .enforce_role = group && group->enforce_role,
-          .principal = options.principal};
+          .principal = options.principal,
+          .created_at = context_.state.WorkloadFor(spec.id).created_at};
 }
 
 void Launcher::Answer(const std::vector<std::shared_ptr<OfferSlot>>& slots) {

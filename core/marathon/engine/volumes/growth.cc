@@ -71,7 +71,9 @@ void RejectGrowthWithoutRoom(Context& context, Workload& workload,
       workload.instances.Live() > workload.Wanted())
     return;
   for (const Instance* old : victims) {
-    if (NamedVolumesOf(*old->spec) != NamedVolumesOf(*spec)) continue;
+    if (NamedVolumesOf(*old->spec, old->index) !=
+        NamedVolumesOf(*spec, old->index))
+      continue;
     const char* shortage = ShortageFor(context.state, *old, *spec);
     if (shortage == nullptr) continue;
     if (workload.rejection.empty()) {

@@ -14,6 +14,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/scheduler/call_queue.h"
 #include "core/volume_protocol/channel.h"
+#include "core/volume_protocol/import.h"
 #include "core/volume_protocol/name.h"
 
 namespace quorate::marathon {
@@ -46,6 +47,16 @@ void NamedVolumes::Create(const std::string& name, const AgentPtr& agent) {
   Switch(AddCopy(name, agent));
 }
 
+bool AwaitsImport(const VolumeCopy& copy) {
+  return copy.hold == volumes::kAwaitsImport;
+}
+
+void NamedVolumes::CreateForImport(const std::string& name,
+                                   const AgentPtr& agent) {
+  Create(name, agent);
+  Hold(name, volumes::kAwaitsImport);
+}
+
 void NamedVolumes::Expect(const std::string& name, std::string copy_id,
                           const AgentPtr& agent) {
   auto& all = context_.state.volume_copies;
@@ -75,12 +86,21 @@ std::string NamedVolumes::AddCopy(const std::string& name,
 
 void NamedVolumes::Hold(const std::string& name, const std::string& reason) {
   VolumeCopy* copy = Current(name);
-  if (copy == nullptr || copy->hold == reason) return;
+  if (copy == nullptr || copy->hold == reason || AwaitsImport(*copy)) return;
   copy->hold = reason;
   Change(*copy);
 }
 
 void NamedVolumes::Release(const std::string& name) { Hold(name, ""); }
+
+void NamedVolumes::SetPaused(const std::string& name, bool paused) {
+  for (auto& [id, workload] : context_.state.workloads) {
+    for (const auto& [instance_id, instance] : workload.instances.all()) {
+      if (UsesVolume(instance, name))
+        tracker_.SetPaused(*workload.instances.Find(instance_id), paused);
+    }
+  }
+}
 
 bool NamedVolumes::IsQuiet(const std::string& name) const {
   const VolumeCopy* copy = context_.state.FindVolume(name);
@@ -88,24 +108,34 @@ bool NamedVolumes::IsQuiet(const std::string& name) const {
          copy->report->users == 0;
 }
 
-void NamedVolumes::Switch(const std::string& copy_id) {
+void NamedVolumes::Switch(const std::string& copy_id,
+                          bool former_has_later_writes) {
   const auto it = context_.state.volume_copies.find(copy_id);
   if (it == context_.state.volume_copies.end() ||
       it->second.goal != CopyGoal::kSpare)
     return;
   VolumeCopy& target = it->second;
-  if (VolumeCopy* source = Current(target.name)) {
+  VolumeCopy* source = Current(target.name);
+  if (source != nullptr && AwaitsImport(*source)) {
+    Destroy(source->id);
+  } else if (source != nullptr) {
     target.hold = std::exchange(source->hold, "");
     source->goal = CopyGoal::kSpare;
     source->revision = NewRevision(target.name);
-    source->expires_at =
-        context_.clock.WallNow() + context_.options.volume_retention;
+    source->has_later_writes = former_has_later_writes;
+    if (!former_has_later_writes) {
+      source->expires_at =
+          context_.clock.WallNow() + context_.options.volume_retention;
+    }
     Change(*source);
   }
   target.goal = CopyGoal::kCurrent;
   target.revision = NewRevision(target.name);
   target.expires_at.reset();
   target.deleted_at.reset();
+  target.has_later_writes = false;
+  if (context_.state.unrecorded.searching)
+    context_.state.unrecorded.chosen.insert(copy_id);
   Change(target);
 }
 
@@ -134,7 +164,7 @@ void NamedVolumes::Destroy(const std::string& copy_id) {
 
 bool NamedVolumes::IsKeptByDelete(const VolumeCopy& copy) const {
   return context_.options.volume_retention > io::Duration::zero() &&
-         copy.created && WasCurrent(copy);
+         copy.created && WasCurrent(copy) && !AwaitsImport(copy);
 }
 
 void NamedVolumes::Delete(const std::string& name) {
@@ -219,7 +249,7 @@ void NamedVolumes::StopUsers(const std::string& name) {
   std::vector<Instance*> victims;
   for (auto& [id, workload] : context_.state.workloads) {
     for (const auto& [instance_id, instance] : workload.instances.all()) {
-      if (UsesVolume(*instance.spec, name) &&
+      if (UsesVolume(instance, name) &&
           (current == nullptr || !current->hold.empty() ||
            (current->report && current->report->revision == 0) ||
            current->agent->id != instance.agent->id)) {
@@ -227,12 +257,21 @@ void NamedVolumes::StopUsers(const std::string& name) {
       }
     }
   }
-  for (Instance* victim : victims) tracker_.Decommission(*victim);
+  for (Instance* victim : victims) {
+    const std::string task_id = victim->tasks.front().id;
+    tracker_.Decommission(*victim);
+    // The empty successor of a replica need not wait for a silent host.
+    const Instance* left = context_.state.FindByTask(task_id);
+    if (left != nullptr && current == nullptr &&
+        HasReplicaVolumes(*left->spec) && left->suspicion != Suspicion::kNone)
+      tracker_.GiveUp(*left);
+  }
 }
 
 void NamedVolumes::WakeUsers(const std::string& name) {
   for (const auto& [id, workload] : context_.state.workloads) {
-    if (workload.queue && UsesVolume(*workload.queue->spec, name))
+    if (workload.queue && (UsesVolume(*workload.queue->spec, name) ||
+                           ReplicaOfVolume(*workload.queue->spec, name) > 0))
       demand_.Revive(workload.queue->spec->role);
   }
 }
@@ -377,8 +416,10 @@ void NamedVolumes::Learn(VolumeCopy& copy, const volumes::Copy& reported) {
   if (VolumeCopy* other = Current(copy.name)) {
     // At other times, no agent can draw an app to itself by such a claim.
     if (other->revision >= copy.revision ||
-        !context_.state.unrecorded.searching)
+        !context_.state.unrecorded.searching) {
+      copy.has_later_writes = true;
       return;
+    }
     other->goal = CopyGoal::kSpare;
     Change(*other);
   }
@@ -397,7 +438,8 @@ void NamedVolumes::CheckInvariants(Invariants& check) const {
   for (const auto& [spec_id, workload] : context_.state.workloads) {
     for (const auto& [id, instance] : workload.instances.all()) {
       if (instance.decommissioned) continue;
-      for (const std::string& name : NamedVolumesOf(*instance.spec)) {
+      for (const std::string& name :
+           NamedVolumesOf(*instance.spec, instance.index)) {
         const auto copy = current.find(name);
         check.Require(
             copy != current.end() && copy->second->hold.empty() &&

@@ -45,6 +45,9 @@ inline bool WasCurrent(const VolumeCopy& copy) {
   return copy.revision >= kFirstCurrentRevision;
 }
 
+// True for the empty copy that keeps a volume closed until an import succeeds.
+bool AwaitsImport(const VolumeCopy& copy);
+
 class NamedVolumes {
  public:
   static constexpr io::Duration kPollInterval = std::chrono::seconds(5);
@@ -58,6 +61,8 @@ class NamedVolumes {
 
   // Creates the volume, which must not exist, with an empty current copy.
   void Create(const std::string& name, const AgentPtr& agent);
+  // Likewise, but the volume opens only when Switch gives it another copy.
+  void CreateForImport(const std::string& name, const AgentPtr& agent);
   // Records a volume of another cluster, so that its users wait for its data.
   // `copy_id` may be empty.
   void Expect(const std::string& name, std::string copy_id,
@@ -69,12 +74,14 @@ class NamedVolumes {
   // Release. Both do nothing if it has no current copy.
   void Hold(const std::string& name, const std::string& reason);
   void Release(const std::string& name);
+  // While its users are paused, no other replica of their apps is stopped.
+  void SetPaused(const std::string& name, bool paused);
   // True if the agent has confirmed the hold, and the last user has ended.
   bool IsQuiet(const std::string& name) const;
 
   // Makes a spare copy the current one, which takes over the hold. The former
   // one is kept for --volume_retention_seconds. Other ids are ignored.
-  void Switch(const std::string& copy_id);
+  void Switch(const std::string& copy_id, bool former_has_later_writes = false);
   // Lets a spare copy expire after that time too.
   void Keep(const std::string& copy_id);
   // The files are deleted once no task uses them. An unknown id is ignored.

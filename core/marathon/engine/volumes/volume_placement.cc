@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
 
@@ -34,6 +36,11 @@ std::string NamedObstacle(const State& state, const std::string& name) {
   if (const VolumeCopy* copy = state.FindVolume(name)) {
     if (!copy->hold.empty())
       return absl::StrCat("the volume ", name, " is closed: ", copy->hold);
+    // An agent that was away when its copy was replaced takes it for current.
+    if (const std::string search = SearchObstacle(state);
+        !search.empty() && !state.unrecorded.chosen.contains(copy->id))
+      return absl::StrCat("the volume ", name,
+                          " may have a later copy: ", search);
     if (!copy->report || copy->report->error.empty()) return "";
     return absl::StrCat("the volume ", name, " is unusable on ",
                         copy->agent->hostname, ": ", copy->report->error);
@@ -47,6 +54,14 @@ std::string NamedObstacle(const State& state, const std::string& name) {
   return search.empty() ? VolumeLimit(state, name) : search;
 }
 
+bool LacksOwnHost(const State& state, const RunSpec& spec, int index) {
+  return std::ranges::all_of(state.agents.all(), [&](const auto& each) {
+    const auto& known = each.second;
+    return !known.listed || known.closed ||
+           IsTakenByOtherReplicas(state, spec, index, *known.agent);
+  });
+}
+
 // The agent has not answered the order to create the volume.
 bool HasFailedOn(const State& state, const std::string& name,
                  const std::string& agent_id) {
@@ -54,6 +69,17 @@ bool HasFailedOn(const State& state, const std::string& name,
     const VolumeCopy& copy = entry.second;
     return !copy.created && copy.name == name && copy.agent->id == agent_id;
   });
+}
+
+// A sidecar and its owner count as users of each other's volumes.
+void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
+                std::map<std::string, std::vector<RunSpecPtr>>& users) {
+  const RunSpecPtr owner = catalog.FindSpec(NetworkOwnerOf(*spec));
+  if (!owner || HasReplicaVolumes(*owner) || HasReplicaVolumes(*spec)) return;
+  for (const std::string& name : NamedVolumesOf(*spec))
+    users[name].push_back(owner);
+  for (const std::string& name : NamedVolumesOf(*owner))
+    users[name].push_back(spec);
 }
 
 }  // namespace
@@ -80,15 +106,24 @@ std::string VolumeLimit(const State& state, const std::string& name) {
                       kMaxCopiesInGroup, " named volumes, which is the limit");
 }
 
-bool NamedVolumesAdmit(const State& state, const RunSpec& spec,
-                       const std::string& agent_id) {
-  return std::ranges::all_of(
-      NamedVolumesOf(spec), [&](const std::string& name) {
-        const VolumeCopy* copy = state.FindVolume(name);
-        return (copy ? copy->agent->id == agent_id
-                     : !HasFailedOn(state, name, agent_id)) &&
-               NamedObstacle(state, name).empty();
-      });
+std::optional<int> IndexAdmittedOn(const State& state, const RunSpec& spec,
+                                   const Agent& agent) {
+  const auto admits = [&](int index) {
+    return std::ranges::all_of(
+        NamedVolumesOf(spec, index), [&](const std::string& name) {
+          const VolumeCopy* copy = state.FindVolume(name);
+          return (copy ? copy->agent->id == agent.id
+                       : !HasFailedOn(state, name, agent.id)) &&
+                 NamedObstacle(state, name).empty();
+        });
+  };
+  if (!HasReplicaVolumes(spec))
+    return admits(0) ? std::optional(0) : std::nullopt;
+  for (const int index : VacantReplicas(*state.FindWorkload(spec.id), spec)) {
+    if (admits(index) && !IsTakenByOtherReplicas(state, spec, index, agent))
+      return index;
+  }
+  return std::nullopt;
 }
 
 std::string ReservationObstacle(const State& state, const RunSpec& spec) {
@@ -105,8 +140,14 @@ std::string ReservationObstacle(const State& state, const RunSpec& spec) {
 
 std::string VolumeWaitReason(const State& state, const Workload& workload) {
   const RunSpec& spec = *workload.queue->spec;
+  int index = 0;
+  if (HasReplicaVolumes(spec)) {
+    const std::vector<int> vacant = VacantReplicas(workload, spec);
+    if (vacant.empty()) return "";
+    index = vacant.front();
+  }
   const VolumeCopy* first = nullptr;
-  for (const std::string& name : NamedVolumesOf(spec)) {
+  for (const std::string& name : NamedVolumesOf(spec, index)) {
     if (std::string obstacle = NamedObstacle(state, name); !obstacle.empty())
       return obstacle;
     const VolumeCopy* copy = state.FindVolume(name);
@@ -116,6 +157,12 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
                         first->agent->hostname, ", but ", name, " is on ",
                         copy->agent->hostname,
                         "; bring them together with 'mesos volume move'");
+  }
+  if (first == nullptr && index > 0 && LacksOwnHost(state, spec, index)) {
+    return absl::StrCat(ReplicaName(spec.id, index),
+                        " needs a host without the volume of another replica; "
+                        "add a host, or allow more with max_replicas_per_node "
+                        "(in an app, the constraint hostname MAX_PER)");
   }
   if (first == nullptr) {
     return std::ssize(state.ReservationsOf(spec.id)) < spec.instances
@@ -127,7 +174,12 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
       absl::StrCat("the volume ", first->name, " is on ", host);
   if (!first->report && !first->created)
     return reason + ", whose agent has not created it yet";
-  if (!first->report) return reason + ", whose agent does not answer; start it";
+  if (!first->report) {
+    return absl::StrCat(reason, ", whose agent does not answer; start it",
+                        index > 0 ? ", or run 'mesos replace " +
+                                        ReplicaName(spec.id, index) + "'"
+                                  : "");
+  }
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
       workload.failures > 0)
     return reason;
@@ -135,28 +187,39 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
                       " --reactivate' or 'mesos volume move'");
 }
 
-VolumeSharers::VolumeSharers(const State& state,
-                             std::vector<std::string> names) {
+VolumeSharers::VolumeSharers(const State& state, std::vector<std::string> names)
+    : state_(state) {
   if (names.empty()) return;
   std::map<std::string, std::vector<RunSpecPtr>> users;
   for (const auto& [id, spec] : state.catalog.specs()) {
     for (const std::string& name : NamedVolumesOf(*spec))
       users[name].push_back(spec);
+    TieSidecar(state.catalog, spec, users);
+    // The replicas that are scaled away may return.
+    for (const std::string& name : names) {
+      if (ReplicaOfVolume(*spec, name) > spec->instances)
+        users[name].push_back(spec);
+    }
   }
   std::set<std::string> seen;
   while (!names.empty()) {
     const std::string name = std::move(names.back());
     names.pop_back();
+    names_.insert(name);
     if (const VolumeCopy* copy = state.FindVolume(name))
       agents_.insert(copy->agent->id);
     for (const RunSpecPtr& spec : std::exchange(users[name], {})) {
       if (!seen.insert(spec->id).second) continue;
       specs_.push_back(spec);
       matchers_.emplace_back(spec, MatchSettings());
-      std::ranges::copy(NamedVolumesOf(*spec), std::back_inserter(names));
+      const int index = ReplicaOfVolume(*spec, name);
+      if (index > 0) replicas_.emplace_back(spec, index);
+      const int count = index > 0 ? 1 : spec->instances;
+      std::ranges::copy(NamedVolumesOf(*spec, index),
+                        std::back_inserter(names));
       for (const ResourceSpec& part : ResourceParts(*spec)) {
-        cpus_ += part.cpus * spec->instances;
-        mem_ += part.mem * spec->instances;
+        cpus_ += part.cpus * count;
+        mem_ += part.mem * count;
       }
     }
   }
@@ -165,6 +228,10 @@ VolumeSharers::VolumeSharers(const State& state,
 bool VolumeSharers::Fit(const OpenOffer& offer,
                         const MatchContext& context) const {
   constexpr double kRounding = 1e-6;
+  for (const auto& [spec, index] : replicas_) {
+    if (IsTakenByOtherReplicas(state_, *spec, index, *offer.agent()))
+      return false;
+  }
   return offer.Left("cpus") + kRounding >= cpus_ &&
          offer.Left("mem") + kRounding >= mem_ &&
          std::ranges::none_of(matchers_, [&](const Matcher& matcher) {

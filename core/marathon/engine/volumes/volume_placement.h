@@ -4,8 +4,10 @@
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_VOLUME_PLACEMENT_H_
 
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/marathon/placement/matcher.h"
@@ -20,9 +22,10 @@ std::vector<std::string> UnrecordedOf(const State& state,
 // Why the top-level group of `name` cannot have another volume, or empty.
 std::string VolumeLimit(const State& state, const std::string& name);
 
-// Whether an instance of `spec` may have its named volumes on that agent.
-bool NamedVolumesAdmit(const State& state, const RunSpec& spec,
-                       const std::string& agent_id);
+// The index of a new instance of `spec` that may have its named volumes on
+// `agent`, or no value. It is 0 unless `spec` HasReplicaVolumes.
+std::optional<int> IndexAdmittedOn(const State& state, const RunSpec& spec,
+                                   const Agent& agent);
 // Why `spec` may not get empty persistent volumes now, or empty.
 std::string ReservationObstacle(const State& state, const RunSpec& spec);
 
@@ -36,13 +39,19 @@ class VolumeSharers {
   VolumeSharers(const State& state, std::vector<std::string> names);
 
   const std::vector<RunSpecPtr>& specs() const { return specs_; }
-  // True if `offer` has room for all, and suits their constraints.
+  // All their volumes, except those of other replicas.
+  const std::set<std::string>& names() const { return names_; }
+  // True if `offer` has room for all, suits their constraints, and keeps
+  // replicas apart.
   bool Fit(const OpenOffer& offer, const MatchContext& context) const;
   // True if one of their volumes is on that agent, or they have none and Fit.
   bool Prefer(const OpenOffer& offer, const MatchContext& context) const;
 
  private:
+  const State& state_;
   std::vector<RunSpecPtr> specs_;
+  std::vector<std::pair<RunSpecPtr, int>> replicas_;  // With their indexes.
+  std::set<std::string> names_;
   std::vector<Matcher> matchers_;
   std::set<std::string> agents_;
   double cpus_ = 0;

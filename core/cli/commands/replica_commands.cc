@@ -1,0 +1,118 @@
+#include "core/cli/commands/replica_commands.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/table.h"
+#include "core/client/framework_client.h"
+#include "core/client/replicas.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr char kReplicasUsage[] = R"(usage: mesos replicas [flags] APP
+
+Lists the numbered replicas of an app, with their hosts and volumes, and says
+which one is the primary.
+)";
+
+constexpr char kReplaceUsage[] = R"(usage: mesos replace [flags] APP-NUMBER
+
+Starts one replica, such as shop/postgres-2, anew with empty volumes, on a host
+that has no other replica, and waits until it is healthy. Use it when a host or
+its data is lost for good. The program must fetch its data from the others.
+'mesos volume list --deleted' shows for how long the former volumes are kept.
+
+  --force           replace it although it is the primary, or others are down
+  --dry-run         only check that it can be replaced
+  --detach          return without waiting for the new replica
+)";
+
+// Marathon has elected a new leader by then.
+constexpr io::Duration kReplicaPollPatience = std::chrono::minutes(1);
+
+std::string ReplicasPath(const std::string& id) {
+  return "/v2/quorate/replicas" + client::IdPath(id);
+}
+
+void AwaitHealthyReplica(Session& session, const std::string& id,
+                         const std::string& name) {
+  std::string shown;
+  for (io::Instant answered = session.clock().Now();;) {
+    session.Sleep(std::chrono::seconds(1));
+    auto answer = session.AskMarathon<client::AppReplicaList>(
+        {.target = ReplicasPath(id)});
+    if (!answer.ok() && !absl::IsNotFound(answer.status()) &&
+        session.clock().Now() - answered < kReplicaPollPatience)
+      continue;
+    const auto list = session.Check(std::move(answer));
+    answered = session.clock().Now();
+    const auto replica =
+        std::ranges::find(list.replicas, name, &client::AppReplica::name);
+    if (replica == list.replicas.end())
+      session.Fail(Printable(name + " was scaled away meanwhile"),
+                   Session::kFailed);
+    if (replica->state == "healthy") {
+      return session.Show(
+          list.source,
+          {Printable(absl::StrCat(name, " is healthy on ", replica->host))});
+    }
+    if (std::exchange(shown, list.reason) != list.reason)
+      session.Progress(Printable(shown));
+  }
+}
+
+}  // namespace
+
+void ShowReplicas(Session& session) {
+  const std::vector<std::string> words = session.Parse({kReplicasUsage, 1, 1});
+  const auto list = session.Check(session.AskMarathon<client::AppReplicaList>(
+      {.target = ReplicasPath(FindApp(session, words.front()).id)}));
+  Table table({{"REPLICA"}, {"HOST"}, {"STATE"}, {"ROLE"}, {"VOLUMES"}});
+  for (const client::AppReplica& each : list.replicas) {
+    table.Add({each.name, each.host, each.state, each.primary ? "primary" : "",
+               absl::StrJoin(each.volumes, ",")});
+  }
+  std::vector<std::string> lines = table.Lines();
+  if (list.replicas.empty())
+    lines = {"It has no numbered replicas; 'mesos show' lists its tasks."};
+  if (!list.reason.empty()) lines.push_back(Printable(list.reason));
+  session.Show(list.source, lines);
+}
+
+void ReplaceReplica(Session& session) {
+  bool force = false;
+  bool dry_run = false;
+  bool detach = false;
+  session.AddFlag(&force, "force");
+  session.AddFlag(&dry_run, "dry_run");
+  session.AddFlag(&detach, "detach");
+  const std::string word = session.Parse({kReplaceUsage, 1, 1}).front();
+  const size_t dash = word.rfind('-');
+  int index = 0;
+  if (dash == word.npos || !absl::SimpleAtoi(word.substr(dash + 1), &index))
+    session.FailUsage(
+        "name one replica, such as shop/postgres-2; 'mesos replicas APP' lists "
+        "them");
+  const std::string id = FindApp(session, word.substr(0, dash)).id;
+  const auto answer = session.Check(session.AskMarathon<client::AppReplicaList>(
+      {.method = "POST",
+       .target = absl::StrCat(ReplicasPath(id), "::replace?index=", index,
+                              force ? "&force=true" : "",
+                              dry_run ? "&dryRun=true" : "")}));
+  const std::string name = absl::StrCat(id, "-", index);
+  const std::string line = Printable(absl::StrCat(
+      name, dry_run ? " would start" : " starts", " anew with empty volumes"));
+  if (detach || dry_run) return session.Show(answer.source, {line});
+  session.Progress(line);
+  AwaitHealthyReplica(session, id, name);
+}
+
+}  // namespace quorate::cli::commands

@@ -1,0 +1,131 @@
+// Lists the replicas of an indexed app, and replaces one with an empty one.
+
+#include "core/marathon/engine/volumes/replicas.h"
+
+#include <numeric>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/wait_reason.h"
+#include "core/marathon/http/call.h"
+#include "core/marathon/http/handlers.h"
+#include "core/marathon/http/responses.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/state/replicas.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon::handlers {
+namespace {
+
+absl::string_view ReplicaStateOf(const Instance* instance) {
+  if (instance == nullptr) return "waiting";
+  if (instance->decommissioned) return "stopping";
+  if (instance->unreachable_since || instance->suspicion != Suspicion::kNone)
+    return "unreachable";
+  switch (instance->availability()) {
+    case Availability::kAvailable:
+    case Availability::kLeaving:
+      return "healthy";
+    case Availability::kPending:
+      return "starting";
+    case Availability::kFailing:
+      return "unhealthy";
+    default:
+      return "unconfirmed";
+  }
+}
+
+void WriteReplica(const State& state, const Workload& workload, int index,
+                  ObjectWriter& out) {
+  const Instance* instance = InstanceAt(workload.instances, index);
+  const std::vector<std::string> names =
+      NamedVolumesOf(*workload.active, index);
+  const VolumeCopy* copy =
+      names.empty() ? nullptr : state.FindVolume(names.front());
+  out.Put("name", ReplicaName(workload.id, index)).Put("index", index);
+  out.Put("state", ReplicaStateOf(instance)).Put("volumes", names);
+  out.Put("primary",
+          instance != nullptr && instance == PrimaryOf(workload.instances));
+  if (instance != nullptr) {
+    out.Put("host", instance->agent->hostname)
+        .Put("taskId", instance->tasks.front().id);
+  } else if (copy != nullptr) {
+    out.Put("host", copy->agent->hostname);
+  }
+}
+
+http::Response ReplicaListResponse(const Call& call, const Workload& workload) {
+  std::vector<int> indexes(workload.active && IsIndexed(*workload.active)
+                               ? workload.active->instances
+                               : 0);
+  std::iota(indexes.begin(), indexes.end(), 1);
+  return ObjectResponse([&](ObjectWriter& out) {
+    out.PutEach("replicas", indexes, [&](int index, ObjectWriter& item) {
+      WriteReplica(call.state(), workload, index, item);
+    });
+    out.Put("reason", WaitReason(call.state(), workload, call.clock.Now()));
+  });
+}
+
+absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
+  RETURN_IF_ERROR(FindApp(call).status());
+  const Workload& workload = *call.state().FindWorkload(call.id);
+  const RunSpecPtr& spec = workload.active;
+  if (!spec || !HasReplicaVolumes(*spec) || !IsReplicated(*spec)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(call.id,
+                     " runs no replicas with volumes of their own; 'mesos "
+                     "restart' replaces its instances"));
+  }
+  int index = 0;
+  if (!absl::SimpleAtoi(call.query.Last("index").value_or(""), &index) ||
+      index < 1 || index > spec->instances) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        call.id, " has ", spec->instances,
+        " replicas, and none with that index; see 'mesos replicas ", call.id,
+        "'"));
+  }
+  std::vector<std::string> names = NamedVolumesOf(*spec, index);
+  for (const std::string& name : names) {
+    RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
+    if (call.engine.transfers().UnfinishedOf(name)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(name,
+                       " is being moved, backed up or restored; wait, or "
+                       "cancel that (see 'mesos operations')"));
+    }
+  }
+  if (!call.query.Flag("force"))
+    RETURN_IF_ERROR(CheckReplaceable(workload, index));
+  return names;
+}
+
+}  // namespace
+
+http::Response ListReplicas(const Call& call) {
+  const absl::StatusOr<RunSpecPtr> app = FindApp(call);
+  if (!app.ok()) return ErrorResponse(app.status());
+
+  return ReplicaListResponse(call, *call.state().FindWorkload(call.id));
+}
+
+// Deleting the volumes stops their instance, and the next one creates them.
+http::Response ReplaceReplica(const Call& call) {
+  const auto names = VolumesToReplace(call);
+  if (!names.ok()) return ErrorResponse(names.status());
+  if (!call.query.Flag("dryRun")) {
+    for (const std::string& name : *names)
+      call.engine.named_volumes().Delete(name);
+    // Damaged data may have had the app delayed or suspended. This fails only
+    // if no launch waits.
+    call.engine.ResetDelay(call.id).IgnoreError();
+  }
+  return ReplicaListResponse(call, *call.state().FindWorkload(call.id));
+}
+
+}  // namespace quorate::marathon::handlers

@@ -1,0 +1,90 @@
+# PostgreSQL on three hosts. It survives the loss of any one of them with every
+# committed transaction. docs/using/postgres.md describes it.
+#
+#   include: [postgres/compose.yaml]
+#
+# Set POSTGRES_IMAGE, which image.sh makes, and POSTGRES_PASSWORD. The services
+# on the default network then reach the primary as postgres:5432.
+
+services:
+  postgres:
+    image: ${POSTGRES_IMAGE:?make the image with image.sh}
+    command:
+      - sh
+      - -ec
+      - |
+        password=$$(cat /run/secrets/postgres_password)
+        export PATRONI_SUPERUSER_PASSWORD="$$password"
+        export PATRONI_REPLICATION_PASSWORD="$$password"
+        export PATRONI_RESTAPI_USERNAME=postgres
+        export PATRONI_RESTAPI_PASSWORD="$$password"
+        exec patroni /etc/patroni.yaml
+    user: postgres
+    init: true
+    environment:
+      PATH: /usr/lib/postgresql/15/bin:/usr/bin:/bin
+      PGHOST: /tmp
+      PATRONI_NAME: postgres-{{.Task.Slot}}
+      PATRONI_POSTGRESQL_CONNECT_ADDRESS: postgres-{{.Task.Slot}}:5432
+      PATRONI_RESTAPI_CONNECT_ADDRESS: postgres-{{.Task.Slot}}:8008
+      PATRONICTL_CONFIG_FILE: /etc/patroni.yaml
+    volumes:
+      - postgres:/var/lib/postgresql
+      - ./patroni.yaml:/etc/patroni.yaml:ro
+    secrets: [postgres_password]
+    networks: [default, etcd]
+    depends_on:
+      etcd: {condition: service_healthy}
+    shm_size: 256m
+    stop_grace_period: 2m
+    deploy:
+      replicas: 3
+      resources:
+        reservations: {memory: 256m}
+    x-primary: {port: 8008, path: /primary}
+    # A standby is healthy when it could take over: it follows the primary, and
+    # is less than 16 MiB behind.
+    healthcheck:
+      test: >-
+        test "$$(psql -Atc "select not pg_is_in_recovery() or exists (
+        select from pg_stat_wal_receiver where status = 'streaming' and
+        latest_end_lsn - pg_last_wal_replay_lsn() < 2 ^ 24)")" = t
+      interval: 3s
+      start_period: 2m
+
+  # Patroni elects the primary here. etcd has no password, so only postgres
+  # shares its network.
+  etcd:
+    image: ${POSTGRES_IMAGE:?make the image with image.sh}
+    command: python3 /start_etcd.py etcd-1 etcd-2 etcd-3
+    user: etcd
+    init: true
+    environment:
+      ETCD_NAME: etcd-{{.Task.Slot}}
+      ETCD_DATA_DIR: /var/lib/etcd/data
+      ETCD_AUTO_COMPACTION_RETENTION: 1h
+      # A member that returns from a partition does not depose the leader.
+      ETCD_PRE_VOTE: "true"
+    volumes:
+      - etcd:/var/lib/etcd
+      - ./start_etcd.py:/start_etcd.py:ro
+    networks: [etcd]
+    deploy:
+      replicas: 3
+    healthcheck:
+      test: [CMD, etcdctl, endpoint, health]
+      interval: 5s
+      start_period: 2m
+
+networks:
+  etcd:
+
+volumes:
+  postgres:
+    name: "{{.Service.Name}}-{{.Task.Slot}}"
+  etcd:
+    name: "{{.Service.Name}}-{{.Task.Slot}}"
+
+secrets:
+  postgres_password:
+    environment: POSTGRES_PASSWORD

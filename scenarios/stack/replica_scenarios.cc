@@ -1,0 +1,196 @@
+// A Compose service whose replicas have their own data, under real commands.
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "glog/logging.h"
+#include "scenarios/scenario.h"
+#include "sim/stack/ledger.h"
+#include "sim/stack/stack_swarm.h"
+#include "sim/volume_tasks/volume_tasks.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using sim::stack::Exit;
+using sim::stack::Instance;
+using sim::stack::Ledger;
+
+sim::Plan PlanWithoutFaults(int agents) {
+  sim::Plan plan = sim::stack::DrawStackPlan(0);
+  for (const sim::Plan::Knob& knob : plan.knobs())
+    CHECK(plan.Set(knob.name, knob.tame).ok());
+  CHECK(plan.Set("agents", agents).ok() && plan.Set("init-settings", 1).ok());
+  return plan;
+}
+
+bool Says(const Exit& exit, const char* text) {
+  return absl::StrContains(exit.output, text);
+}
+
+struct LedgerSite {
+  LedgerSite(sim::World& world, int agents)
+      : plan(PlanWithoutFaults(agents)), stack(world, plan) {
+    const auto& all = stack.product.cluster.agents();
+    sim::AddVolumeTasks({all.begin(), all.end()});
+    stack.instances.on_started = [this](const Instance& each) {
+      db.OnStarted(each);
+    };
+    stack.instances.on_ended = [this](const Instance& each) {
+      if (each.app == Ledger::kApp)
+        fewest_ready = std::min(fewest_ready, db.CountReady());
+    };
+    Tick();
+  }
+
+  void Tick() {
+    stack.outages.Tick();
+    db.Tick();
+    stack.world.After(250ms, "the database looks", [this] { Tick(); });
+  }
+
+  bool Does(const std::string& line) { return db.Run(line).status.ok(); }
+
+  // Deploys the project, and makes the first replica its primary.
+  bool Start() {
+    if (!db.Deploy().status.ok() || !db.IsWhole()) return false;
+    db.Promote(db.Member(1));
+    return stack.world.RunUntil([this] { return RoutesTo(db.primary()); }, 10s);
+  }
+
+  sim::Node& HostOf(int index) {
+    const auto& agents = stack.product.cluster.agents();
+    return **std::find(agents.begin(), agents.end(), db.Member(index)->host);
+  }
+
+  bool RoutesTo(const Instance* member) {
+    return db.Leads(HostOf(3), "db", member) && db.PortLeadsTo(member);
+  }
+
+  const sim::Plan plan;
+  sim::stack::Stack stack;
+  Ledger db{stack};
+  int fewest_ready = Ledger::kReplicas;
+};
+
+SCENARIO(Replicas, EachHasAHostAVolumeAndANameBeforeItIsHealthy) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(db.Deploy("--detach").status.ok());
+  REQUIRE_SOON(db.Member(1) && db.Member(2) && db.Member(3), 30s);
+  EXPECT_SOON(db.Leads(site.HostOf(1), "db-2", db.Member(2)), 3s);
+  EXPECT_NOW(db.CountReady() == 0 && site.RoutesTo(nullptr));
+  world.RunFor(1min);
+
+  // A fourth replica has no host. Others leave in turn, and keep their data.
+  db.Promote(db.Member(3));
+  REQUIRE_NOW(site.Does("scale ledger/db 4 --detach"));
+  world.RunFor(20s);
+  EXPECT_NOW(Says(db.Run("replicas ledger/db"), "db-4 needs a host"));
+  const Instance& second = *db.Member(2);
+  const Instance& third = *db.Member(3);
+  REQUIRE_NOW(site.Does("scale ledger/db 1 --force") && second.ended);
+  EXPECT_NOW(third.ended > *second.ended + 500ms);
+  EXPECT_SOON(db.Resolve(site.HostOf(1), "db-3").empty(), 5s);
+  EXPECT_NOW(site.Does("scale ledger/db 3") && db.IsWhole());
+}
+
+SCENARIO(Replicas, AnUpgradeTakesOneAtATimeAndThePrimaryLast) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  const int promotions = db.promotions();
+  EXPECT_NOW(db.Deploy().status.ok() && db.IsWhole());
+  EXPECT_NOW(db.promotions() == promotions + 1);
+
+  // A release that never becomes healthy costs one standby, until its rollback.
+  db.broken_releases.insert(db.release() + 1);
+  EXPECT_NOW(!db.Deploy().status.ok());
+  EXPECT_SOON(db.CountReady() == 3, 1min);
+  EXPECT_NOW(site.fewest_ready == 2 && db.promotions() == promotions + 1);
+}
+
+SCENARIO(Replicas, ThoseThatNeverFormedAQuorumAreUpgradedTogether) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  db.broken_releases = {1, 2};
+  REQUIRE_NOW(db.Deploy("--detach").status.ok());
+  world.RunFor(20s);
+  REQUIRE_NOW(db.Deploy("--detach --force").status.ok());
+  EXPECT_SOON(std::ranges::count(site.stack.instances.Running(Ledger::kApp), 2,
+                                 &Instance::revision) == 3,
+              25s);
+}
+
+SCENARIO(Replicas, AnUpgradeAMoveAndADrainTakeTurns) {
+  LedgerSite site(world, 4);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  const std::string first = site.HostOf(1).ip();
+  const std::string third = site.HostOf(3).ip();
+  EXPECT_NOW(Says(db.Run("volume move /ledger/db-3 --to=" + first),
+                  "another replica"));
+  REQUIRE_NOW(db.Deploy("--detach").status.ok());
+  REQUIRE_NOW(site.Does("volume move /ledger/db-3 --detach"));
+  EXPECT_NOW(site.Does("drain --require_marathon " + first));
+  REQUIRE_NOW(db.Deploy("--detach --force").status.ok());
+  world.RunFor(1min);
+  EXPECT_NOW(site.Does("drain --reactivate " + first));
+  EXPECT_SOON(db.IsWhole() && site.HostOf(3).ip() != third, 5min);
+  EXPECT_NOW(site.fewest_ready == 2);
+}
+
+SCENARIO(Replicas, TheNameAndThePortFollowThePrimary) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  db.elects = false;
+  sim::stack::Product& product = site.stack.product;
+  site.stack.outages.PowerOff(*product.cluster.Leader(), 1h);
+  site.stack.outages.PowerOff(*product.marathon.Leader(), 1h);
+  site.stack.outages.PowerOff(site.HostOf(1), 1h);
+  world.RunFor(15s);
+  db.Promote(db.Member(2));
+  EXPECT_SOON(site.RoutesTo(db.Member(2)), 10s);
+
+  // The last result of the lost primary does not count again.
+  world.RunFor(30s);
+  db.Promote(nullptr);
+  EXPECT_SOON(site.RoutesTo(nullptr), 5s);
+  db.Promote(db.Member(3));
+  EXPECT_SOON(site.RoutesTo(db.Member(3)), 5s);
+}
+
+SCENARIO(Replicas, OneCommandReplacesALostMember) {
+  LedgerSite site(world, 4);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  EXPECT_NOW(Says(db.Run("replace ledger/db-1"), "the latest data"));
+  EXPECT_NOW(Says(db.Run("replace ledger/db-4"), "has 3 replicas"));
+  EXPECT_NOW(site.Does("replace ledger/db-3 --dry-run"));
+  const std::string address = db.Resolve(site.HostOf(1), "db-2");
+  site.stack.outages.PowerOff(site.HostOf(2), 4min);
+  if (world.NewRandom(kScenarioStream)->Below(2) == 0) {
+    world.RunFor(2min);
+    EXPECT_NOW(
+        Says(db.Run("replicas ledger/db"), "mesos replace /ledger/db-2"));
+  } else {
+    // The next master takes ten minutes to report the host as unreachable.
+    site.stack.outages.PowerOff(*site.stack.product.cluster.Leader(), 1h);
+    world.RunFor(2min);
+  }
+  EXPECT_NOW(Says(db.Run("replace ledger/db-3"), "another replica is down"));
+  REQUIRE_NOW(db.Replace(2).status.ok() && db.IsWhole());
+  const Instance* successor = db.Member(2);
+  EXPECT_NOW(Says(db.Run("volume list --deleted"), "/ledger/db-2"));
+
+  // The return of the host changes nothing.
+  world.RunFor(2min);
+  EXPECT_NOW(db.IsWhole() && !successor->ended && site.fewest_ready == 2);
+  EXPECT_NOW(db.Resolve(site.HostOf(1), "db-2") == address &&
+             db.Leads(site.HostOf(1), "db-2", successor));
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
