@@ -79,6 +79,13 @@ struct ContainerExit {
   uint64_t memory_peak_bytes = 0;
 };
 
+// The TCP sockets of a container that others can reach, which excludes those on
+// loopback addresses.
+struct ContainerSockets {
+  std::vector<uint16_t> listening;  // The ports, in ascending order.
+  size_t connections = 0;           // The open connections to these ports.
+};
+
 class Containers {
  public:
   using OnLaunched = std::function<void(absl::StatusOr<ContainerInfo>)>;
@@ -136,6 +143,20 @@ class Containers {
 
   // Pipes and terminals for Isolation::stdio. Null if there are none.
   virtual StdioProvider* stdio() { return nullptr; }
+
+  // The cgroup directory through which root can freeze the container and its
+  // children. Empty if there is none.
+  virtual std::string FreezerOf(const std::string& /*id*/) { return ""; }
+  // Whether the container is frozen, or is being frozen.
+  virtual bool IsFrozen(const std::string& /*id*/) { return false; }
+  virtual absl::Status Thaw(const std::string& /*id*/) {
+    return absl::OkStatus();
+  }
+
+  // Fails with NotFound if the container is not running, or has no network of
+  // its own. `done` may run before the call returns.
+  using OnSockets = std::function<void(absl::StatusOr<ContainerSockets>)>;
+  virtual void Sockets(const std::string& id, const OnSockets& done);
 };
 
 }  // namespace quorate::io

@@ -16,6 +16,7 @@
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/containerizer/requirements.h"
 #include "core/agent/drain/drain.h"
+#include "core/agent/drain/power_off.h"
 #include "core/agent/executors/executors.h"
 #include "core/agent/full_disk/disk_monitor.h"
 #include "core/agent/http/endpoints.h"
@@ -48,6 +49,7 @@
 #include "core/resources/domain/domain.h"
 #include "core/v0/agent_id.h"
 #include "core/volume_protocol/files/file_options.h"
+#include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/port.h"
 
 namespace quorate::agent {
@@ -139,6 +141,7 @@ class Agent::Core final : private Registration::Listener,
 
   absl::Status Start(std::function<void()> on_restored);
   void ShutDown();
+  void PrepareForPowerOff() { power_off_.Start(); }
   View view() const;
   const std::string& id() const { return info_.id().value(); }
   const Registration& registration() const { return registration_; }
@@ -153,6 +156,7 @@ class Agent::Core final : private Registration::Listener,
   Operations::Context OperationsContext();
   Commands::Context CommandsContext();
   Endpoints::Context EndpointsContext();
+  PowerOff::Context PowerOffContext();
   SecretsOptions SecretsContext();
 
   absl::Status ParseOptions();
@@ -161,6 +165,7 @@ class Agent::Core final : private Registration::Listener,
   auth::Refusal CheckHead(http::Request head);
   void Serve(http::Request request, http::Responder responder);
   void AddMetrics();
+  void DescribeDisk(volumes::Report& report) const;
   Snapshot MakeSnapshot() const;
   std::string UserOfContainer(const std::string& id) const {
     const Launch* launch = containerizer_.Find(id);
@@ -215,11 +220,15 @@ class Agent::Core final : private Registration::Listener,
   Executors executors_;
   DiskMonitor disk_;
   Operations operations_;
+  Snapshots snapshots_{{environment_, executors_.workload(), operations_,
+                        volumes_.table(), options_.work_dir}};
   Inquiries inquiries_{{environment_, executors_.workload(), operations_,
                         containerizer_, consoles_, options_.work_dir,
                         std::bind_front(&Registration::Send, &registration_),
-                        steps_.images}};
+                        steps_.images, &snapshots_,
+                        [this] { disk_.DropBallast(); }}};
   Drain drain_;
+  PowerOff power_off_{PowerOffContext()};
   Commands commands_;
   Recovery recovery_;
   std::function<void()> on_restored_;
@@ -254,7 +263,8 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
                 .info = info_,
                 .self = self_,
                 .total = std::bind_front(&Core::total, this),
-                .send = std::bind_front(&Registration::Send, &registration_)}),
+                .send = std::bind_front(&Registration::Send, &registration_),
+                .describe_disk = std::bind_front(&Core::DescribeDisk, this)}),
       containerizer_(
           environment, options_.isolation, store_.paths().Meta() + "/nested",
           WithReceivers(LaunchSteps(options_, consoles_, volumes_.table(),
@@ -340,6 +350,22 @@ Endpoints::Context Agent::Core::EndpointsContext() {
           .snapshot = [this] { return MakeSnapshot(); },
           .recovering =
               [this] { return recovering_ || containerizer_.recovering(); }};
+}
+
+PowerOff::Context Agent::Core::PowerOffContext() {
+  return {.clock = environment_.clock(),
+          .workload = executors_.workload(),
+          .drain = drain_,
+          .recovering = [this] { return recovering_; },
+          .send = std::bind_front(&Registration::Send, &registration_),
+          .withdraw =
+              [this] {
+                if (steps_.overlay != nullptr) steps_.overlay->Withdraw();
+              },
+          .on_done =
+              [this] {
+                environment_.Exit(io::kExitOk, "the host may shut down now");
+              }};
 }
 
 SecretsOptions Agent::Core::SecretsContext() {
@@ -519,6 +545,7 @@ void Agent::Core::OnRecovered(Registration::Identity identity) {
   recovering_ = false;
   recovery_time_ = environment_.clock().Now() - started_;
   operations_.OnRecovered(identity.agent_id);
+  snapshots_.OnRecovered();
   drain_.Resume();
   if (!identity.agent_id.empty()) {
     info_.mutable_id()->set_value(identity.agent_id);
@@ -602,7 +629,9 @@ void Agent::Core::OnMessage(wire::AgentMessage message) {
     return;
   }
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
-  if (volumes_.OnMessage(message.framework_message())) return;
+  if (volumes_.OnMessage(message.framework_message()))
+    return disk_.WantBallast();
+  if (power_off_.OnMessage(message.framework_message())) return;
   if (inquiries_.OnMessage(message.framework_message())) return;
   if (const wire::FrameworkMessage& sent = message.framework_message();
       sent.executor_id().value() == volumes::kFilesChannel) {
@@ -617,13 +646,27 @@ void Agent::Core::OnOperationDone(bool failed) {
   commands_.Continue();
 }
 
+void Agent::Core::DescribeDisk(volumes::Report& report) const {
+  constexpr int kNearlyFullPercent = 90;
+  const DiskSupply& bytes = disk_.space().bytes;
+  const int percent = static_cast<int>(100 * bytes.ShareUsed());
+  if (percent < kNearlyFullPercent) return;
+  report.set_disk_bytes(bytes.total);
+  report.set_disk_percent_used(percent);
+}
+
 std::optional<Executor::Cause> Agent::Core::Screen(
     const Framework& framework, const mesos::v1::TaskInfo& task) const {
-  if (drain_.record().has_value()) {
+  if (drain_.record().has_value() || power_off_.started()) {
     return Executor::Cause{mesos::v1::TaskStatus::REASON_AGENT_DRAINING,
                            "The agent is draining"};
   }
-  if (disk_.full()) return FullDiskCause(disk_.full()->shortage());
+  const auto reads_volume = [](const mesos::v1::Label& label) {
+    return label.key() == volumes::kVolumeReader;
+  };
+  if (disk_.full() &&
+      std::ranges::none_of(task.labels().labels(), reads_volume))
+    return FullDiskCause(disk_.full()->shortage());
   if (const auto refusal = volumes_.Refusal(task)) {
     return Executor::Cause{mesos::v1::TaskStatus::REASON_RESOURCES_UNKNOWN,
                            *refusal};
@@ -647,6 +690,8 @@ absl::Status Agent::Start(std::function<void()> on_restored) {
 }
 
 void Agent::ShutDown() { core_->ShutDown(); }
+
+void Agent::PrepareForPowerOff() { core_->PrepareForPowerOff(); }
 
 void Agent::CheckInvariants() const { core_->CheckInvariants(); }
 

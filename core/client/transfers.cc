@@ -17,6 +17,10 @@ void Transfer::Read(const Field& in) {
   in.Required("switched", switched);
   in.Optional("backup", backup);
   in.Required("error", error);
+  in.Optional("warnings", warnings);
+  in.Optional("newVolumes", new_volumes);
+  in.Optional("undoneBy", undone_by);
+  in.Optional("pausedSeconds", paused_seconds);
 }
 
 void VolumeBackups::Read(const Field& in) {
@@ -30,6 +34,9 @@ void VolumeBackups::Read(const Field& in) {
   in.Optional("lastSuccess", last_success);
   in.Required("lastError", last_error);
   in.Required("ids", ids);
+  in.Optional("sameDisk", same_disk);
+  in.Optional("companions", companions);
+  in.Optional("warnings", warnings);
 }
 
 void TransferList::Read(const Field& in) {

@@ -26,6 +26,10 @@ struct Transfer {
   bool switched = false;
   std::string backup;
   std::string error;
+  std::vector<std::string> warnings;
+  std::vector<std::string> new_volumes;  // A restore with --as creates them.
+  std::string undone_by;  // The transfer that returns its users to the source.
+  double paused_seconds = 0;
 
   bool ended() const { return state == "succeeded" || state == "failed"; }
   void Read(const Field& in);
@@ -42,6 +46,10 @@ struct VolumeBackups {
   std::string last_success;
   std::string last_error;
   std::vector<std::string> ids;
+  // These describe the last backup.
+  bool same_disk = false;
+  std::vector<std::string> companions;
+  std::vector<std::string> warnings;
 
   void Read(const Field& in);
 };

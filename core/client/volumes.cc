@@ -3,6 +3,9 @@
 namespace quorate::client {
 
 void VolumeRecord::Read(const Field& in) {
+  in.Optional("hostSilent", host_silent);
+  in.Optional("laterWrites", later_writes);
+  in.Optional("fillsDiskPercent", fills_disk_percent);
   in.Required("kind", kind);
   in.Required("name", name);
   in.Required("host", host);

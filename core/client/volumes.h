@@ -35,6 +35,11 @@ struct VolumeRecord {
   std::string reason;       // Why it is closed or has failed.
   bool restorable = false;  // In the answer to a deletion.
 
+  bool host_silent = false;
+  bool later_writes = false;  // It is a former copy that never expires.
+  // How full its disk is, if that is nearly full and it has much of it.
+  int64_t fills_disk_percent = 0;
+
   void Read(const Field& in);
 };
 

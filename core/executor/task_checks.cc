@@ -184,19 +184,25 @@ std::unique_ptr<Probe> TaskChecks::ProbeCheck(Probe::Done done) {
 
 void TaskChecks::OnHealthResult(const ProbeResult& result) {
   const std::string failure = Failure(task_.health_check(), result);
+  if (!failure.empty() && container_.IsPaused()) return;
   const Health::Action action =
       health_->OnResult(clock_.Now(), failure.empty());
   if (!health_->healthy().has_value() && container_.ProbesOftenAtStart())
     health_loop_->Hasten(kIntervalAtStart);
   if (action == Health::Action::kNone) return;
-  listener_->OnCheckChanged(TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED,
-                            failure);
+  // A task that is left running would report its failures without end.
+  if (action != Health::Action::kKill ||
+      health_->failures() == task_.health_check().consecutive_failures()) {
+    listener_->OnCheckChanged(
+        TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED, failure);
+  }
   if (action != Health::Action::kKill) return;
   listener_->OnUnhealthy(absl::StrCat(
       failure, " (consecutive failures: ", health_->failures(), ")"));
 }
 
 void TaskChecks::OnCheckResult(const ProbeResult& result) {
+  if (!result.code && container_.IsPaused()) return;
   CheckStatusInfo status = ToStatus(task_.check().type(), &result);
   if (status.SerializeAsString() == check_status_.SerializeAsString()) return;
   check_status_ = std::move(status);

@@ -25,6 +25,7 @@
 #include "prod/containers/disk_usage.h"
 #include "prod/containers/members.h"
 #include "prod/containers/oom_score.h"
+#include "prod/containers/sockets.h"
 #include "prod/containers/tools/tool_runner.h"
 #include "prod/disk/disk.h"
 #include "prod/runtime/supervision.h"
@@ -559,6 +560,21 @@ void ProcessContainers::Destroy(const std::string& id) {
                       [this, id] { Destroy(id); });
 }
 
+std::string ProcessContainers::FreezerOf(const std::string& id) {
+  const Container* const container = Find(id);
+  return container ? container->cgroup().Freezer() : "";
+}
+
+bool ProcessContainers::IsFrozen(const std::string& id) {
+  const Container* const container = Find(id);
+  return container && container->cgroup().IsFrozen();
+}
+
+absl::Status ProcessContainers::Thaw(const std::string& id) {
+  const Container* const container = Find(id);
+  return container ? container->cgroup().Thaw() : NotRunning(id);
+}
+
 // ---- Limits and usage ----
 
 absl::Status ProcessContainers::Update(const std::string& id,
@@ -620,6 +636,21 @@ void ProcessContainers::Measure(std::function<absl::StatusOr<uint64_t>()> count,
   auto amount = std::make_shared<absl::StatusOr<uint64_t>>();
   du_queue_->Run([amount, count = std::move(count)] { *amount = count(); },
                  [amount, done = std::move(done)] { done(*amount); });
+}
+
+void ProcessContainers::Sockets(const std::string& id, const OnSockets& done) {
+  const Container* const container = FindRunning(id);
+  if (container == nullptr) return done(NotRunning(id));
+  std::vector<pid_t> processes = {FindMainPid(container->record)};
+  if (container->has_cgroup()) {
+    for (const pid_t pid : container->cgroup().Processes(true))
+      processes.push_back(pid);
+  }
+  if (!socket_queue_) socket_queue_ = NewThreadWorkQueue(loop_, "sockets");
+  auto sockets = std::make_shared<absl::StatusOr<io::ContainerSockets>>();
+  socket_queue_->Run(
+      [sockets, processes] { *sockets = ReadSockets(processes); },
+      [sockets, done] { done(*sockets); });
 }
 
 // ---- Records ----

@@ -69,7 +69,11 @@ class ProcessContainers final : public io::Containers {
   absl::StatusOr<io::ContainerUsage> Usage(const std::string& id) override;
   void MeasureDirectory(const std::string& path, OnMeasured done) override;
   void CountInodes(const std::string& path, OnMeasured done) override;
+  void Sockets(const std::string& id, const OnSockets& done) override;
   io::StdioProvider* stdio() override { return stdio_; }
+  std::string FreezerOf(const std::string& id) override;
+  bool IsFrozen(const std::string& id) override;
+  absl::Status Thaw(const std::string& id) override;
 
   bool has_cgroups() const { return root_ && !root_->paths().empty(); }
   // The cgroup that Launch would create for `spec`.
@@ -134,7 +138,8 @@ class ProcessContainers final : public io::Containers {
   // One scan of /proc serves the usage of all containers without a cgroup.
   std::vector<ProcessStat> scan_;
   std::optional<io::Instant> scanned_at_;
-  std::unique_ptr<io::WorkQueue> du_queue_;  // Null until it is needed.
+  std::unique_ptr<io::WorkQueue> du_queue_;      // Null until it is needed.
+  std::unique_ptr<io::WorkQueue> socket_queue_;  // Likewise.
   uint64_t next_deferred_ = 0;
   std::map<uint64_t, io::Timer> deferred_;
 };

@@ -240,6 +240,17 @@ groups:
           description: >-
             Run `mesos logs {{ $labels.app }}`.
 
+      - alert: VolumeBackupOverdue
+        expr: |
+          marathon_volume_backup_age_seconds
+          > 1.5 * (marathon_volume_backup_period_seconds > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The backup of {{ $labels.volume }} is overdue.
+          description: >-
+            Run `mesos volume backups {{ $labels.volume }}`.
+
       - alert: AppDown
         expr: |
           marathon_app_instances_available == 0

@@ -297,6 +297,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: marathon_volume_backup_age_seconds{volume="/db"}
+        values: 0+60x60
+      - series: marathon_volume_backup_period_seconds{volume="/db"}
+        values: 1200x60
+    promql_expr_test:
+      - *quiet
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="VolumeBackupOverdue"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - series: marathon_haproxy_stale{job="marathon-haproxy"}
         values: 0x19 1x60
     promql_expr_test:

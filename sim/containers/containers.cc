@@ -38,6 +38,7 @@ struct HostContainers::Container {
   std::string parent;
   bool nested = false;
   bool keep_exit = false;
+  bool frozen = false;
   io::ContainerLimits limits;
   uint64_t memory_bytes = 0;  // Its own.
   // Set after an OOM kill, to the memory that was in use then.
@@ -160,6 +161,20 @@ class HostContainers::View final : public io::Containers {
     }
     process_.Later(kForkCost, "measured",
                    [bytes, done = std::move(done)] { done(bytes); });
+  }
+
+  void Sockets(const std::string& id, const OnSockets& done) override {
+    if (owner_.FindRunning(id) == nullptr) return done(NotRunning(id));
+    done(owner_.sockets[id]);
+  }
+
+  std::string FreezerOf(const std::string& id) override {
+    return owner_.running_.contains(id) ? id : "";
+  }
+  bool IsFrozen(const std::string& id) override { return owner_.IsFrozen(id); }
+  absl::Status Thaw(const std::string& id) override {
+    owner_.SetFrozen(id, false);
+    return absl::OkStatus();
   }
 
   io::StdioProvider* stdio() override {
@@ -500,6 +515,15 @@ void HostContainers::Wake() {
       container->script->Arm();
     }
   }
+}
+
+void HostContainers::SetFrozen(const std::string& id, bool frozen) {
+  if (Container* container = FindRunning(id)) container->frozen = frozen;
+}
+
+bool HostContainers::IsFrozen(const std::string& id) const {
+  const Container* container = FindRunning(id);
+  return container && (container->frozen || IsFrozen(container->parent));
 }
 
 }  // namespace quorate::sim

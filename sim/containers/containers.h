@@ -76,6 +76,9 @@ class HostContainers {
   std::function<void(const std::string& id, std::optional<int> wait_status)>
       on_command_ended;
 
+  // What io::Containers::Sockets reports, by container id. Scripts open none.
+  std::map<std::string, io::ContainerSockets> sockets;
+
   HostStdio stdio;
 
   // Simulated backends register here what they create for a container, such as
@@ -97,6 +100,12 @@ class HostContainers {
   std::vector<io::ContainerInfo> Running() const;
   // NotFound when the container is not running.
   absl::StatusOr<io::ContainerLimits> LimitsOf(const std::string& id) const;
+
+  // Freezing only marks a container, for the models of apps to look at. Its
+  // freezer is named by its id.
+  void SetFrozen(const std::string& id, bool frozen);
+  // Also true if an ancestor is frozen.
+  bool IsFrozen(const std::string& id) const;
 
  private:
   class View;

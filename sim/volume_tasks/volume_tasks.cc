@@ -1,11 +1,15 @@
 #include "sim/volume_tasks/volume_tasks.h"
 
 #include <chrono>
+#include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
 #include "sim/containers/script.h"
@@ -15,80 +19,264 @@ namespace {
 
 constexpr size_t kActionArgument = 4;
 constexpr io::Duration kCopyPhase = std::chrono::seconds(2);
+constexpr io::Duration kBackupPhase = std::chrono::milliseconds(600);
+
+using Files = std::map<std::string, std::string>;
+
+struct ResticRepository {
+  struct Snapshot {
+    std::string host;
+    std::string tags;
+    Files files;
+  };
+  struct Lock {
+    std::string host;
+    io::Instant since;
+  };
+  std::map<std::string, Snapshot> snapshots;
+  std::map<std::string, Lock> locks;  // By container.
+  int uploads = 0;
+};
+
+class VolumeProgram;
+struct Outside {
+  std::map<std::string, const VolumeProgram*> servers;  // By key.
+  std::map<std::string, ResticRepository> repositories;
+};
+
+absl::StatusOr<Files> ReadFiles(Host& host, const std::string& path) {
+  const auto directory = host.files().Find(path, true);
+  RETURN_IF_ERROR(directory.status());
+  Files files;
+  for (const auto& [name, file] : (*directory)->children)
+    files[name] = file->content;
+  return files;
+}
+
+absl::Status WriteFiles(const absl::StatusOr<Files>& files, Host& host,
+                        const std::string& path) {
+  const auto target = host.files().Find(path, true);
+  RETURN_IF_ERROR(files.status());
+  RETURN_IF_ERROR(target.status());
+  for (const auto& [name, content] : *files) {
+    const auto copy = std::make_shared<FileSystem::Node>();
+    host.files().Link(**target, name, copy);
+    RETURN_IF_ERROR(host.files().Write(*copy, 0, content));
+    RETURN_IF_ERROR(host.files().Sync(*copy));
+  }
+  return host.files().SyncDirectory(**target);
+}
 
 class VolumeProgram final : public Program {
  public:
-  using Servers = std::map<std::string, const VolumeProgram*>;  // By key.
-
   VolumeProgram(Host& host, io::Environment& environment,
-                io::ContainerSpec spec, std::shared_ptr<Servers> servers)
+                io::ContainerSpec spec, std::shared_ptr<Outside> outside)
       : host_(host),
         environment_(environment),
         spec_(std::move(spec)),
-        key_(spec_.environment["VOLUME_KEY"]),
-        servers_(std::move(servers)) {
-    if (serves()) {
-      (*servers_)[key_] = this;
+        action_(spec_.arguments.at(kActionArgument)),
+        key_(Variable("KEY")),
+        outside_(std::move(outside)) {
+    if (action_ == "serve") {
+      outside_->servers[key_] = this;
       return;
     }
-    timer_ = environment.clock().RunAfter(kCopyPhase, [this] {
-      const absl::Status copied = Copy();
-      if (!copied.ok())
-        AppendToFile(host_.files(), spec_.stdout_path,
-                     "error " + copied.ToString() + "\n");
-      exit_ =
-          environment_.clock().RunAfter(kCopyPhase, [this, ok = copied.ok()] {
-            environment_.Exit(ok ? io::kExitOk : io::kExitFailure, "copied");
-          });
-    });
+    Plan();
+    Continue();
   }
   ~VolumeProgram() override {
-    if (serves()) servers_->erase(key_);
+    if (action_ == "serve") outside_->servers.erase(key_);
   }
 
  private:
-  bool serves() const { return spec_.arguments.at(kActionArgument) == "serve"; }
+  using V = VolumeProgram;
 
-  absl::Status Copy() {
-    const auto server = servers_->find(key_);
-    if (server == servers_->end() || !server->second->host_.up())
+  void Plan() {
+    if (!key_.empty()) return Once(&V::Pull);
+    if (action_ == "import") return ForEachVolume(&V::Import);
+    if (action_ == "clone") return ForEachVolume(&V::Clone);
+    if (action_ == "copy_ahead") return ForEachVolume(&V::CopyAhead);
+    if (action_ == "snapshot") {
+      Once(&V::SetFrozen<true>);
+      ForEachVolume(&V::CopyLocally);
+      return Once(&V::SetFrozen<false>);
+    }
+    Once(&V::Open);
+    if (action_ == "init" || action_ == "unlock") return;
+    if (action_ == "open" || action_ == "list") return Once(&V::List);
+    if (action_ == "download") return ForEachVolume(&V::Download);
+    Once(&V::Lock);
+    if (action_ == "forget") {
+      Once(&V::Forget);
+    } else {
+      ForEachVolume(action_ == "seal" ? &V::Tag : &V::Upload);
+    }
+    Once(&V::List);
+  }
+  void Once(absl::Status (V::*phase)()) {
+    phases_.emplace_back(std::bind_front(phase, this));
+  }
+  void ForEachVolume(absl::Status (V::*phase)(size_t)) {
+    for (size_t i = 0; i < volumes(); ++i)
+      phases_.emplace_back(std::bind_front(phase, this, i));
+  }
+  void Continue() {
+    timer_ = environment_.clock().RunAfter(
+        key_.empty() ? kBackupPhase : kCopyPhase, [this] { RunPhase(); });
+  }
+  void RunPhase() {
+    if (phases_.empty() || !status_.ok()) {
+      return environment_.Exit(status_.ok() ? io::kExitOk : io::kExitFailure,
+                               "copied");
+    }
+    status_ = phases_.front()();
+    phases_.pop_front();
+    if (!status_.ok()) Say("error ", status_.ToString());
+    Continue();
+  }
+
+  absl::Status Pull() {
+    const auto server = outside_->servers.find(key_);
+    if (server == outside_->servers.end() || !server->second->host_.up())
       return absl::UnavailableError("cannot read from the source");
-    for (size_t i = kActionArgument + 2; i < spec_.arguments.size(); i += 2) {
-      const auto source = server->second->host_.files().Find(
-          server->second->spec_.arguments.at(i), true);
-      const auto target = host_.files().Find(spec_.arguments[i], true);
-      RETURN_IF_ERROR(source.status());
-      RETURN_IF_ERROR(target.status());
-      for (const auto& [name, file] : (*source)->children) {
-        const auto copy = std::make_shared<FileSystem::Node>();
-        host_.files().Link(**target, name, copy);
-        RETURN_IF_ERROR(host_.files().Write(*copy, 0, file->content));
-        RETURN_IF_ERROR(host_.files().Sync(*copy));
-      }
-      RETURN_IF_ERROR(host_.files().SyncDirectory(**target));
+    for (size_t i = 0; i < volumes(); ++i) {
+      RETURN_IF_ERROR(WriteFiles(
+          ReadFiles(server->second->host_, server->second->Directory(i)), host_,
+          Directory(i)));
     }
     return absl::OkStatus();
+  }
+  absl::Status Import(size_t i) {
+    return WriteFiles(Files{{"imported", "data"}}, host_, Directory(i));
+  }
+
+  absl::Status Clone(size_t i) {
+    return WriteFiles(ReadFiles(host_, Words("COPIES").at(i)), host_,
+                      Directory(i));
+  }
+
+  absl::Status CopyAhead(size_t i) {
+    RETURN_IF_ERROR(environment_.disk().MakeDirectories(LocalCopy(i)));
+    return CopyLocally(i);
+  }
+  absl::Status CopyLocally(size_t i) {
+    return WriteFiles(ReadFiles(host_, Directory(i)), host_, LocalCopy(i));
+  }
+  template <bool kFrozen>
+  absl::Status SetFrozen() {
+    for (const std::string& id : Words("FREEZERS")) {
+      if (!kFrozen && !host_.containers().IsFrozen(id))
+        return absl::AbortedError("the pause was ended early");
+      host_.containers().SetFrozen(id, kFrozen);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Open() {
+    const std::string& location = spec_.environment["RESTIC_REPOSITORY"];
+    if (outside_->repositories.contains(location) == (action_ == "init"))
+      return ResticFails(action_ == "init" ? "1 it exists"
+                                           : "10 it is missing");
+    repository_ = &outside_->repositories[location];
+    if (action_ == "unlock") repository_->locks.clear();
+    return absl::OkStatus();
+  }
+  absl::Status Lock() {
+    if (!repository_->locks.empty()) return ResticFails("11 it is locked");
+    repository_->locks[spec_.id] = {Variable("HOST"), host_.world().now()};
+    return absl::OkStatus();
+  }
+  absl::Status List() {
+    repository_->locks.erase(spec_.id);
+    Say("listing");
+    for (const auto& [id, each] : repository_->snapshots)
+      Say("snapshot ", id, " ", each.host, " ", each.tags);
+    for (const auto& [id, lock] : repository_->locks) {
+      Say("lock ", (host_.world().now() - lock.since) / std::chrono::seconds(1),
+          " ", lock.host);
+    }
+    Say("listed\nbytes 1");
+    return absl::OkStatus();
+  }
+  absl::Status Upload(size_t i) {
+    const auto files = ReadFiles(
+        host_, action_ == "upload_snapshot" ? LocalCopy(i) : Directory(i));
+    RETURN_IF_ERROR(files.status());
+    repository_->snapshots[absl::StrCat(++repository_->uploads)] = {
+        action_ == "upload_live" ? "live" : action_, TagsOf(i), *files};
+    return absl::OkStatus();
+  }
+  absl::Status Tag(size_t i) {
+    for (auto& [id, each] : repository_->snapshots) {
+      if (each.tags == TagsOf(i) && each.host != "warm_up")
+        absl::StrAppend(&each.tags, ",", Variable("TAGS"));
+    }
+    return absl::OkStatus();
+  }
+  absl::Status Forget() {
+    for (const std::string& id : Words("SNAPSHOTS"))
+      repository_->snapshots.erase(id);
+    return absl::OkStatus();
+  }
+  absl::Status Download(size_t i) {
+    const auto found = repository_->snapshots.find(Words("SNAPSHOTS").at(i));
+    if (found == repository_->snapshots.end())
+      return ResticFails("1 no such snapshot");
+    return WriteFiles(found->second.files, host_, Directory(i));
+  }
+
+  size_t volumes() const {
+    return (spec_.arguments.size() - kActionArgument) / 2;
+  }
+  const std::string& Directory(size_t i) const {
+    return spec_.arguments.at(kActionArgument + 2 * i + 2);
+  }
+  std::string LocalCopy(size_t i) { return Words("COPIES").at(i) + "/data"; }
+  std::string TagsOf(size_t i) {
+    return absl::StrCat(
+        "series=", Variable("SERIES"), ",backup=", Variable("BACKUP"),
+        ",volume=", spec_.arguments.at(kActionArgument + 2 * i + 1),
+        ",volumes=", volumes());
+  }
+  std::string Variable(const std::string& name) {
+    return spec_.environment["VOLUME_" + name];
+  }
+  std::vector<std::string> Words(const std::string& name) {
+    return absl::StrSplit(Variable(name), absl::ByAnyChar(" \n"),
+                          absl::SkipEmpty());
+  }
+  template <typename... Parts>
+  void Say(const Parts&... parts) {
+    AppendToFile(host_.files(), spec_.stdout_path,
+                 absl::StrCat(parts..., "\n"));
+  }
+  absl::Status ResticFails(const char* status_and_text) {
+    Say("restic ", status_and_text);
+    return absl::AbortedError("restic failed");
   }
 
   Host& host_;
   io::Environment& environment_;
   io::ContainerSpec spec_;
+  const std::string action_;
   const std::string key_;
-  const std::shared_ptr<Servers> servers_;
+  const std::shared_ptr<Outside> outside_;
+  ResticRepository* repository_ = nullptr;
+  std::deque<std::function<absl::Status()>> phases_;
+  absl::Status status_;
   io::Timer timer_;
-  io::Timer exit_;
 };
 
 }  // namespace
 
 void AddVolumeTasks(const std::vector<Host*>& hosts) {
-  const auto servers = std::make_shared<VolumeProgram::Servers>();
+  const auto outside = std::make_shared<Outside>();
   for (Host* host : hosts) {
     host->containers().Register(
         "bash", [=](const io::ContainerSpec& spec) -> ProgramFactory {
           return [=](io::Environment& environment) {
             return std::make_unique<VolumeProgram>(*host, environment, spec,
-                                                   servers);
+                                                   outside);
           };
         });
   }

@@ -22,6 +22,8 @@
 
 namespace quorate::agent {
 
+class ServiceProcess;
+
 class CommandTask final : public executor::RecordedTask {
  public:
   // Everything that the context refers to outlives the task.
@@ -39,6 +41,7 @@ class CommandTask final : public executor::RecordedTask {
   // `context` and `owner`, which has one live task, outlive the object.
   CommandTask(const Context& context, const mesos::v1::FrameworkInfo& framework,
               Executor& owner);
+  ~CommandTask() override;
 
   // Takes the task from its executor's queue and reports TASK_STARTING. Does
   // nothing unless the executor is still registering.
@@ -55,9 +58,19 @@ class CommandTask final : public executor::RecordedTask {
   void OnLaunchFailed(const absl::Status& why);
   void OnExited(const Termination& termination);
 
+  bool restarts_in_place() const { return service_ != nullptr; }
+  // Precedes OnExited for such a task. Returns true if a restart will follow
+  // instead.
+  bool OnProcessExited(const Termination& termination);
+  // Returns false if the task does not understand the framework's message.
+  bool OnMessage(const std::string& data);
+
   void Kill(const mesos::v1::KillPolicy& policy);
   void ShutDown(io::Duration grace_period);
   bool killing() { return runner().killing(); }
+
+  // Failed checks do not count until `time`.
+  void PauseChecksUntil(io::Instant time) { paused_until_ = time; }
 
   // The executor has ended.
   void Stop();
@@ -72,6 +85,10 @@ class CommandTask final : public executor::RecordedTask {
   void Destroy() override;
   bool HasExited() const override;
   bool ProbesOftenAtStart() const override;
+  bool HandleUnhealthy(const std::string& message) override;
+  bool IsPaused() const override {
+    return context_.environment.clock().Now() < paused_until_;
+  }
   std::unique_ptr<executor::Probe> RunCommand(
       const mesos::v1::CommandInfo& command,
       executor::Probe::Done done) override;
@@ -89,6 +106,11 @@ class CommandTask final : public executor::RecordedTask {
   Task& task() const { return owner_.tasks.begin()->second; }
   mesos::v1::TaskStatus LastStatus() const;
   void Retry(mesos::v1::TaskStatus status);
+  bool Restart();
+  std::unique_ptr<executor::Probe> RunHook(const launch_spec::Hook& hook,
+                                           executor::Probe::Done done);
+  absl::StatusOr<ContainerConfig> SessionConfig(mesos::v1::CommandInfo command,
+                                                bool network_only);
   void UseImageHealth();
   // Lets the stand-in continue the running task.
   void PrepareStandIn();
@@ -104,6 +126,8 @@ class CommandTask final : public executor::RecordedTask {
   // Too many updates wait for the framework; `retry_` holds the newest.
   bool refused_ = false;
   io::Timer retry_;
+  std::unique_ptr<ServiceProcess> service_;  // May be null.
+  io::Instant paused_until_ = io::Instant::min();
 };
 
 }  // namespace quorate::agent

@@ -15,6 +15,7 @@ constexpr io::Duration kMeasureInterval = std::chrono::seconds(5);
 constexpr io::Duration kSearchInterval = std::chrono::minutes(1);
 // A task that uses less of the disk is not named.
 constexpr uint64_t kNotablePercent = 5;
+constexpr uint64_t kBallastBytes = 1 << 20;
 
 }  // namespace
 
@@ -55,7 +56,30 @@ void DiskMonitor::Measure() {
       });
 }
 
+void DiskMonitor::DropBallast() {
+  if (full_) SetBallast(false);
+}
+
+void DiskMonitor::SetBallast(bool present) {
+  if (std::exchange(has_ballast_, present) == present) return;
+  work_queue_->Run(
+      [this, present] {
+        io::Disk& disk = context_.environment.disk();
+        const std::string path = context_.store.paths().Meta() + "/ballast";
+        const auto file = disk.Open(path, io::Disk::Mode::kCreate);
+        const absl::Status status = !file.ok() ? file.status()
+                                    : present  ? (*file)->Reserve(kBallastBytes)
+                                               : disk.Remove(path);
+        LOG_IF(WARNING, !status.ok())
+            << "failed to change the ballast: " << status;
+      },
+      [] {});
+}
+
 void DiskMonitor::OnMeasured(const DiskSpace& space) {
+  space_ = space;
+  if (wants_ballast_ && !full_ && space.bytes.free > 8 * kBallastBytes)
+    SetBallast(true);
   const bool was_full = full_.has_value();
   const DiskSupply* shortage =
       space.Shortage(was_full ? DiskSpace::kRecoveryFactor : 1);

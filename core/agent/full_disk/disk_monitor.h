@@ -40,16 +40,27 @@ class DiskMonitor {
   bool has_measured() const { return has_measured_; }
   // Has a value while the disk is too full for launches.
   const std::optional<wire::FullDisk>& full() const { return full_; }
+  const DiskSpace& space() const { return space_; }
+
+  // The ballast is a file that holds room for the tasks that read volumes off a
+  // full disk. From now on it is kept while the disk has space.
+  void WantBallast() { wants_ballast_ = true; }
+  // Does nothing unless the disk is full.
+  void DropBallast();
 
  private:
   void Measure();
   void OnMeasured(const DiskSpace& space);
   void FindTask(const DiskSupply& supply);
   void RefillSpares();
+  void SetBallast(bool present);
 
   const Context context_;
   std::optional<wire::FullDisk> full_;
   bool has_measured_ = false;
+  DiskSpace space_;
+  bool wants_ballast_ = false;
+  std::optional<bool> has_ballast_;
   bool is_measuring_ = false;
   bool is_searching_ = false;
   io::Instant next_search_ = io::Instant::min();

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/credentials.h"
+#include "core/agent/images/kept_roots.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/metrics/metrics.h"
@@ -27,6 +28,7 @@ constexpr size_t kMaxDockerConfigBytes = 1 << 20;
 // Each report becomes a status update, which is checkpointed.
 constexpr io::Duration kFirstProgressDelay = std::chrono::seconds(3);
 constexpr io::Duration kProgressInterval = std::chrono::seconds(5);
+constexpr io::Duration kKeptRootsInterval = std::chrono::seconds(30);
 constexpr size_t kMaxEarlyPulls = 1024;
 constexpr io::Duration kEarlyPullAbandonedAfter = std::chrono::minutes(1);
 
@@ -60,15 +62,20 @@ absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
     return absl::UnimplementedError(
         "Images of type APPC are not supported; use a Docker or OCI image");
   }
-  auto reference = ParseImageReference(
-      docker ? container.docker().image() : image.docker().name(),
-      options.default_registry);
+  const std::string& name =
+      docker ? container.docker().image() : image.docker().name();
+  auto reference = ParseImageReference(name, options.default_registry);
   if (!reference.ok()) return reference.status();
+  const std::string tagged = name.substr(0, name.find('@'));
+  const auto tag = ParseImageReference(tagged, options.default_registry);
+  const bool has_both =
+      tag.ok() && tagged != name && tagged.ends_with(":" + tag->tag);
   return ImageStore::Request{
       .reference = *std::move(reference),
       .credentials = options.docker_config,
       .force_pull =
-          docker ? container.docker().force_pull_image() : !image.cached()};
+          docker ? container.docker().force_pull_image() : !image.cached(),
+      .tagged_reference = has_both ? tag->ToString() : ""};
 }
 
 // The Docker configuration that the task's URIs have put into its sandbox.
@@ -256,13 +263,23 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
 absl::StatusOr<std::string> ImageStep::PullAhead(const std::string& id,
                                                  const Launch& future) {
   if (!early_pulls_.contains(id)) {
-    if (!store_.is_open())
-      return "";  // A launch opens it, or says why it cannot.
     if (early_pulls_.size() >= kMaxEarlyPulls) return "Waiting for other pulls";
     early_pulls_.try_emplace(id);
-    Acquire(id, future, [this, id](const absl::StatusOr<StoredImage>& image) {
-      early_pulls_.at(id).result = image.status();
-    });
+    const auto acquire = [this, id](const Launch& launch) {
+      Acquire(id, launch, [this, id](const absl::StatusOr<StoredImage>& image) {
+        early_pulls_.at(id).result = image.status();
+      });
+    };
+    if (store_.is_open()) {
+      acquire(future);
+    } else {
+      Open([this, id, acquire,
+            config = future.config](const absl::Status& opened) {
+        if (!early_pulls_.contains(id)) return;
+        if (opened.ok()) return acquire(Launch{.config = config});
+        early_pulls_.at(id).result = opened;
+      });
+    }
   }
   EarlyPull& pull = early_pulls_.at(id);
   pull.abandoned = clock_.RunAfter(kEarlyPullAbandonedAfter, [this, id] {
@@ -303,14 +320,21 @@ void ImageStep::Mount(const std::string& id, const StoredImage& image) {
   if (image.keeps_digest()) launch->image_digest = "sha256:" + image.id();
   if (launch->config.uses_image_health)
     launch->image_health = HealthCheckOf(image);
-  queue_.Run(
-      [this, bundle = options_.BundleDir(id), layers,
+  const std::string identity = RootIdentityOf(launch->config, layers);
+  DiskQueue& queue = identity.empty() ? queue_ : removal_queue_;
+  queue.Run(
+      [this, bundle = options_.BundleDir(id), layers, identity,
        record = image.SerializeAsString()](io::Disk& disk) {
         absl::Status status = backend_->MakePrivateDirectory(bundle);
         if (status.ok()) status = WriteFile(disk, bundle + kImageFile, record);
         if (status.ok())
           status = WriteFile(disk, bundle + kRootQuotaMarker, "");
-        if (status.ok()) status = backend_->MountRoot(layers, bundle);
+        if (status.ok()) {
+          status = identity.empty()
+                       ? backend_->MountRoot(layers, bundle)
+                       : KeptRoots(disk, options_)
+                             .Mount(*backend_, layers, bundle, identity);
+        }
         return Annotate("Cannot provide the root file system", status);
       },
       [this, launch, done = std::move(acquiring_.extract(id).mapped().done)](
@@ -333,8 +357,24 @@ void ImageStep::Cancel(const Launch& launch) {
 absl::Status ImageStep::RemoveBundle(io::Disk& disk,
                                      const std::string& id) const {
   const std::string bundle = options_.BundleDir(id);
-  const absl::Status unmounted = backend_->UnmountRoot(bundle);
-  return unmounted.ok() ? RemoveIfPresent(disk, bundle) : unmounted;
+  RETURN_IF_ERROR(backend_->UnmountRoot(bundle));
+  absl::Status status = KeptRoots(disk, options_).Keep(bundle);
+  status.Update(RemoveIfPresent(disk, bundle));
+  return status;
+}
+
+void ImageStep::SweepKeptRoots() {
+  removal_queue_.Run(
+      [this, now = clock_.WallNow()](io::Disk& disk) {
+        return KeptRoots(disk, options_).RemoveExpired(now);
+      },
+      [this](const absl::StatusOr<bool>& any) {
+        LOG_IF(WARNING, !any.ok())
+            << "cannot remove the files of ended services: " << any.status();
+        if (!any.value_or(true)) return;
+        sweep_ =
+            clock_.RunAfter(kKeptRootsInterval, [this] { SweepKeptRoots(); });
+      });
 }
 
 void ImageStep::Cleanup(const Launch& launch, Done done) {
@@ -348,6 +388,7 @@ void ImageStep::Cleanup(const Launch& launch, Done done) {
         removal_errors_ += removed.ok() ? 0 : 1;
         done(removed);
       });
+  if (launch.config.service) SweepKeptRoots();
 }
 
 void ImageStep::AddMetrics(metrics::Metrics& metrics) {
@@ -376,6 +417,7 @@ void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {
         return status;
       },
       [this, live, done = std::move(done)](const absl::Status& removed) {
+        SweepKeptRoots();
         FindRootChanges(live, [this, done, removed] {
           if (!backend_->CheckAvailable().ok()) return done(removed);
           Open([done, removed](const absl::Status& opened) {

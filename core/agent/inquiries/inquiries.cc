@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/persistent_volumes.h"
+#include "core/agent/images/image_inspector.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/agent/operations/volume_users.h"
@@ -17,7 +18,9 @@ namespace {
 using volumes::Answer;
 
 constexpr size_t kMaxOutputBytes = 8 << 10;
+constexpr size_t kMaxLongOutputBytes = 1 << 20;
 constexpr int kMaxLocatedCopies = 256;
+constexpr int kMaxListedPorts = 256;
 constexpr int kMaxPendingInquiries = 64;
 constexpr io::Duration kAbandonedAfter = std::chrono::minutes(1);
 
@@ -28,7 +31,8 @@ Answer ErrorAnswer(absl::string_view error) {
 }
 
 // The task may have replaced the file with a link.
-Answer ReadEndOfOutput(io::Disk& disk, const std::string& sandbox) {
+Answer ReadEndOfOutput(io::Disk& disk, const std::string& sandbox,
+                       size_t bytes) {
   const auto directory = disk.RealPath(sandbox);
   if (!directory.ok()) return ErrorAnswer(directory.status().message());
   const auto file = disk.OpenReal(*directory + "/stdout");
@@ -36,7 +40,7 @@ Answer ReadEndOfOutput(io::Disk& disk, const std::string& sandbox) {
   if (!size.ok()) return ErrorAnswer(size.status().message());
   Answer answer;
   const absl::Status read =
-      (*file)->ReadAt(*size - std::min(*size, kMaxOutputBytes), kMaxOutputBytes,
+      (*file)->ReadAt(*size - std::min(*size, bytes), std::min(*size, bytes),
                       answer.mutable_output());
   return read.ok() ? answer : ErrorAnswer(read.message());
 }
@@ -88,6 +92,25 @@ Launch SuccessorOf(const Launch& running,
   return next;
 }
 
+// What cannot be examined could not be mounted either.
+Answer::PathState StateOfPath(io::Disk& disk, const std::string& path) {
+  const auto real = disk.RealPath(path);
+  if (!real.ok() || !disk.Stat(*real).ok()) return Answer::MISSING;
+  const auto names = disk.List(*real);
+  return names.ok() && names->empty() ? Answer::EMPTY_DIRECTORY
+                                      : Answer::FILLED;
+}
+
+Answer InspectImage(LaunchStep* images, const std::string& framework_id,
+                    const volumes::Question& question) {
+  Answer answer;
+  if (images != nullptr && images->image_inspector() != nullptr) {
+    *answer.mutable_image() = images->image_inspector()->Inspect(
+        framework_id + "/" + question.id(), question.inspect());
+  }
+  return answer;
+}
+
 }  // namespace
 
 bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
@@ -108,12 +131,24 @@ bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
   };
   if (question.has_command()) {
     reply(Run(framework_id, question));
+  } else if (!question.host_paths().empty()) {
+    ExaminePaths(question, reply);
+  } else if (question.has_inspect()) {
+    reply(InspectImage(context_.images, framework_id, question));
   } else if (!question.images().empty()) {
     reply(Pull(framework_id, question));
+  } else if (question.has_sockets_of()) {
+    ListSockets(framework_id, question.sockets_of(), reply);
   } else if (question.has_task_id()) {
-    ReadOutput(framework_id, question.task_id(), reply);
+    ReadOutput(framework_id, question.task_id(),
+               question.long_output() ? kMaxLongOutputBytes : kMaxOutputBytes,
+               reply);
   } else {
-    reply(Locate(question));
+    Answer answer = Locate(question);
+    if (!answer.volumes().empty()) context_.on_located();
+    if (question.has_snapshot() && !answer.has_error() && context_.snapshots)
+      context_.snapshots->Serve(framework_id, question, answer);
+    reply(std::move(answer));
   }
   return true;
 }
@@ -186,10 +221,10 @@ Answer Inquiries::Pull(const std::string& framework_id,
     const volumes::Question::Image& image = question.images(i);
     const Launch* running = context_.containerizer.Find(ContainerOfTask(
         context_.workload.FindTask(framework_id, image.task_id())));
-    if (running == nullptr) return answer;
+    if (running == nullptr && image.has_task_id()) return answer;
     const absl::StatusOr<std::string> progress = context_.images->PullAhead(
         absl::StrCat(framework_id, "/", question.id(), "/", i),
-        SuccessorOf(*running, image));
+        SuccessorOf(running ? *running : Launch(), image));
     if (!progress.ok()) return ErrorAnswer(progress.status().message());
     if (!progress->empty()) answer.set_output(*progress);
   }
@@ -197,8 +232,56 @@ Answer Inquiries::Pull(const std::string& framework_id,
   return answer;
 }
 
+// A task that does not run at the moment gets no answer.
+void Inquiries::ListSockets(const std::string& framework_id,
+                            const std::string& task_id, const Reply& reply) {
+  const std::string id =
+      ContainerOfTask(context_.workload.FindTask(framework_id, task_id));
+  const Launch* launch = context_.containerizer.Find(id);
+  if (launch == nullptr || !listing_->insert(id).second) return;
+  const bool has_check =
+      launch->image_health && launch->image_health->command().has_value();
+  context_.environment.containers().Sockets(
+      id, [id, has_check, reply, listing = std::weak_ptr(listing_)](
+              const absl::StatusOr<io::ContainerSockets>& sockets) {
+        if (listing.expired()) return;
+        listing.lock()->erase(id);
+        if (!sockets.ok())
+          return reply(ErrorAnswer(sockets.status().message()));
+        Answer answer;
+        Answer::Sockets& out = *answer.mutable_sockets();
+        for (const uint16_t port : sockets->listening) {
+          if (out.listening_size() < kMaxListedPorts) out.add_listening(port);
+        }
+        out.set_connections(sockets->connections);
+        out.set_image_has_health_check(has_check);
+        reply(std::move(answer));
+      });
+}
+
+void Inquiries::ExaminePaths(const volumes::Question& question,
+                             const Reply& reply) {
+  constexpr int kMaxPaths = 100;
+  if (question.host_paths_size() > kMaxPaths)
+    return reply(ErrorAnswer("the paths are too many"));
+  if (reads_ >= kMaxPendingInquiries) return;  // The question is repeated.
+  ++reads_;
+  queue_.Run(
+      [question](io::Disk& disk) {
+        Answer answer;
+        for (const std::string& path : question.host_paths())
+          answer.add_host_paths(StateOfPath(disk, path));
+        return answer;
+      },
+      [this, reply](Answer answer) {
+        --reads_;
+        reply(std::move(answer));
+      });
+}
+
 void Inquiries::ReadOutput(const std::string& framework_id,
-                           const std::string& task_id, const Reply& reply) {
+                           const std::string& task_id, size_t bytes,
+                           const Reply& reply) {
   const std::string sandbox =
       SandboxOfTask(context_.workload, framework_id, task_id);
   if (sandbox.empty())
@@ -207,7 +290,9 @@ void Inquiries::ReadOutput(const std::string& framework_id,
     return reply(ErrorAnswer("the agent's disk is slow"));
   ++reads_;
   queue_.Run(
-      [sandbox](io::Disk& disk) { return ReadEndOfOutput(disk, sandbox); },
+      [sandbox, bytes](io::Disk& disk) {
+        return ReadEndOfOutput(disk, sandbox, bytes);
+      },
       [this, reply](Answer answer) {
         --reads_;
         reply(std::move(answer));

@@ -6,10 +6,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "core/agent/command_tasks/check_probe.h"
+#include "core/agent/inquiries/snapshots.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/operations/operations.h"
 #include "core/agent/state/model.h"
@@ -29,6 +31,9 @@ class Inquiries {
     std::string work_dir;
     std::function<void(const wire::AgentMessage&)> send;
     LaunchStep* images = nullptr;  // Null if the agent runs none.
+    Snapshots* snapshots = nullptr;
+    // A volume was located, so a task is about to read it.
+    std::function<void()> on_located = [] {};
   };
 
   explicit Inquiries(Context context)
@@ -51,12 +56,19 @@ class Inquiries {
                       const volumes::Question& question);
   volumes::Answer Pull(const std::string& framework_id,
                        const volumes::Question& question) const;
+  void ListSockets(const std::string& framework_id, const std::string& task_id,
+                   const Reply& reply);
+  void ExaminePaths(const volumes::Question& question, const Reply& reply);
   void ReadOutput(const std::string& framework_id, const std::string& task_id,
-                  const Reply& reply);
+                  size_t bytes, const Reply& reply);
 
   const Context context_;
   std::map<std::string, Command> commands_;  // By framework and question.
   int reads_ = 0;
+  // The containers whose sockets are being read. A read may outlive this
+  // object.
+  const std::shared_ptr<std::set<std::string>> listing_ =
+      std::make_shared<std::set<std::string>>();
   DiskQueue queue_;
 };
 

@@ -170,6 +170,16 @@ int CopyTable::CountUsers(const std::string& name) const {
   }));
 }
 
+std::vector<std::string> CopyTable::UsersOf(const std::string& copy_id) const {
+  std::vector<std::string> users;
+  const auto entry = entries_.find(copy_id);
+  if (entry == entries_.end()) return users;
+  for (const auto& [container, mount] : mounts_) {
+    if (mount.name == entry->second.copy.name()) users.push_back(container);
+  }
+  return users;
+}
+
 void CopyTable::AddUser(const std::string& container,
                         std::vector<volumes::Mount> mounts) {
   for (volumes::Mount& mount : mounts)

@@ -49,6 +49,8 @@ class CopyTable {
   std::string Resolve(const volumes::Mount& mount) const;
   bool IsLocked(const volumes::Mount& mount) const;
   int CountUsers(const std::string& name) const;
+  // The containers that use the volume of which `copy_id` is a copy.
+  std::vector<std::string> UsersOf(const std::string& copy_id) const;
 
   void AddUser(const std::string& container,
                std::vector<volumes::Mount> mounts);

@@ -101,6 +101,7 @@ volumes::Report VolumeService::ReportFor(const Asker& asker) const {
   self.set_ip(context_.self.ip);
   self.set_port(context_.self.port);
   report.set_measuring(measuring_ > 0);
+  context_.describe_disk(report);
   const auto add_usage = [&](const std::string& id, const std::string& path) {
     if (!usage_.contains(path)) return;
     volumes::Report::Usage& usage = *report.add_usage();

@@ -33,6 +33,8 @@ class VolumeService {
     const io::Endpoint& self;
     std::function<const Resources&()> total;
     std::function<void(const wire::AgentMessage&)> send;
+    // Sets the report's fields about the disk.
+    std::function<void(volumes::Report&)> describe_disk = [](auto&) {};
   };
 
   explicit VolumeService(Context context);

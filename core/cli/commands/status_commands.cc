@@ -206,6 +206,7 @@ void ShowStatus(Session& session) {
         session, session.marathon(), "/v2/quorate/balancers", "load balancers",
         parts);
     if (balancers) parts.push_back(BalancersPart(*balancers));
+    AddVolumesPart(session, session.marathon(), parts);
     AddBackupsPart(session, session.marathon(), parts);
   }
   session.Print(session.json() ? Lines{StatusJson(parts)} : StatusLines(parts));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <map>
 #include <set>
 #include <utility>
@@ -28,8 +29,8 @@ does the work, so it goes on if the command is interrupted.
 
   move              copies it to another agent while its users run, stops them
                     for the last changes, verifies, and keeps the source
-  backup            backs it up with restic, and remembers the flags; stops its
-                    users for the last changes, unless --before or --live is set
+  backup            copies all volumes of its apps on their disk, pauses the
+                    apps for the last changes, and uploads the copy with restic
   restore           with --backup or --copy: replaces it, and keeps what it had
   transfers         lists the recent moves, backups and restores
   backups           lists the schedules, and the backups that are kept
@@ -41,19 +42,26 @@ does the work, so it goes on if the command is interrupted.
   --all             for move and restore: every instance, one after the other
   --backup=ID       the backup to restore, or 'latest'
   --copy=ID         the kept source of an earlier move or restore to return to
-  --force           move although another instance is down, or return to an
-                    incomplete copy
+  --as=NAME         restore into a new named volume, and replace nothing
+  --host_is_off     restore although the volume's host does not answer; if it
+                    still runs, the writes that it takes are left behind
+  --only            back up or restore without the other volumes of its apps
+  --force           go on although another instance is down; for restore, accept
+                    incomplete or torn files, and keep them if the app fails
   --repository=URL  a restic location, or a directory that all agents share
   --secret=NAME     the secret with the repository's password
   --password_file=PATH
                     instead, a file with that password on the agents
   --secret_env=VARIABLE=SECRET
                     a variable for restic, such as a key for S3; may be repeated
-  --every=TIME      repeat the backup, such as every 1days
+  --every=TIME      repeat the backup, such as every 1days; a backup without this
+                    flag leaves a schedule as it is
   --keep=N          keep the last N backups; the default with --every is 7
   --before=COMMAND  first run this in the app's container, such as a dump
   --in=NAME         the app or the pod's container for that, if there are several
-  --live            do not stop the users; unsafe for the files of a database
+  --max_pause=TIME  give the backup up after a pause this long; default: 30secs
+  --stop            make no local copy, and stop the users during the upload
+  --live            neither copy nor pause; unsafe for the files of a database
   --detach          do not wait
   --wait=TIME       exit with 3 if it takes longer; it goes on
 )";
@@ -69,11 +77,13 @@ const std::map<std::string, std::set<std::string>>& TransferVerbs() {
           {"move", {"to", "instance", "all", "force"}},
           {"backup",
            {"instance", "repository", "secret", "password_file", "secret_env",
-            "every", "keep", "before", "in", "live"}},
+            "every", "keep", "before", "in", "live", "stop", "max_pause",
+            "only", "force"}},
           {"restore",
            {"to", "instance", "all", "backup", "repository", "secret",
-            "password_file", "secret_env"}},
-          {"revert", {"copy", "force"}},
+            "password_file", "secret_env", "as", "only", "force",
+            "host_is_off"}},
+          {"revert", {"copy", "force", "as", "only", "host_is_off"}},
           {"transfers", {}},
           {"backups", {}},
           {"cancel", {}},
@@ -84,31 +94,37 @@ const std::map<std::string, std::set<std::string>>& TransferVerbs() {
 struct TransferFlags {
   void Declare(Session& session) {
     for (const char* name : {"to", "instance", "backup", "copy", "repository",
-                             "secret", "password_file", "before", "in"})
+                             "secret", "password_file", "before", "in", "as"})
       session.AddFlag(&texts[name], name);
     session.AddListFlag(&secret_env, "secret_env");
     session.AddFlag(&every, "every");
     session.AddFlag(&keep, "keep");
-    session.AddFlag(&live, "live");
+    session.AddFlag(&max_pause, "max_pause");
+    session.AddFlag(&host_is_off, "host_is_off");
     session.AddFlag(&all, "all");
     session.AddFlag(&force, "force");
     session.AddFlag(&detach, "detach");
     session.AddFlag(&wait, "wait");
-    sets_live =
-        std::ranges::any_of(session.arguments(), [](const std::string& each) {
-          return each.starts_with("--live") || each == "--no-live";
-        });
+    for (const char* name : {"live", "stop", "only"}) {
+      session.AddFlag(&switches[name], name);
+      for (const std::string& word : session.arguments()) {
+        if (word.starts_with(absl::StrCat("--", name)) ||
+            word == absl::StrCat("--no-", name))
+          given_switches.insert(name);
+      }
+    }
   }
 
   std::set<std::string> Given() const {
     std::map<std::string, bool> set = {{"secret_env", !secret_env.empty()},
                                        {"every", every.has_value()},
                                        {"keep", keep.has_value()},
-                                       {"live", sets_live},
+                                       {"max_pause", max_pause.has_value()},
+                                       {"host_is_off", host_is_off},
                                        {"all", all},
                                        {"force", force}};
     for (const auto& [name, text] : texts) set[name] = text.has_value();
-    std::set<std::string> given;
+    std::set<std::string> given = given_switches;
     for (const auto& [name, is_set] : set) {
       if (is_set) given.insert(name);
     }
@@ -122,7 +138,10 @@ struct TransferFlags {
         .PutIfSet("secretEnv", secret_env)
         .PutIfSet("keep", keep);
     if (every) out.Put("everySeconds", *every / std::chrono::seconds(1));
-    if (sets_live) out.Put("live", live);
+    if (max_pause)
+      out.Put("maxPauseSeconds", *max_pause / std::chrono::seconds(1));
+    for (const std::string& name : given_switches)
+      out.Put(name, switches[name]);
   }
 
   std::string Body(const std::string& kind) {
@@ -132,6 +151,11 @@ struct TransferFlags {
         out.PutIfSet(key, texts[key]);
       if (all) out.Put("all", true);
       if (force) out.Put("force", true);
+      if (host_is_off) out.Put("hostIsOff", true);
+      if (const auto& name = texts["as"])
+        out.Put("as", marathon::ResolveId(*name));
+      if (kind != "backup" && given_switches.erase("only") > 0)
+        out.Put("only", switches["only"]);
       if (marathon::ObjectText([&](auto& trial) { WriteSettings(trial); }) ==
           "{}")
         return;
@@ -145,8 +169,11 @@ struct TransferFlags {
   std::optional<io::Duration> every;
   std::optional<io::Duration> wait;
   std::optional<int> keep;
-  bool live = false;
-  bool sets_live = false;
+  std::optional<io::Duration> max_pause;
+  // Marathon remembers these, so --no-NAME differs from leaving one out.
+  std::map<std::string, bool> switches;
+  std::set<std::string> given_switches;
+  bool host_is_off = false;
   bool all = false;
   bool force = false;
   bool detach = false;
@@ -170,7 +197,15 @@ std::string TransferOutcome(const client::Transfer& t) {
   std::string text = t.volume;
   if (!t.companions.empty())
     absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions, ", "), ")");
-  if (t.switched) {
+  if (!t.undone_by.empty()) {
+    absl::StrAppend(&text, " did not work on ", t.to, " after the ", t.kind,
+                    ": ", t.error);
+  } else if (!t.new_volumes.empty() && t.error.empty()) {
+    absl::StrAppend(&text, " is unchanged; its ",
+                    t.backup.empty() ? "copy" : "backup " + t.backup,
+                    " is now ", absl::StrJoin(t.new_volumes, ", "), " on ",
+                    t.to);
+  } else if (t.switched) {
     absl::StrAppend(
         &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
         " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
@@ -179,6 +214,10 @@ std::string TransferOutcome(const client::Transfer& t) {
         "' returns to it");
   } else if (t.error.empty()) {
     absl::StrAppend(&text, " has the new backup ", t.id);
+    if (t.paused_seconds > 0) {
+      absl::StrAppend(&text, " (paused for ",
+                      std::lround(t.paused_seconds * 1000), " ms)");
+    }
   } else {
     absl::StrAppend(&text, " is unchanged; the ", t.kind, " failed while ",
                     t.step, ": ", t.error);
@@ -235,6 +274,15 @@ TransferAnswer AwaitTransfers(Session& session,
   std::vector<std::string> failures;
   for (client::Transfer& transfer : transfers) {
     last = FollowTransfer(session, transfer, deadline);
+    for (const std::string& each : transfer.warnings)
+      session.Note(Printable(each));
+    if (!transfer.undone_by.empty()) {
+      failures.push_back(TransferOutcome(transfer));
+      transfer.id = transfer.undone_by;
+      last = FollowTransfer(session, transfer, deadline);
+      failures.push_back("going back: " + TransferOutcome(transfer));
+      continue;
+    }
     if (transfer.state == "succeeded") {
       session.Progress(TransferOutcome(transfer));
     } else {
@@ -277,7 +325,7 @@ std::string BackupScheduleText(const client::VolumeBackups& backups) {
       flags::ValueToText(
           io::Duration(std::chrono::seconds(backups.every_seconds))),
       ", keeping ", backups.keep,
-      backups.stops_users ? "; each backup stops its users briefly" : "",
+      backups.stops_users ? "; each backup stops its users" : "",
       backups.overdue ? "; overdue" : "");
 }
 
@@ -290,9 +338,11 @@ std::vector<std::string> VolumeBackupLines(const client::TransferList& list) {
   for (const client::VolumeBackups& each : list.backups) {
     add("", each.volume);
     add("  instance    ", each.instance_id);
+    add("  with        ", absl::StrJoin(each.companions, ", "));
     add("  repository  ", each.repository);
     add("  schedule    ", BackupScheduleText(each));
     add("  last error  ", each.last_error);
+    for (const std::string& text : each.warnings) add("  warning     ", text);
     for (const std::string& id : each.ids) add("  backup      ", id);
   }
   return lines;
@@ -311,6 +361,37 @@ void RunPlainTransferVerb(Session& session, const std::string& verb,
                                 : VolumeBackupLines(list));
 }
 
+// Empty if all is well.
+std::string ProblemOfVolume(const client::VolumeRecord& volume) {
+  const bool named = volume.kind == "named";
+  const std::string& id = named ? volume.name : volume.app_id;
+  const std::string& copy = named ? volume.copy_id : volume.instance_id;
+  if (volume.later_writes) {
+    return absl::StrCat(
+        "a copy of ", id, " on ", volume.host,
+        " may have writes that the volume lacks; 'mesos volume restore ", id,
+        " --copy=", copy, " --as=NAME' gets them, and 'mesos volume delete ",
+        id, named ? " --copy=" : " --instance=", copy, "' gives them up");
+  }
+  const bool is_needed = named
+                             ? !volume.apps.empty()
+                             : volume.state != "kept" && volume.state != "idle";
+  if (volume.host_silent && is_needed && !IsFormerCopy(volume)) {
+    return absl::StrCat("the volume ", volume.name, " of ",
+                        named ? absl::StrJoin(volume.apps, ", ") : id,
+                        " is on ", volume.host,
+                        ", which does not answer; start it, or run "
+                        "'mesos volume restore ",
+                        id, " --backup=latest'");
+  }
+  if (volume.fills_disk_percent == 0) return "";
+  return absl::StrCat(
+      "the disk of ", volume.host, " is ", volume.fills_disk_percent,
+      " % full, and ", IsFormerCopy(volume) ? "a kept copy of " : "", id,
+      " has ", volume.used_bytes.value_or(0) >> 20,
+      " MiB of it; free some space, or run 'mesos volume move'");
+}
+
 }  // namespace
 
 bool IsTransferCommand(const std::vector<std::string>& arguments) {
@@ -319,7 +400,7 @@ bool IsTransferCommand(const std::vector<std::string>& arguments) {
     if (word == "restore") {
       return std::ranges::any_of(arguments, [](const std::string& each) {
         return each.starts_with("--backup") || each.starts_with("--copy") ||
-               each.starts_with("--repository");
+               each.starts_with("--repository") || each.starts_with("--as=");
       });
     }
     if (TransferVerbs().contains(word)) return true;
@@ -350,18 +431,22 @@ void RunTransferCommand(Session& session) {
   if (id == marathon::kRootId && verb != "transfers" && verb != "backups")
     session.FailUsage("VOLUME is missing");
   if (allowed.empty()) return RunPlainTransferVerb(session, verb, id);
-  const TransferAnswer started = StartTransfers(session, id, flags.Body(verb));
-  if (flags.detach) return session.Show(started.source, TransferLines(started));
-  const TransferAnswer last = AwaitTransfers(
-      session, started.transfers, TransferDeadline(session, flags.wait));
   if (verb == "backup" &&
       flags.texts["repository"].value_or("").starts_with("/")) {
     session.Note(
         "the repository is a directory of the agent; unless it is a shared "
         "file system, it is lost with that host");
   }
-  if (flags.every && !last.backups.empty())
-    session.Progress("schedule: " + BackupScheduleText(last.backups.front()));
+  const TransferAnswer started = StartTransfers(session, id, flags.Body(verb));
+  if (flags.detach) return session.Show(started.source, TransferLines(started));
+  const TransferAnswer last = AwaitTransfers(
+      session, started.transfers, TransferDeadline(session, flags.wait));
+  if (verb == "backup" && !last.backups.empty() &&
+      last.backups.front().every_seconds > 0 && !flags.Given().empty()) {
+    session.Progress(absl::StrCat(
+        flags.every ? "schedule: " : "schedule, which only --every changes: ",
+        BackupScheduleText(last.backups.front())));
+  }
   session.Show(last.source, {});
 }
 
@@ -405,6 +490,29 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
   }
 }
 
+void AddVolumesPart(Session& session, Session::Client& marathon,
+                    std::vector<Part>& parts) {
+  const auto list = client::Decode<client::VolumeList>(
+      session.Send(marathon, {.target = "/v2/quorate/volumes"}));
+  if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
+    return;
+  if (!list.ok())
+    return parts.push_back(
+        {"volumes", Health::kDegraded, std::string(list.status().message())});
+  bool degraded = false;
+  std::vector<std::string> details;
+  for (const client::VolumeRecord& each : list->volumes) {
+    const std::string problem = ProblemOfVolume(each);
+    if (problem.empty()) continue;
+    // Nothing can be done about a copy whose host has not returned.
+    degraded |= !each.host_silent || !IsFormerCopy(each);
+    details.push_back(Printable(problem));
+  }
+  if (details.empty()) return;
+  parts.push_back({"volumes", degraded ? Health::kDegraded : Health::kHealthy,
+                   absl::StrCat(details.size(), " to look at"), details});
+}
+
 void AddBackupsPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts) {
   const auto list = client::Decode<client::TransferList>(
@@ -415,12 +523,19 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
   if (!list.ok())
     return parts.push_back(
         {"backups", Health::kDegraded, std::string(list.status().message())});
-  int scheduled = 0, overdue = 0;
+  int scheduled = 0, overdue = 0, unsafe = 0;
   std::vector<std::string> details;
   for (const client::VolumeBackups& each : list->backups) {
     if (each.every_seconds == 0) continue;
     ++scheduled;
     overdue += each.overdue;
+    unsafe += each.same_disk;
+    if (each.same_disk) {
+      details.push_back(Printable(absl::StrCat(
+          "the backups of ", each.volume,
+          " are on its own disk, and are lost with it; schedule them with "
+          "another --repository")));
+    }
     if (!each.overdue && each.last_error.empty()) continue;
     details.push_back(Printable(absl::StrCat(
         "the backup of ", each.volume,
@@ -431,7 +546,7 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
   }
   if (scheduled == 0) return;
   parts.push_back(
-      {"backups", overdue > 0 ? Health::kDegraded : Health::kHealthy,
+      {"backups", overdue + unsafe > 0 ? Health::kDegraded : Health::kHealthy,
        absl::StrCat(scheduled, " scheduled, ", overdue, " overdue"), details});
 }
 

@@ -27,6 +27,9 @@ bool IsFormerCopy(const client::VolumeRecord& volume);
 void MoveVolumesOff(Session& session, const std::string& agent_id,
                     std::optional<io::Duration> wait);
 
+// Adds a part to `mesos status` if a volume needs attention.
+void AddVolumesPart(Session& session, Session::Client& marathon,
+                    std::vector<Part>& parts);
 // Adds a part to `mesos status` if any backups are scheduled.
 void AddBackupsPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts);

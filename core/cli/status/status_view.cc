@@ -159,7 +159,8 @@ Part FrameworkPart(std::string name, const client::ReplicaList& replicas) {
                                : absl::StrCat(subject, " is ", state));
     if (state != "silent" || !replicas.change.empty()) continue;
     part.details.push_back(
-        absl::StrCat("  start it; if its host is lost, correct --peers, start "
+        absl::StrCat("  start it; if its host is lost, run 'mesos leave HOST "
+                     "--dead'. Without 'mesos init', correct --peers, start "
                      "a new one, and wait for its vote or run 'mesos-log "
                      "members replace OLD NEW --server=",
                      leader, "'"));

@@ -50,6 +50,11 @@ class TaskContainer {
   // True if the health check should not wait for its whole interval while the
   // task is starting.
   virtual bool ProbesOftenAtStart() const { return false; }
+  // True while a backup may freeze the task, which makes its checks time out.
+  virtual bool IsPaused() const { return false; }
+  // The health check has failed too often. Returns true if the container deals
+  // with that itself; otherwise the task is killed.
+  virtual bool HandleUnhealthy(const std::string& /*message*/) { return false; }
 
   // Probes must not outlive the container.
   // Runs `command` in the task's namespaces, with the task's environment.

@@ -12,14 +12,17 @@
 #include "core/marathon/engine/agents/agent_addresses.h"
 #include "core/marathon/engine/agents/agent_watch.h"
 #include "core/marathon/engine/agents/maintenance.h"
+#include "core/marathon/engine/agents/shutdowns.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/deployments/deployer.h"
 #include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/engine/deployments/early_stops.h"
+#include "core/marathon/engine/deployments/image_lookups.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/reconciler.h"
+#include "core/marathon/engine/instances/socket_watch.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/operations/evacuations.h"
@@ -29,6 +32,7 @@
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/projects/one_off_leases.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/secret_watch.h"
@@ -36,12 +40,14 @@
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/file_sender.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/engine/volumes/stranded.h"
 #include "core/marathon/engine/volumes/volume_survey.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"
+#include "core/marathon/storage/keys.h"
 #include "core/marathon/storage/load.h"
 #include "core/overlay/names.h"
 #include "core/scheduler/scheduler.h"
@@ -50,6 +56,7 @@
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/agent_list.h"
 #include "core/wire/evacuation/evacuation.h"
+#include "core/wire/evacuation/power_off.h"
 #include "core/wire/room/room.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
@@ -113,12 +120,18 @@ class Engine::Core final : public scheduler::Scheduler,
     supervisor.PublishTo(network);
     supervisor.set_early_pulls(&early_pulls);
     supervisor.set_coverage(&coverage);
+    tracker.set_socket_watch(&sockets);
+    tracker.set_calls(&calls);
     tracker.Recover();
     reservations.Recover();
     deployer.set_on_end(
-        std::bind_front(&Projects::OnDeploymentEnded, &projects));
+        [this](const DeploymentPlan& plan, DeploymentOutcome::Result result) {
+          projects.OnDeploymentEnded(plan, result);
+          leases.OnDeploymentEnded(plan);
+        });
     deployer.Recover();
     projects.Recover();
+    leases.Recover();
     transfers.Recover();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
     // The record carries the format of the store, so it is written first.
@@ -165,6 +178,7 @@ class Engine::Core final : public scheduler::Scheduler,
   const std::unique_ptr<State> state;
   std::string master;
   io::Endpoint master_endpoint;
+  std::string floating_address;
   AgentAddresses agent_addresses{environment_, options.authorization};
   const char* const url_prefix = io::UrlPrefix(environment_.network());
   int64_t status_updates = 0;
@@ -183,6 +197,7 @@ class Engine::Core final : public scheduler::Scheduler,
   Reconciler reconciler;
   OfferDemand demand;
   Tracker tracker;
+  SocketWatch sockets{context, calls, killer, tracker};
   Reservations reservations;
   NamedVolumes named_volumes{context, calls, demand, tracker};
   VolumeSurvey volume_survey{context, calls, demand, named_volumes};
@@ -190,15 +205,19 @@ class Engine::Core final : public scheduler::Scheduler,
                        named_volumes, environment_.random()}};
   StrandedResidents stranded;
   Maintenance maintenance;
+  HostShutdowns shutdowns{context, calls, tracker, maintenance};
   Evacuations evacuations{context, calls, maintenance, transfers};
   StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;
   Deployer deployer;
+  OneOffLeases leases{context, deployer};
   NetworkPublisher network{context, calls};
   AgentCoverage coverage{context, agent_watch, demand};
   Supervisor supervisor;
   EarlyStops early_stops{context, calls};
   EarlyPulls early_pulls{context, calls};
+  ImageLookups image_lookups{context, calls};
+  PathLookups path_lookups{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
@@ -220,16 +239,24 @@ void Engine::Core::RouteMessages() {
   messages.FromMaster<std::string>(
       overlay::kPublicationId,
       [this](const std::string&) { network.PublishAll(/*asked=*/true); });
-  messages.FromMaster<volumes::Report>(
-      volumes::kChannel, bind_front(&VolumeSurvey::OnAgents, &volume_survey));
+  messages.FromMaster<volumes::Report>(volumes::kChannel,
+                                       [this](const volumes::Report& report) {
+                                         volume_survey.OnAgents(report);
+                                         transfers.OnAgents(report);
+                                       });
   messages.FromAgent<volumes::Report>(
       volumes::kChannel, bind_front(&VolumeSurvey::OnReport, &volume_survey));
   messages.FromAgent<volumes::FileRequest>(
       volumes::kFilesChannel, bind_front(&FileSender::OnRequest, &file_sender));
+  messages.FromAgent<wire::PowerOffNotice>(
+      wire::kPowerOff, bind_front(&HostShutdowns::OnNotice, &shutdowns));
   messages.FromAgent<volumes::Answer>(
       volumes::kInquiryChannel,
       [this](const std::string& agent_id, const volumes::Answer& answer) {
         early_pulls.OnAnswer(agent_id, answer);
+        image_lookups.OnAnswer(agent_id, answer);
+        path_lookups.OnAnswer(agent_id, answer);
+        sockets.OnAnswer(agent_id, answer);
         transfers.OnAnswer(agent_id, answer);
       });
 }
@@ -333,6 +360,9 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
   RETURN_IF_ERROR(core->operations.Load(store.state()));
   RETURN_IF_ERROR(core->projects.Load(store.state()));
   core->recorder.Load(store.state());
+  if (const std::string key(keys::kFloatingAddress);
+      store.state().contains(key))
+    core->floating_address = store.state().at(key);
   core->Start();
   return std::unique_ptr<Engine>(new Engine(std::move(core)));
 }
@@ -517,7 +547,24 @@ void Engine::RefreshAgents(std::function<void()> done) {
 }
 Recorder& Engine::recorder() { return core_->recorder; }
 
+const std::string& Engine::floating_address() const {
+  return core_->floating_address;
+}
+
+void Engine::SetFloatingAddress(const std::string& address) {
+  core_->floating_address = address;
+  core_->journal.Put(std::string(keys::kFloatingAddress), address);
+}
+
 Projects& Engine::projects() { return core_->projects; }
+
+ImageLookups& Engine::image_lookups() { return core_->image_lookups; }
+
+PathLookups& Engine::path_lookups() { return core_->path_lookups; }
+
+bool Engine::RenewLease(const std::string& id) {
+  return core_->leases.Renew(id);
+}
 
 FileStore& Engine::files() { return core_->files; }
 

@@ -16,6 +16,7 @@
 #include "core/framework_host/request_audit.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
+#include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
@@ -272,6 +273,10 @@ http::Response Api::Handle(const http::Request& request,
                      .name = std::move(match.name),
                      .body = *std::move(body),
                      .issuer = options_.issuer});
+}
+
+std::string Api::BackupMetrics() const {
+  return engine_.transfers().plans().Metrics();
 }
 
 std::map<std::string, double> Api::Metrics() const {

@@ -46,6 +46,8 @@ class Api {
 
   // The engine's metrics and those of the API.
   std::map<std::string, double> Metrics() const;
+  // The series of each volume's backups, in Prometheus' format.
+  std::string BackupMetrics() const;
   MetricRates Rates() const;
   const Engine& engine() const { return engine_; }
 

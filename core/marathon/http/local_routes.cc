@@ -50,7 +50,8 @@ http::Response MetricsResponse(const framework_host::FrameworkHost& host,
   if (!prometheus) return http::Response::Json(MetricsJson(values, rates));
   return monitoring::ExpositionResponse(
       MetricsPrometheus(values, rates) +
-      (api != nullptr ? AppMetrics(api->engine().state()) : ""));
+      (api != nullptr ? AppMetrics(api->engine().state()) + api->BackupMetrics()
+                      : ""));
 }
 
 void AddRoutesWith(framework_host::FrameworkHost& host,

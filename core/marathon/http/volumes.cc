@@ -66,8 +66,12 @@ http::Response VolumeList(const Call& call, const ReservationList& owners,
     out.Put("host", owner->agent->hostname).Put("agentId", owner->agent->id);
     out.Put("agentGone", owner->agent_gone);
     out.Put("state", VolumeStateOf(call.state(), *owner));
-    out.Put("createdAt", owner->created_at)
-        .PutIfSet("expiresAt", owner->expires_at);
+    out.Put("createdAt", owner->created_at);
+    if (owner->has_later_writes) {
+      out.Put("laterWrites", true);
+    } else {
+      out.PutIfSet("expiresAt", owner->expires_at);
+    }
     PutVolumeUsage(call, *owner->agent,
                    VolumeId(owner->id, *volume, owner->volume_ids.get()), out);
   };

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,8 @@ struct VolumeCopy {
 
   // Set for a spare whose volume was deleted. Its name is free for a new one.
   std::optional<io::WallTime> deleted_at;
+  // A spare with writes that nobody has chosen to give up. It never expires.
+  bool has_later_writes = false;
 
   // The agent has carried out the latest change.
   bool settled() const {
@@ -64,6 +67,9 @@ struct UnrecordedVolumes {
   std::map<std::string, std::string> residents;
   // Some of the agents that the search waits for. Not stored.
   std::vector<std::string> awaited;
+  // The copies and reservations that became current during the search, and so
+  // cannot be outdated. Not stored.
+  std::set<std::string> chosen;
 };
 
 }  // namespace quorate::marathon

@@ -18,6 +18,7 @@
 #include "core/overlay/names.h"
 #include "core/registry/registrar.h"
 #include "core/volume_protocol/channel.h"
+#include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/agent_list.h"
 #include "core/wire/leader_term.h"
 
@@ -254,6 +255,10 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   if (call.agent_id().value().empty() &&
       call.executor_id().value() == wire::kAgentList) {
     return agent_lists_.Answer(framework, call.data());
+  }
+  if (call.agent_id().value().empty() &&
+      call.executor_id().value() == volumes::kVolumeReader) {
+    return offers_.OfferToVolumeReader(framework.id, call.data());
   }
   const bool about_volumes = call.executor_id().value() == volumes::kChannel;
   if (about_volumes && call.agent_id().value().empty()) {

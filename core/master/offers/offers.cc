@@ -7,15 +7,18 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/allocator/allocator.h"
 #include "core/allocator/quota_book.h"
 #include "core/api/local_message.h"
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
+#include "core/master/hosts/agent_attributes.h"
 #include "core/master/offers/constraints.h"
 #include "core/master/offers/whitelist.h"
 #include "core/master/state/events.h"
 #include "core/master/state/subscriber.h"
+#include "core/volume_protocol/inquiry/channel.h"
 
 namespace quorate::master {
 namespace {
@@ -208,6 +211,7 @@ void Offers::UpdateSupplies() {
     // shares of their holders.
     const bool gives =
         agent->connected() && !agent->suspected && IsWhitelisted(*agent) &&
+        !withheld_.contains(agent->id) &&
         (!agent->deactivated || Mutated(Bug::kDrainedAgentOffered));
     allocator_->SetSupplyFrom(
         {.agent_id = agent->id,
@@ -294,9 +298,42 @@ void Offers::SetRequirements(
   }
 }
 
-Offer& Offers::Make(allocator::Grant grant) {
+void Offers::OfferToVolumeReader(const std::string& framework_id,
+                                 const std::string& request) {
+  const std::pair<std::string, std::string> words =
+      absl::StrSplit(request, ' ');
+  const auto& [agent_id, role] = words;
+  Framework& framework = *context_.cluster.FindFramework(framework_id);
+  const Agent* agent = context_.cluster.FindAgent(agent_id);
+  // An agent that is still draining would kill the task.
+  if (!started_ || !framework.connected() || agent == nullptr ||
+      !agent->connected() || agent->suspected || !IsWhitelisted(*agent) ||
+      (!agent->deactivated && !agent->full_disk) ||
+      (agent->drain_info &&
+       agent->drain_info->state() == mesos::v1::DRAINING) ||
+      std::ranges::count(framework.roles(), role) == 0 ||
+      std::ranges::any_of(agent->offers, [](const std::string& id) {
+        return id.ends_with(volumes::kReaderOfferSuffix);
+      }))
+    return;
+  allocator::Grant grant;
+  grant.framework_id = framework_id;
+  grant.agent_id = agent_id;
+  grant.role = role;
+  grant.resources = Cluster::Available(*agent)
+                        .Unreserved()
+                        .Select([](const mesos::v1::Resource& each) {
+                          return each.name() == "cpus" ||
+                                 each.name() == "mem" || each.name() == "ports";
+                        })
+                        .AtMost({{"cpus", 100}, {"mem", 64'000}});
+  if (!grant.resources.empty())
+    Send(framework, {&Make(std::move(grant), volumes::kReaderOfferSuffix)});
+}
+
+Offer& Offers::Make(allocator::Grant grant, const char* id_suffix) {
   Offer offer;
-  offer.id = absl::StrCat(context_.id(), "-O", next_offer_++);
+  offer.id = absl::StrCat(context_.id(), "-O", next_offer_++, id_suffix);
   offer.framework_id = std::move(grant.framework_id);
   offer.agent_id = std::move(grant.agent_id);
   offer.role = std::move(grant.role);
@@ -322,7 +359,7 @@ void Offers::Describe(const Offer& offer, const Framework& framework,
   FillUrl(context_, agent, proto.mutable_url());
   if (agent.unavailability)
     *proto.mutable_unavailability() = *agent.unavailability;
-  *proto.mutable_attributes() = agent.info.attributes();
+  FillAttributes(context_, agent.id, agent.info, proto.mutable_attributes());
   if (agent.info.has_domain()) *proto.mutable_domain() = agent.info.domain();
 
   offer.resources.ToProto(
@@ -408,6 +445,14 @@ void Offers::Reconsider(Agent& agent) {
   allocator_->ForgetAgent(agent.id);
   context_.cluster.NoteChange(agent);
   Poke();
+}
+
+void Offers::Withhold(Agent& agent, io::Duration time) {
+  if (!withheld_.contains(agent.id)) Reconsider(agent);
+  withheld_[agent.id] = context_.clock().RunAfter(time, [this, id = agent.id] {
+    if (Agent* back = context_.cluster.FindAgent(id)) Reconsider(*back);
+    withheld_.erase(withheld_.find(id));
+  });
 }
 
 void Offers::RescindAll() {

@@ -76,6 +76,12 @@ class Offers {
   // Rescinds the agent's offers and clears the offer filters on it. Call this
   // when the content of its offers, or whether it may be offered, has changed.
   void Reconsider(Agent& agent);
+  // Offers nothing of the agent until `time` after the last call.
+  void Withhold(Agent& agent, io::Duration time);
+
+  // Serves a message on the channel volumes::kVolumeReader.
+  void OfferToVolumeReader(const std::string& framework_id,
+                           const std::string& request);
 
   // Takes over the framework's offer filters and its offer constraints, which
   // CompileConstraints has accepted. Outstanding offers stay.
@@ -109,7 +115,7 @@ class Offers {
   void Run();
   void UpdateSupplies();
   std::vector<allocator::Demand> Demands() const;
-  Offer& Make(allocator::Grant grant);
+  Offer& Make(allocator::Grant grant, const char* id_suffix = "");
   void Send(Framework& framework,
             const std::vector<const Offer*>& offers) const;
   // `out` is a part of a LocalMessage.
@@ -123,6 +129,7 @@ class Offers {
   using ByRole =
       std::map<std::string, std::shared_ptr<const allocator::Requirements>>;
   std::map<std::string, ByRole> requirements_;
+  std::map<std::string, io::Timer> withheld_;  // The expiry, by agent id.
   uint64_t next_offer_ = 0;
   // The value of Cluster::changes when the allocator was last updated.
   uint64_t seen_changes_ = 0;

@@ -265,6 +265,21 @@ void Cgroup::MeasureMemory(io::ContainerUsage* usage) const {
   usage->out_of_memory = HadOomKill();
 }
 
+// ---- The freezer ----
+
+bool Cgroup::IsFrozen() const {
+  const char* const file =
+      paths_.freezer.empty() ? "cgroup.freeze" : "freezer.self_freezing";
+  return !Freezer().empty() && ReadCgroupFile(Freezer(), file).starts_with("1");
+}
+
+absl::Status Cgroup::Thaw() const {
+  if (!IsFrozen()) return absl::OkStatus();
+  return paths_.freezer.empty()
+             ? WriteCgroupFile(Freezer(), "cgroup.freeze", "0")
+             : WriteCgroupFile(Freezer(), "freezer.state", "THAWED");
+}
+
 // ---- The end ----
 
 void Cgroup::Kill() const {

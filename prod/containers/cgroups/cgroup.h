@@ -62,6 +62,14 @@ class Cgroup {
   // Overwrites the fields that this cgroup measures.
   void Measure(io::ContainerUsage* usage) const;
 
+  // The directory with cgroup.freeze or freezer.state. May be empty.
+  std::string Freezer() const {
+    return paths_.freezer.empty() ? paths_.unified : paths_.freezer;
+  }
+  // False if only an ancestor is frozen.
+  bool IsFrozen() const;
+  absl::Status Thaw() const;
+
   // As the two functions above, for all hierarchies.
   void Kill() const;
   absl::Status Remove() const;

@@ -14,7 +14,7 @@ class ErrorsTest(BackupTest):
         self.start(data=PERSISTENT)
         source = self.directory()
         (source / "big").write_bytes(os.urandom(1 << 20))
-        self.mesos("volume", "backup", "db/store", *self.flags)
+        self.mesos("volume", "backup", "db/store", "--stop", *self.flags)
         self.await_log("+-+")
         restore = "volume", "restore", "db/store", "--backup=latest"
         for command in restore, ("volume", "backup", "db/store"):

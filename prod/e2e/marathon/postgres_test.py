@@ -49,6 +49,7 @@ class PostgresTest(TransferTest):
 
     def load(self, stop):
         while not stop.wait(0.05):
+            self.client("psql", "-c", "checkpoint")
             done = self.client("pgbench", "-n", f"-c{CLIENTS}", "-T1", "-R200")
             if count := re.search(r"actually processed: (\d+)", done.stdout):
                 self.committed += int(count[1])
@@ -111,6 +112,16 @@ class PostgresTest(TransferTest):
         self.client("psql", "-c", "truncate pgbench_history").check_returncode()
         self.mesos("volume", "restore", name, "--backup=latest")
         self.check_rows()
+
+        # A backup under load is one moment, which has all earlier commits.
+        earlier, tasks = self.committed, self.task_ids("db/store")
+        self.under_load(lambda: self.mesos("volume", "backup", name))
+        self.assertEqual(self.task_ids("db/store"), tasks)
+        self.mesos("volume", "restore", name, "--backup=latest")
+        self.committed, self.in_doubt = earlier, self.committed - earlier
+        self.check_rows()
+        self.client("pg_amcheck", "--install-missing",
+                    "--heapallindexed").check_returncode()
         print(name, "has all", self.committed, "committed rows")
 
     def test_on_a_persistent_volume(self):

@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import json
 import os
 import pathlib
 import subprocess
@@ -11,6 +12,7 @@ from typing import Any
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon import fixture
+from prod.local import processes
 
 CLONE_NEWNS = 0x20000
 PERSISTENT = {"persistent": {"size": 64}}
@@ -35,10 +37,16 @@ class TransferTest(fixture.MarathonTest):
             if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS):
                 raise OSError(ctypes.get_errno(), "no mount namespace")
             subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+            cls.prepare_mounts()
         super().setUpClass()
 
+    @classmethod
+    def prepare_mounts(cls) -> None:
+        """Runs in the test's mount namespace, before the cluster starts."""
+
+    @staticmethod
     @contextlib.contextmanager
-    def small_disk(self, path: pathlib.Path, size: str) -> Iterator[None]:
+    def small_disk(path: pathlib.Path, size: str) -> Iterator[None]:
         path.mkdir(parents=True, exist_ok=True)
         subprocess.run(["mount", "-ttmpfs", "-osize=" + size, "small", path],
                        check=True)
@@ -81,6 +89,19 @@ class TransferTest(fixture.MarathonTest):
             else "named/%s/data" % copy["copyId"]))
         return found
 
+    def agent(self) -> processes.Process:
+        """The one that has the current copy."""
+        parents = self.directory().parents
+        return next(each for each in self.cluster.agents
+                    if each.folder in parents)
+
+    def await_transfer(self) -> Any:
+        def last() -> Any:
+            return self.get("/v2/quorate/transfers")["transfers"][-1]
+
+        await_true("the transfer ends", lambda: "finishedAt" in last())
+        return last()
+
     def await_log(self, expected: str) -> None:
         log = self.directory() / "log"
         await_true("the log is " + expected,
@@ -102,3 +123,27 @@ class BackupTest(TransferTest):
 
     def backups(self) -> Any:
         return self.get("/v2/quorate/transfers")["backups"][0]
+
+
+class ToolsTest(BackupTest):
+    """Its tasks look for programs in `tools` first."""
+
+    VARIABLES: dict[str, str] = {}
+    tools: pathlib.Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.tools = pathlib.Path(
+            cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.AGENT_FLAGS = ("--executor_environment_variables=" + json.dumps(
+            {"PATH": f"{cls.tools}:/usr/bin", **cls.VARIABLES}),)
+        super().setUpClass()
+
+    @contextlib.contextmanager
+    def tool(self, name: str, script: str) -> Iterator[None]:
+        (self.tools / name).write_text("#!/bin/sh\n" + script)
+        (self.tools / name).chmod(0o755)
+        try:
+            yield
+        finally:
+            (self.tools / name).unlink()

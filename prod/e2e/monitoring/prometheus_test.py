@@ -206,7 +206,9 @@ class PrometheusTest(WithPrometheus, unittest.TestCase):
             for rule in group["rules"]:
                 self.assertNotEqual(rule["health"], "err", rule)
                 # This cluster has no TLS; //prod/e2e/up checks those names.
-                if rule["name"] == "CertificateExpiresSoon":
+                # //prod/e2e/marathon:snapshots_test checks those of backups.
+                if rule["name"] in ("CertificateExpiresSoon",
+                                    "VolumeBackupOverdue"):
                     continue
                 names = re.findall(r"\b(?:mesos|marathon|chronos)_\w+",
                                    rule["query"])

@@ -3,6 +3,15 @@
 # For each case, as MODULE.CLASS.METHOD, the wrong result. A listed case must
 # fail, and today's version of its file tests the right result.
 WRONG_RESULTS: dict[str, str] = {
+    "prod.e2e.cluster_network.compose_test.ComposeTest."
+    "test_no_service_starts_to_fill_an_unmounted_volume":
+        "An image's VOLUME failed the deployment, or lost its data.",
+    "prod.e2e.marathon.backups_test.ErrorsTest."
+    "test_a_wrong_password_or_a_damaged_backup_changes_nothing":
+        "A backup stopped its app for as long as the upload took.",
+    "prod.e2e.cluster_network.compose_test.ComposeTest."
+    "test_a_stack_serves_what_its_file_says":
+        "A file was refused if the agents did not offer its UDP port.",
     "prod.e2e.images.gpus_test.Gpus."
     "test_missing_devices_and_bad_files_are_named":
         "Without CDI files, a task with GPUs and an image failed. 3.0 ran it.",

@@ -1,6 +1,8 @@
-// Moves of a database that commits a row four times a second. Its volume is a
-// persistent one for even seeds, and a named one for odd seeds.
+// Moves, backups and restores of a database that commits a row four times a
+// second. Its volume is a persistent one for even seeds, and a named one for
+// odd seeds.
 
+#include <csignal>
 #include <map>
 #include <string>
 
@@ -28,6 +30,18 @@ constexpr const char* kMoveSteps[] = {"finding the volume",
                                       "stopping its users",
                                       "copying the last changes and verifying",
                                       "waiting for its users"};
+
+constexpr const char* kBackupSteps[] = {
+    "opening the repository",
+    "copying on its disk",
+    "pausing its users for the last changes",
+    "backing up",
+    "checking the repository",
+    "removing old backups"};
+constexpr char kBackupRequest[] =
+    R"({"kind": "backup", "settings": {"keep": 1, "repository": "s3:b", )"
+    R"("passwordFile": "/key"}})";
+constexpr char kRestoreRequest[] = R"({"kind": "restore", "backup": "latest"})";
 
 struct MoveSetup {
   struct Writer {
@@ -58,6 +72,7 @@ struct MoveSetup {
   void Prepare(sim::AgentNode& agent) {
     agent.ChangeFlags([&](agent::AgentOptions& flags) {
       sim::AddProvisioningSteps(agent, remote, {}, &flags);
+      work_dir = flags.work_dir;
     });
     agent.Kill();
     agent.Restart();
@@ -95,6 +110,7 @@ struct MoveSetup {
 
   void CommitRows() {
     for (const auto& [id, writer] : writers) {
+      if (idle || writer.agent->containers().IsFrozen(id)) continue;
       const absl::Status status = Commit(writer);
       // A row that a full or failing disk refuses is not acknowledged.
       if (absl::IsResourceExhausted(status) || absl::IsUnavailable(status))
@@ -123,11 +139,27 @@ struct MoveSetup {
     return all.empty() ? MoveRecord::default_instance() : all.rbegin()->second;
   }
 
-  void MoveUntil(const std::string& step) {
-    EXPECT_NOW(Ask("POST", path, R"({"kind": "move"})") == 200);
+  void MoveUntil(const std::string& step,
+                 const char* request = R"({"kind": "move"})") {
+    EXPECT_NOW(Ask("POST", path, request) == 200);
     if (!world.RunUntil([&] { return Last().step() == step; }, 2min))
       world.FailStuck(
           absl::StrCat("a move does not reach '", step, "': ", Last().error()));
+  }
+
+  // Returns the transfer's error.
+  std::string Complete(const char* request) {
+    if (Ask("POST", path, request) != 200) return "it is refused";
+    return world.RunUntil([&] { return Last().has_finished_at(); }, 15min)
+               ? Last().error()
+               : "it does not end";
+  }
+
+  bool Lists(const char* text) {
+    return absl::StrContains(
+        client.Call(group.AwaitLeader().address(), "GET", "/v2/quorate/volumes")
+            .body,
+        text);
   }
 
   void AwaitWriter() {
@@ -167,6 +199,8 @@ struct MoveSetup {
       absl::StrCat("/v2/quorate/transfers/db/", named ? "rows" : "store");
   std::map<std::string, Writer> writers;  // By container id.
   size_t rows = 0;
+  bool idle = false;
+  std::string work_dir;
   sim::AgentNode* home = nullptr;
   sim::Remote remote;
   sim::Cluster cluster;
@@ -232,6 +266,91 @@ SCENARIO(VolumeMoves, AMoveIsCancelledAtEveryStep) {
       marathon::EngineOf(*s.group.AwaitLeader().leader()).state();
   EXPECT_SOON(state.reservations.size() + state.volume_copies.size() == 2,
               10min);
+}
+
+SCENARIO(VolumeBackups, SomethingCrashesAtEveryStep) {
+  MoveSetup s(world);
+  const auto random = world.NewRandom(kScenarioStream);
+  for (const char* step : kBackupSteps) {
+    const size_t backed_up = s.rows;
+    REQUIRE_NOW(s.Complete(kBackupRequest).empty());
+    s.MoveUntil(step, kBackupRequest);
+    world.RunFor(random->Between(600ms, 2000ms));
+    sim::Node* const nodes[] = {&s.group.AwaitLeader(),
+                                &s.cluster.AwaitLeader(60s), s.home, nullptr};
+    if (sim::Node* node = nodes[world.seed() / 2 % std::size(nodes)]) {
+      random->Below(2) == 0 ? node->Kill() : node->LosePower();
+      world.RunFor(random->Below(4) == 0 ? 100s : 2s);
+      node->Restart();
+    } else {
+      s.Ask("DELETE", s.path);
+    }
+    s.AwaitEnd();
+    const auto copies =
+        s.home->files().Find(s.work_dir + "/volumes/snapshots", true);
+    EXPECT_SOON(!copies.ok() || (*copies)->children.empty(), 2min);
+    s.idle = true;
+    REQUIRE_NOW(s.Complete(kRestoreRequest).empty());
+    s.rows = backed_up;
+    s.idle = false;
+    s.AwaitWriter();
+  }
+}
+
+SCENARIO(VolumeBackups, ARestoreNeedsToKnowThatASilentHostIsOff) {
+  MoveSetup s(world);
+  const size_t backed_up = s.rows;
+  REQUIRE_NOW(s.Complete(kBackupRequest).empty());
+  sim::AgentNode& first = *s.home;
+  first.Kill();  // The database goes on.
+  EXPECT_NOW(absl::StrContains(s.Complete(kRestoreRequest), "--host_is_off"));
+  EXPECT_NOW(s.Lists("hostSilent"));
+  first.Restart();
+  s.AwaitEnd();
+  first.LosePower();
+  s.rows = backed_up;
+  const io::Instant began = world.now();
+  EXPECT_NOW(
+      s.Complete(
+           R"({"kind": "restore", "backup": "latest", "hostIsOff": true})")
+          .empty());
+  EXPECT_NOW(s.home != &first && world.now() - began < 30s);
+  first.Restart();
+  s.AwaitEnd();
+  EXPECT_NOW(s.Lists("laterWrites") && !s.Lists("expiresAt"));
+}
+
+// It fails after a restore for half of the seeds, and otherwise after a move.
+SCENARIO(VolumeMoves, AnAppThatFailsOnTheNewCopyGoesBack) {
+  MoveSetup s(world);
+  const bool restores = world.seed() / 2 % 2 == 0;
+  const sim::AgentNode* const first = s.home;
+  REQUIRE_NOW(s.Complete(kBackupRequest).empty());
+  s.idle = restores;
+  s.MoveUntil("waiting for its users",
+              restores ? kRestoreRequest : R"({"kind": "move"})");
+  for (int i = 0; i < 100 && !s.Last().has_undoes(); ++i) {
+    if (!s.writers.empty())
+      s.writers.begin()->second.agent->containers().KillAny(SIGKILL);
+    world.RunUntil([&] { return s.Last().has_undoes(); }, 700ms);
+  }
+  EXPECT_SOON(s.Last().has_undoes() && s.Last().has_finished_at(), 2min);
+  s.idle = false;
+  s.AwaitEnd();
+  EXPECT_NOW(s.home == first && s.Last().error().empty());
+}
+
+SCENARIO(VolumeMoves, AVolumeLeavesADrainedHost) {
+  MoveSetup s(world);
+  REQUIRE_NOW(s.home != nullptr);
+  s.client.Call(
+      s.cluster.AwaitLeader(60s).address(), "POST", "/api/v1",
+      absl::StrCat(R"({"type": "DRAIN_AGENT", "drain_agent": {"agent_id": )",
+                   R"({"value": ")", s.home->id(), "\"}}}"));
+  EXPECT_SOON(s.writers.empty(), 1min);
+  EXPECT_NOW(s.Complete(kBackupRequest).empty() && s.writers.empty());
+  EXPECT_NOW(s.Complete(R"({"kind": "move"})").empty());
+  s.AwaitEnd();
 }
 
 // A named volume belongs to no app, so it goes on protecting its host.

@@ -540,6 +540,41 @@ SCENARIO(VolumeMoves, ARestoredMarathonDoesNotReturnToTheSource) {
       s.engine().state().ReservationsOf("/shop/db").front()->incarnation > 1);
 }
 
+// The first host never learns that its volume was replaced.
+SCENARIO(VolumeBackups, ARestoredMarathonDistrustsAHostThatWasAway) {
+  NamedSetup s(world);
+  sim::AddVolumeTasks({s.cluster.agents().begin(), s.cluster.agents().end()});
+  const bool named = world.seed() % 2 == 0;
+  s.Deploy(named ? VolumeUser("db")
+                 : VolumeUser("db", R"("role":"shop",)",
+                              R"("persistent":{"size":1})"));
+  REQUIRE_NOW(s.Running("/shop/db"));
+  sim::AgentNode& first = *s.Running("/shop/db")->agent;
+  const store::State backup = s.Backup();
+  const std::string path =
+      absl::StrCat("/v2/quorate/transfers/shop/", named ? "rows" : "db");
+  s.Ask(
+      "POST", path,
+      R"({"kind":"backup","settings":{"repository":"/b","passwordFile":"/k"}})");
+  world.RunFor(1min);
+  first.LosePower();
+  s.Ask("POST", path,
+        R"({"kind":"restore","backup":"latest","hostIsOff":true})");
+  world.RunFor(1min);
+  REQUIRE_NOW(s.Running("/shop/db") && s.starts.size() == 2);
+  sim::AgentNode& second = *s.Running("/shop/db")->agent;
+  second.LosePower();
+  s.Restore(backup);
+  first.Restart();
+  world.RunFor(5min);
+  EXPECT_NOW(s.starts.size() == 2);
+  second.Restart();
+  world.RunFor(5min);
+  EXPECT_NOW(named ? s.Running("/shop/db") &&
+                         s.Running("/shop/db")->agent == &second
+                   : s.starts.size() == 2 && s.DbSays("has later ones"));
+}
+
 SCENARIO(VolumeMoves, ARestoredMarathonWaitsForTheAbsentTarget) {
   NamedSetup s(world);
   sim::AddVolumeTasks({s.cluster.agents().begin(), s.cluster.agents().end()});

@@ -6,6 +6,7 @@
 #include "core/agent/state/model.h"
 #include "core/master/state/cluster.h"
 #include "core/registry/registrar.h"
+#include "core/volume_protocol/inquiry/channel.h"
 
 namespace quorate::sim {
 namespace {
@@ -15,12 +16,20 @@ std::set<std::string> GrantsOf(const master::Master& master,
   std::set<std::string> grants;
   const master::Agent* agent = master.cluster().FindAgent(agent_id);
   if (agent == nullptr) return grants;
-  for (const std::string& id : agent->offers) grants.insert("offer " + id);
+  // Volumes may still be read off it.
+  for (const std::string& id : agent->offers) {
+    if (!id.ends_with(volumes::kReaderOfferSuffix))
+      grants.insert("offer " + id);
+  }
   for (const auto& [framework_id, tasks] : agent->tasks) {
     const auto& records = master.cluster().FindFramework(framework_id)->tasks;
     for (const std::string& id : tasks) {
       // An agent that restarts may report again an end that was acknowledged.
       if (master::IsTerminal(records.at(id).info.state())) continue;
+      if (std::ranges::count(records.at(id).info.labels().labels(),
+                             std::string(volumes::kVolumeReader),
+                             &mesos::v1::Label::key) > 0)
+        continue;
       grants.insert("task " + id);
     }
   }

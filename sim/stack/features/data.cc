@@ -7,6 +7,7 @@
 
 #include "io/isolation.h"
 #include "io/status_macros.h"
+#include "sim/containers/containers.h"
 #include "sim/containers/script.h"
 #include "sim/stack/features/features.h"
 
@@ -30,6 +31,7 @@ class Data final : public Feature {
     for (const io::Endpoint& server : servers) {
       const Instance* db = stack_.instances.At(server);
       if (db == nullptr || db->app != kDb || !db->host->up()) continue;
+      if (db->host->containers().IsFrozen(db->spec.id)) continue;
       const std::string row = absl::StrCat(rows_.size(), "\n");
       if (Commit(*db, row).ok()) rows_ += row;
     }
@@ -51,15 +53,6 @@ class Data final : public Feature {
   }
 
  private:
-  static std::string VolumeOf(const Instance& db) {
-    if (db.spec.isolation != nullptr) {
-      for (const io::Mount& mount : db.spec.isolation->mounts) {
-        if (mount.target.ends_with("/data")) return mount.source;
-      }
-    }
-    return db.spec.directory + "/data";
-  }
-
   void DeleteAndRestore(io::Random& random) {
     const bool was_sound = stack_.IsSound();
     stack_.shop.Allow(kDb, 0);
@@ -86,18 +79,19 @@ class Data final : public Feature {
 
   absl::Status Commit(const Instance& db, const std::string& row) {
     FileSystem& files = db.host->files();
-    const std::string path = VolumeOf(db) + "/rows";
+    const std::string path = DataDirectoryOf(db) + "/rows";
     if (rows_.empty()) AppendToFile(files, path, "");
     CheckRows(db);
     const auto file = files.Find(path, true);
     RETURN_IF_ERROR(file.status());
     RETURN_IF_ERROR(files.Write(**file, rows_.size(), row));
     RETURN_IF_ERROR(files.Sync(**file));
-    return files.SyncDirectory(*files.Find(VolumeOf(db), true).value());
+    return files.SyncDirectory(*files.Find(DataDirectoryOf(db), true).value());
   }
 
   void CheckRows(const Instance& db) {
-    const auto file = db.host->files().Find(VolumeOf(db) + "/rows", true);
+    const auto file =
+        db.host->files().Find(DataDirectoryOf(db) + "/rows", true);
     if (file.ok() ? (*file)->content.starts_with(rows_) : rows_.empty()) return;
     Fail("acknowledged data is lost: ", db.ToString(), " has ",
          file.ok() ? (*file)->content.size() : 0, " of ", rows_.size(),
@@ -108,6 +102,15 @@ class Data final : public Feature {
 };
 
 }  // namespace
+
+std::string DataDirectoryOf(const Instance& db) {
+  if (db.spec.isolation != nullptr) {
+    for (const io::Mount& mount : db.spec.isolation->mounts) {
+      if (mount.target.ends_with("/data")) return mount.source;
+    }
+  }
+  return db.spec.directory + "/data";
+}
 
 std::unique_ptr<Feature> NewData(Stack& stack) {
   return std::make_unique<Data>(stack);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_split.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/transfers/volume_task.h"
 #include "core/marathon/placement/matcher.h"
 #include "core/wire/agent_list.h"
 
@@ -96,6 +97,7 @@ void AgentWatch::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
   bool changed = false;
   bool returned = false;
   for (const mesos::v1::Offer& offer : offers.offers()) {
+    if (IsForVolumeReader(offer)) continue;
     const std::string& id = offer.agent_id().value();
     returned |= table_.suspects_ && table_.suspects_->erase(id) > 0;
     const KnownAgent* known = table_.Find(id);

@@ -12,6 +12,7 @@
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
 namespace quorate::marathon {
@@ -45,13 +46,15 @@ volumes::Question QuestionForImages(const RunSpec& spec, const Instance& old) {
   for (size_t i = 0; i < wanted.size(); ++i) {
     const size_t task = std::min(i, present.size() - 1);
     if (wanted[i] == nullptr ||
-        (present[task] != nullptr && present[task]->name == wanted[i]->name &&
+        (present[task] != nullptr &&
+         ImageToLaunch(*old.spec, *present[task]) ==
+             ImageToLaunch(spec, *wanted[i]) &&
          !wanted[i]->force_pull &&
          HasImageCheck(spec) == HasImageCheck(*old.spec))) {
       continue;
     }
     volumes::Question::Image& image = *question.add_images();
-    image.set_name(wanted[i]->name);
+    image.set_name(ImageToLaunch(spec, *wanted[i]));
     image.set_force_pull(wanted[i]->force_pull);
     image.set_uses_health(HasImageCheck(spec));
     image.set_task_id(old.tasks[task].id);
@@ -102,6 +105,22 @@ bool LeavesTooFew(const Workload& workload,
 }
 
 }  // namespace
+
+volumes::Question QuestionForNewHost(const RunSpec& spec) {
+  volumes::Question question;
+  for (const ImageSpec* wanted : ImagesOfTasks(spec)) {
+    if (wanted == nullptr) continue;
+    volumes::Question::Image& image = *question.add_images();
+    image.set_name(ImageToLaunch(spec, *wanted));
+    image.set_force_pull(wanted->force_pull);
+    image.set_uses_health(HasImageCheck(spec));
+  }
+  return question;
+}
+
+bool LaunchWouldFail(const RunSpec& spec, const std::string& error) {
+  return LaunchWouldFailToo(spec, spec, error);
+}
 
 void EarlyPulls::HoldBack(Workload& workload, std::vector<Instance*>& victims) {
   workload.image_wait.clear();

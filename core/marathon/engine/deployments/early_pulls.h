@@ -19,6 +19,11 @@
 
 namespace quorate::marathon {
 
+// Has an agent pull the images of `spec`, with the agent's own credentials.
+volumes::Question QuestionForNewHost(const RunSpec& spec);
+// Whether a launch there would meet the `error` of that pull too.
+bool LaunchWouldFail(const RunSpec& spec, const std::string& error);
+
 class EarlyPulls {
  public:
   EarlyPulls(Context& context, CallQueue& calls)

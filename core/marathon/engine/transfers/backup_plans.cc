@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "core/marathon/engine/transfers/repository.h"
+#include "core/monitoring/exposition.h"
+
 namespace quorate::marathon {
 namespace {
 
@@ -17,6 +20,13 @@ absl::Status BackupPlans::Load(const store::State& stored) {
   for (const auto& [key, bytes] : store::WithPrefix(stored, kBackupsKey)) {
     if (!plans_[key.substr(kBackupsKey.size())].ParseFromString(bytes))
       return absl::DataLossError("cannot load Marathon's record '" + key + "'");
+  }
+  // Release 3.1 left passwords in errors.
+  for (auto& [volume, plan] : plans_) {
+    for (SeriesHistory& each : *plan.mutable_series()) {
+      each.set_last_error(
+          WithoutPasswords(each.last_error(), plan.settings().repository()));
+    }
   }
   return absl::OkStatus();
 }
@@ -47,24 +57,53 @@ bool BackupPlans::IsDue(const std::string& volume,
          now - history.last_failure() >= every / kBackupAttemptsPerPeriod;
 }
 
+int64_t BackupPlans::AgeOf(const std::string& volume,
+                           const VolumeSeries& series) const {
+  const SeriesHistory& history = HistoryOf(volume, series.id);
+  return context_.WallSeconds() -
+         (history.has_last_success()
+              ? history.last_success()
+              : std::max(Of(volume).since(), EpochSeconds(series.created_at)));
+}
+
 bool BackupPlans::IsOverdue(const std::string& volume,
                             const VolumeSeries& series) const {
-  const records::BackupPlan& plan = Of(volume);
-  const int64_t every = plan.settings().every_seconds();
-  const SeriesHistory& history = HistoryOf(volume, series.id);
-  const int64_t last =
-      history.has_last_success()
-          ? history.last_success()
-          : std::max(plan.since(), EpochSeconds(series.created_at));
+  const int64_t every = Of(volume).settings().every_seconds();
   return every > 0 && !series.deleted &&
-         context_.WallSeconds() - last > every + every / 2;
+         AgeOf(volume, series) > every + every / 2;
+}
+
+std::string BackupPlans::Metrics() const {
+  std::map<std::string, int64_t> ages;
+  for (const auto& [volume, plan] : plans_) {
+    if (ages.size() == monitoring::kMaxLabelValues) break;
+    for (const VolumeSeries& each : SeriesOf(context_.engine.state, volume)) {
+      if (!each.deleted)
+        ages[volume] = std::max(ages[volume], AgeOf(volume, each));
+    }
+  }
+  monitoring::Exposition out;
+  out.StartFamily("marathon_volume_backup_age_seconds", "gauge",
+                  "The time since the last backup of the volume, or of the "
+                  "instance that has waited longest.");
+  for (const auto& [volume, age] : ages)
+    out.AddSample({{"volume", volume}}, static_cast<double>(age));
+  out.StartFamily("marathon_volume_backup_period_seconds", "gauge",
+                  "The period of the volume's schedule, or 0 without one.");
+  for (const auto& [volume, age] : ages) {
+    out.AddSample({{"volume", volume}},
+                  static_cast<double>(Of(volume).settings().every_seconds()));
+  }
+  return out.Take();
 }
 
 void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   const bool succeeded = backup.state() == records::Transfer::SUCCEEDED;
   if (!succeeded && !backup.scheduled()) return;
   records::BackupPlan& plan = plans_[backup.volume()];
-  if (!backup.scheduled()) {
+  if (backup.single()) {
+    if (plan.settings().repository() != backup.settings().repository()) return;
+  } else if (!backup.scheduled()) {
     if (plan.settings().repository() != backup.settings().repository())
       plan.clear_series();
     if (plan.settings().every_seconds() != backup.settings().every_seconds())
@@ -87,6 +126,12 @@ void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
     history.set_last_success(backup.finished_at());
     history.set_original_layout(backup.original_layout());
     *history.mutable_backups() = backup.kept_backups();
+    history.set_checks(backup.check_number() + 1);
+    history.set_same_disk(backup.same_disk());
+    if (!backup.single())
+      history.set_stopped_users(backup.has_stopped_seconds());
+    *history.mutable_companions() = backup.companions();
+    *history.mutable_warnings() = backup.warnings();
   } else {
     history.set_last_failure(backup.finished_at());
   }

@@ -31,12 +31,16 @@ class BackupPlans {
   // True after one and a half periods without a backup.
   bool IsOverdue(const std::string& volume, const VolumeSeries& series) const;
 
+  // The families marathon_volume_backup_*, in Prometheus' format.
+  std::string Metrics() const;
+
   // Settings are remembered only when they have worked.
   void OnBackupEnded(const records::Transfer& backup);
   // False if the volume has no schedule. Its repository is remembered.
   bool Unschedule(const std::string& volume);
 
  private:
+  int64_t AgeOf(const std::string& volume, const VolumeSeries& series) const;
   void Save(const std::string& volume);
 
   const TransferContext& context_;

@@ -28,11 +28,20 @@ absl::Status Inquiry::Poll() {
                                : "the agent does not answer; start it, or "
                                  "upgrade it if it is older than Marathon"));
   }
-  if (now < next_question_) return absl::OkStatus();
-  next_question_ = now + kInterval;
+  if (now >= next_question_) Ask();
+  return absl::OkStatus();
+}
+
+void Inquiry::Amend(const volumes::Question& changes) {
+  question_.MergeFrom(changes);
+  answer_.reset();
+  Ask();
+}
+
+void Inquiry::Ask() {
+  next_question_ = context_.Now() + kInterval;
   context_.calls.Send(PrivateMessage(agent_->id, volumes::kInquiryChannel,
                                      question_.SerializeAsString()));
-  return absl::OkStatus();
 }
 
 void Inquiry::OnAnswer(const std::string& agent_id,

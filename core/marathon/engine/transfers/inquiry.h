@@ -30,8 +30,17 @@ class Inquiry {
     return answer_ ? &*answer_ : nullptr;
   }
   bool refused() const { return !refusal_.empty(); }
+  const std::string& refusal() const { return refusal_; }
+  const Agent& agent() const { return *agent_; }
+  // The time since the last answer, or else since the first question.
+  io::Duration silence() const { return context_.Now() - heard_at_; }
+
+  // Adds `changes` to the question, forgets the answer, and asks at once.
+  void Amend(const volumes::Question& changes);
 
  private:
+  void Ask();
+
   const TransferContext& context_;
   const AgentPtr agent_;
   volumes::Question question_;

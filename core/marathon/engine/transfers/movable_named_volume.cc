@@ -2,6 +2,7 @@
 // copy of each.
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/named_mounts.h"
 
@@ -32,7 +34,7 @@ class MovableNamedVolume final : public MovableVolume {
       if (it == state_.volume_copies.end() ||
           it->second.goal == VolumeCopy::Goal::kDestroy)
         return nullptr;
-      agent = it->second.agent;
+      if (!agent) agent = it->second.agent;
     }
     return agent;
   }
@@ -63,8 +65,10 @@ class MovableNamedVolume final : public MovableVolume {
     const VolumeCopy& source = *state_.FindVolume(names_.front());
     if (agent->id != source.agent->id &&
         !VolumeSharers(state_, names_).Fit(slot.offer, match)) {
-      return absl::FailedPreconditionError(
-          "its users lack room, or their constraints exclude it");
+      return absl::FailedPreconditionError(absl::StrCat(
+          IsReplicaVolume(state_, names_.front()) ? "it has another replica, "
+                                                  : "",
+          "its users lack room, or their constraints exclude it"));
     }
     std::vector<std::string> ids;
     ids.reserve(names_.size());
@@ -78,11 +82,25 @@ class MovableNamedVolume final : public MovableVolume {
     });
   }
 
+  std::vector<const Workload*> Workloads() const override {
+    std::vector<const Workload*> found;
+    for (const auto& [id, workload] : state_.workloads) {
+      const RunSpecPtr& spec = workload.active;
+      if (spec &&
+          AnyName([&](const auto& name) { return UsesVolume(*spec, name); }))
+        found.push_back(&workload);
+    }
+    return found;
+  }
   std::vector<const Instance*> Users() const override {
     std::vector<const Instance*> users;
     for (const Workload* workload : Workloads()) {
-      for (const auto& [id, instance] : workload->instances.all())
-        users.push_back(&instance);
+      for (const auto& [id, instance] : workload->instances.all()) {
+        if (AnyName([&user = instance](const auto& name) {
+              return UsesVolume(user, name);
+            }))
+          users.push_back(&instance);
+      }
     }
     return users;
   }
@@ -93,25 +111,39 @@ class MovableNamedVolume final : public MovableVolume {
           state_.FindVolume(names_.front())->agent->id)
         return true;
     }
-    return std::ranges::all_of(Workloads(), [](const Workload* each) {
+    return std::ranges::all_of(Workloads(), [this](const Workload* each) {
+      if (HasReplicaVolumes(*each->active))
+        return ReplicaServes(*each, names_.front());
       return each->instances.Count(Availability::kAvailable) >= each->Wanted();
     });
   }
-  bool CoversForAnother() const override { return false; }
+  bool CoversForAnother() const override {
+    return AnyName([this](const auto& name) {
+      return CoversForAnotherReplica(state_, name);
+    });
+  }
 
+  void SetPaused(bool paused) override {
+    for (const std::string& name : names_)
+      context_.named.SetPaused(name, paused);
+  }
   void Hold(const std::string& reason) override {
     for (const std::string& name : names_) context_.named.Hold(name, reason);
   }
   bool SeemsQuiet() const override {
     return std::ranges::all_of(names_, [this](const auto& name) {
-      return context_.named.IsQuiet(name);
+      // A copy that is missing on its agent never confirms the hold.
+      const auto& report = state_.FindVolume(name)->report;
+      return context_.named.IsQuiet(name) ||
+             (report && report->revision == 0 && Users().empty());
     });
   }
   void Release() override {
     for (const std::string& name : names_) context_.named.Release(name);
   }
-  void Switch(const std::string& copy) override {
-    for (const std::string& id : PartsOf(copy)) context_.named.Switch(id);
+  void Switch(const std::string& copy, bool has_later_writes) override {
+    for (const std::string& id : PartsOf(copy))
+      context_.named.Switch(id, has_later_writes);
     // Damaged data may have had its users suspended.
     for (const Workload* user : Workloads())
       Resume(context_.engine, context_.engine.state.WorkloadFor(user->id));
@@ -136,16 +168,9 @@ class MovableNamedVolume final : public MovableVolume {
     return absl::StrSplit(copy, ',');
   }
 
-  std::vector<const Workload*> Workloads() const {
-    std::vector<const Workload*> found;
-    for (const auto& [id, workload] : state_.workloads) {
-      const RunSpecPtr& spec = workload.active;
-      if (spec && std::ranges::any_of(names_, [&](const auto& name) {
-            return UsesVolume(*spec, name);
-          }))
-        found.push_back(&workload);
-    }
-    return found;
+  template <typename Predicate>
+  bool AnyName(Predicate predicate) const {
+    return std::ranges::any_of(names_, predicate);
   }
 
   const TransferContext& context_;
@@ -157,14 +182,46 @@ class MovableNamedVolume final : public MovableVolume {
 
 std::set<std::string> CompanionsOf(const State& state,
                                    const std::string& name) {
-  std::set<std::string> names;
+  std::set<std::string> names = VolumeSharers(state, {name}).names();
+  std::erase_if(names, [&](const std::string& other) {
+    return other == name || !state.FindVolume(other);
+  });
+  return names;
+}
+
+std::set<std::string> UsedTogetherWith(const State& state,
+                                       const std::string& name) {
   const VolumeSharers sharers(state, {name});
-  for (const RunSpecPtr& spec : sharers.specs()) {
-    for (const std::string& other : NamedVolumesOf(*spec)) {
-      if (other != name && state.FindVolume(other)) names.insert(other);
+  std::set<std::string> names = CompanionsOf(state, name);
+  std::erase_if(names, [&](const std::string& other) {
+    return std::ranges::none_of(sharers.specs(), [&](const RunSpecPtr& spec) {
+      return UsesVolume(*spec, name) && UsesVolume(*spec, other);
+    });
+  });
+  return names;
+}
+
+// The revision of a replaced copy is the time of its switch in milliseconds.
+std::map<std::string, std::string> ReplacedTogetherWith(
+    const State& state, const std::string& copy) {
+  constexpr int64_t kSameTurnMs = 1000;
+  std::map<std::string, std::string> found;
+  const auto kept = state.volume_copies.find(copy);
+  if (kept == state.volume_copies.end() || !WasCurrent(kept->second))
+    return found;
+  for (const std::string& name : CompanionsOf(state, kept->second.name)) {
+    int64_t nearest = kSameTurnMs;
+    for (const VolumeCopy* other : state.CopiesOf(name)) {
+      const int64_t distance =
+          std::abs(other->revision - kept->second.revision);
+      if (other->goal != VolumeCopy::Goal::kSpare || distance > nearest ||
+          other->agent->id != kept->second.agent->id)
+        continue;
+      nearest = distance;
+      found[name] = other->id;
     }
   }
-  return names;
+  return found;
 }
 
 std::unique_ptr<MovableVolume> NewMovableNamedVolume(

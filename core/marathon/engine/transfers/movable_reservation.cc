@@ -91,6 +91,11 @@ class MovableReservation final : public MovableVolume {
   }
   bool MayExist(const std::string&) const override { return true; }
 
+  std::vector<const Workload*> Workloads() const override {
+    const Workload* workload = state().FindWorkload(current().spec_id);
+    if (workload == nullptr || !workload->active) return {};
+    return {workload};
+  }
   std::vector<const Instance*> Users() const override {
     const Instance* user = UserOf(current());
     if (user == nullptr) return {};
@@ -104,6 +109,10 @@ class MovableReservation final : public MovableVolume {
                [this](const auto* each) { return Serves(*each); });
   }
 
+  void SetPaused(bool paused) override {
+    if (Instance* user = Find(id_) ? UserOf(current()) : nullptr)
+      context_.tracker.SetPaused(*user, paused);
+  }
   void Hold(const std::string& reason) override {
     context_.reservations.Hold(id_, reason);
     if (Instance* user = UserOf(current()))
@@ -114,8 +123,9 @@ class MovableReservation final : public MovableVolume {
     if (Find(id_) != nullptr) context_.reservations.Hold(id_, "");
   }
 
-  void Switch(const std::string& copy) override {
+  void Switch(const std::string& copy, bool has_later_writes) override {
     context_.reservations.Switch(id_, copy);
+    if (has_later_writes) context_.reservations.NoteLaterWrites(id_);
     id_ = copy;
     // Damaged data may have had the app suspended.
     if (Workload* workload = state().FindWorkload(current().spec_id))

@@ -7,6 +7,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_MOVABLE_VOLUME_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_MOVABLE_VOLUME_H_
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -64,6 +65,8 @@ class MovableVolume {
   // False while an answer to WhereIs does not prove that the copy exists.
   virtual bool MayExist(const std::string& copy) const = 0;
 
+  // The apps and pods that use it. Each has an active definition.
+  virtual std::vector<const Workload*> Workloads() const = 0;
   // The instances on the current copy.
   virtual std::vector<const Instance*> Users() const = 0;
   // True if all that should use it are available.
@@ -71,14 +74,17 @@ class MovableVolume {
   // True if it serves, and another instance of the same app does not.
   virtual bool CoversForAnother() const = 0;
 
+  // While they are paused, its users fail none of Marathon's health checks.
+  virtual void SetPaused(bool paused) = 0;
   // Stops its users, and lets none start until Release.
   virtual void Hold(const std::string& reason) = 0;
   // The agent's answer to WhereIs may still report a user.
   virtual bool SeemsQuiet() const = 0;
   virtual void Release() = 0;
 
-  // Makes `copy` current, and keeps the former one for the retention time.
-  virtual void Switch(const std::string& copy) = 0;
+  // Makes `copy` current, and keeps the former one for the retention time, or
+  // for good if it `has_later_writes`.
+  virtual void Switch(const std::string& copy, bool has_later_writes) = 0;
   // For a copy of AddCopy that has not become current.
   virtual void Destroy(const std::string& copy) = 0;
   virtual void Retain(const std::string& copy) = 0;
@@ -92,6 +98,13 @@ std::unique_ptr<MovableVolume> NewMovableNamedVolume(
 
 // The other named volumes that its users tie to the same agent.
 std::set<std::string> CompanionsOf(const State& state, const std::string& name);
+// Those of them that some app uses together with it.
+std::set<std::string> UsedTogetherWith(const State& state,
+                                       const std::string& name);
+// The kept copies of other volumes that were replaced together with `copy`, by
+// the names of their volumes.
+std::map<std::string, std::string> ReplacedTogetherWith(
+    const State& state, const std::string& copy);
 
 }  // namespace quorate::marathon
 

@@ -6,13 +6,18 @@
 #include <chrono>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/http/message.h"
+#include "core/marathon/engine/deployments/early_pulls.h"
+#include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/offer_demand.h"
+#include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/scheduler/call_queue.h"
+#include "core/volume_protocol/inquiry/channel.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -26,17 +31,23 @@ constexpr io::Duration kWaitForOwnAgent = std::chrono::seconds(3);
 // An agent that has another instance of the app is avoided for this long.
 constexpr io::Duration kWaitForSpread = std::chrono::seconds(5);
 constexpr io::Duration kWaitForTarget = std::chrono::seconds(20);
-constexpr io::Duration kWaitForUsers = std::chrono::minutes(10);
-// A restore does not read its source, whose agent may be lost.
-constexpr io::Duration kWaitForReplacedUsers = std::chrono::seconds(15);
 constexpr io::Duration kStallWhileStopped = std::chrono::minutes(10);
-constexpr io::Duration kStallWhileRunning = std::chrono::hours(6);
+constexpr io::Duration kUploadStallWhileStopped = std::chrono::minutes(2);
+// This outlasts a failover of the master.
+constexpr io::Duration kWaitForFormerHost = std::chrono::seconds(15);
+constexpr io::Duration kWaitForHostThatIsOff = std::chrono::seconds(3);
 constexpr size_t kMaxUnfitHosts = 5;
+
+std::string CurrentCopyOf(const TransferRecord& record) {
+  return record.switched()
+             ? record.target().substr(0, record.target().find(','))
+             : record.source();
+}
 
 std::unique_ptr<MovableVolume> OpenVolumeOf(const TransferContext& context,
                                             const TransferRecord& record) {
   if (!IsNamedSeries(record.series()))
-    return NewMovableReservation(context, record.source());
+    return NewMovableReservation(context, CurrentCopyOf(record));
   std::vector<std::string> names = {record.volume()};
   names.insert(names.end(), record.companions().begin(),
                record.companions().end());
@@ -45,22 +56,7 @@ std::unique_ptr<MovableVolume> OpenVolumeOf(const TransferContext& context,
 
 bool HasUnfinishedCopy(const TransferRecord& record) {
   return record.has_target() && !record.switched() &&
-         record.kind() != TransferRecord::REVERT;
-}
-
-// One running task for each app, and for each container of a pod, by its name.
-std::map<std::string, std::string> RunningTasksOf(
-    const std::vector<const Instance*>& users) {
-  std::map<std::string, std::string> tasks;
-  for (const Instance* user : users) {
-    const Pod* pod = user->spec->pod();
-    for (size_t i = 0; i < user->tasks.size(); ++i) {
-      if (user->tasks[i].condition != Condition::kRunning) continue;
-      tasks.emplace(pod ? pod->containers[i].name : user->spec->id,
-                    user->tasks[i].id);
-    }
-  }
-  return tasks;
+         (record.kind() != TransferRecord::REVERT || record.has_new_name());
 }
 
 }  // namespace
@@ -74,77 +70,103 @@ void SaveTransfer(const TransferContext& context,
 Transfer::Transfer(const TransferContext& context, TransferRecord& record)
     : context_(context),
       record_(record),
-      volume_(OpenVolumeOf(context, record)),
-      roles_({volume_->Role(), context.engine.options.mesos_role}),
-      steps_(Plan()),
       step_began_(context.Now()),
       next_revive_(step_began_) {
+  OpenVolume();
+  steps_ = Plan();
+  if (record.switched()) return;
+  roles_ = {volume_->Role(), context.engine.options.mesos_role};
   for (const std::string& role : roles_) context_.demand.Add(role);
+  if ((record.kind() == record.RESTORE || record.kind() == record.REVERT) &&
+      !record.has_new_name()) {
+    presence_.emplace(context, record.host_is_off() ? kWaitForHostThatIsOff
+                                                    : kWaitForFormerHost);
+  }
   if (record.kind() != TransferRecord::MOVE) return;
   key_ = absl::BytesToHexString(context.keys.UuidBytes());
   key_ += absl::BytesToHexString(context.keys.UuidBytes());
 }
 
-std::vector<Transfer::Step> Transfer::Plan() const {
+void Transfer::OpenVolume() { volume_ = OpenVolumeOf(context_, record_); }
+
+Transfer::Steps Transfer::SwitchSteps() {
+  return {{"switching", &Transfer::Switch},
+          {"starting its users", &Transfer::ReleaseUsers},
+          {"waiting for its users", &Transfer::VerifyUsers}};
+}
+
+Transfer::Steps Transfer::Plan() const {
   using T = Transfer;
-  const Step find{"finding the volume", &T::FindSource};
-  const Step choose{"choosing an agent", &T::ChooseTarget};
-  const Step prepare{"preparing the target", &T::FindTarget};
-  const Step stop{"stopping its users", &T::StopUsers};
-  const Step change{"switching", &T::Switch};
-  const Step release{"starting its users", &T::ReleaseUsers};
-  const Step await{"waiting for its users", &T::AwaitUsers};
-  const Step seal{"checking the repository", &T::ReadSource, "seal"};
+  if (record_.switched()) return {SwitchSteps().back()};
   switch (record_.kind()) {
-    case TransferRecord::MOVE:
-      return {
-          find,
-          choose,
-          prepare,
-          {"opening the source", &T::Serve, "serve"},
-          {"copying", &T::WriteTarget, "copy"},
-          {"waiting for the other instances", &T::AwaitOthers},
-          stop,
-          {"copying the last changes and verifying", &T::WriteTarget, "finish"},
-          change,
-          release,
-          await};
-    case TransferRecord::RESTORE:
-      return {choose,
-              prepare,
-              {"restoring and verifying", &T::WriteTarget, "download"},
-              stop,
-              change,
-              release,
-              await};
-    case TransferRecord::REVERT:
-      return {prepare, stop, change, release, await};
+    case TransferRecord::IMPORT:
+      return ImportSteps();
+    case TransferRecord::EXPORT:
+      return ExportSteps();
     case TransferRecord::BACKUP:
+      return BackupSteps();
+    case TransferRecord::RESTORE:
+    case TransferRecord::REVERT:
+      return RestoreSteps();
+    case TransferRecord::MOVE:
       break;
   }
-  const Step live{"backing up", &T::ReadSource, "upload_live"};
-  const records::BackupSettings& settings = record_.settings();
-  // An app that is scaled to zero has no task for the command.
-  const bool idle = volume_->Users().empty() && volume_->IsServing();
-  if (!settings.before().empty() && !idle)
-    return {find, {"running the command", &T::RunCommand}, live, seal};
-  if (settings.live()) return {find, live, seal};
-  return {find,    {"backing up", &T::ReadSource, "warm_up"},
-          stop,    {"backing up the last changes", &T::ReadSource, "upload"},
-          release, seal,
-          await};
+  Steps steps = {
+      {"finding the volume", &T::FindSource},
+      {"choosing an agent", &T::ChooseTarget},
+      {"preparing the target", &T::FindTarget},
+      {"pulling the images", &T::PullImages},
+      {"opening the source", &T::Serve, "serve"},
+      {"copying", &T::WriteTarget, "copy"},
+      {"waiting for the other instances", &T::AwaitOthers},
+      {"stopping its users", &T::StopUsers},
+      {"copying the last changes and verifying", &T::WriteTarget, "finish"}};
+  std::ranges::copy(SwitchSteps(), std::back_inserter(steps));
+  return steps;
+}
+
+Transfer::Steps Transfer::ImportSteps() const {
+  using T = Transfer;
+  Steps steps = {{"choosing an agent", &T::ChooseTarget},
+                 {"preparing the target", &T::FindTarget},
+                 {"receiving", &T::WriteTarget, "import"}};
+  if (!AwaitsImport(context_.engine.state.volume_copies.at(record_.source()))) {
+    steps.insert(steps.begin(), {"finding the volume", &T::FindSource});
+    steps.push_back({"stopping its users", &T::StopUsers});
+  }
+  std::ranges::copy(SwitchSteps(), std::back_inserter(steps));
+  return steps;
+}
+
+Transfer::Steps Transfer::ExportSteps() const {
+  using T = Transfer;
+  const Step find = {"finding the volume", &T::FindSource};
+  const Step send = {"sending", &T::ReadSource, "export"};
+  if (record_.settings().live()) return {find, send};
+  return {find,
+          {"stopping its users", &T::StopUsers},
+          send,
+          {"starting its users", &T::ReleaseUsers},
+          {"waiting for its users", &T::AwaitUsers}};
+}
+
+bool Transfer::Then(const Steps& steps) {
+  steps_.insert(steps_.begin() + static_cast<ptrdiff_t>(step_) + 1,
+                steps.begin(), steps.end());
+  return true;
 }
 
 // The store may be from a backup, and the target in use since then. Resuming
 // the transfer or destroying its target would then lose data.
 absl::Status Transfer::Abandon(const TransferContext& context,
                                const TransferRecord& record) {
-  if (record.switched()) return absl::OkStatus();
-  const auto volume = OpenVolumeOf(context, record);
+  const auto volume = record.has_new_name()
+                          ? NewMovableNamedVolume(context, {record.new_name()})
+                          : OpenVolumeOf(context, record);
   std::string error = "Marathon's leader has changed; run the command again";
   if (HasUnfinishedCopy(record)) {
     if (Mutated(NamedBug("marathon.move_trusts_unfinished_copy"))) {
-      volume->Switch(record.target());
+      volume->Switch(record.target(), /*has_later_writes=*/false);
     } else {
       volume->Retain(record.target());
     }
@@ -156,14 +178,12 @@ absl::Status Transfer::Abandon(const TransferContext& context,
 }
 
 absl::Status Transfer::CheckCopies() const {
-  const std::string current =
-      record_.switched()
-          ? record_.target().substr(0, record_.target().find(','))
-          : record_.source();
+  const std::string current = CurrentCopyOf(record_);
   if (std::ranges::count(SeriesOf(context_.engine.state, record_.volume()),
                          current, &VolumeSeries::copy) == 0 ||
       !volume_->AgentOf(current) ||
-      (record_.has_target() && !volume_->AgentOf(record_.target()))) {
+      (record_.has_kept_copy() && !volume_->AgentOf(record_.kept_copy())) ||
+      (record_.has_target() && !destination().AgentOf(record_.target()))) {
     return absl::AbortedError("the volume or its copy was deleted meanwhile");
   }
   return absl::OkStatus();
@@ -172,6 +192,9 @@ absl::Status Transfer::CheckCopies() const {
 absl::StatusOr<bool> Transfer::Advance() {
   RETURN_IF_ERROR(CheckCopies());
   if (server_) RETURN_IF_ERROR(server_->Poll().status());
+  if (snapshot_) RETURN_IF_ERROR(snapshot_->Poll());
+  if (presence_)
+    former_host_ = presence_->Poll(volume_->AgentOf(record_.source()));
   while (step_ < steps_.size()) {
     record_.set_step(steps_[step_].text);
     Done done = (this->*steps_[step_].run)();
@@ -191,7 +214,8 @@ void Transfer::End() {
   if (server_) server_->Kill();
   if (task_) task_->Kill();
   if (holds_) volume_->Release();
-  if (HasUnfinishedCopy(record_)) volume_->Destroy(record_.target());
+  ReleaseSnapshot();
+  if (HasUnfinishedCopy(record_)) destination().Destroy(record_.target());
   for (const std::string& role : roles_) context_.demand.Remove(role);
 }
 
@@ -199,23 +223,21 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
   if (!CheckCopies().ok()) return;
   if (server_) server_->OnOffer(slot);
   if (task_) task_->OnOffer(slot);
-  if (steps_[step_].run != &Transfer::ChooseTarget || record_.has_target() ||
-      slot.role() != volume_->Role())
-    return;
+  const auto step = steps_[step_].run;
   const Agent& agent = *slot.offer.agent();
-  const bool is_own = agent.id == volume_->AgentOf(record_.source())->id;
-  const bool moves = record_.kind() == TransferRecord::MOVE;
-  const std::string& to = record_.to();
-  if (moves && is_own) return;
-  if (to.empty() ? !moves && !is_own && !Lasts(kWaitForOwnAgent)
-                 : to != agent.id && to != agent.hostname)
+  if ((step != &Transfer::ChooseTarget && step != &Transfer::ChooseReader) ||
+      record_.has_target() || slot.role() != volume_->Role() ||
+      IsForVolumeReader(*slot.offer.offer()) || !MayHostTarget(agent))
     return;
-  if (to.empty() && !is_own && !Lasts(kWaitForSpread)) {
-    for (const auto& each : SeriesOf(context_.engine.state, record_.volume())) {
-      if (each.agent->id == agent.id) return;
-    }
+  if (step == &Transfer::ChooseReader) {
+    if (!reader_.agent && slot.offer.Left("cpus") > 0 &&
+        slot.offer.Left("mem") > 0)
+      reader_.agent = slot.offer.agent();
+    return;
   }
-  const auto copy = volume_->AddCopy(slot, match, record_.original_layout());
+  const absl::StatusOr<std::string> copy =
+      new_volumes_ ? AddNewVolumes(slot.offer.agent())
+                   : volume_->AddCopy(slot, match, record_.original_layout());
   if (!copy.ok()) {
     if (unfit_.size() < kMaxUnfitHosts)
       unfit_[agent.hostname] = std::string(copy.status().message());
@@ -226,6 +248,20 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
   SaveTransfer(context_, record_);
 }
 
+bool Transfer::MayHostTarget(const Agent& agent) const {
+  const bool is_own = agent.id == volume_->AgentOf(record_.source())->id;
+  const bool moves = record_.kind() == TransferRecord::MOVE;
+  const std::string& to = record_.to();
+  if (moves && is_own) return false;
+  if (!to.empty()) return to == agent.id || to == agent.hostname;
+  if (is_own) return true;
+  if (!moves && !FormerHostIsOff() && !Lasts(kWaitForOwnAgent)) return false;
+  return Lasts(kWaitForSpread) ||
+         std::ranges::none_of(
+             SeriesOf(context_.engine.state, record_.volume()),
+             [&](const auto& each) { return each.agent->id == agent.id; });
+}
+
 bool Transfer::OnStatus(const mesos::v1::TaskStatus& status) {
   return (server_ && server_->OnStatus(status)) ||
          (task_ && task_->OnStatus(status));
@@ -234,6 +270,8 @@ bool Transfer::OnStatus(const mesos::v1::TaskStatus& status) {
 void Transfer::OnAnswer(const std::string& agent_id,
                         const volumes::Answer& answer) {
   if (inquiry_) inquiry_->OnAnswer(agent_id, answer);
+  if (snapshot_) snapshot_->OnAnswer(agent_id, answer);
+  if (presence_) presence_->OnAnswer(agent_id, answer);
   if (server_) server_->OnAnswer(agent_id, answer);
   if (task_) task_->OnAnswer(agent_id, answer);
 }
@@ -242,18 +280,24 @@ void Transfer::AskForOffers() {
   if (context_.Now() < next_revive_) return;
   next_revive_ = context_.Now() + kTransferReviveInterval;
   for (const std::string& role : roles_) context_.demand.Revive(role);
+  const VolumeTask* task = task_ ? task_.get() : server_.get();
+  if (task == nullptr || !task->plan().only_reads) return;
+  context_.calls.Send(PrivateMessage(
+      "", volumes::kVolumeReader,
+      absl::StrCat(task->plan().agent->id, " ", volume_->Role())));
 }
 
-Transfer::Done Transfer::Locate(const std::string& copy, Place& place) {
+Transfer::Done Transfer::Locate(const MovableVolume& volume,
+                                const std::string& copy, Place& place) {
   if (!inquiry_) {
-    place.agent = volume_->AgentOf(copy);
-    inquiry_ = std::make_unique<Inquiry>(context_, place.agent,
-                                         volume_->WhereIs(copy));
+    place.agent = volume.AgentOf(copy);
+    inquiry_ =
+        std::make_unique<Inquiry>(context_, place.agent, volume.WhereIs(copy));
   }
   RETURN_IF_ERROR(inquiry_->Poll());
   const volumes::Answer* answer = inquiry_->answer();
   if (answer == nullptr) return false;
-  const std::vector<std::string> names = volume_->Names();
+  const std::vector<std::string> names = volume.Names();
   if (answer->volumes_size() != std::ssize(names))
     return absl::InternalError("the agent's answer lacks a volume");
   place.arguments.clear();
@@ -269,7 +313,7 @@ Transfer::Done Transfer::Locate(const std::string& copy, Place& place) {
 }
 
 Transfer::Done Transfer::FindSource() {
-  return Locate(record_.source(), source_);
+  return Locate(*volume_, record_.source(), source_);
 }
 
 Transfer::Done Transfer::ChooseTarget() {
@@ -290,20 +334,52 @@ Transfer::Done Transfer::ChooseTarget() {
 }
 
 Transfer::Done Transfer::FindTarget() {
-  if (volume_->MayExist(record_.target()))
-    return Locate(record_.target(), target_);
+  if (destination().MayExist(record_.target()))
+    return Locate(destination(), record_.target(), target_);
   if (!Lasts(Inquiry::kPatience)) return false;
   return absl::UnavailableError(absl::StrCat(
-      "the agent on ", volume_->AgentOf(record_.target())->hostname,
+      "the agent on ", destination().AgentOf(record_.target())->hostname,
       " does not confirm the copy; see its log"));
+}
+
+Transfer::Done Transfer::PullImages() {
+  // Only users that work have an outage to shorten.
+  if (!volume_->IsServing() || FormerHostIsOff()) return true;
+  if (!inquiry_) {
+    volumes::Question question;
+    for (const Workload* user : volume_->Workloads()) {
+      if (!user->instances.all().empty())
+        question.MergeFrom(QuestionForNewHost(*user->active));
+    }
+    if (question.images().empty() ||
+        target_.agent->id == volume_->AgentOf(record_.source())->id)
+      return true;
+    inquiry_ = std::make_unique<Inquiry>(context_, target_.agent, question);
+  }
+  if (inquiry_->refused()) {
+    const std::string cause =
+        absl::StrCat("on ", target_.agent->hostname, ", ", inquiry_->refusal());
+    if (std::ranges::all_of(volume_->Workloads(), [&](const Workload* user) {
+          return LaunchWouldFail(*user->active, cause);
+        }))
+      return absl::AbortedError(cause);
+    record_.add_warnings("an image could not be pulled in advance: " + cause);
+    return true;
+  }
+  RETURN_IF_ERROR(inquiry_->Poll());
+  const volumes::Answer* answer = inquiry_->answer();
+  return answer != nullptr && (!answer->has_pulled() || answer->pulled());
 }
 
 Transfer::Done Transfer::Serve() {
   if (!server_) {
     server_ = std::make_unique<VolumeTask>(
         context_, record_,
-        VolumeTask::Plan{steps_[step_].action, source_.agent, source_.arguments,
-                         "", key_});
+        VolumeTask::Plan{.action = steps_[step_].action,
+                         .agent = source_.agent,
+                         .arguments = source_.arguments,
+                         .key = key_,
+                         .only_reads = true});
   }
   if (!server_->launched()) AskForOffers();
   return server_->launched();
@@ -312,58 +388,40 @@ Transfer::Done Transfer::Serve() {
 Transfer::Done Transfer::WriteTarget() {
   if (holds_ && Mutated(NamedBug("marathon.move_skips_last_changes")))
     return true;
-  return RunTask(target_,
-                 IsNamedSeries(record_.series()) ? "" : record_.target());
+  return RunTask(target_);
 }
 
-Transfer::Done Transfer::RunTask(const Place& place,
-                                 const std::string& reservation) {
+Transfer::Done Transfer::RunTask(const Place& place, Variables variables) {
   if (!task_) {
+    const std::string action = steps_[step_].action;
+    const bool writes = &place == &target_;
+    const bool is_named = IsNamedSeries(record_.series()) || new_volumes_;
     task_ = std::make_unique<VolumeTask>(
         context_, record_,
-        VolumeTask::Plan{steps_[step_].action, place.agent, place.arguments,
-                         reservation, key_,
-                         server_ ? server_->source_address() : ""});
+        VolumeTask::Plan{
+            .action = action,
+            .agent = place.agent,
+            .arguments = place.arguments,
+            .reservation = writes && !is_named ? record_.target() : "",
+            .key = key_,
+            .source_address = server_ ? server_->source_address() : "",
+            .variables = std::move(variables),
+            .repetition = launches_[action]++,
+            .only_reads = !writes,
+            .pause_limit_seconds =
+                snapshot_ ? record_.settings().max_pause_seconds() : 0});
   }
   if (!task_->launched()) AskForOffers();
+  const io::Duration while_stopped = record_.kind() == record_.BACKUP
+                                         ? kUploadStallWhileStopped
+                                         : kStallWhileStopped;
   if (context_.Now() - task_->progressed_at() >
-      (holds_ ? kStallWhileStopped : kStallWhileRunning)) {
+      (holds_ ? while_stopped : kStallWhileRunning)) {
     return absl::DeadlineExceededError(
         absl::StrCat("the task on ", place.agent->hostname,
                      " makes no progress; check its disk and its network"));
   }
   return task_->Poll();
-}
-
-Transfer::Done Transfer::RunCommand() {
-  const records::BackupSettings& settings = record_.settings();
-  if (!inquiry_) {
-    auto tasks = RunningTasksOf(volume_->Users());
-    if (!settings.before_in().empty())
-      std::erase_if(tasks, [&](const auto& each) {
-        return each.first != settings.before_in();
-      });
-    if (tasks.size() != 1) {
-      return absl::FailedPreconditionError(
-          tasks.empty() ? "no task runs in which the command could run; check "
-                          "the app and --in"
-                        : "the volume has several users; name the app or "
-                          "container for the command with --in");
-    }
-    volumes::Question question;
-    question.set_task_id(tasks.begin()->second);
-    question.set_command("exec 2>&1; " + settings.before());
-    inquiry_ = std::make_unique<Inquiry>(context_, source_.agent, question);
-  }
-  RETURN_IF_ERROR(inquiry_->Poll());
-  if (Lasts(kStallWhileRunning))
-    return absl::DeadlineExceededError("the command of --before does not end");
-  const volumes::Answer* answer = inquiry_->answer();
-  if (answer == nullptr || !answer->has_exit_code()) return false;
-  if (answer->exit_code() == 0) return true;
-  return absl::AbortedError(
-      absl::StrCat("the command of --before exited with ", answer->exit_code(),
-                   ": ", absl::StripAsciiWhitespace(answer->output())));
 }
 
 Transfer::Done Transfer::AwaitOthers() {
@@ -374,19 +432,30 @@ Transfer::Done Transfer::AwaitOthers() {
 }
 
 Transfer::Done Transfer::StopUsers() {
-  if (!std::exchange(holds_, true))
+  if (presence_) {
+    Done known = CheckFormerHost();
+    if (!known.ok() || !*known) return known;
+  }
+  if (!std::exchange(holds_, true)) {
+    record_.set_was_serving(volume_->IsServing() && !FormerHostIsOff());
     volume_->Hold(
         "a move, backup or restore has stopped it (see 'mesos volume "
         "transfers')");
+  }
   if (!inquiry_) quiet_since_ = context_.Now();
-  if (!source_.agent)
-    return volume_->SeemsQuiet() || Lasts(kWaitForReplacedUsers);
+  if (FormerHostIsOff()) {
+    for (const Instance* user : volume_->Users())
+      context_.tracker.GiveUp(*user);
+    return true;
+  }
   if (Lasts(kWaitForUsers))
     return absl::DeadlineExceededError(
         "a task still uses the volume; wait for its end, or kill it");
   if (!volume_->SeemsQuiet()) return false;
   // Marathon gives up an unreachable task, which may well go on writing.
   Done found = FindSource();
+  // A restore also replaces a volume that its agent has lost.
+  if (presence_ && inquiry_->refused()) return true;
   if (!found.ok() || !*found) return found;
   return std::ranges::none_of(inquiry_->answer()->volumes(),
                               &volumes::Answer::Volume::in_use);
@@ -394,7 +463,15 @@ Transfer::Done Transfer::StopUsers() {
 
 Transfer::Done Transfer::Switch() {
   if (server_) std::exchange(server_, nullptr)->Kill();
-  volume_->Switch(record_.target());
+  record_.set_source_agent(volume_->AgentOf(record_.source())->id);
+  const bool drops_writes =
+      record_.has_undoes() && record_.kind() == record_.REVERT;
+  volume_->Switch(record_.target(), FormerHostIsOff() || drops_writes);
+  if (record_.kind() == record_.IMPORT && !holds_) {
+    record_.clear_source();  // The volume had no earlier data.
+    quiet_since_ = context_.Now();
+  }
+  presence_.reset();
   record_.set_to(target_.agent->hostname);
   record_.set_switched(true);
   SaveTransfer(context_, record_);
@@ -409,13 +486,14 @@ Transfer::Done Transfer::ReleaseUsers() {
   return true;
 }
 
-// The next transfer of the same app must not stop a second instance.
-Transfer::Done Transfer::AwaitUsers() {
-  if (volume_->IsServing()) return true;
-  if (!Lasts(kWaitForUsers)) return false;
-  if (!record_.switched()) return true;
-  return absl::DeadlineExceededError(
-      "its users have not become available; see 'mesos why'");
+Transfer::Done Transfer::VerifyUsers() {
+  if (!watch_)
+    watch_.emplace(context_, *volume_, volume_->AgentOf(record_.target())->id);
+  Done done = watch_->Poll();
+  should_be_undone_ = !done.ok() && record_.was_serving() &&
+                      !record_.has_undoes() && watch_->blames_the_copy() &&
+                      (record_.kind() == record_.MOVE || !record_.force());
+  return done;
 }
 
 }  // namespace quorate::marathon

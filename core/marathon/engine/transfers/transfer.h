@@ -2,19 +2,25 @@
 //
 // Only a new copy or a repository is written to, and one transaction gives the
 // users the new copy. Whatever fails before that ends the transfer, and the
-// users go on with their source.
+// users go on with their source. The steps that only a backup or only a restore
+// takes are in backup_steps.cc and restore_steps.cc.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFER_H_
 
+#include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/marathon/engine/transfers/host_presence.h"
 #include "core/marathon/engine/transfers/movable_volume.h"
+#include "core/marathon/engine/transfers/repository.h"
+#include "core/marathon/engine/transfers/user_watch.h"
 #include "core/marathon/engine/transfers/volume_task.h"
 
 namespace quorate::marathon {
@@ -25,7 +31,8 @@ void SaveTransfer(const TransferContext& context,
 
 class Transfer {
  public:
-  // `record` has its source, and outlives this object.
+  // `record` has its source, and outlives this object. If it has switched, only
+  // the verification is left.
   Transfer(const TransferContext& context, records::Transfer& record);
 
   // Cleans up after a transfer that an earlier leader was running.
@@ -36,13 +43,22 @@ class Transfer {
   absl::StatusOr<bool> Advance();
   // Kills its tasks, releases the users and destroys an unfinished copy.
   void End();
+  // True if the users worked on the source, and have failed on the target.
+  bool should_be_undone() const { return should_be_undone_; }
 
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // False for the status of another task.
   bool OnStatus(const mesos::v1::TaskStatus& status);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  void OnAgents(const volumes::Report& report) {
+    if (presence_) presence_->OnAgents(report);
+  }
 
  private:
+  static constexpr io::Duration kWaitForUsers = std::chrono::minutes(10);
+  static constexpr io::Duration kStallWhileRunning = std::chrono::hours(6);
+
+  using Variables = std::map<std::string, std::string>;
   // True when the step is complete.
   using Done = absl::StatusOr<bool>;
   struct Step {
@@ -56,24 +72,69 @@ class Transfer {
     std::vector<std::string> arguments;  // Each name, and its directory.
   };
 
-  std::vector<Step> Plan() const;
+  using Steps = std::vector<Step>;
+
+  Steps Plan() const;
+  Steps ImportSteps() const;
+  Steps ExportSteps() const;
+  static Steps SwitchSteps();
+  // Inserts `steps` after the current one, and returns true.
+  bool Then(const Steps& steps);
+  void OpenVolume();
   absl::Status CheckCopies() const;
 
   Done FindSource();
   Done ChooseTarget();
   Done FindTarget();
+  Done PullImages();
   Done Serve();
-  Done ReadSource() { return RunTask(source_, ""); }
+  Done ReadSource() { return RunTask(source_); }
   Done WriteTarget();
-  Done RunCommand();
   Done AwaitOthers();
   Done StopUsers();
   Done Switch();
   Done ReleaseUsers();
-  Done AwaitUsers();
+  Done VerifyUsers();
 
-  Done Locate(const std::string& copy, Place& place);
-  Done RunTask(const Place& place, const std::string& reservation);
+  Steps BackupSteps() const;
+  Steps StepsWithoutSnapshot() const;
+  Done OpenRepository();
+  Done AwaitLock();
+  Done RunCommand();
+  Done BeginSnapshot();
+  Done CopyAhead();
+  Done AnnouncePause();
+  Done TakeSnapshot();
+  Done Upload();
+  Done Seal();
+  Done Forget();
+  Done AwaitUsers();
+  Done RunSnapshotTask();
+  Done DoWithoutSnapshot(const absl::Status& cause);
+  void SetPaused(bool paused);
+  void ReleaseSnapshot();
+
+  Steps RestoreSteps() const;
+  Done ChooseReader();
+  Done FindBackup();
+  Done CheckFormerHost();
+  Done Download();
+  Done FindKept();
+  Done Clone();
+  Done Publish();
+  absl::Status SelectVolumes();
+  absl::Status NameNewVolumes();
+  std::string AddNewVolumes(const AgentPtr& agent);
+  bool FormerHostIsOff() const;
+
+  bool MayHostTarget(const Agent& agent) const;
+  // The volume that the target is a copy of.
+  MovableVolume& destination() const {
+    return new_volumes_ ? *new_volumes_ : *volume_;
+  }
+  Done Locate(const MovableVolume& volume, const std::string& copy,
+              Place& place);
+  Done RunTask(const Place& place, Variables variables = {});
   void AskForOffers();
   bool Lasts(io::Duration time) const {
     return context_.Now() - step_began_ > time;
@@ -81,9 +142,10 @@ class Transfer {
 
   const TransferContext& context_;
   records::Transfer& record_;
-  const std::unique_ptr<MovableVolume> volume_;
-  const std::set<std::string> roles_;
-  const std::vector<Step> steps_;
+  std::unique_ptr<MovableVolume> volume_;
+  std::set<std::string> roles_;
+  Steps steps_;
+  std::map<std::string, int> launches_;  // By action.
   std::string key_;
   Place source_;
   Place target_;
@@ -91,6 +153,24 @@ class Transfer {
   std::map<std::string, std::string> unfit_;  // The reasons, by host.
   bool holds_ = false;
   io::Instant quiet_since_;
+  std::optional<UserWatch> watch_;
+  bool should_be_undone_ = false;
+
+  // These belong to a backup.
+  std::unique_ptr<Inquiry> snapshot_;  // The agent keeps it while this asks.
+  std::string snapshot_directories_;
+  bool pauses_ = false;
+  bool unchanged_ = false;  // No file changed during a live upload.
+  int64_t volume_bytes_ = 0;
+  std::vector<std::string> forgotten_;
+
+  // These belong to a restore.
+  std::optional<HostPresence> presence_;
+  HostPresence::Verdict former_host_ = HostPresence::Verdict::kUnknown;
+  Place reader_;  // It lists the backups.
+  StoredBackup backup_;
+  std::unique_ptr<MovableVolume> new_volumes_;
+  std::vector<std::string> originals_;  // What each new volume is a copy of.
 
   size_t step_ = 0;
   // These belong to the current step.

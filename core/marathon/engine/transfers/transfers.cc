@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/marathon/engine/recorder.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/scheduler/call_queue.h"
 
 namespace quorate::marathon {
@@ -24,6 +25,27 @@ bool IsUnfinished(const records::Transfer& record) {
   return record.state() <= records::Transfer::RUNNING;
 }
 
+// An error may name the repository, which only administrators see.
+history::Event EventOfTransfer(const records::Transfer& record) {
+  const bool succeeded = record.state() == record.SUCCEEDED;
+  std::string message =
+      "volume " + absl::AsciiStrToLower(record.Kind_Name(record.kind()));
+  if (record.has_backup())
+    absl::StrAppend(&message, " of the backup ", record.backup());
+  if (record.has_new_name())
+    absl::StrAppend(&message, " as ", record.new_name());
+  const bool moves = record.kind() == record.MOVE;
+  if (moves && !record.to().empty())
+    absl::StrAppend(&message, " to ", record.to());
+  if (!succeeded) message += "; 'mesos volume show' has the error";
+  return {
+      .subject = record.volume(),
+      .kind = succeeded ? history::kind::kTransferred : history::kind::kFailed,
+      .message = message,
+      .actor = record.actor(),
+      .host = moves || record.to().empty() ? record.from() : record.to()};
+}
+
 }  // namespace
 
 absl::Status Transfers::Load(const store::State& stored) {
@@ -31,6 +53,8 @@ absl::Status Transfers::Load(const store::State& stored) {
     records::Transfer record;
     if (!record.ParseFromString(bytes))
       return absl::DataLossError("cannot load Marathon's record '" + key + "'");
+    // Release 3.1 left passwords in errors.
+    record.set_error(WithoutPasswords(record.error(), ""));
     records_[record.number()] = record;
   }
   return plans_.Load(stored);
@@ -38,9 +62,14 @@ absl::Status Transfers::Load(const store::State& stored) {
 
 void Transfers::Recover() {
   for (auto& [number, record] : records_) {
-    if (IsUnfinished(record))
+    if (!IsUnfinished(record)) continue;
+    if (record.switched()) {
+      running_[number] = std::make_unique<Transfer>(context_, record);
+    } else {
       Finish(record, Transfer::Abandon(context_, record));
+    }
   }
+  AdvanceSoon();
   StartDueBackups();
 }
 
@@ -64,9 +93,12 @@ const records::Transfer& Transfers::Add(records::Transfer request,
                                                  {{"-", ""}, {":", ""}}),
                              "Z-", number));
   record.set_number(number);
-  if (record.kind() == record.MOVE && IsNamedSeries(series.id)) {
+  const bool moves = record.kind() == record.MOVE;
+  if (IsNamedSeries(series.id) && (moves || (record.kind() == record.BACKUP &&
+                                             !record.settings().only()))) {
     const State& state = context_.engine.state;
-    for (const std::string& name : CompanionsOf(state, series.id)) {
+    for (const std::string& name : moves ? CompanionsOf(state, series.id)
+                                         : UsedTogetherWith(state, series.id)) {
       if (state.FindVolume(name)->agent->id == series.agent->id)
         record.add_companions(name);
     }
@@ -102,6 +134,10 @@ void Transfers::OnAnswer(const std::string& agent_id,
     transfer->OnAnswer(agent_id, answer);
 }
 
+void Transfers::OnAgents(const volumes::Report& report) {
+  for (const auto& [number, transfer] : running_) transfer->OnAgents(report);
+}
+
 void Transfers::AdvanceSoon() {
   if (!running_.empty()) AdvanceAfter(io::Duration::zero());
 }
@@ -124,6 +160,7 @@ void Transfers::Advance() {
       Begin(record);
     if (record.state() != record.RUNNING) continue;
     const absl::StatusOr<bool> done = running_.at(number)->Advance();
+    if (running_.at(number)->should_be_undone()) Undo(record);
     if (!done.ok() || *done) Finish(record, done.status());
   }
   ForgetOldest();
@@ -144,8 +181,11 @@ void Transfers::Begin(records::Transfer& record) {
   record.set_creates_repository(record.kind() == record.BACKUP &&
                                 record.settings().repository() !=
                                     known.repository());
-  record.set_original_layout(
-      plans_.HistoryOf(volume, record.series()).original_layout());
+  const auto& history = plans_.HistoryOf(volume, record.series());
+  record.set_original_layout(history.original_layout());
+  record.set_check_number(record.creates_repository() ? record.number()
+                                                      : history.checks());
+  record.set_refuses_torn(!known.before().empty() && !known.live());
   record.set_state(record.RUNNING);
   running_[record.number()] = std::make_unique<Transfer>(context_, record);
 }
@@ -153,36 +193,52 @@ void Transfers::Begin(records::Transfer& record) {
 void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   if (const auto node = running_.extract(record.number())) node.mapped()->End();
   record.set_state(status.ok() ? record.SUCCEEDED : record.FAILED);
-  record.set_error(std::string(status.message()));
+  record.set_error(WithoutPasswords(std::string(status.message()),
+                                    record.settings().repository()));
   record.set_finished_at(context_.WallSeconds());
   LOG(INFO) << "transfer " << record.id() << " of " << record.volume()
-            << " has ended: " << absl::CHexEscape(status.ToString());
-  if (Recorder* recorder = context_.engine.recorder) {
-    // An error may name the repository, which only administrators see.
-    recorder->Add(
-        {.subject = record.volume(),
-         .kind =
-             status.ok() ? history::kind::kTransferred : history::kind::kFailed,
-         .message = absl::StrCat(
-             "volume ",
-             absl::AsciiStrToLower(records::Transfer::Kind_Name(record.kind())),
-             record.kind() == record.MOVE && !record.to().empty()
-                 ? " to " + record.to()
-                 : "",
-             status.ok() ? "" : "; 'mesos volume show' has the error"),
-         .host = record.from()});
-  }
+            << " has ended: "
+            << (status.ok() ? "OK" : absl::CHexEscape(record.error()));
+  if (Recorder* recorder = context_.engine.recorder)
+    recorder->Add(EventOfTransfer(record));
   if (record.kind() == record.BACKUP) {
     plans_.OnBackupEnded(record);
     if (!record.scheduled())
       schedule_ = context_.engine.clock.RunAfter(io::Duration::zero(),
                                                  [this] { StartDueBackups(); });
-  } else if (record.kept_backups_size() == 1) {
-    record.set_backup(record.kept_backups(0));
   }
   record.clear_kept_backups();
   record.clear_settings();
   SaveTransfer(context_, record);
+}
+
+// A move is undone by another move, since the users may have written meanwhile.
+void Transfers::Undo(records::Transfer& failed) {
+  const State& state = context_.engine.state;
+  for (auto& [number, next] : records_) {
+    if (next.state() == next.QUEUED && next.volume() == failed.volume() &&
+        next.kind() == failed.kind())
+      Finish(next, absl::AbortedError("the instance before it has failed"));
+  }
+  records::Transfer back;
+  back.set_volume(failed.volume());
+  back.set_undoes(failed.id());
+  back.set_force(true);
+  if (failed.kind() == failed.MOVE) {
+    back.set_to(failed.source_agent());
+  } else {
+    back.set_kind(back.REVERT);
+    back.set_target(failed.source());
+    for (const auto& [name, copy] :
+         ReplacedTogetherWith(state, failed.source())) {
+      back.add_companions(name);
+      absl::StrAppend(back.mutable_target(), ",", copy);
+    }
+  }
+  for (const VolumeSeries& series : SeriesOf(state, failed.volume())) {
+    if (series.id == failed.series())
+      failed.set_undone_by(Add(back, series).id());
+  }
 }
 
 // Forgets the one that ended first, since its command has seen the result.
@@ -207,7 +263,8 @@ void Transfers::StartDueBackups() {
     const auto all = SeriesOf(context_.engine.state, volume);
     // An empty volume of the same name would push the good backups out. A
     // restored Marathon may know only a former copy for a while.
-    if (all.empty() && context_.engine.state.CopiesOf(volume).empty())
+    if (all.empty() && context_.engine.state.CopiesOf(volume).empty() &&
+        !IsReplicaVolume(context_.engine.state, volume))
       plans_.Unschedule(volume);
     for (const VolumeSeries& series : all) {
       if (!plans_.IsDue(volume, series) || UnfinishedOf(series.id)) continue;
@@ -215,6 +272,7 @@ void Transfers::StartDueBackups() {
       backup.set_kind(backup.BACKUP);
       backup.set_volume(volume);
       backup.set_scheduled(true);
+      *backup.mutable_settings() = plan.settings();
       Add(std::move(backup), series);
     }
   }

@@ -1,5 +1,6 @@
 // Queues and runs the moves, backups and restores of volumes. Those of one app
-// or named volume run one after the other. A new leader resumes none.
+// or named volume run one after the other. A new leader only completes the
+// verification of those that have switched.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
@@ -43,6 +44,7 @@ class Transfers {
   // Returns true if the task belongs to a transfer.
   bool OnStatus(const mesos::v1::TaskStatus& status);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
+  void OnAgents(const volumes::Report& report);
   // Call this for each event of the master, which a step may be waiting for.
   void AdvanceSoon();
 
@@ -51,6 +53,7 @@ class Transfers {
   void Advance();
   void Begin(records::Transfer& record);
   void Finish(records::Transfer& record, const absl::Status& status);
+  void Undo(records::Transfer& failed);
   void ForgetOldest();
   void StartDueBackups();
 

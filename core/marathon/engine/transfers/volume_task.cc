@@ -11,9 +11,11 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/marathon/engine/instances/status.h"
+#include "core/marathon/engine/transfers/repository.h"
 #include "core/marathon/engine/transfers/volume_script.h"
 #include "core/marathon/tasks/containers.h"
 #include "core/scheduler/killer.h"
+#include "core/volume_protocol/inquiry/channel.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -58,8 +60,8 @@ void SetResticVariables(const records::Transfer& transfer,
   SetPlainVariable("VOLUME_BACKUP",
                    transfer.has_backup() ? transfer.backup() : transfer.id(),
                    task);
-  SetPlainVariable("VOLUME_KEEP", absl::StrCat(settings.keep()), task);
-  if (transfer.creates_repository()) SetPlainVariable("VOLUME_INIT", "1", task);
+  SetPlainVariable("VOLUME_HOST", kLockHostPrefix + task.agent_id().value(),
+                   task);
   std::vector<std::string> secrets(settings.secret_variables().begin(),
                                    settings.secret_variables().end());
   if (settings.secret().empty()) {
@@ -81,12 +83,18 @@ void SetResticVariables(const records::Transfer& transfer,
 
 }  // namespace
 
+bool IsForVolumeReader(const mesos::v1::Offer& offer) {
+  return offer.id().value().ends_with(volumes::kReaderOfferSuffix);
+}
+
 VolumeTask::VolumeTask(const TransferContext& context,
                        records::Transfer& transfer, Plan plan)
     : context_(context),
       transfer_(transfer),
       plan_(std::move(plan)),
-      id_(absl::StrCat(kVolumeTaskPrefix, transfer.id(), ".", plan_.action)),
+      id_(absl::StrCat(
+          kVolumeTaskPrefix, transfer.id(), ".", plan_.action,
+          plan_.repetition > 0 ? absl::StrCat("-", plan_.repetition) : "")),
       progressed_at_(context.Now()) {}
 
 void VolumeTask::Kill() {
@@ -130,6 +138,7 @@ bool VolumeTask::TakeResources(OfferSlot& slot, ResourceList* taken) {
 void VolumeTask::OnOffer(OfferSlot& slot) {
   mesos::v1::TaskInfo task;
   if (launched() || slot.offer.agent()->id != plan_.agent->id ||
+      (!plan_.only_reads && IsForVolumeReader(*slot.offer.offer())) ||
       !TakeResources(slot, task.mutable_resources()))
     return;
   task.set_name("volume-" + plan_.action);
@@ -139,6 +148,20 @@ void VolumeTask::OnOffer(OfferSlot& slot) {
     (*task.mutable_limits())[name].set_value(
         std::numeric_limits<double>::infinity());
   }
+  SetCommand(task);
+  Labels labels;
+  if (plan_.only_reads) labels[volumes::kVolumeReader] = "true";
+  if (plan_.pause_limit_seconds > 0)
+    labels[volumes::kPauseLimitLabel] = absl::StrCat(plan_.pause_limit_seconds);
+  SetLabels(labels, task.mutable_labels());
+  mesos::v1::Offer::Operation& operation = *slot.operations()->Add();
+  operation.set_type(operation.LAUNCH);
+  *operation.mutable_launch()->add_task_infos() = std::move(task);
+  ++slot.launches;
+  FollowOutput();
+}
+
+void VolumeTask::SetCommand(mesos::v1::TaskInfo& task) const {
   mesos::v1::CommandInfo& command = *task.mutable_command();
   command.set_shell(false);
   command.set_value("/bin/bash");
@@ -148,24 +171,20 @@ void VolumeTask::OnOffer(OfferSlot& slot) {
   command.add_arguments(plan_.action);
   for (const std::string& word : plan_.arguments) command.add_arguments(word);
   SetPlainVariable("VOLUME_SCRIPT", VolumeScript(), task);
-  if (plan_.key.empty()) {
-    SetResticVariables(transfer_, task);
-  } else {
-    SetPlainVariable("VOLUME_SOURCE", plan_.source_address, task);
-    AddSecretVariable("VOLUME_KEY", mesos::v1::Secret::VALUE, task)
-        .mutable_value()
-        ->set_data(plan_.key);
-  }
-  mesos::v1::Offer::Operation& operation = *slot.operations()->Add();
-  operation.set_type(operation.LAUNCH);
-  *operation.mutable_launch()->add_task_infos() = std::move(task);
-  ++slot.launches;
-  FollowOutput();
+  for (const auto& [name, value] : plan_.variables)
+    SetPlainVariable(name, value, task);
+  if (transfer_.has_settings()) SetResticVariables(transfer_, task);
+  if (plan_.key.empty()) return;
+  SetPlainVariable("VOLUME_SOURCE", plan_.source_address, task);
+  AddSecretVariable("VOLUME_KEY", mesos::v1::Secret::VALUE, task)
+      .mutable_value()
+      ->set_data(plan_.key);
 }
 
 void VolumeTask::FollowOutput() {
   volumes::Question question;
   question.set_task_id(id_);
+  question.set_long_output(ended_);
   output_ = std::make_unique<Inquiry>(context_, plan_.agent, question);
 }
 
@@ -189,26 +208,27 @@ void VolumeTask::OnAnswer(const std::string& agent_id,
 
 void VolumeTask::Read(const std::string& output) {
   const int64_t before = transfer_.bytes_done();
-  transfer_.clear_kept_backups();
   // The last line may be incomplete.
-  const std::string lines = output.substr(0, output.rfind('\n') + 1);
-  for (absl::string_view line : absl::StrSplit(lines, '\n')) {
-    if (absl::ConsumePrefix(&line, "backup ")) {
-      transfer_.add_kept_backups(std::string(line));
-    } else if (absl::ConsumePrefix(&line, "error ")) {
-      if (error_.empty()) error_ = std::string(line);
-    } else if (absl::ConsumePrefix(&line, "progress ")) {
-      const std::pair<std::string, std::string> words =
-          absl::StrSplit(line, ' ');
-      int64_t done = 0, total = 0;
-      if (!absl::SimpleAtoi(words.first, &done) ||
-          !absl::SimpleAtoi(words.second, &total))
-        continue;
-      transfer_.set_bytes_done(done);
-      transfer_.set_bytes_total(total);
-    }
+  lines_ = output.substr(0, output.rfind('\n') + 1);
+  for (absl::string_view line : absl::StrSplit(lines_, '\n')) {
+    if (!absl::ConsumePrefix(&line, "progress ")) continue;
+    const std::pair<std::string, std::string> words = absl::StrSplit(line, ' ');
+    int64_t done = 0, total = 0;
+    if (!absl::SimpleAtoi(words.first, &done) ||
+        !absl::SimpleAtoi(words.second, &total))
+      continue;
+    transfer_.set_bytes_done(done);
+    transfer_.set_bytes_total(total);
   }
   if (transfer_.bytes_done() != before) progressed_at_ = context_.Now();
+}
+
+std::optional<std::string> VolumeTask::Said(absl::string_view word) const {
+  for (absl::string_view line : absl::StrSplit(lines_, '\n')) {
+    if (absl::ConsumePrefix(&line, word) && absl::ConsumePrefix(&line, " "))
+      return std::string(line);
+  }
+  return std::nullopt;
 }
 
 absl::StatusOr<bool> VolumeTask::Poll() {
@@ -217,7 +237,7 @@ absl::StatusOr<bool> VolumeTask::Poll() {
     return absl::UnavailableError(absl::StrCat(
         plan_.agent->hostname,
         " offers no room for the task that copies; it needs some free CPU and "
-        "memory, and must not be full or drained (see 'mesos drain')"));
+        "memory (see 'mesos status')"));
   }
   const bool succeeded = end_.state() == mesos::v1::TASK_FINISHED;
   if (ended_ && !succeeded &&
@@ -229,17 +249,21 @@ absl::StatusOr<bool> VolumeTask::Poll() {
 }
 
 absl::Status VolumeTask::Failure() const {
-  std::string reason = error_;
-  if (reason.empty()) {
-    reason =
-        end_.message().ends_with("exited with status 28")
-            ? "the target disk is full; free some space, or choose another "
-              "agent"
-            : absl::StrCat("the task ", id_, " is ",
-                           TaskState_Name(end_.state()), ": ", end_.message());
-  }
-  return absl::AbortedError(
-      absl::StrCat("on ", plan_.agent->hostname, ", ", reason));
+  absl::Status cause = absl::AbortedError(Said("error").value_or(
+      end_.message().ends_with("exited with status 28")
+          ? "the target disk is full; free some space, or choose another agent"
+          : absl::StrCat("the task ", id_, " is ", TaskState_Name(end_.state()),
+                         ": ", end_.message())));
+  if (const auto text = Said("unsupported"))
+    cause = absl::UnimplementedError(*text);
+  if (const auto text = Said("exceeded"))
+    cause = absl::ResourceExhaustedError(*text);
+  const std::pair<std::string, std::string> restic =
+      absl::StrSplit(Said("restic").value_or(""), absl::MaxSplits(' ', 1));
+  if (int code = 0; absl::SimpleAtoi(restic.first, &code))
+    cause = ResticError(code, restic.second);
+  return {cause.code(),
+          absl::StrCat("on ", plan_.agent->hostname, ", ", cause.message())};
 }
 
 }  // namespace quorate::marathon

@@ -4,7 +4,9 @@
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_VOLUME_TASK_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +20,9 @@ namespace quorate::marathon {
 
 inline constexpr char kVolumeTaskPrefix[] = "quorate-volume.";
 
+// True for an offer that only a task with Plan::only_reads may use.
+bool IsForVolumeReader(const mesos::v1::Offer& offer);
+
 class VolumeTask {
  public:
   struct Plan {
@@ -30,6 +35,11 @@ class VolumeTask {
     // For a move. Without an address, the task is the source and takes a port.
     std::string key;
     std::string source_address;
+    std::map<std::string, std::string> variables = {};
+    int repetition = 0;  // How often the transfer has run this action before.
+    // It may run on an agent that is drained, or whose disk is full.
+    bool only_reads = false;
+    int pause_limit_seconds = 0;  // See kPauseLimitLabel.
   };
 
   // `transfer` outlives the task, and receives what the task reports.
@@ -43,15 +53,23 @@ class VolumeTask {
   bool OnStatus(const mesos::v1::TaskStatus& status);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
-  // True when the task has succeeded.
+  // True when the task has succeeded. It fails with ResticError, with
+  // Unimplemented if the host makes no snapshots, with ResourceExhausted if a
+  // snapshot lacks room or time, and otherwise with Aborted or Unavailable.
   absl::StatusOr<bool> Poll();
   bool launched() const { return output_ != nullptr; }
   const std::string& source_address() const { return plan_.source_address; }
+  const Plan& plan() const { return plan_; }
+  // The complete lines at the end of its output.
+  const std::string& lines() const { return lines_; }
+  // The rest of the first line that begins with `word` and a blank.
+  std::optional<std::string> Said(absl::string_view word) const;
   // When it last reported more bytes.
   io::Instant progressed_at() const { return progressed_at_; }
 
  private:
   bool TakeResources(OfferSlot& slot, ResourceList* taken);
+  void SetCommand(mesos::v1::TaskInfo& task) const;
   void FollowOutput();
   void Read(const std::string& output);
   absl::Status Failure() const;
@@ -64,7 +82,7 @@ class VolumeTask {
   io::Instant progressed_at_;
   bool ended_ = false;
   mesos::v1::TaskStatus end_;
-  std::string error_;
+  std::string lines_;
 };
 
 }  // namespace quorate::marathon

@@ -4,11 +4,24 @@
 #
 #   volume_task.sh ACTION [NAME DIRECTORY]...
 #
-# Marathon reads these lines from the standard output:
+# Marathon decides what to do, from these lines of the standard output:
 #
 #   progress DONE TOTAL     in bytes
-#   backup ID               a backup that is kept, or the one being restored
-#   error TEXT              the reason for a failure
+#   listing, listed TEXT    enclose the next two; TEXT has restic's warnings
+#   snapshot ID HOST TAGS
+#   lock SECONDS HOST
+#   paused MICROSECONDS
+#   bytes TOTAL             ends an upload, after any of the next three
+#   unreadable PATH
+#   files unchanged
+#   disk shared             the repository is on the disk of a volume
+#
+# A failure is one of these:
+#
+#   restic STATUS TEXT
+#   unsupported TEXT        this host cannot make a snapshot
+#   exceeded TEXT           a snapshot lacks room or time
+#   error TEXT
 #
 # No action writes to a directory that an app uses.
 
@@ -20,15 +33,21 @@ export LC_ALL=C PATH=$PATH:/usr/bin:/usr/sbin
 readonly FULL_DISK=28
 readonly SPARE_BYTES=$((16 << 20))
 readonly MAX_LIVE_PASSES=4
+readonly BOOT_ID=/proc/sys/kernel/random/boot_id
+readonly EXACT_TAR=(--format=posix --numeric-owner --xattrs '--xattrs-include=*')
 exec 9>&1
 
 say() { echo "$*" >&9 || true; }
 
-fail() {
-  local text=${1//$'\n'/ }
-  say "error ${text:0:1500}"
-  exit "${2:-1}"
+fail_as() {
+  local text=${2//$'\n'/ }
+  # Half of a URL would keep Marathon from finding its password.
+  local head=${text:0:1000} tail=${text: -500}
+  ((${#text} <= 1500)) || text="${head% *} ... ${tail#* }"
+  say "$1 $text"
+  exit "${3:-1}"
 }
+fail() { fail_as error "$@"; }
 trap 'fail "the command failed: $BASH_COMMAND" $?' ERR
 
 need() {
@@ -38,9 +57,11 @@ need() {
   done
 }
 
+free_bytes() { df --output=avail -B1 "$1" | tail -n 1; }
+
 require_space() {
   local free
-  free=$(df --output=avail -B1 "$1" | tail -n 1)
+  free=$(free_bytes "$1")
   ((free >= $2 + SPARE_BYTES)) ||
     fail "the target disk is too full: it has $((free >> 20)) MiB free, and \
 needs $((($2 + SPARE_BYTES) >> 20)); free some space, or choose another agent"
@@ -48,6 +69,28 @@ needs $((($2 + SPARE_BYTES) >> 20)); free some space, or choose another agent"
 
 # An app may delete a file while du looks at it.
 bytes_in() { { du -sxB1 "$1" || true; } | cut -f 1; }
+
+sorted() { sort -z -S 16M; }
+
+# Lists the files that have holes. Small ones may have no blocks of their own.
+sparse_files() {
+  { find "$1" -type f -size +4k -printf '%S %P\0' || true; } |
+    sed -znE 's/^(0|[0-9.]+e-)[^ ]* //p' | sorted
+}
+
+# Runs fallocate with the option $2 on the listed files in $1, and keeps their
+# times. Not every file system can do that, and the content is right without it.
+reallocate() {
+  local file
+  while IFS= read -r -d '' file; do
+    touch -r "$1/$file" "$VOLUME_WORK/time"
+    fallocate "$2" --length "$(stat -c %s "$1/$file")" "$1/$file" || true
+    touch -r "$VOLUME_WORK/time" "$1/$file"
+  done
+}
+
+# Keeps an app from leading a program out of the directory $2 with a link.
+confine() { mount --bind -o "$1,nosymfollow" "$2" "$2"; }
 
 # Moving
 
@@ -92,14 +135,14 @@ action_serve() {
 # A hash of the names, types, owners, modes, sizes, times and link targets.
 fingerprint() {
   find "$1" -type f -printf '%P f %U %G %m %s %Ts\0' -o \
-    -printf '%P %y %U %G %m %l\0' | sort -z -S 16M | sha256sum
+    -printf '%P %y %U %G %m %l\0' | sorted | sha256sum
 }
 
 list_changes() {
   : >survey/changed
   [[ -e mark$1 ]] || return 0
   find "$2" -ignore_readdir_race -type f -cnewer "mark$1" -printf '%P\0' |
-    sort -z -S 16M >survey/changed
+    sorted >survey/changed
 }
 
 # rsync skips a file whose size and time are equal, which misses writes within
@@ -117,6 +160,7 @@ action_survey_live() {
 action_survey_final() {
   list_changes "$@"
   fingerprint "$2" >survey/fingerprint
+  sparse_files "$2" >survey/sparse
 }
 
 report_rsync() {
@@ -146,7 +190,7 @@ copy_pass() {
   fi
   cd "${directories[i]}"
   # Only paths that find has seen here are removed, so none leads through a link.
-  find . -type f -printf '%P\0' | sort -z -S 16M |
+  find . -type f -printf '%P\0' | sorted |
     comm -z -12 - "$VOLUME_WORK/survey/changed" | xargs -0 -r rm -f --
   errors=$({
     trap - ERR
@@ -179,30 +223,189 @@ action_finish() {
   local i
   for i in "${!directories[@]}"; do
     copy_pass final "$i"
+    # rsync turns all zeros into holes.
+    sparse_files "${directories[i]}" | comm -z -23 - survey/sparse |
+      reallocate "${directories[i]}" --keep-size
     [[ $(fingerprint "${directories[i]}") == "$(<survey/fingerprint)" ]] ||
       fail "the copy differs from its source; stop whatever else writes to it"
   done
 }
 
-# Backups. Each volume of an instance is one snapshot, and the snapshots of a
-# backup count only once they have the tag "complete".
-
-fail_restic() {
-  case $1 in
-    *'wrong password'*)
-      fail "the password does not open the repository; name the right one \
-with --secret or --password_file" ;;
-    *'no space left'* | *'quota exceeded'*)
-      fail "the target disk is full; free some space: $1" "$FULL_DISK" ;;
-    *'unable to open config file'*)
-      fail "this agent finds no repository; check --repository: $1" ;;
-    *'verification failed'* | *'invalid data'* | *'contains errors'* | \
-      *'not found in'* | *'hash does not match'* | *StreamPack*)
-      fail "the backup is damaged; restore an earlier one with --backup=ID, \
-and make new ones in another repository: $1" ;;
-    *) fail "restic failed: $1" ;;
-  esac
+action_clone() {
+  local i
+  for i in "${!directories[@]}"; do
+    require_space "${directories[i]}" "$(bytes_in "${copies[i]}")"
+    cp -a --reflink=auto "${copies[i]}/." "${directories[i]}"
+    sync -f "${directories[i]}"
+  done
 }
+
+# Snapshots. The directory of each has the copy in "data", and in "copied" the
+# entries that the copy was made from.
+
+# Prints "IDENTITY TYPE,SIZE,TIME PATH" for all that is in $1 and passes the
+# remaining arguments. A file's identity changes with each write.
+entries() {
+  find "$1" -mindepth 1 -ignore_readdir_race -type d -printf '- d %P\0' -o \
+    "${@:2}" -printf '%n,%D,%i,%C@ %y,%s,%Ts %P\0' | sorted
+}
+
+on_paths() { cut -z -d ' ' -f 3- | env -C "$1" xargs -0 -r "${@:2}" --; }
+
+# Gives the snapshot $2 the entries of the volume $1 that "wanted" lists.
+update_copy() {
+  local status=0
+  comm -z -23 "$2/copied" "$2/wanted" | on_paths "$2/data" rm -rf || return
+  comm -z -13 "$2/copied" "$2/wanted" >"$2/new" &&
+    sed -zn '/^-/p' "$2/new" | on_paths "$2/data" mkdir -p &&
+    sed -z '/^-/d' "$2/new" | on_paths "$1" cp -a --reflink=auto \
+      --remove-destination --parents -t "$2/data" || status=$?
+  mv "$2/wanted" "$2/copied" && return "$status"
+}
+
+fail_if_full() {
+  [[ $1 != *'No space left'* && $1 != *'quota exceeded'* ]] ||
+    fail_as exceeded "the disk has no room for a local copy"
+}
+
+# A file that has just changed could change again within the same tick of the
+# clock, so it is left for the pause. After the sync, a write to a mapped page
+# changes its file's time too. Files may vanish, so errors count only later.
+copy_beside_app() {
+  local i errors
+  for i in "${!directories[@]}"; do
+    confine ro "${directories[i]}"
+    confine rw "${copies[i]}"
+    entries "${directories[i]}" ! -newerct '2 seconds ago' \
+      >"${copies[i]}/wanted" || true
+    sync -f "${directories[i]}"
+    errors=$(update_copy "${directories[i]}" "${copies[i]}" 2>&1 || true)
+    fail_if_full "$errors"
+  done
+}
+
+has_reflinks() {
+  [[ $(stat -c %d "$1") == "$(stat -c %d "$2")" ]] &&
+    cp --reflink=always "$2/boot" "$2/reflink" 2>/dev/null
+}
+
+# Nothing of a snapshot is synced, and a restarted agent deletes it.
+require_snapshots() {
+  local copy
+  for copy in "${copies[@]}"; do
+    [[ -e $copy/boot && $(<"$copy/boot") == "$(<"$BOOT_ID")" ]] ||
+      fail "the agent has restarted, and the local copy is gone"
+  done
+}
+
+action_copy_ahead() {
+  local i cgroup errors bytes disk free
+  local -A needed=()
+  [[ -n ${VOLUME_UNSHARED-} ]] ||
+    fail_as unsupported "tasks lack root or the capability SYS_ADMIN"
+  for cgroup in "${freezers[@]}"; do
+    [[ ! -d $cgroup || -w $cgroup/cgroup.freeze || -w $cgroup/freezer.state ]] ||
+      fail_as unsupported "tasks cannot use the cgroup freezer"
+  done
+  for i in "${!directories[@]}"; do
+    # Other users must still be able to reach the volumes beside it.
+    errors=$({ (umask 022 && mkdir -p "${copies[i]%/*}") &&
+      mkdir -p "${copies[i]}/data" && touch "${copies[i]}/copied" &&
+      cp "$BOOT_ID" "${copies[i]}/boot"; } 2>&1 || true)
+    fail_if_full "$errors"
+    [[ -z $errors ]] || fail "$errors"
+    bytes=$(bytes_in "${directories[i]}") disk=$(stat -c %d "${copies[i]}")
+    # A tenth is for what the app writes meanwhile.
+    needed[$disk]=$((${needed[$disk]-4 * SPARE_BYTES} + bytes / 10))
+    has_reflinks "${directories[i]}" "${copies[i]}" ||
+      needed[$disk]=$((needed[$disk] + bytes))
+    free=$(free_bytes "${copies[i]}")
+    ((free >= needed[$disk])) || fail_as exceeded "the disk has no room for a \
+local copy: it has $((free >> 20)) MiB free, and needs $((needed[$disk] >> 20))"
+  done
+  copy_beside_app
+}
+
+# Takes the values for cgroup v2 and v1. A user may end at any time.
+set_freezers() {
+  local cgroup
+  for cgroup in "${freezers[@]}"; do
+    if [[ -e $cgroup/cgroup.freeze ]]; then
+      echo "$1" >"$cgroup/cgroup.freeze" || [[ ! -d $cgroup ]]
+    else
+      echo "$2" >"$cgroup/freezer.state" || [[ ! -d $cgroup ]]
+    fi
+  done
+}
+
+are_frozen() {
+  local cgroup
+  for cgroup in "${freezers[@]}"; do
+    grep -qsxE 'frozen 1|FROZEN' "$cgroup"/{cgroup.events,freezer.state} ||
+      [[ ! -d $cgroup ]] || return 1
+  done
+}
+
+action_copy_frozen() {
+  local i
+  trap - ERR
+  until are_frozen; do sleep 0.002; done
+  for i in "${!directories[@]}"; do
+    entries "${directories[i]}" >"${copies[i]}/wanted"
+    update_copy "${directories[i]}" "${copies[i]}"
+    env -C "${directories[i]}" find . -type d -print0 |
+      archive "${directories[i]}" >"${copies[i]}/directories.tar"
+  done
+  # A user that has started since Marathon asked is not frozen.
+  for i in "${!directories[@]}"; do
+    entries "${directories[i]}" | cmp -s - "${copies[i]}/copied" ||
+      fail "a file changed during the pause; stop whatever else writes to it"
+  done
+  are_frozen || fail "the pause was ended early; try again"
+}
+
+archive() { tar -c "${EXACT_TAR[@]}" -C "$1" --no-recursion --null -T -; }
+
+# Restores what cp cannot, verifies, and notes what restic 0.14 would lose.
+complete_snapshot() {
+  local entry path identity='' first=''
+  sed -zE '/^(-|1,)/d' "$2/copied" | while IFS= read -r -d '' entry; do
+    path=$2/data/${entry#* * }
+    [[ ${entry%% *} == "$identity" ]] || identity=${entry%% *} first=$path
+    [[ -L $path || $path -ef $first ]] || ln -fT "$first" "$path"
+  done
+  tar -x "${EXACT_TAR[@]}" -C "$2/data" -f "$2/directories.tar"
+  cmp -s <(cut -z -d ' ' -f 2- "$2/copied" | sorted) \
+    <(entries "$2/data" | cut -z -d ' ' -f 2- | sorted) ||
+    fail "the local copy differs from the volume; check the disk"
+  sparse_files "$1" >"$2/sparse"
+  env -C "$2/data" find . -lname '*[! -~]*' -print0 |
+    archive "$2/data" >"$2/links.tar"
+}
+
+# The agent thaws the users if this task is killed or hangs.
+action_snapshot() {
+  local i began status=0
+  require_snapshots
+  copy_beside_app
+  trap 'set_freezers 0 THAWED' EXIT
+  began=${EPOCHREALTIME/./}
+  set_freezers 1 FROZEN
+  timeout -s KILL "$VOLUME_MAX_PAUSE" bash script copy_frozen "$@" 2>errors ||
+    status=$?
+  set_freezers 0 THAWED
+  trap - EXIT
+  say "paused $((${EPOCHREALTIME/./} - began))"
+  ((status != 137)) || fail_as exceeded "the last changes took longer than \
+--max_pause, which is $VOLUME_MAX_PAUSE s"
+  fail_if_full "$(<errors)"
+  ((status == 0)) || fail "the last changes were not copied: $(<errors)"
+  for i in "${!directories[@]}"; do
+    complete_snapshot "${directories[i]}" "${copies[i]}"
+  done
+}
+
+# Repositories. See repository.h.
 
 # restic ignores the final line break of a password file, so a secret that was
 # set from that file must be the same password.
@@ -210,99 +413,154 @@ and make new ones in another repository: $1" ;;
 
 # Leaves restic's complaints in `errors`.
 try_restic() {
+  need restic jq
   { errors=$(trap - ERR && restic --no-cache "$@" 2>&1 >&8); } 8>&1
 }
 
-run_restic() { try_restic "$@" || fail_restic "$errors"; }
+run_restic() { try_restic "$@" || fail_as restic "$? $errors"; }
 
-# Writes the file "snapshots", oldest first, with the tags as members.
-read_snapshots() {
-  need restic jq
-  if ! try_restic snapshots --no-lock --json >listing; then
-    [[ $errors == *'unable to open config file'* && -n ${VOLUME_INIT-} ]] ||
-      fail_restic "$errors"
-    run_restic init >/dev/null
-    echo '[]' >listing
+# Marathon may get only the end of the output, so what it needs comes last.
+action_list() {
+  run_restic snapshots --no-lock --json >listing
+  say listing
+  jq -r 'map(select(.tags)) | sort_by(
+      any(.tags[]; . == "backup=" + env.VOLUME_BACKUP),
+      any(.tags[]; . == "series=" + env.VOLUME_SERIES),
+      (.tags | map(select(startswith("backup=")))))[]
+    | "snapshot \(.id[:16]) \(.hostname) \(.tags | join(","))"' listing
+  say "listed ${errors//$'\n'/ }"
+}
+
+action_open() {
+  local id time host
+  run_restic list locks --no-lock >lock-ids
+  # restic itself recognizes the lock of an ended process on this host.
+  if [[ -s lock-ids ]]; then
+    run_restic unlock >/dev/null
+    run_restic list locks --no-lock >lock-ids
   fi
-  # restic only warns of a snapshot that it cannot read, which may be the latest.
-  [[ $errors != *'could not load'* && $errors != *gnoring* ||
-    $VOLUME_BACKUP != latest ]] || fail_restic "invalid data: $errors"
-  jq 'map({id, hostname} + ([.tags[]? | split("=") | {(.[0]): (.[1] // true)}]
-    | add)) | sort_by(.backup)' listing >snapshots
+  say listing
+  while read -r id; do
+    # Its holder may just have replaced it.
+    time=now host=unknown
+    if try_restic cat lock --no-lock "$id" >lock.json </dev/null; then
+      time=$(jq -r .time lock.json) host=$(jq -r .hostname lock.json)
+    fi
+    say "lock $((EPOCHSECONDS - $(date -d "$time" +%s))) $host"
+  done <lock-ids
+  say listed
 }
 
-query() {
-  jq -r "def own: map(select(.series == env.VOLUME_SERIES));
-    def ids: map(select(.complete).backup) | unique; $1" snapshots
+action_init() { run_restic init >/dev/null; }
+action_unlock() { run_restic unlock --remove-all >/dev/null; }
+
+# Names the files in restic's errors that exist, and still cannot be read.
+report_unreadable() {
+  local file
+  jq -jR 'fromjson? | select(.item?) | .item + "\u0000"' <<<"$errors" |
+    while IFS= read -r -d '' file; do
+      if [[ -d $file ]]; then
+        errors=$(ls -f -- "$file" 2>&1 >/dev/null || true)
+      else
+        errors=$(find "$file" -maxdepth 0 -type f -exec cat {} + 2>&1 >/dev/null ||
+          true)
+      fi
+      case $errors in
+        '' | *'No such file'* | *'Not a directory'* | *'Too many levels'*) ;;
+        *) say "unreadable ${errors//$'\n'/ }" ;;
+      esac
+    done
 }
 
-# $1 is "stopped" if nothing writes to the volumes, and otherwise "live" or
-# "warm-up". restic trusts the times of files only within one host name, so a
-# stopped volume is never compared with a snapshot that raced with its app.
+# Uploads the directory $3 as the volume with the index $2. The remaining
+# arguments are for restic. restic trusts the times of files only within one host
+# name, so $1 keeps a stopped volume from being compared with a live one.
 upload() {
-  local i directory status
-  read_snapshots
+  local status=0 tags="series=$VOLUME_SERIES,backup=$VOLUME_BACKUP"
+  cd "${3%/*}/"
+  RESTIC_PROGRESS_FPS=1 try_restic backup --json "--host=$1" "${@:4}" \
+    "--tag=$tags,volume=${names[$2]},volumes=${#names[@]}" "./${3##*/}" \
+    > >(jq -rR --unbuffered 'fromjson? | select(.bytes_done) |
+      "progress \(.bytes_done) \(.total_bytes // 0)"') || status=$?
+  case $1,$status in
+    *,0 | warm-up,3) ;;
+    live,3) report_unreadable 9>>"$VOLUME_WORK/report" ;;
+    *) fail_as restic "$status $errors" ;;
+  esac
+  cd "$VOLUME_WORK"
+}
+
+report_upload() {
+  local directory bytes=0 path=${RESTIC_REPOSITORY#local:}
+  [[ ! -e report ]] || head -n 1 report
+  for directory in "${directories[@]}"; do
+    bytes=$((bytes + $(bytes_in "$directory")))
+    [[ $path != /* || $(stat -Lc %d "$path") != "$(stat -c %d "$directory")" ]] ||
+      say disk shared
+  done
+  say "bytes $bytes"
+}
+
+confine_volumes() {
+  local directory
+  ((EUID == 0)) || return 0
+  [[ -n ${VOLUME_UNSHARED-} ]] ||
+    fail "a backup needs the capability SYS_ADMIN, which tasks lack here"
+  for directory in "${directories[@]}"; do confine ro "$directory"; done
+}
+
+action_warm_up() {
+  local i parent
+  confine_volumes
+  run_restic snapshots --no-lock --json "--tag=series=$VOLUME_SERIES" >listing
   for i in "${!directories[@]}"; do
-    directory=${directories[i]} status=0
-    # An app must not lead restic out of its volume with a link.
-    if [[ $1 != stopped ]] && ((EUID == 0)); then
-      mount --bind -o ro,nosymfollow "$directory" "$directory"
-      sync -f "$directory"
-    fi
-    local parent=()
-    if [[ $1 == warm-up ]]; then
-      mapfile -t parent < <(NAME=${names[i]} query \
-        'own | map(select(.volume == env.NAME))[-1:][] | "--parent=" + .id')
-    fi
-    cd "${directory%/*}/"
-    RESTIC_PROGRESS_FPS=1 try_restic backup --json "--host=$1" "${parent[@]}" \
-      "--tag=series=$VOLUME_SERIES,backup=$VOLUME_BACKUP,volume=${names[i]}" \
-      "./${directory##*/}" > >(jq -rR --unbuffered 'fromjson? |
-        select(.bytes_done) | "progress \(.bytes_done) \(.total_bytes // 0)"') ||
-      status=$?
-    cd "$VOLUME_WORK"
-    # 3 is for unreadable files. Those that a running app has deleted are fine.
-    if [[ $status == 3 && $1 != stopped ]] &&
-      ! grep -qvE '"Err":2\}|no such file|^Warning: at least' <<<"$errors"; then
-      continue
-    fi
-    [[ $status == 0 || $1$status == warm-up3 ]] || fail_restic "$errors"
+    mapfile -t parent < <(jq -r --arg tag "volume=${names[i]}" \
+      'map(select(any(.tags[]; . == $tag)))[-1:][] | "--parent=" + .id' listing)
+    sync -f "${directories[i]}"
+    upload warm-up "$i" "${directories[i]}" "${parent[@]}"
   done
 }
 
-upload_beside_app() {
-  if ((EUID == 0)) && [[ -z ${VOLUME_UNSHARED-} ]]; then
-    unshare --mount true ||
-      fail "a backup needs the capability SYS_ADMIN, which tasks lack here"
-    VOLUME_UNSHARED=1 exec unshare --mount bash script "$action" "${@:2}"
-  fi
-  upload "$1"
+action_upload_live() {
+  local i
+  confine_volumes
+  sleep 0.02
+  touch began
+  sleep 0.02
+  sync -f "${directories[@]}"
+  for i in "${!directories[@]}"; do upload live "$i" "${directories[i]}"; done
+  [[ -n $(find "${directories[@]}" -cnewer began -print -quit 2>&1 || true) ]] ||
+    say files unchanged
+  report_upload
 }
 
-action_warm_up() { upload_beside_app warm-up "$@"; }
-action_upload_live() { upload_beside_app live "$@"; }
-action_upload() { upload stopped; }
+action_upload() {
+  local i
+  for i in "${!directories[@]}"; do upload stopped "$i" "${directories[i]}"; done
+  report_upload
+}
 
-# Completes the new backup, and only then forgets old and unfinished ones.
+action_upload_snapshot() {
+  local i
+  require_snapshots
+  for i in "${!copies[@]}"; do
+    upload paused "$i" "${copies[i]}/data" --force ./sparse ./links.tar
+  done
+  require_snapshots
+  report_upload
+}
+
 action_seal() {
-  local doomed
-  run_restic unlock >/dev/null
-  run_restic check >/dev/null
-  run_restic tag --add=complete "--tag=backup=$VOLUME_BACKUP" \
-    --host=stopped --host=live >/dev/null
-  read_snapshots
-  local complete='map(select(.complete and .backup == env.VOLUME_BACKUP))'
-  [[ $(query "$complete | length") == "${#names[@]}" ]] ||
-    fail "the repository lacks a snapshot that was just written"
-  query 'own | ids | sort_by(. == env.VOLUME_BACKUP)
-    | .[0 - (env.VOLUME_KEEP | tonumber):][]' >kept
-  mapfile -t doomed < <(KEPT=$(<kept) query 'own[] | select(.complete and
-    (.backup | IN(env.KEPT | split("\n")[])) | not).id')
-  ((${#doomed[@]} == 0)) || run_restic forget --prune "${doomed[@]}" >/dev/null
-  tail -n 100 kept | sed 's/^/backup /'
+  run_restic check --no-lock "--read-data-subset=$VOLUME_CHECK" >/dev/null
+  run_restic tag "--add=$VOLUME_TAGS" "--tag=backup=$VOLUME_BACKUP" \
+    --host=paused --host=stopped --host=live >/dev/null
+  action_list
 }
 
-# A snapshot holds one directory, whose content becomes that of $2.
+action_forget() { run_restic forget --prune "${snapshots[@]}" >/dev/null; }
+
+# A snapshot holds one directory, whose content becomes that of $2, and perhaps
+# the notes of complete_snapshot.
 download() {
   local total top reporter status=0 staging=$2/.restoring-$1
   run_restic stats --no-lock --json "$1" >size
@@ -315,8 +573,14 @@ download() {
   try_restic restore --no-lock --verify "--target=$staging" "$1" >/dev/null ||
     status=$?
   kill "$reporter"
-  ((status == 0)) || fail_restic "$errors"
+  ((status == 0)) || fail_as restic "$status $errors"
   top=$(find "$staging" -mindepth 1 -maxdepth 1 -type d)
+  if [[ -f $staging/sparse ]]; then
+    find "$top" -type f -size +0 -printf '%P\0' | sorted |
+      comm -z -12 - "$staging/sparse" | reallocate "$top" --dig-holes
+    tar -x "${EXACT_TAR[@]}" -C "$top" -f "$staging/links.tar"
+    rm "$staging/sparse" "$staging/links.tar"
+  fi
   find "$top" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +
   rsync -aAX --super --numeric-ids "$top/" "$2/"
   rmdir "$top" "$staging"
@@ -325,21 +589,88 @@ download() {
 
 action_download() {
   need rsync
-  local i snapshot
-  read_snapshots
-  if [[ $VOLUME_BACKUP == latest ]]; then
-    VOLUME_BACKUP=$(query 'own | ids | last // "of this instance"')
-  fi
+  local i
   for i in "${!directories[@]}"; do
-    snapshot=$(NAME=${names[i]} query 'map(select(.complete and
-      .backup == env.VOLUME_BACKUP and .volume == env.NAME).id) | last // ""')
-    [[ -n $snapshot ]] ||
-      fail "the repository has no backup $VOLUME_BACKUP with the volume \
-'${names[i]}'; for --backup, it has: $(query 'ids[-20:] | join(" ")')"
-    download "$snapshot" "${directories[i]}"
+    download "${snapshots[i]}" "${directories[i]}"
   done
-  say "backup $VOLUME_BACKUP"
 }
+
+# The task's mounts and host name are its own. On a full disk it works in memory.
+set_up() {
+  if [[ -z ${VOLUME_UNSHARED-} ]] && ((EUID == 0)) && unshare -mu true; then
+    VOLUME_UNSHARED=1 exec unshare -mu bash -c "$BASH_EXECUTION_STRING" "$0" "$@"
+  fi
+  VOLUME_WORK=$(mktemp -d "$PWD/work.XXXXXX")
+  export VOLUME_WORK TMPDIR=$VOLUME_WORK
+  if [[ -n ${VOLUME_UNSHARED-} ]]; then
+    [[ -z ${VOLUME_HOST-} || $1 == open ]] || hostname "${VOLUME_HOST:0:63}"
+    (($(free_bytes .) > 16 * SPARE_BYTES)) ||
+      mount -t tmpfs -o mode=700,size=1g work "$VOLUME_WORK"
+  fi
+  echo "$VOLUME_SCRIPT" >"$VOLUME_WORK/script"
+}
+
+[[ -n ${VOLUME_WORK-} ]] || set_up "$@"
+# Importing and exporting
+#
+# The client runs `stream copy` in a session of the task, and `stream confirm`
+# once its own end has succeeded.
+
+volume_tar() {
+  tar --file=- --numeric-owner --acls --xattrs --xattrs-include='*' \
+    --xattrs-exclude=security.selinux --warning=no-unknown-keyword \
+    --checkpoint=100 --checkpoint-action='exec=echo >>megabytes' \
+    --directory="${directories[0]}" "$@"
+}
+
+# tar accepts a stream that ends between two files. Only its listing shows that.
+action_import_copy() {
+  local last
+  umask 022 # For the directories that the stream only implies.
+  last=$(gzip -dcf | {
+    volume_tar --extract --preserve-permissions --verbose --block-number
+    cat >/dev/null
+  } | tail -n 1)
+  [[ $last == *': ** Block of NULs **' ]] && return
+  echo 'the tar stream is incomplete' >&2
+  exit 1
+}
+
+# The status 1 says that a file has changed, which only a live export meets.
+action_export_copy() { volume_tar --create --sparse . || (($? == 1)); }
+
+action_session() {
+  trap - ERR # The client shows the standard error.
+  [[ $VOLUME_VERB == copy ]] || exec mv copied confirmed
+  exec 8>session
+  flock 8
+  mkdir begun # A second stream would be mixed with the first.
+  "action_${VOLUME_KIND}_copy"
+  touch copied
+}
+
+await_client() {
+  local seen=$SECONDS shown=$SECONDS
+  touch megabytes
+  echo "VOLUME_WORK=${VOLUME_WORK@Q} VOLUME_KIND=$action VOLUME_VERB=\$1 \
+exec bash ${VOLUME_WORK@Q}/script session ${*@Q}" >stream
+  mv stream ..
+  until [[ -e confirmed ]]; do
+    sleep 0.2
+    ((SECONDS > shown)) || continue
+    shown=$SECONDS
+    flock --nonblock session true || seen=$SECONDS
+    ((SECONDS - seen < 60)) || fail "the command that copies has gone"
+    say "progress $(($(wc -c <megabytes) * 1024000)) 0"
+  done
+}
+
+action_import() {
+  await_client "$@"
+  sync -f "${directories[0]}"
+}
+
+action_export() { await_client "$@"; }
 
 action=$1
 shift
@@ -348,11 +679,9 @@ for ((n = 1; n < $#; n += 2)); do
   names+=("${!n}") directories+=("${@:n+1:1}")
   [[ -d ${directories[-1]} ]] || fail "${directories[-1]} is missing"
 done
-if [[ -z ${VOLUME_WORK-} ]]; then
-  VOLUME_WORK=$(mktemp -d "$PWD/work.XXXXXX")
-  export VOLUME_WORK TMPDIR=$VOLUME_WORK
-  echo "$VOLUME_SCRIPT" >"$VOLUME_WORK/script"
-fi
+mapfile -t copies < <(printf %s "${VOLUME_COPIES-}")
+mapfile -t freezers < <(printf %s "${VOLUME_FREEZERS-}")
+read -ra snapshots <<<"${VOLUME_SNAPSHOTS-}"
 readonly SELF="bash \"\$VOLUME_WORK/script\""
 cd "$VOLUME_WORK"
 "action_$action" "$@"

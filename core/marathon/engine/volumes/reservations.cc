@@ -493,12 +493,21 @@ void Reservations::Switch(const std::string& from, const std::string& to) {
   next.spec = former.spec;
   if (former.retained()) retention_.Begin(next);
   next.spare = former.spare;
+  next.has_later_writes = false;
+  if (context_.state.unrecorded.searching)
+    context_.state.unrecorded.chosen.insert(to);
   context_.journal.Save(next);
   former.copy = Reservation::Copy::kReplaced;
   former.spare = true;
   former.hold.clear();
   retention_.End(former);
   retention_.Begin(former);
+}
+
+void Reservations::NoteLaterWrites(const std::string& id) {
+  Reservation& copy = context_.state.reservations.at(id);
+  copy.has_later_writes = true;
+  context_.journal.Save(copy);
 }
 
 void Reservations::RetainCopy(const Reservation& source,

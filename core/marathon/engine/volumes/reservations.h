@@ -87,6 +87,8 @@ class Reservations {
   void Hold(const std::string& id, const std::string& reason);
   // Makes the copy `to` the current one, and retains `from`.
   void Switch(const std::string& from, const std::string& to);
+  // Keeps the replaced copy `id` until it is released.
+  void NoteLaterWrites(const std::string& id);
   // Retains a copy of `source` that was not completed.
   void RetainCopy(const Reservation& source, const std::string& id);
 

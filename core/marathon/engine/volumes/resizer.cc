@@ -30,18 +30,20 @@ bool IsIncomplete(const Rejections& reasons) {
       Rejection::kNoCorrespondingReservationFound)];
 }
 
-// The source of a move keeps only its volumes. A store from before that move
-// still names it, and has no record of the target, whose agent may not have
-// answered yet.
+// A store from before a move or a restore still names the source, and has no
+// record of the target, whose agent may not have answered yet. The source keeps
+// only its volumes, unless its agent was away.
 bool MayHaveMoved(const State& state, const Reservation& reservation,
                   const OpenOffer& offer) {
-  const bool awaits_agents =
-      state.unrecorded.searching &&
-      !Mutated(NamedBug("marathon.source_used_during_search"));
-  return (awaits_agents || !UnrecordedOf(state, reservation.spec_id).empty()) &&
-         std::ranges::all_of(
-             offer.reserved().at(reservation.id),
-             [](const auto& each) { return each.disk().has_persistence(); });
+  if (state.unrecorded.chosen.contains(reservation.id)) return false;
+  if (state.unrecorded.searching &&
+      !Mutated(NamedBug("marathon.source_used_during_search")))
+    return true;
+  return !UnrecordedOf(state, reservation.spec_id).empty() &&
+         ((reservation.spec && reservation.spec->instances == 1) ||
+          std::ranges::all_of(
+              offer.reserved().at(reservation.id),
+              [](const auto& each) { return each.disk().has_persistence(); }));
 }
 
 OpenOffer WithResources(const OpenOffer& offer, const ResourceList& resources) {
@@ -56,6 +58,9 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
                           const MatchContext& match, const OpenOffer& offer) {
   Reservation& reservation = context_.state.reservations.at(id);
   const VolumeIds* ids = reservation.volume_ids.get();
+  if (MayHaveMoved(context_.state, reservation, offer))
+    return Rejections().set(
+        static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
   if (!MayNeedResize(reservation, *matcher.spec())) {
     const Rejections reasons = matcher.CheckReserved(offer, id, match, ids);
     const io::Instant now = context_.clock.Now();
@@ -68,9 +73,6 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
     reservation.resized = true;
     context_.journal.Save(reservation);
   }
-  if (MayHaveMoved(context_.state, reservation, offer))
-    return Rejections().set(
-        static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
   OpenOffer trial = offer;
   ResourceList resized;
   Operations unused;

@@ -68,6 +68,7 @@ void Retention::CheckAfter(const Reservation& reservation, io::Duration delay) {
 }
 
 void Retention::Check(const Reservation& reservation) {
+  if (reservation.has_later_writes) return;
   const io::WallTime now = context_.clock.WallNow();
   const io::Duration left = reservation.expires_at.value_or(now) - now;
   const Workload* workload = context_.state.FindWorkload(reservation.spec_id);

@@ -20,6 +20,8 @@ constexpr io::Duration kAskAgainAfter = std::chrono::minutes(2);
 constexpr io::Duration kUsageLifetime = std::chrono::seconds(5);
 constexpr io::Duration kUsageAnswerTime = std::chrono::seconds(2);
 constexpr size_t kMaxAwaitedShown = 5;
+constexpr io::Duration kDiskPollInterval = std::chrono::minutes(1);
+constexpr uint64_t kNotableDiskPercent = 10;
 
 }  // namespace
 
@@ -31,7 +33,20 @@ VolumeSurvey::VolumeSurvey(Context& context, scheduler::CallQueue& calls,
 
 void VolumeSurvey::OnSubscribed() {
   named_.OnSubscribed();
+  next_poll_ =
+      context_.clock.RunAfter(kDiskPollInterval, [this] { PollResidents(); });
   if (context_.state.unrecorded.searching) Search();
+}
+
+// NamedVolumes polls its own agents. Each report says if the disk is filling.
+void VolumeSurvey::PollResidents() {
+  std::set<std::string> agents;
+  for (const auto& [id, each] : context_.state.reservations) {
+    if (!each.away() && agents.insert(each.agent->id).second)
+      calls_.Send(volumes::CallOf(each.agent->id, {}));
+  }
+  next_poll_ =
+      context_.clock.RunAfter(kDiskPollInterval, [this] { PollResidents(); });
 }
 
 void VolumeSurvey::Search() {
@@ -61,11 +76,16 @@ void VolumeSurvey::OnReport(const std::string& id,
   if (context_.state.unrecorded.searching) OnResidents(*agent, report);
   heard_.insert(id);
   if (awaited_.erase(id) > 0) UpdateSearch();
+  if (report.has_disk_bytes() &&
+      measurements_[id].due + kDiskPollInterval <= context_.clock.Now())
+    Measure(id);
   if (const auto it = measurements_.find(id); it != measurements_.end()) {
     Measurement& measurement = it->second;
     measurement.busy_until =
         report.measuring() ? measurement.due : io::Instant::min();
     measurement.bytes.clear();
+    measurement.disk_bytes = report.disk_bytes();
+    measurement.disk_percent_used = report.disk_percent_used();
     for (const auto& usage : report.usage())
       measurement.bytes[usage.id()] = usage.bytes();
   }
@@ -144,6 +164,8 @@ VolumeSurvey::Usage VolumeSurvey::UsageOf(const std::string& agent_id,
   if (it == measurements_.end()) return {};
   Usage usage{.measuring = context_.clock.Now() < it->second.busy_until};
   if (it->second.bytes.contains(id)) usage.bytes = it->second.bytes.at(id);
+  if (usage.bytes > it->second.disk_bytes / 100 * kNotableDiskPercent)
+    usage.fills_disk_percent = it->second.disk_percent_used;
   return usage;
 }
 

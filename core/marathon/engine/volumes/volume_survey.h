@@ -24,6 +24,8 @@ class VolumeSurvey {
   struct Usage {
     std::optional<uint64_t> bytes;  // From the latest measurement.
     bool measuring = false;
+    // How full the disk is, if it is nearly full and the volume has much of it.
+    int fills_disk_percent = 0;
   };
 
   VolumeSurvey(Context& context, scheduler::CallQueue& calls,
@@ -51,9 +53,12 @@ class VolumeSurvey {
     io::Instant due = io::Instant::min();
     io::Instant busy_until = io::Instant::min();
     std::map<std::string, uint64_t> bytes;
+    uint64_t disk_bytes = 0;
+    int disk_percent_used = 0;
   };
 
   void Search();
+  void PollResidents();
   void OnResidents(const Agent& agent, const volumes::Report& report);
   void UpdateSearch();
   void ReviveAll();
@@ -68,6 +73,7 @@ class VolumeSurvey {
   std::map<std::string, Measurement> measurements_;  // By agent id.
   io::Instant forget_heard_at_ = io::Instant::min();
   io::Timer next_search_;
+  io::Timer next_poll_;
 };
 
 }  // namespace quorate::marathon

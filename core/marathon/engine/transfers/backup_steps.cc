@@ -1,0 +1,319 @@
+// The steps of a backup. It copies the volumes on their own disk, freezes their
+// users for the last changes, and uploads that snapshot.
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "core/marathon/engine/transfers/transfer.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr io::Duration kLockPollInterval = std::chrono::seconds(20);
+constexpr int kMaxLockPolls = kAbandonedLockSeconds / 20 + 3;
+// After this time, a short pause is better than having no backup.
+constexpr io::Duration kWaitBeforePause = std::chrono::minutes(5);
+// A probe that the pause has delayed may fail a little later.
+constexpr int kExcusedAfterPauseSeconds = 3;
+constexpr int64_t kMaxListedBackups = 100;
+// The next backup forgets the rest. A variable's length is limited.
+constexpr size_t kMaxForgottenAtOnce = 1000;
+constexpr int kKilledBySigpipe = 141;
+
+// One running task for each app, and for each container of a pod, by its name.
+std::map<std::string, std::string> RunningTasksOf(
+    const std::vector<const Instance*>& users) {
+  std::map<std::string, std::string> tasks;
+  for (const Instance* user : users) {
+    const Pod* pod = user->spec->pod();
+    for (size_t i = 0; i < user->tasks.size(); ++i) {
+      if (user->tasks[i].condition != Condition::kRunning) continue;
+      tasks.emplace(pod ? pod->containers[i].name : user->spec->id,
+                    user->tasks[i].id);
+    }
+  }
+  return tasks;
+}
+
+// Debian 12's sh lacks pipefail, so bash stands in for it where there is one.
+std::string WithPipefail(const std::string& command) {
+  return absl::StrCat(
+      "if (set -o pipefail) 2>/dev/null; then set -o pipefail; "
+      "elif command -v bash >/dev/null; then "
+      "exec bash --posix -o pipefail -O xpg_echo -c '",
+      absl::StrReplaceAll(command, {{"'", R"('\'')"}}), "'; fi\n", command);
+}
+
+}  // namespace
+
+Transfer::Steps Transfer::BackupSteps() const {
+  using T = Transfer;
+  const records::BackupSettings& settings = record_.settings();
+  Steps steps = {{"finding the volume", &T::FindSource},
+                 {"opening the repository", &T::OpenRepository, "open"}};
+  // An app that is scaled to zero has no task for the command.
+  const bool idle = volume_->Users().empty() && volume_->IsServing();
+  if (!settings.before().empty() && !idle)
+    steps.push_back({"running the command", &T::RunCommand});
+  if (settings.live() || settings.stop()) {
+    std::ranges::copy(StepsWithoutSnapshot(), std::back_inserter(steps));
+  } else {
+    steps.push_back({"preparing a local copy", &T::BeginSnapshot});
+  }
+  steps.push_back({"checking the repository", &T::Seal, "seal"});
+  steps.push_back({"waiting for its users", &T::AwaitUsers});
+  return steps;
+}
+
+Transfer::Steps Transfer::StepsWithoutSnapshot() const {
+  using T = Transfer;
+  const records::BackupSettings& settings = record_.settings();
+  if (settings.live() || (!settings.before().empty() && !settings.stop()))
+    return {{"backing up", &T::Upload, "upload_live"}};
+  Steps steps = {{"backing up", &T::ReadSource, "warm_up"},
+                 {"stopping its users", &T::StopUsers},
+                 {"backing up the last changes", &T::Upload, "upload"},
+                 {"starting its users", &T::ReleaseUsers}};
+  if (IsNamedSeries(record_.series())) {
+    steps.insert(steps.begin() + 1,
+                 {"waiting for the other instances", &T::AwaitOthers});
+  }
+  return steps;
+}
+
+Transfer::Done Transfer::OpenRepository() {
+  using T = Transfer;
+  Done done = RunTask(source_);
+  if (absl::IsNotFound(done.status()) && record_.creates_repository())
+    return Then({{"creating the repository", &T::ReadSource, "init"}});
+  if (!done.ok() || !*done) return done;
+  const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
+  RETURN_IF_ERROR(found.status());
+  if (!found->is_locked()) return true;
+  const State& state = context_.engine.state;
+  std::set<std::string> out_of_reach;
+  for (const VolumeSeries& each : SeriesOf(state, record_.volume())) {
+    const KnownAgent* known = state.agents.Find(each.agent->id);
+    if (each.agent->id != source_.agent->id && !(known && known->listed))
+      out_of_reach.insert(each.agent->id);
+  }
+  const RepositoryLock* lock = found->LiveLock(out_of_reach);
+  if (lock == nullptr)
+    return Then({{"removing abandoned locks", &T::ReadSource, "unlock"}});
+  if (task_->plan().repetition < kMaxLockPolls) {
+    return Then(
+        {{"waiting for another restic's lock", &T::AwaitLock}, steps_[step_]});
+  }
+  return absl::UnavailableError(
+      absl::StrCat("a restic on ", lock->host,
+                   " keeps the repository locked; end it, or try again later"));
+}
+
+Transfer::Done Transfer::AwaitLock() { return Lasts(kLockPollInterval); }
+
+Transfer::Done Transfer::RunCommand() {
+  const records::BackupSettings& settings = record_.settings();
+  const bool has_pipe = absl::StrContains(settings.before(), '|');
+  if (!inquiry_) {
+    std::vector<const Instance*> users = volume_->Users();
+    if (settings.before_in().empty() && !record_.companions().empty()) {
+      std::erase_if(users, [&](const Instance* each) {
+        return !UsesVolume(*each, record_.volume());
+      });
+    }
+    auto tasks = RunningTasksOf(users);
+    if (!settings.before_in().empty())
+      std::erase_if(tasks, [&](const auto& each) {
+        return each.first != settings.before_in();
+      });
+    if (tasks.size() != 1) {
+      return absl::FailedPreconditionError(
+          tasks.empty() ? "no task runs in which the command could run; check "
+                          "the app and --in"
+                        : "the volume has several users; name the app or "
+                          "container for the command with --in");
+    }
+    volumes::Question question;
+    question.set_task_id(tasks.begin()->second);
+    question.set_command("exec 2>&1; " + (has_pipe
+                                              ? WithPipefail(settings.before())
+                                              : settings.before()));
+    inquiry_ = std::make_unique<Inquiry>(context_, source_.agent, question);
+  }
+  RETURN_IF_ERROR(inquiry_->Poll());
+  if (Lasts(kStallWhileRunning))
+    return absl::DeadlineExceededError("the command of --before does not end");
+  const volumes::Answer* answer = inquiry_->answer();
+  if (answer == nullptr || !answer->has_exit_code()) return false;
+  const absl::string_view output = absl::StripAsciiWhitespace(answer->output());
+  const int code = answer->exit_code();
+  if (code != 0) {
+    return absl::AbortedError(
+        absl::StrCat("the command of --before exited with ", code, ": ", output,
+                     code == kKilledBySigpipe && has_pipe
+                         ? "a pipe was closed early; begin with 'set +o "
+                           "pipefail;' to allow that"
+                         : ""));
+  }
+  if (has_pipe && !output.empty())
+    record_.add_warnings(
+        absl::StrCat("the command of --before said: ", output));
+  return true;
+}
+
+Transfer::Done Transfer::BeginSnapshot() {
+  if (!snapshot_) {
+    volumes::Question question = volume_->WhereIs(record_.source());
+    question.mutable_snapshot();
+    snapshot_ = std::make_unique<Inquiry>(context_, source_.agent, question);
+    RETURN_IF_ERROR(snapshot_->Poll());
+  }
+  const volumes::Answer* answer = snapshot_->answer();
+  if (answer == nullptr) return false;
+  const std::string agent = "the agent on " + source_.agent->hostname;
+  if (std::ranges::count(answer->freezers(), "") > 0)
+    return DoWithoutSnapshot(
+        absl::UnimplementedError(agent + " has no cgroups"));
+  for (const volumes::Answer::Volume& each : answer->volumes()) {
+    if (!each.has_snapshot_directory()) {
+      return DoWithoutSnapshot(
+          absl::UnimplementedError(agent + " is of an earlier release"));
+    }
+    absl::StrAppend(&snapshot_directories_, each.snapshot_directory(), "\n");
+  }
+  return Then({{"copying on its disk", &Transfer::CopyAhead, "copy_ahead"}});
+}
+
+Transfer::Done Transfer::RunSnapshotTask() {
+  const volumes::Answer* answer = snapshot_->answer();
+  if (answer == nullptr) return false;
+  return RunTask(source_,
+                 {{"VOLUME_COPIES", snapshot_directories_},
+                  {"VOLUME_FREEZERS", absl::StrJoin(answer->freezers(), "\n")},
+                  {"VOLUME_MAX_PAUSE",
+                   absl::StrCat(record_.settings().max_pause_seconds())}});
+}
+
+Transfer::Done Transfer::CopyAhead() {
+  Done done = RunSnapshotTask();
+  if (!done.ok()) return DoWithoutSnapshot(done.status());
+  return *done &&
+         Then({{"waiting for the other instances", &Transfer::AnnouncePause},
+               {"pausing its users for the last changes",
+                &Transfer::TakeSnapshot, "snapshot"}});
+}
+
+Transfer::Done Transfer::AnnouncePause() {
+  if (IsNamedSeries(record_.series()) && volume_->CoversForAnother() &&
+      !record_.force() && !Lasts(kWaitBeforePause))
+    return false;
+  SetPaused(true);
+  return true;
+}
+
+Transfer::Done Transfer::TakeSnapshot() {
+  Done done = RunSnapshotTask();
+  if (!done.ok()) return DoWithoutSnapshot(done.status());
+  if (!*done) return false;
+  SetPaused(false);
+  if (double micros = 0;
+      absl::SimpleAtod(task_->Said("paused").value_or(""), &micros))
+    record_.set_paused_seconds(micros / std::micro::den);
+  return Then({{"backing up", &Transfer::Upload, "upload_snapshot"}});
+}
+
+Transfer::Done Transfer::DoWithoutSnapshot(const absl::Status& cause) {
+  if (!absl::IsUnimplemented(cause) && !absl::IsResourceExhausted(cause))
+    return cause;
+  if (absl::IsResourceExhausted(cause) && record_.settings().has_stop() &&
+      !volume_->Users().empty()) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        cause.message(),
+        "; --stop needs no local copy, but stops its users during the upload"));
+  }
+  ReleaseSnapshot();
+  record_.add_warnings(absl::StrCat(
+      record_.settings().before().empty() ? "its users were stopped"
+                                          : "its files were read while in use",
+      " instead of a pause, because ", cause.message()));
+  return Then(StepsWithoutSnapshot());
+}
+
+void Transfer::SetPaused(bool paused) {
+  if (std::exchange(pauses_, paused) == paused) return;
+  volume_->SetPaused(paused);
+  volumes::Question changes;
+  changes.mutable_snapshot()->set_excuse_seconds(
+      paused
+          ? record_.settings().max_pause_seconds() + kExcusedAfterPauseSeconds
+          : 0);
+  snapshot_->Amend(changes);
+}
+
+void Transfer::ReleaseSnapshot() {
+  if (!snapshot_) return;
+  SetPaused(false);
+  volumes::Question changes;
+  changes.mutable_snapshot()->set_release(true);
+  std::exchange(snapshot_, nullptr)->Amend(changes);
+}
+
+Transfer::Done Transfer::Upload() {
+  Done done = snapshot_ ? RunSnapshotTask() : RunTask(source_);
+  if (!done.ok() || !*done) return done;
+  // A file that a running app has deleted is not reported.
+  if (const auto file = task_->Said("unreadable")) {
+    return absl::DataLossError(
+        absl::StrCat("a file cannot be read; check the disk of ",
+                     source_.agent->hostname, ": ", *file));
+  }
+  unchanged_ = task_->Said("files") == "unchanged";
+  record_.set_same_disk(task_->Said("disk") == "shared");
+  if (!absl::SimpleAtoi(task_->Said("bytes").value_or(""), &volume_bytes_))
+    return absl::AbortedError(
+        "the task's report is incomplete; check its disk");
+  ReleaseSnapshot();
+  return true;
+}
+
+Transfer::Done Transfer::Seal() {
+  Done done = RunTask(
+      source_,
+      {{"VOLUME_CHECK", CheckedPart(record_.check_number(), volume_bytes_)},
+       {"VOLUME_TAGS", unchanged_ ? "complete,unchanged" : "complete"}});
+  if (!done.ok() || !*done) return done;
+  const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
+  RETURN_IF_ERROR(found.status());
+  const auto made = found->Find(record_.id(), record_.series());
+  if (!made.ok()) {
+    return absl::DataLossError(
+        "the repository lacks a snapshot that was just written");
+  }
+  auto [kept, forgotten] = found->Retain(*made, record_.settings().keep());
+  record_.mutable_kept_backups()->Assign(
+      kept.end() - std::min(std::ssize(kept), kMaxListedBackups), kept.end());
+  forgotten_ = std::move(forgotten);
+  forgotten_.resize(std::min(forgotten_.size(), kMaxForgottenAtOnce));
+  return forgotten_.empty() ||
+         Then({{"removing old backups", &Transfer::Forget, "forget"}});
+}
+
+Transfer::Done Transfer::Forget() {
+  return RunTask(source_,
+                 {{"VOLUME_SNAPSHOTS", absl::StrJoin(forgotten_, " ")}});
+}
+
+// The next backup of the same app must not stop a second instance.
+Transfer::Done Transfer::AwaitUsers() {
+  return !record_.was_serving() || volume_->IsServing() || Lasts(kWaitForUsers);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,213 @@
+#include "core/marathon/engine/transfers/repository.h"
+
+#include <algorithm>
+#include <bit>
+#include <initializer_list>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/marathon/spec/version.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr int64_t kVolumeBytesPerCheck = 256 << 20;
+constexpr uint64_t kMaxCheckedParts = 256;  // This is restic's limit.
+constexpr int64_t kMaxSuggestedBackups = 20;
+// restic has these since 0.17. Before that, it exits with 1.
+enum ResticExit { kNoRepository = 10, kLockFailed = 11, kWrongPassword = 12 };
+
+bool MentionsAny(absl::string_view text,
+                 std::initializer_list<absl::string_view> phrases) {
+  return std::ranges::any_of(phrases, [&](absl::string_view phrase) {
+    return absl::StrContains(text, phrase);
+  });
+}
+
+absl::Status DamagedBackup(absl::string_view message) {
+  return absl::DataLossError(
+      absl::StrCat("the backup is damaged; restore an earlier one with "
+                   "--backup=ID, and make new ones in another repository: ",
+                   message));
+}
+
+// A password may contain '/' and '@', although the URL is then invalid.
+absl::string_view PasswordInUrl(absl::string_view url) {
+  const size_t scheme = url.find("://");
+  if (scheme == url.npos) return "";
+  const size_t colon = url.find(':', scheme + 1);
+  const size_t at = url.rfind('@');
+  if (at == url.npos || colon > at) return "";
+  return url.substr(colon + 1, at - colon - 1);
+}
+
+}  // namespace
+
+absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
+  Repository found;
+  std::map<std::string, size_t> sizes;  // Release 3.1 did not record them.
+  bool has_end = false;
+  for (absl::string_view line : absl::StrSplit(output, '\n')) {
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    if (words[0] == "listed") {
+      has_end = true;
+      if (MentionsAny(line, {"could not load", "gnoring"}))
+        found.damage_ = std::string(absl::StripPrefix(line, "listed "));
+    }
+    if (int64_t age = 0; words.size() >= 3 && words[0] == "lock" &&
+                         absl::SimpleAtoi(words[1], &age))
+      found.locks_.push_back({age, words[2]});
+    if (words.size() != 4 || words[0] != "snapshot") continue;
+    std::map<std::string, std::string> tags;
+    for (absl::string_view tag : absl::StrSplit(words[3], ',')) {
+      const std::pair<std::string, std::string> parts =
+          absl::StrSplit(tag, '=');
+      tags.insert(parts);
+    }
+    found.series_of_[words[1]] = tags["series"];
+    if (!tags.contains("complete") || !tags.contains("backup")) continue;
+    StoredBackup& backup = found.backups_[tags["backup"]];
+    backup.id = tags["backup"];
+    backup.series = tags["series"];
+    backup.snapshots[tags["volume"]] = words[1];
+    backup.torn |= words[2] == "live" && !tags.contains("unchanged");
+    if (size_t size = 0; absl::SimpleAtoi(tags["volumes"], &size))
+      sizes[backup.id] = size;
+  }
+  if (!has_end) {
+    return absl::AbortedError(
+        "the task's list of backups is incomplete; check the agent's disk");
+  }
+  const bool is_whole =
+      absl::StrContains(output, "listing\n") && found.damage_.empty();
+  for (const auto& [id, size] : sizes) {
+    const auto& snapshots = found.backups_.at(id).snapshots;
+    if (snapshots.size() >= size) continue;
+    // What is only missing from the listing must not have the rest forgotten.
+    for (const auto& [volume, snapshot] : snapshots) {
+      if (!is_whole) found.series_of_.erase(snapshot);
+    }
+    found.backups_.erase(id);
+  }
+  return found;
+}
+
+absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
+                                              const std::string& series) const {
+  const bool latest = id == "latest";
+  // The snapshot that cannot be read may be the latest.
+  if (latest && !damage_.empty()) return DamagedBackup(damage_);
+  std::vector<std::string> others;
+  for (auto it = backups_.rbegin(); it != backups_.rend(); ++it) {
+    if (latest ? it->second.series == series : it->first == id)
+      return it->second;
+    if (std::ssize(others) < kMaxSuggestedBackups) others.push_back(it->first);
+  }
+  return absl::NotFoundError(
+      absl::StrCat("the repository has no backup ",
+                   latest ? "of " + series : id, "; for --backup, it has: ",
+                   others.empty() ? "none" : absl::StrJoin(others, " ")));
+}
+
+Repository::Selection Repository::Retain(const StoredBackup& made,
+                                         int keep) const {
+  Selection selection;
+  std::vector<std::string>& kept = selection.kept_backups;
+  for (const auto& [id, backup] : backups_) {
+    if (backup.series == made.series && id != made.id) kept.push_back(id);
+  }
+  kept.push_back(made.id);
+  if (keep > 0 && std::ssize(kept) > keep)
+    kept.erase(kept.begin(), kept.end() - keep);
+  std::map<std::string, std::string> rest = series_of_;
+  for (const std::string& id : kept) {
+    for (const auto& [volume, snapshot] : backups_.at(id).snapshots)
+      rest.erase(snapshot);
+  }
+  for (const auto& [snapshot, series] : rest) {
+    if (series == made.series)
+      selection.forgotten_snapshots.push_back(snapshot);
+  }
+  return selection;
+}
+
+const RepositoryLock* Repository::LiveLock(
+    const std::set<std::string>& out_of_reach) const {
+  for (const RepositoryLock& lock : locks_) {
+    absl::string_view agent = lock.host;
+    if (lock.age_seconds < kAbandonedLockSeconds &&
+        (!absl::ConsumePrefix(&agent, kLockHostPrefix) ||
+         out_of_reach.contains(std::string(agent))))
+      return &lock;
+  }
+  return nullptr;
+}
+
+// A power of two changes rarely while the volume grows.
+std::string CheckedPart(uint64_t check_number, int64_t volume_bytes) {
+  const uint64_t parts = std::bit_ceil(std::clamp<uint64_t>(
+      volume_bytes / kVolumeBytesPerCheck + 1, 1, kMaxCheckedParts));
+  return absl::StrCat(check_number % parts + 1, "/", parts);
+}
+
+std::optional<int64_t> TimeOfBackup(const std::string& id) {
+  constexpr absl::string_view kLayout = "####-##-##T##:##:##.000Z";
+  std::string text(kLayout);
+  auto next = id.begin();
+  for (char& c : text) {
+    if ((c == '#' || c == 'T') && next != id.end()) c = *next++;
+  }
+  const std::optional<io::WallTime> time = ParseTimestamp(text);
+  if (!time) return std::nullopt;
+  return time->time_since_epoch() / std::chrono::seconds(1);
+}
+
+absl::Status ResticError(int exit_code, absl::string_view message) {
+  if (exit_code == kWrongPassword || MentionsAny(message, {"wrong password"})) {
+    return absl::PermissionDeniedError(
+        "the password does not open the repository; name the right one with "
+        "--secret or --password_file");
+  }
+  if (MentionsAny(message, {"no space left", "quota exceeded"})) {
+    return absl::AbortedError(
+        absl::StrCat("the target disk is full; free some space: ", message));
+  }
+  if (exit_code == kNoRepository ||
+      MentionsAny(message, {"unable to open config file"})) {
+    return absl::NotFoundError(absl::StrCat(
+        "this agent finds no repository; check --repository: ", message));
+  }
+  if (exit_code == kLockFailed || MentionsAny(message, {"already locked"})) {
+    return absl::UnavailableError(absl::StrCat(
+        "another restic uses the repository; try again after it: ", message));
+  }
+  if (MentionsAny(message,
+                  {"verification failed", "invalid data", "contains errors",
+                   "not found in", "hash does not match", "StreamPack"}))
+    return DamagedBackup(message);
+  return absl::AbortedError(absl::StrCat("restic failed: ", message));
+}
+
+std::string WithoutPasswords(std::string text, absl::string_view repository) {
+  std::vector<absl::string_view> urls = absl::StrSplit(text, ' ');
+  urls.push_back(repository);
+  std::map<std::string, std::string> hidden;
+  for (const absl::string_view url : urls) {
+    const absl::string_view password = PasswordInUrl(url);
+    if (password.empty()) continue;
+    hidden[absl::StrCat(":", password)] = ":***";
+    // Go quotes the part that it takes for a port.
+    hidden[absl::StrCat(
+        "\":", password.substr(0, password.find_first_of("/?#")))] = "\":***";
+  }
+  absl::StrReplaceAll(hidden, &text);
+  return text;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,84 @@
+// The decisions about a restic repository, as pure functions of what a task has
+// reported: which backups count, which to forget, and what an error means.
+//
+// A backup is one restic snapshot for each volume. It counts once all of them
+// have the tag "complete".
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_REPOSITORY_H_
+#define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_REPOSITORY_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace quorate::marathon {
+
+// A task's locks have this and its agent's id as their host name.
+inline constexpr char kLockHostPrefix[] = "volume-task-";
+// A running restic renews its lock every five minutes.
+inline constexpr int64_t kAbandonedLockSeconds = 600;
+
+struct StoredBackup {
+  std::string id;
+  std::string series;
+  std::map<std::string, std::string> snapshots;  // By encoded volume name.
+  bool torn = false;  // Its files changed while they were read.
+};
+
+struct RepositoryLock {
+  int64_t age_seconds = 0;
+  std::string host;
+};
+
+class Repository {
+ public:
+  // Reads the output of volume_task.sh, which may lack its beginning.
+  static absl::StatusOr<Repository> Parse(absl::string_view output);
+
+  // `id` may be "latest", which means the latest of `series`.
+  absl::StatusOr<StoredBackup> Find(const std::string& id,
+                                    const std::string& series) const;
+
+  struct Selection {
+    std::vector<std::string> kept_backups;  // Oldest first.
+    std::vector<std::string> forgotten_snapshots;
+  };
+  // Keeps `made`, even if a clock was wrong, and the latest others of its
+  // series up to a total of `keep`. 0 keeps all that are complete.
+  Selection Retain(const StoredBackup& made, int keep) const;
+
+  bool is_locked() const { return !locks_.empty(); }
+  // A lock whose restic may still run, or null. The transfers of a volume never
+  // overlap, so a task's lock is abandoned unless its agent is `out_of_reach`.
+  const RepositoryLock* LiveLock(
+      const std::set<std::string>& out_of_reach) const;
+
+ private:
+  std::map<std::string, StoredBackup> backups_;   // Complete ones, by id.
+  std::map<std::string, std::string> series_of_;  // By id, for all snapshots.
+  std::vector<RepositoryLock> locks_;
+  std::string damage_;  // Why a snapshot could not be read.
+};
+
+// The "N/T" of restic's --read-data-subset. T consecutive checks read all data.
+std::string CheckedPart(uint64_t check_number, int64_t volume_bytes);
+
+// In seconds since the Unix epoch.
+std::optional<int64_t> TimeOfBackup(const std::string& id);
+
+// NotFound means that the repository does not exist.
+absl::Status ResticError(int exit_code, absl::string_view message);
+
+// Hides the password of `repository`, and that of any other URL.
+std::string WithoutPasswords(std::string text, absl::string_view repository);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_REPOSITORY_H_

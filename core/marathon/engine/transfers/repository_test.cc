@@ -1,0 +1,88 @@
+#include "core/marathon/engine/transfers/repository.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::marathon {
+namespace {
+
+using Ids = std::vector<std::string>;
+
+// Backup 1 is from release 3.1, and 3 was interrupted while it was tagged.
+constexpr char kSnapshots[] =
+    "snapshot a live series=/s,backup=1,volume=x,complete\n"
+    "snapshot b warm-up series=/s,backup=2,volume=x,volumes=1\n"
+    "snapshot c stopped series=/s,backup=2,volume=x,volumes=1,complete\n"
+    "snapshot d paused series=/s,backup=3,volume=x,volumes=2,complete\n"
+    "snapshot e paused series=/s,backup=3,volume=y,volumes=2\n"
+    "snapshot f paused series=/other,backup=4,volume=x,complete\n"
+    "snapshot g laptop manual\n";
+
+Repository Listing(absl::string_view lines, absl::string_view warning = "") {
+  return Repository::Parse(
+             absl::StrCat("listing\n", lines, "listed ", warning, "\n"))
+      .value();
+}
+
+TEST(Repository, OnlyABackupWithAllItsVolumesCounts) {
+  const Repository all = Listing(kSnapshots);
+  EXPECT_EQ(all.Find("latest", "/s")->snapshots.at("x"), "c");
+  EXPECT_TRUE(absl::IsNotFound(all.Find("3", "/s").status()));
+  EXPECT_TRUE(all.Find("1", "/s")->torn);
+  EXPECT_FALSE(all.Find("4", "/s")->torn);
+  EXPECT_FALSE(Repository::Parse(kSnapshots).ok());
+}
+
+TEST(Repository, RetentionKeepsTheNewBackupAndOtherSeries) {
+  const Repository all = Listing(kSnapshots);
+  const auto forgotten = [&](const char* made, int keep) {
+    return all.Retain(*all.Find(made, "/s"), keep).forgotten_snapshots;
+  };
+  EXPECT_EQ(forgotten("2", 0), (Ids{"b", "d", "e"}));
+  EXPECT_EQ(forgotten("2", 1), (Ids{"a", "b", "d", "e"}));
+  EXPECT_EQ(forgotten("1", 1), (Ids{"b", "c", "d", "e"}));
+}
+
+TEST(Repository, AnUnreadableSnapshotMayBeAnyOne) {
+  const Repository all = Listing(kSnapshots, "could not load snapshot h");
+  EXPECT_TRUE(absl::IsDataLoss(all.Find("latest", "/s").status()));
+  EXPECT_EQ(all.Retain(*all.Find("2", "/s"), 0).forgotten_snapshots,
+            (Ids{"b", "e"}));
+}
+
+TEST(Repository, ALockStaysWhileItsHolderMayRun) {
+  EXPECT_FALSE(Listing("lock 1 volume-task-S1\n").LiveLock({"S2"}));
+  EXPECT_TRUE(Listing("lock 1 volume-task-S1\n").LiveLock({"S1"}));
+  EXPECT_TRUE(Listing("lock 599 laptop\n").LiveLock({}));
+  EXPECT_FALSE(Listing("lock 600 laptop\n").LiveLock({}));
+}
+
+TEST(Repository, ChecksTakeTurns) {
+  EXPECT_EQ(CheckedPart(5, 1000), "1/1");
+  EXPECT_EQ(CheckedPart(3, 600 << 20), "4/4");
+  EXPECT_EQ(CheckedPart(4, 600 << 20), "1/4");
+  EXPECT_EQ(CheckedPart(0, int64_t{1} << 50), "1/256");
+}
+
+TEST(Repository, AnIdHasItsTime) {
+  EXPECT_EQ(TimeOfBackup("19700102T000003Z-7"), 86403);
+  EXPECT_EQ(TimeOfBackup(""), std::nullopt);
+}
+
+TEST(Repository, ExitCodesNeedNoText) {
+  EXPECT_TRUE(absl::IsNotFound(ResticError(10, "")));
+  EXPECT_TRUE(absl::IsUnavailable(ResticError(11, "")));
+  EXPECT_TRUE(absl::IsPermissionDenied(ResticError(12, "")));
+}
+
+TEST(Repository, ErrorsLoseTheirPasswords) {
+  EXPECT_EQ(WithoutPasswords(R"(parse "http://bk:se/c@t@h/b": port ":se")", ""),
+            R"(parse "http://bk:***@h/b": port ":***")");
+  EXPECT_EQ(WithoutPasswords("at bk:a b@h", "s3:http://bk:a b@h/b"),
+            "at bk:***@h");
+  EXPECT_EQ(WithoutPasswords("http://h:80/b", ""), "http://h:80/b");
+}
+
+}  // namespace
+}  // namespace quorate::marathon

@@ -1,0 +1,229 @@
+// The steps that bring back a backup or a kept copy, in the place of the volume
+// or under another name.
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/http/message.h"
+#include "core/marathon/engine/transfers/transfer.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/volume_protocol/name.h"
+#include "io/status_macros.h"
+
+namespace quorate::marathon {
+namespace {
+
+std::string DecodedVolumeName(const std::string& encoded) {
+  const auto target = http::ParseTarget("/" + encoded);
+  return target.ok() ? target->path.substr(1) : encoded;
+}
+
+std::string BackupAgeText(int64_t seconds) {
+  constexpr int64_t kMinute = 60, kHour = 3600;
+  if (seconds < 2 * kMinute) return absl::StrCat(seconds, " seconds");
+  if (seconds < 2 * kHour) return absl::StrCat(seconds / kMinute, " minutes");
+  return absl::StrCat(seconds / kHour, " hours");
+}
+
+absl::Status CheckNamesAreFree(const State& state,
+                               const records::Transfer& record) {
+  for (const std::string& name : record.new_volumes()) {
+    if (state.FindVolume(name) != nullptr) {
+      return absl::AlreadyExistsError(absl::StrCat(
+          "the volume ", name, " exists; delete it, or choose another name"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Transfer::Steps Transfer::RestoreSteps() const {
+  using T = Transfer;
+  const Step choose{"choosing an agent", &T::ChooseTarget};
+  const Step prepare{"preparing the target", &T::FindTarget};
+  const Step publish{"creating the new volume", &T::Publish};
+  if (record_.has_kept_copy()) {
+    return {{"finding the copy", &T::FindKept},
+            choose,
+            prepare,
+            {"copying", &T::Clone, "clone"},
+            publish};
+  }
+  Steps steps = {prepare};
+  if (record_.kind() == record_.RESTORE) {
+    steps = {{"choosing an agent", &T::ChooseReader},
+             {"finding the backup", &T::FindBackup, "list"},
+             {"asking the volume's host", &T::CheckFormerHost},
+             choose,
+             prepare,
+             {"restoring and verifying", &T::Download, "download"}};
+  }
+  if (record_.has_new_name()) {
+    steps.push_back(publish);
+    return steps;
+  }
+  steps.push_back({"pulling the images", &T::PullImages});
+  steps.push_back({"stopping its users", &T::StopUsers});
+  std::ranges::copy(SwitchSteps(), std::back_inserter(steps));
+  return steps;
+}
+
+Transfer::Done Transfer::ChooseReader() {
+  return reader_.agent ? true : ChooseTarget();
+}
+
+Transfer::Done Transfer::FindBackup() {
+  Done done = RunTask(reader_);
+  if (!done.ok() || !*done) return done;
+  const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
+  RETURN_IF_ERROR(found.status());
+  auto backup = found->Find(record_.backup(), record_.series());
+  RETURN_IF_ERROR(backup.status());
+  backup_ = *std::move(backup);
+  record_.set_backup(backup_.id);
+  if (backup_.torn) {
+    const std::string torn =
+        absl::StrCat("the backup ", backup_.id,
+                     " was read while its app ran, so a database's own files "
+                     "may be corrupt");
+    if (record_.refuses_torn() && !record_.force() && !record_.has_new_name()) {
+      return absl::FailedPreconditionError(
+          torn +
+          "; get its dump with --as=NAME, or add --force to start the "
+          "app on these files");
+    }
+    record_.add_warnings(torn);
+  }
+  if (IsNamedSeries(record_.series())) RETURN_IF_ERROR(SelectVolumes());
+  if (!record_.has_new_name()) return true;
+  if (IsNamedSeries(record_.series())) {
+    originals_ = volume_->Names();
+  } else {
+    for (const auto& [name, snapshot] : backup_.snapshots)
+      originals_.push_back(DecodedVolumeName(name));
+  }
+  RETURN_IF_ERROR(NameNewVolumes());
+  return true;
+}
+
+// The request has named the companions that the user may restore.
+absl::Status Transfer::SelectVolumes() {
+  std::map<std::string, std::string> rest = backup_.snapshots;
+  rest.erase(http::PercentEncode(record_.volume()));
+  for (const std::string& name :
+       std::exchange(*record_.mutable_companions(), {})) {
+    if (rest.erase(http::PercentEncode(name)) > 0) {
+      record_.add_companions(name);
+    } else if (!record_.has_new_name()) {
+      record_.add_warnings(absl::StrCat(
+          name,
+          " is not in this backup, and keeps the data of another moment"));
+    }
+  }
+  for (const auto& [name, snapshot] : rest) {
+    record_.add_warnings(
+        absl::StrCat(DecodedVolumeName(name),
+                     " is in this backup too, but was not restored"));
+  }
+  OpenVolume();
+  return CheckCopies();
+}
+
+// Several volumes go below the new name, which keeps them with its owner.
+absl::Status Transfer::NameNewVolumes() {
+  std::vector<std::string> names;
+  for (const std::string& original : originals_) {
+    std::string last =
+        absl::AsciiStrToLower(original.substr(original.rfind('/') + 1));
+    std::string name = record_.new_name();
+    if (originals_.size() > 1) absl::StrAppend(&name, "/", last);
+    if (!volumes::ValidateName(name).ok() ||
+        std::ranges::count(names, name) > 0)
+      name = absl::StrCat(record_.new_name(), "/volume", names.size() + 1);
+    if (const absl::Status valid = volumes::ValidateName(name); !valid.ok())
+      return absl::InvalidArgumentError(
+          absl::StrCat(name, " ", valid.message()));
+    if (std::string limit = VolumeLimit(context_.engine.state, name);
+        !limit.empty())
+      return absl::ResourceExhaustedError(limit);
+    record_.add_new_volumes(names.emplace_back(std::move(name)));
+  }
+  new_volumes_ = NewMovableNamedVolume(context_, std::move(names));
+  return CheckNamesAreFree(context_.engine.state, record_);
+}
+
+std::string Transfer::AddNewVolumes(const AgentPtr& agent) {
+  std::vector<std::string> ids;
+  for (const std::string& name : record_.new_volumes())
+    ids.push_back(context_.named.AddCopy(name, agent));
+  return absl::StrJoin(ids, ",");
+}
+
+bool Transfer::FormerHostIsOff() const {
+  return former_host_ == HostPresence::Verdict::kGone ||
+         (former_host_ == HostPresence::Verdict::kSilent &&
+          record_.host_is_off());
+}
+
+Transfer::Done Transfer::CheckFormerHost() {
+  if (!presence_ || FormerHostIsOff()) return true;
+  if (former_host_ != HostPresence::Verdict::kSilent)
+    return former_host_ == HostPresence::Verdict::kAnswers;
+  std::string text = absl::StrCat(
+      record_.from(),
+      " does not answer, but may only be cut off and still take writes");
+  if (const std::optional<int64_t> time = TimeOfBackup(backup_.id)) {
+    absl::StrAppend(&text, ". The backup ", backup_.id, " is ",
+                    BackupAgeText(context_.WallSeconds() - *time), " old");
+  }
+  return absl::FailedPreconditionError(
+      text + ". Make sure that the host is off, and add --host_is_off");
+}
+
+Transfer::Done Transfer::Download() {
+  std::vector<std::string> snapshots;
+  for (size_t i = 0; i < target_.arguments.size(); i += 2) {
+    const std::string name = new_volumes_
+                                 ? http::PercentEncode(originals_[i / 2])
+                                 : target_.arguments[i];
+    const auto found = backup_.snapshots.find(name);
+    if (found == backup_.snapshots.end()) {
+      return absl::NotFoundError(absl::StrCat(
+          "the backup ", backup_.id, " lacks the volume '",
+          DecodedVolumeName(name), "'; --as=NAME restores what it has"));
+    }
+    snapshots.push_back(found->second);
+  }
+  return RunTask(target_,
+                 {{"VOLUME_SNAPSHOTS", absl::StrJoin(snapshots, " ")}});
+}
+
+Transfer::Done Transfer::FindKept() {
+  Done found = Locate(*volume_, record_.kept_copy(), source_);
+  if (!found.ok() || !*found) return found;
+  record_.set_to(source_.agent->id);
+  originals_ = volume_->Names();
+  RETURN_IF_ERROR(NameNewVolumes());
+  return true;
+}
+
+Transfer::Done Transfer::Clone() {
+  std::string directories;
+  for (size_t i = 1; i < source_.arguments.size(); i += 2)
+    absl::StrAppend(&directories, source_.arguments[i], "\n");
+  return RunTask(target_, {{"VOLUME_COPIES", directories}});
+}
+
+Transfer::Done Transfer::Publish() {
+  RETURN_IF_ERROR(CheckNamesAreFree(context_.engine.state, record_));
+  new_volumes_->Switch(record_.target(), /*has_later_writes=*/false);
+  record_.clear_target();
+  return true;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,132 @@
+"""The restic of Debian 12 and 13, with directories and with moto's S3."""
+
+import contextlib
+import os
+import signal
+import socket
+import subprocess
+import tempfile
+import unittest
+
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
+from prod.e2e.marathon.fixture import FAILED
+from prod.e2e.marathon.transfer_fixture import NAMED, ToolsTest, writer
+from prod.e2e.packages import debian_trees
+
+BACKUP = "volume", "backup", "db/rows"
+RESTORE = "volume", "restore", "db/rows", "--backup=latest"
+CHURN = """while sleep 0.05; do mkdir data/d; (cd data/d; touch $(seq 200))
+    rm -r data/d; done"""
+
+
+@unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+class Debian12Test(ToolsTest):
+    # Without keys, restic would ask a cloud's metadata service for some.
+    VARIABLES = {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "key"}
+
+    @classmethod
+    def prepare_mounts(cls):
+        layers = debian_trees.with_packages(
+            debian_trees.fresh(debian_trees.DEBIAN_13),
+            ["restic", "python3-moto", "python3-flask-cors"])
+        cls.tree = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run(["mount", "-toverlay", "debian", cls.tree, "-olowerdir="
+                        + ":".join(map(str, reversed(layers)))], check=True)
+        cls.addClassCleanup(subprocess.check_call, ["umount", "-l", cls.tree])
+
+    def restic(self):
+        return "/usr/bin/restic"
+
+    def setUp(self):
+        super().setUp()
+        self.enterContext(self.tool("restic", f"""
+            if [ -e {self.folder}/hold-$2 ]; then
+                exec {self.restic()} "$@" --limit-upload=64
+            fi
+            exec {self.restic()} "$@" """))
+
+    @contextlib.contextmanager
+    def s3(self):
+        port = free_base_port(1)
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex((HOST, port)) == 0
+
+        with subprocess.Popen(
+                ["/usr/sbin/chroot", self.tree, "/usr/bin/python3", "-m",
+                 "moto.server", "-H", HOST, "-p", str(port)], env={},
+                stderr=subprocess.DEVNULL) as server:
+            try:
+                await_true("the S3 server listens", listens)
+                yield server, f"--repository=s3:http://{HOST}:{port}/bucket"
+            finally:
+                server.kill()
+
+    def test_the_app_never_waits_for_s3_and_a_lock_ends_no_backup(self):
+        self.start(data=NAMED)
+        server, repository = self.enterContext(self.s3())
+        self.mesos(*BACKUP, *self.flags[1:], repository, "--keep=1")
+        content = os.urandom(4 << 20)
+        (self.directory() / "big").write_bytes(content)
+        (self.folder / "hold-backup").touch()
+        self.mesos(*BACKUP, "--detach")
+        await_true("it uploads", lambda: self.get(
+            "/v2/quorate/transfers")["transfers"][-1]["bytesDone"])
+        server.send_signal(signal.SIGSTOP)
+        self.assertIn("+", self.command("exec", "db/store", "cat", "data/log"))
+        self.mesos("volume", "cancel", "db/rows")
+        self.mesos("volume", "move", "db/rows")
+        server.send_signal(signal.SIGCONT)
+        (self.folder / "hold-backup").unlink()
+        self.mesos(*BACKUP)
+        self.assertEqual(len(self.backups()["ids"]), 1)
+        self.mesos(*RESTORE)
+        self.assertEqual((self.directory() / "big").read_bytes(), content)
+
+    def test_errors_are_recognized_and_hide_passwords(self):
+        self.start(data=NAMED)
+        (self.directory() / "big").write_bytes(os.urandom(1 << 20))
+        self.mesos(*BACKUP, *self.flags)
+        self.assertIn("the password does not open", self.mesos(
+            *BACKUP, f"--password_file={self.folder}/wrong", status=FAILED))
+        self.assertNotRegex(self.mesos(
+            *BACKUP, f"--repository=rest:http://bk:hush/more@{HOST}/b",
+            status=FAILED), "hush|more")
+        pack = max(self.repository.glob("*/data/*/*"), key=os.path.getsize)
+        whole = pack.read_bytes()
+        pack.write_bytes(whole[:9000] + b"damage" + whole[9006:])
+        self.assertIn("is damaged", self.mesos(*BACKUP, status=FAILED))
+        self.assertEqual(len(self.backups()["ids"]), 1)
+
+    def test_files_that_vanish_fail_nothing(self):
+        self.deploy("PUT", "/v2/apps/db/store",
+                    {**writer(data=NAMED), "cmd": CHURN, "cpus": 0.5})
+        self.mesos(*BACKUP, *self.flags, "--live", "--keep=2")
+        self.mesos(*BACKUP, "--no-live", "--before=true")
+        self.assertIn("add --force", self.mesos(
+            *RESTORE[:-1], "--backup=" + self.backups()["ids"][0],
+            status=FAILED))
+
+    def test_a_backup_in_the_format_of_3_1_is_restored(self):
+        self.start(data=NAMED)
+        (self.folder / "data").mkdir()
+        (self.folder / "data/log").write_text("old")
+        tags = ("series=/db/rows,backup=20250101T000000Z-1,volume=%2Fdb%2Frows,"
+                "complete")
+        for words in ["init"], ["backup", "--host=stopped", "--tag", tags,
+                                "./data"]:
+            subprocess.run(
+                ["/usr/bin/restic", "--no-cache", "-q", "-p", "right", "-r",
+                 "repository/db_rows", *words], cwd=self.folder, check=True)
+        self.mesos(*RESTORE, *self.flags)
+        self.await_log("old+")
+
+
+class Debian13Test(Debian12Test):
+    def restic(self):
+        return self.tree + "/usr/bin/restic"
+
+
+if __name__ == "__main__":
+    unittest.main()

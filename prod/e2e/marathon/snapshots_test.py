@@ -1,0 +1,250 @@
+"""Backups that pause their app, and moves and restores that go wrong."""
+
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import unittest
+
+from prod.e2e.harness.harness import await_true
+from prod.e2e.marathon.fixture import ERROR, FAILED
+from prod.e2e.marathon.transfer_fixture import (NAMED, PERSISTENT, BackupTest,
+                                                ToolsTest, writer)
+
+WAL = {"external": {"name": "wal"}}
+# It writes each row to two volumes, and finds out if they are torn.
+COUNTER = """
+    printf + >> data/log; touch wal/rows data/rows
+    echo $(($(wc -c < wal/rows) - $(wc -c < data/rows))) > data/ahead
+    while sleep 0.01; do printf x >> wal/rows; printf x >> data/rows; done"""
+root_only = unittest.skipUnless(os.geteuid() == 0, "only root can freeze")
+
+
+@root_only
+class SnapshotsTest(ToolsTest):
+    def start_counter(self, data, wal, **fields):
+        self.deploy("PUT", "/v2/apps/db/store",
+                    {**writer(data=data, wal=wal), "cmd": COUNTER, **fields})
+        self.await_log("+")
+
+    def await_rows(self):
+        rows = self.directory() / "rows"
+        size = rows.stat().st_size
+        await_true("the app writes", lambda: rows.stat().st_size > size)
+
+    def check_one_moment(self, name):
+        self.assertIn("paused for",
+                      self.mesos("volume", "backup", name, *self.flags))
+        self.await_rows()
+        self.await_log("+")
+        output = self.mesos("volume", "restore", name, "--backup=latest")
+        for command in [], re.search("'mesos (.*)'", output)[1].split():
+            if command:
+                self.mesos(*command)
+            self.await_log("++")
+            self.assertIn((self.directory() / "ahead").read_text(),
+                          ("0\n", "1\n"))
+        self.assertRegex(self.mesos("events", "/" + name),
+                         "restore of the backup 20")
+        self.await_no_local_copy()
+
+    def await_no_local_copy(self):
+        await_true("the local copy is deleted", lambda: not any(
+            self.cluster.folder.glob("agent*/work/volumes/snapshots/*")))
+
+    def test_named_volumes_are_of_one_moment(self):
+        self.start_counter(NAMED, WAL)
+        self.check_one_moment("db/rows")
+
+    def test_persistent_volumes_are_of_one_moment(self):
+        self.start_counter(PERSISTENT, PERSISTENT)
+        self.check_one_moment("db/store")
+
+    def test_a_pause_ends_whatever_happens_and_fails_no_check(self):
+        self.start_counter(NAMED, WAL, healthChecks=[{
+            "protocol": "COMMAND", "command": {"value": "true"},
+            "intervalSeconds": 3, "timeoutSeconds": 2,
+            "maxConsecutiveFailures": 1}])
+        backup = "volume", "backup", "db/rows", *self.flags
+        task = self.folder / "task"
+        # The script runs tar while the app is frozen.
+        with self.tool("tar", f"cat /proc/self/cgroup > {task}; sleep 600"):
+            self.assertRegex(
+                self.mesos(*backup, "--max_pause=6secs", status=FAILED),
+                "longer than --max_pause.*--stop")
+            self.await_rows()
+            for agent_dies in False, True:
+                task.write_text("")
+                self.mesos(*backup, "--max_pause=10mins", "--detach")
+                await_true("the app is frozen", task.read_text)
+                if agent_dies:
+                    self.agent().signal(signal.SIGKILL)
+                kill_members(task.read_text())
+                self.cluster.up()
+                self.await_rows()
+                self.assertEqual(self.await_transfer()["state"], "failed")
+                self.await_no_local_copy()
+        self.await_log("+")
+
+
+def kill_members(cgroups):
+    """Kills the processes of one task, so that none of them can clean up."""
+    assert cgroups != pathlib.Path("/proc/self/cgroup").read_text()
+    assert "/c-" in cgroups, cgroups
+    for sent in signal.SIGSTOP, signal.SIGKILL:
+        for file in pathlib.Path("/proc").glob("[0-9]*/cgroup"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                if file.read_text() == cgroups:
+                    os.kill(int(file.parent.name), sent)
+
+
+class CgroupV1Test(SnapshotsTest):
+    @classmethod
+    def prepare_mounts(cls):
+        if not os.path.exists("/sys/fs/cgroup/freezer/tasks"):
+            raise unittest.SkipTest("this host has only cgroup v2")
+        # This hides cgroup v2 from the agents, in the test's own namespace.
+        if os.path.ismount("/sys/fs/cgroup/unified"):
+            cls.enterClassContext(
+                cls.small_disk(pathlib.Path("/sys/fs/cgroup/unified"), "4k"))
+
+    test_named_volumes_are_of_one_moment = None
+
+
+@root_only
+class FilesTest(BackupTest):
+    def named(self, name):
+        (copy,) = self.get("/v2/quorate/volumes" + name)["volumes"]
+        return self.directory(copy)
+
+    def test_odd_files_survive_a_trial_and_a_move(self):
+        self.start(data=PERSISTENT)
+        source = self.directory()
+        subprocess.run(r"""set -e
+            truncate -s 8M sparse; fallocate -l 1M allocated; mkfifo pipe
+            mkdir -m 2751 -- '-a b' empty; echo text > '-a b/c
+            d'; ln ./-a*/c* hard; ln -s "$(printf '/\377')" link
+            chown 12:34 empty hard""", shell=True, check=True, cwd=source)
+        os.setxattr(source / "empty", "user.a", b"b")
+        copy = self.current()["instanceId"]
+        self.mesos("volume", "backup", "db/store", *self.flags)
+        restore = "volume", "restore", "db/store"
+        self.mesos(*restore, "--backup=latest", "--as=db/trial")
+        self.await_log("+")
+        self.assertIn("exists", self.mesos(
+            *restore, "--backup=latest", "--as=db/trial", status=ERROR))
+        self.mesos("volume", "move", "db/store")
+        for each in self.named("/db/trial"), self.directory():
+            self.assertEqual((each / "sparse").stat().st_blocks, 0)
+            self.assertGreaterEqual((each / "allocated").stat().st_blocks, 2048)
+            self.assertEqual(os.readlink(bytes(each / "link")), b"/\xff")
+            self.assertEqual(os.getxattr(each / "empty", "user.a"), b"b")
+            for name in "empty", "hard", "pipe", "sparse", "-a b":
+                for field in "st_uid", "st_mode", "st_mtime_ns", "st_nlink":
+                    self.assertEqual(getattr((each / name).stat(), field),
+                                     getattr((source / name).stat(), field))
+        self.mesos(*restore, "--copy=" + copy, "--as=db/former")
+        self.assertEqual((self.named("/db/former") / "log").read_text(), "+-")
+
+    def test_a_single_backup_leaves_the_schedule_alone(self):
+        self.start(data=NAMED)
+        backup = "volume", "backup", "db/rows"
+        self.mesos(*backup, *self.flags, "--every=1days")
+        before = self.backups()
+        self.mesos(*backup, f"--repository={self.folder}/once", "--live",
+                   "--keep=1")
+        self.assertEqual(self.backups(), before)
+        self.assertIn("on its own disk", self.command("status", status=FAILED))
+        for name in "age", "period":
+            self.assertIn(
+                'marathon_volume_backup_%s_seconds{volume="/db/rows"}' % name,
+                self.call("GET", "/metrics/prometheus").text)
+        self.assertIn("no_dump: command not found", self.mesos(
+            *backup, "--before=no_dump 'a' | gzip > data/dump", status=FAILED))
+        self.assertIn("No agent has", self.mesos(
+            "volume", "move", "db/rows", "--to=nohost", status=ERROR))
+
+
+@root_only
+class FailuresTest(BackupTest):
+    def test_an_app_that_fails_on_the_target_returns_with_its_writes(self):
+        app = writer(data=NAMED)
+        self.deploy("PUT", "/v2/apps/db/store", {**app, "cmd": (
+            "here=${PWD%%/work/slaves*}; test -e data/home || echo $here > "
+            "data/home; grep -qx $here data/home || { touch data/away; exit 1; "
+            "}; " + app["cmd"])})
+        self.await_log("+")
+        agent = self.current()["agentId"]
+        self.assertRegex(self.mesos("volume", "move", "db/rows", status=FAILED),
+                         "keeps failing(.|\n)*going back")
+        self.assertEqual(self.current()["agentId"], agent)
+        self.await_log("+-+")
+        self.assertTrue((self.directory() / "away").exists())
+
+    def test_a_restore_asks_before_it_leaves_a_silent_host(self):
+        self.start(data=NAMED)
+        self.mesos("volume", "backup", "db/rows", *self.flags)
+        agent, source = self.agent(), self.directory()
+        agent.signal(signal.SIGSTOP)
+        try:
+            restore = "volume", "restore", "db/rows", "--backup=latest"
+            self.assertRegex(self.mesos(*restore, status=FAILED),
+                             r"is \d+ seconds old.*--host_is_off")
+            self.assertEqual(self.directory(), source)
+            self.mesos(*restore, "--host_is_off")
+            self.await_log("++")
+        finally:
+            agent.signal(signal.SIGCONT)
+        await_true("the old task ends",
+                   lambda: (source / "log").read_text() == "+-")
+        await_true("it is back",
+                   lambda: "hostSilent" not in self.copies("replaced")[0])
+        self.assertNotIn("expiresAt", self.copies("replaced")[0])
+        self.assertIn("may have writes", self.command("status", status=FAILED))
+
+    def test_a_volume_leaves_a_drained_host(self):
+        self.start(data=PERSISTENT)
+        agent = self.current()["agentId"]
+        self.command("drain", agent, "--leave_volumes", "--now")
+        self.addCleanup(self.command, "drain", agent, "--reactivate")
+        self.mesos("volume", "move", "db/store")
+        self.await_log("+-+")
+
+
+@root_only
+class FullDiskTest(BackupTest):
+    def tearDown(self):
+        """The cluster ends with this test."""
+
+    def test_a_volume_is_read_off_a_full_disk(self):
+        self.cluster.down()
+        first, second = self.cluster.agents
+        self.enterContext(self.small_disk(first.folder / "work", "64m"))
+        self.addCleanup(self.cluster.down)
+        self.cluster.up()
+        self.start(data=NAMED)
+        if self.agent() is second:
+            self.mesos("volume", "move", "db/rows")
+        await_true("there is ballast",
+                   (first.folder / "work/meta/ballast").exists)
+        big = self.directory() / "big"
+        big.write_bytes(b"x" * (58 << 20))
+        await_true("it is named", lambda: "fillsDiskPercent" in self.current())
+        self.assertIn("/db/rows has 58 MiB",
+                      self.command("status", status=FAILED))
+        backup = "volume", "backup", "db/rows", *self.flags
+        self.assertRegex(self.mesos(*backup, status=FAILED), "no room.*--stop")
+        with self.assertRaises(OSError), open(big, "ab") as file:
+            file.write(b"x" * (8 << 20))
+        await_true("it is full", lambda: "MB free" in self.command(
+            "status", status=FAILED))
+        self.mesos(*backup, "--live")
+        self.mesos("volume", "move", "db/rows")
+        self.assertEqual((self.directory() / "big").read_bytes(),
+                         big.read_bytes())
+
+
+if __name__ == "__main__":
+    unittest.main()
