@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "io/job.h"
 
 namespace quorate::io {
@@ -63,8 +64,32 @@ class Images {
   // Changes are stored in `bundle`. The mount outlives this process.
   virtual absl::Status MountRoot(const std::vector<std::string>& layers,
                                  const std::string& bundle) = 0;
+  // Like MountRoot, but what the container syncs survives a loss of power. If
+  // `previous` is not empty, the root begins with the changes of that bundle,
+  // which has the same layers. They are copied if it is `in_use`, and otherwise
+  // moved.
+  virtual absl::Status MountLastingRoot(const std::vector<std::string>& layers,
+                                        const std::string& bundle,
+                                        const std::string& /*previous*/,
+                                        bool /*in_use*/) {
+    return MountRoot(layers, bundle);
+  }
   // Unmounts `bundle`/rootfs. Returns OK if nothing is mounted.
   virtual absl::Status UnmountRoot(const std::string& bundle) = 0;
+
+  // The host's architecture as images name it. Does not block.
+  virtual std::string Architecture() { return "amd64"; }
+
+  // Downloads one document of an image, unchanged and without blocking. The
+  // manifest may be an index of platforms; the configuration is this host's.
+  // The directories of `spec` are not used. Returns null if the backend cannot
+  // do this.
+  enum class Document { kManifest, kConfiguration };
+  using OnDocument = std::function<void(const absl::StatusOr<std::string>&)>;
+  virtual std::unique_ptr<Job> Inspect(const PullSpec& /*spec*/, Document,
+                                       const OnDocument& /*done*/) {
+    return nullptr;
+  }
 };
 
 }  // namespace quorate::io

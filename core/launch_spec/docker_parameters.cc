@@ -183,6 +183,7 @@ bool SetSecurityOption(Text value, Parameters& out) {
   const std::pair<std::string, std::string> option =
       absl::StrSplit(value, absl::MaxSplits(absl::ByAnyChar(":="), 1));
   if (option.first == "no-new-privileges") {
+    out.names_new_privileges = true;
     return SetBool(option.second, &out.no_new_privileges);
   }
   if (option.second != "unconfined") return false;
@@ -279,7 +280,9 @@ constexpr Option kOptions[] = {
     {"rm", "", "true, because containers are always removed",
      [](Text v, Parameters&) { return v.empty() || v == "true"; }},
     {"security-opt", "",
-     "no-new-privileges, seccomp=unconfined or apparmor=unconfined",
+     "no-new-privileges, seccomp=unconfined or apparmor=unconfined; a profile "
+     "protects a host that others share, so only the agent's "
+     "--seccomp_profile_name sets it",
      SetSecurityOption},
     {"shm-size", "", "a size such as 256m", SetShmSize},
     {"stop-signal", "", "a signal such as SIGQUIT",
@@ -296,6 +299,10 @@ constexpr Option kOptions[] = {
      [](Text v, Parameters& p) { return AddAssignment(v, &p.sysctls); }},
     {"tmpfs", "", "/PATH[:OPTIONS]", AddTmpfs},
     {"ulimit", "", "NAME=SOFT[:HARD]", AddUlimit},
+    {"unsetenv", "", "the name of one of the image's variables",
+     [](Text v, Parameters& p) {
+       return SetText(v, &p.unset_variables.emplace_back());
+     }},
     {"user", "u", "USER[:GROUP]",
      [](Text v, Parameters& p) { return SetText(v, &p.user); }},
     {"volume", "v", "/HOST_PATH:/CONTAINER_PATH[:ro|rw][,z]", AddVolume},

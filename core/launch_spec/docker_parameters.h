@@ -70,6 +70,8 @@ struct DockerParameters {
   std::optional<int64_t> pids_limit;
   // The limit of memory and swap together; -1 is unlimited.
   std::optional<int64_t> memory_swap_bytes;
+  bool names_new_privileges = false;  // `no_new_privileges` is not a default.
+  std::vector<std::string> unset_variables;  // The image does not set these.
 };
 
 // Adds one parameter to `parameters`, which an error may leave half changed.

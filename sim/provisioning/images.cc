@@ -8,8 +8,10 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/crypto/secret.h"
 #include "core/json/writer.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/backend.h"
@@ -37,7 +39,11 @@ std::string Descriptor(const std::string& content) {
 std::string ConfigOf(const Remote::Image& image) {
   std::string text;
   json::JsonWriter writer(&text);
-  writer.StartObject().Key("os").String("linux").Key("config").StartObject();
+  writer.StartObject().Key("os").String("linux");
+  writer.Key("architecture").String(image.architecture);
+  writer.Key("config").StartObject().Key("Volumes").StartObject();
+  for (const std::string& path : image.volumes) writer.Key(path).Raw("{}");
+  writer.EndObject();
   writer.Key("Cmd").StartArray().String("/bin/sh").String("-c");
   writer.String(image.command).EndArray();
   if (!image.health_check.empty()) {
@@ -86,16 +92,7 @@ class Images final : public io::Images, private Backend {
   std::unique_ptr<io::Job> Pull(const io::PullSpec& spec,
                                 io::Job::Done done) override {
     ++remote_.requests[spec.reference];
-    Remote::Image image;
-    if (const auto it = remote_.images.find(spec.reference);
-        it != remote_.images.end()) {
-      image = it->second;
-    } else {
-      image.behavior.error = absl::UnavailableError("manifest unknown");
-    }
-    if (!absl::StrContains(spec.credentials, image.credentials)) {
-      image.behavior.error = absl::UnavailableError("authentication required");
-    }
+    Remote::Image image = Find(spec);
     // The conversion to an OCI manifest drops it.
     if (!spec.keep_digest) image.health_check.clear();
     // As skopeo does, it decides at the start which layers it can skip.
@@ -117,6 +114,26 @@ class Images final : public io::Images, private Backend {
           done(status);
         });
     return job;
+  }
+
+  std::unique_ptr<io::Job> Inspect(const io::PullSpec& spec, Document document,
+                                   const OnDocument& done) override {
+    const Remote::Image image = Find(spec);
+    const std::string& name = spec.reference;
+    const std::string text =
+        document == Document::kManifest ? ManifestOf(image) : ConfigOf(image);
+    // The registry keeps the image under its digest when the tag moves.
+    if (image.behavior.error.ok() && !absl::StrContains(name, '@')) {
+      remote_.images[absl::StrCat(
+          name.substr(0, name.rfind(':')), "@sha256:",
+          absl::BytesToHexString(auth::Sha256(ManifestOf(image))))] = image;
+    }
+    Remote::Behavior behavior = {.error = image.behavior.error};
+    if (image.stalls) behavior.delay = image.behavior.delay;
+    return Start(behavior, absl::OkStatus,
+                 [done, text](const absl::Status& status) {
+                   status.ok() ? done(text) : done(status);
+                 });
   }
 
   std::unique_ptr<io::Job> Unpack(const std::string& blob,
@@ -156,6 +173,17 @@ class Images final : public io::Images, private Backend {
     return absl::OkStatus();
   }
 
+  // The file "origin" stands for the changes, and names their first container.
+  absl::Status MountLastingRoot(const std::vector<std::string>& layers,
+                                const std::string& bundle,
+                                const std::string& previous, bool) override {
+    absl::StatusOr<std::string> origin = std::string(BaseName(bundle));
+    if (!previous.empty()) origin = disk_.ReadFile(previous + "/origin");
+    const absl::Status written =
+        disk_.WriteFileDurably(bundle + "/origin", origin.value_or("lost"));
+    return written.ok() ? MountRoot(layers, bundle) : written;
+  }
+
   absl::Status UnmountRoot(const std::string& bundle) override {
     remote_.mounts.erase(bundle);
     host_.containers().Release(BaseName(bundle), kMount);
@@ -163,6 +191,22 @@ class Images final : public io::Images, private Backend {
   }
 
  private:
+  Remote::Image Find(const io::PullSpec& spec) const {
+    Remote::Image image;
+    if (const auto it = remote_.images.find(spec.reference);
+        it != remote_.images.end()) {
+      image = it->second;
+    } else {
+      image.behavior.error = absl::UnavailableError("manifest unknown");
+    }
+    if (!absl::StrContains(spec.credentials, image.credentials)) {
+      image.behavior.error = absl::UnavailableError("authentication required");
+    }
+    if (!remote_.registry_error.ok())
+      image.behavior.error = remote_.registry_error;
+    return image;
+  }
+
   static std::string BlobPath(const io::PullSpec& spec,
                               const std::string& content) {
     return absl::StrCat(spec.blob_directory, "/sha256/", HexDigest(content));

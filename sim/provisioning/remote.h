@@ -27,6 +27,8 @@ struct Remote {
     Behavior behavior;
     bool stalls = false;       // No data arrives during the delay.
     std::string health_check;  // The script of its HEALTHCHECK, or empty.
+    std::vector<std::string> volumes;
+    std::string architecture = "amd64";
   };
   struct File {
     std::string content;
@@ -48,6 +50,7 @@ struct Remote {
   std::map<std::string, std::vector<std::string>> mounts;
   // By host name. Only agents with an entry can join the cluster network.
   std::map<std::string, KernelNetwork> kernels;
+  absl::Status registry_error;  // Every request for an image fails with this.
 };
 
 }  // namespace quorate::sim

@@ -35,7 +35,13 @@ void EditPolicies(ComposeService& service, io::Random& random) {
   }
 }
 
+// Most releases move one tag, so only its digest leads back to an earlier one.
+bool MovesTag(const ComposeService& service) {
+  return service.release % 3 != 0;
+}
+
 std::string ImageOf(const std::string& name, const ComposeService& service) {
+  if (MovesTag(service)) return absl::StrCat("registry.test/", name, ":latest");
   return absl::StrCat("registry.test/", name, ":", service.release);
 }
 
@@ -66,6 +72,7 @@ std::string ServiceYaml(const std::string& name,
                {"parallelism", absl::StrCat(service.parallelism)}});
   return Mapping(
       {{"image", ImageOf(name, service)},
+       {"pull_policy", MovesTag(service) ? "always" : ""},
        {"ports",
         service.port == 0 ? "" : absl::Substitute("['$0:80']", service.port)},
        {"healthcheck",
@@ -95,6 +102,8 @@ std::string ToYaml(const ComposeFile& file) {
 
 void PushImages(const ComposeFile& file, Remote& registry) {
   for (const auto& [name, service] : file) {
+    if (name == "db")
+      registry.images[ImageOf(name, service)].volumes = {"/data", "/index"};
     registry.images[ImageOf(name, service)].command =
         absl::StrCat("echo ", service.release, "; ", service.script);
   }

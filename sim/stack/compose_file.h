@@ -22,7 +22,7 @@ struct ComposeService {
   bool HasContainerOf(const ComposeService& other) const;
   int count() const { return replicas == 0 ? 1 : replicas; }
 
-  int release = 0;  // The image's tag. No two images have the same.
+  int release = 0;                       // No two images have the same.
   std::string script = "sleep 1000000";  // The image's CMD.
   int port = 0;
   bool has_health_check = false;

@@ -20,6 +20,10 @@
 #include "io/containers.h"
 #include "io/isolation.h"
 
+namespace quorate::launch_spec {
+class ServiceSettings;
+}
+
 namespace quorate::metrics {
 class Metrics;
 }
@@ -27,7 +31,9 @@ class Metrics;
 namespace quorate::agent {
 
 struct DeviceEdits;
+struct Termination;
 
+class ImageInspector;
 class OverlayMember;
 
 // What a framework or an operator asks of one container.
@@ -76,6 +82,12 @@ struct ContainerConfig {
   std::function<void()> on_recovered;
   // For kTask: the task is checked with its image's HEALTHCHECK.
   bool uses_image_health = false;
+  // Null unless the container is that of a Compose service.
+  std::shared_ptr<const launch_spec::ServiceSettings> service;
+  // Called as soon as the process has exited, unless the container is being
+  // destroyed. If it returns true, the container stays until it is restarted or
+  // destroyed.
+  std::function<bool(const Termination&)> stays_after_exit;
 
   // The user that the framework asked for, and that ACLs refer to.
   const std::string& requested_user() const {
@@ -153,6 +165,7 @@ class LaunchStep {
   virtual std::set<Feature> features() const { return {}; }
   // The agent passes the master's messages about the cluster network to this.
   virtual OverlayMember* overlay_member() { return nullptr; }
+  virtual ImageInspector* image_inspector() { return nullptr; }
 
   // Starts or continues the pull `id` of the image for a container that will
   // be launched later. Returns a sentence on its progress, or "" when the image
@@ -184,6 +197,13 @@ class LaunchStep {
 
   // The process has started, or a restarted agent has found it running.
   virtual void OnStarted(const Launch&) {}
+
+  // The process has exited, and is about to be started again. The step renews
+  // what ended with it. It may have been prepared by an earlier agent.
+  virtual void PrepareRestart(Launch&, Done done) { done(absl::OkStatus()); }
+
+  // Says whether a container that is being restarted should get connections.
+  virtual void SetServing(const Launch&, bool /*serving*/) {}
 
   // `config.volumes` of a running container have changed from `before`. The
   // step must not use `launch` after it has returned.

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -127,6 +128,7 @@ absl::Status ReadCdiFile(io::Disk& disk, const CdiFiles& files,
   RETURN_IF_ERROR(CdiRule(info->size <= kMaxCdiBytes, "it exceeds 4 MiB"));
   const absl::StatusOr<std::string> text = disk.ReadFile(*real);
   RETURN_IF_ERROR(text.status());
+  if (absl::StripAsciiWhitespace(*text).empty()) return absl::OkStatus();
   const absl::StatusOr<json::Value> file =
       path.ends_with(".json")
           ? json::Parse(absl::StripPrefix(*text, "\xEF\xBB\xBF"))

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/agent/containerizer/launch_step.h"
+#include "core/agent/images/image_inspector.h"
 #include "core/agent/images/image_store.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/options.h"
@@ -43,6 +44,7 @@ class ImageStep final : public LaunchStep {
   void AddMetrics(metrics::Metrics& metrics) override;
   absl::StatusOr<std::string> PullAhead(const std::string& id,
                                         const Launch& future) override;
+  ImageInspector* image_inspector() override { return &inspector_; }
 
  private:
   struct Acquisition {
@@ -69,6 +71,7 @@ class ImageStep final : public LaunchStep {
   void Mount(const std::string& id, const StoredImage& image);
   void Finish(const std::string& id, const absl::Status& status);
   absl::Status RemoveBundle(io::Disk& disk, const std::string& id) const;
+  void SweepKeptRoots();
 
   io::Clock& clock_;
   const ProvisioningOptions options_;
@@ -78,9 +81,12 @@ class ImageStep final : public LaunchStep {
       acquiring_;  // Launches that can be cancelled.
   std::map<std::string, EarlyPull> early_pulls_;
   uint64_t removal_errors_ = 0;
+  io::Timer sweep_;
   ImageStore store_;
+  ImageInspector inspector_{clock_, *backend_, options_.images, store_};
   DiskQueue queue_;
-  DiskQueue removal_queue_;  // A container can leave many files.
+  // A container can leave many files. KeptRoots runs only on this queue.
+  DiskQueue removal_queue_;
 };
 
 }  // namespace quorate::agent

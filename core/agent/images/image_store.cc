@@ -15,9 +15,10 @@
 namespace quorate::agent {
 namespace {
 
-std::string KeyOf(const ImageReference& reference,
-                  const std::string& credentials) {
-  const std::string text = absl::StrCat(reference.ToString(), " ", credentials);
+std::string KeyOf(const std::string& reference, const std::string& credentials,
+                  bool with_health) {
+  const std::string text =
+      absl::StrCat(reference, with_health ? " health " : " ", credentials);
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   return absl::StrCat(absl::Hex(hash.high64, absl::kZeroPad16),
                       absl::Hex(hash.low64, absl::kZeroPad16));
@@ -83,8 +84,8 @@ void ImageStore::Acquire(const std::string& container_id, Request request,
   const std::string own = OwnCredentials(request);
   const std::string& all = request.credentials;
   const auto key_with = [&request](const std::string& credentials) {
-    return KeyOf(request.reference,
-                 request.with_health ? "health " + credentials : credentials);
+    return KeyOf(request.reference.ToString(), credentials,
+                 request.with_health);
   };
   const std::string key = key_with(own.empty() ? all : own);
   const Entry* cached = Find(key);
@@ -119,6 +120,25 @@ void ImageStore::Release(const std::string& container_id) {
   for (Pull& pull : pulls_) pull.waiters.erase(container_id);
   std::erase_if(pulls_, [](const Pull& pull) { return pull.waiters.empty(); });
   StartPulls();
+}
+
+const StoredImage* ImageStore::FindCopy(const ImageReference& reference) const {
+  const std::string name = reference.ToString();
+  const std::string& all = options_.docker_config;
+  const std::string own = CredentialsForRegistry(all, reference.registry);
+  const StoredImage* latest = nullptr;
+  for (const auto& [file, entry] : images_) {
+    const StoredImage& image = entry.image;
+    const auto used = [&image](const std::string& credentials) {
+      return image.key() == KeyOf(image.reference(), credentials, true) ||
+             image.key() == KeyOf(image.reference(), credentials, false);
+    };
+    if ((image.reference() == name || image.tagged_reference() == name) &&
+        (used(own) || used(all)) &&
+        (latest == nullptr || image.sequence() > latest->sequence()))
+      latest = &image;
+  }
+  return latest;
 }
 
 std::string ImageStore::Progress(const std::string& container_id) const {
@@ -162,6 +182,8 @@ void ImageStore::StartPulls() {
     StoredImage record;
     record.set_reference(reference.ToString());
     record.set_key(pull.key);
+    if (!pull.request.tagged_reference.empty())
+      record.set_tagged_reference(pull.request.tagged_reference);
     record.set_sequence(++last_sequence_);
     record.set_keeps_digest(pull.request.force_pull);
     io::PullSpec spec{
@@ -235,6 +257,10 @@ void ImageStore::CollectIfDue() {
 bool ImageStore::IsGarbage(const Entry& entry, bool disk_is_low) const {
   if (Find(entry.image.key()) != &entry) return true;  // Its tag has moved.
   if (excluded_.contains(entry.image.reference())) return false;
+  if (excluded_.contains(entry.image.tagged_reference())) {
+    const auto tag = ParseImageReference(entry.image.tagged_reference(), "");
+    if (tag.ok() && FindCopy(*tag) == &entry.image) return false;
+  }
   return disk_is_low ||
          environment_.clock().Now() - entry.last_use >= options_.gc_delay;
 }

@@ -45,6 +45,7 @@ class ImageStore {
     bool force_pull = false;
     // Such an image is cached apart, because others may have lost that part.
     bool with_health = false;
+    std::string tagged_reference;  // See StoredImage.
   };
   using OnImage = std::function<void(const absl::StatusOr<StoredImage>&)>;
 
@@ -65,6 +66,10 @@ class ImageStore {
   void Acquire(const std::string& container_id, Request request, OnImage done);
   // Also abandons a pending Acquire. A pull without a container stops.
   void Release(const std::string& container_id);
+
+  // The latest image that was pulled under `reference` with the agent's own
+  // credentials, or null.
+  const StoredImage* FindCopy(const ImageReference& reference) const;
 
   // A sentence on the pull that the container waits for; empty if there is
   // none.

@@ -116,7 +116,15 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   StoredImage image;
   image.set_id(*HexDigest(descriptor));
   RETURN_IF_ERROR(AddLayers(*manifest, &image));
-  const json::Value& config = (*document)["config"];
+  ReadImageConfiguration(*document, image);
+  return image;
+}
+
+void ReadImageConfiguration(const json::Value& document, StoredImage& image) {
+  if (!document["architecture"].AsString().empty())
+    image.set_platform(absl::StrCat(document["os"].AsString("linux"), "/",
+                                    document["architecture"].AsString()));
+  const json::Value& config = document["config"];
   AddStrings(config["Entrypoint"], image.mutable_entrypoint());
   AddStrings(config["Cmd"], image.mutable_cmd());
   AddStrings(config["Env"], image.mutable_env());
@@ -127,7 +135,8 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
     image.add_volumes(path);
   }
   ReadHealth(config, image);
-  return image;
+  for (const auto& [port, ignored] : config["ExposedPorts"].members())
+    image.add_ports(port);
 }
 
 }  // namespace quorate::agent

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/agent/images/image.pb.h"
+#include "core/json/value.h"
 #include "io/disk.h"
 
 namespace quorate::agent {
@@ -17,6 +18,9 @@ namespace quorate::agent {
 absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
                                             const std::string& layout_directory,
                                             const std::string& blob_directory);
+
+// Fills in what an image's configuration says.
+void ReadImageConfiguration(const json::Value& document, StoredImage& image);
 
 }  // namespace quorate::agent
 

@@ -62,6 +62,15 @@ absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
                        : absl::StrCat(advice, " (", error.message(), ")")));
 }
 
+bool IsRegistryOutage(const absl::Status& error) {
+  for (const char* text :
+       {"dial tcp", "connection refused", "connection reset", "timeout", "EOF",
+        "toomanyrequests", "HTTP status: 5", "from registry 5"}) {
+    if (absl::StrContains(error.message(), text)) return true;
+  }
+  return absl::IsDeadlineExceeded(error);
+}
+
 std::string DownloadSizeText(uint64_t bytes) {
   if (bytes < (1 << 20)) return absl::StrCat(bytes >> 10, " KB");
   return absl::StrCat(bytes >> 20, ".", (bytes % (1 << 20) * 10) >> 20, " MB");

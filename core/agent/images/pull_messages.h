@@ -19,6 +19,9 @@ absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
 // "12.3 MB", or "45 KB" for less than a megabyte.
 std::string DownloadSizeText(uint64_t bytes);
 
+// Whether the error of a request says nothing about the image or the login.
+bool IsRegistryOutage(const absl::Status& error);
+
 }  // namespace quorate::agent
 
 #endif  // QUORATE_CORE_AGENT_IMAGES_PULL_MESSAGES_H_

@@ -253,6 +253,11 @@ absl::Status PlanCgroup(const Launch& launch, ContainerPlan* plan) {
       oci.cpu_quota =
           hard ? std::min(*limits.cpu_quota, own(*hard)) : *limits.cpu_quota;
     }
+    // A service sees Docker's default weight, from which no runtime concludes
+    // that it has a single CPU.
+    if (launch.config.service && oci.cpu_weight) {
+      oci.cpu_weight = oci.cpu_quota ? std::optional(1.0) : std::nullopt;
+    }
   }
   return PlanSwap(launch, plan);
 }
@@ -272,6 +277,15 @@ absl::Status PlanUser(const RuntimeOptions& options, ContainerPlan* plan) {
       approved,
       "' and this agent runs with --docker_enforce_task_user; remove the "
       "parameter"));
+}
+
+// A service may opt out of the agent's setting if it could as well run as root.
+bool ForbidsNewPrivileges(const Launch& launch, const ContainerPlan& plan) {
+  const bool decides = launch.config.service &&
+                       plan.parameters.names_new_privileges &&
+                       IsRoot(launch.config.requested_user());
+  return plan.parameters.no_new_privileges ||
+         (launch.isolation.no_new_privileges && !decides);
 }
 
 std::vector<std::string> ArgumentsOf(const ContainerPlan& plan,
@@ -349,8 +363,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   OciContainer& oci = plan.oci;
   oci.terminal = launch.isolation.terminal;
   oci.privileged = parameters->privileged;
-  oci.no_new_privileges =
-      launch.isolation.no_new_privileges || parameters->no_new_privileges;
+  oci.no_new_privileges = ForbidsNewPrivileges(launch, plan);
   for (const auto& [name, value] : parameters->labels) {
     // Runtimes take instructions from annotations in their own namespaces.
     oci.annotations["label." + name] = value;
@@ -392,6 +405,8 @@ absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
   std::map<std::string, std::string> defaults = {{"PATH", kDefaultPath}};
   for (const std::string& variable : image.env())
     AddVariable(variable, &defaults);
+  for (const std::string& name : plan->parameters.unset_variables)
+    defaults.erase(name);
   oci.environment.merge(defaults);
 
   oci.directory = plan->parameters.workdir.empty() ? image.working_dir()

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/scratch_paths.h"
 
 namespace quorate::agent {
 namespace {
@@ -19,14 +20,6 @@ constexpr size_t kMaxVolumeListBytes = 512;
 bool CoversPath(const std::string& directory, const std::string& path) {
   return absl::StartsWith(path + "/",
                           NormalizePath(directory).value_or(directory) + "/");
-}
-
-bool IsScratchPath(const std::string& path) {
-  constexpr const char* kScratch[] = {"/dev",     "/run",       "/sys",
-                                      "/tmp",     "/var/cache", "/var/log",
-                                      "/var/run", "/var/tmp"};
-  return std::ranges::any_of(
-      kScratch, [&](const char* root) { return CoversPath(root, path); });
 }
 
 bool KeepsFilesOf(const OciContainer& oci, const std::string& path) {
@@ -52,7 +45,7 @@ absl::StatusOr<std::string> CheckImageVolumes(const StoredImage& image,
   bool keeps_files = false;
   for (const std::string& volume : image.volumes()) {
     const std::string path = NormalizePath("/" + volume).value_or("/");
-    if (path == "/" || IsScratchPath(path)) continue;
+    if (launch_spec::IsScratchPath(path)) continue;
     keeps_files |= KeepsFilesOf(oci, path);
     if (!IsMounted(oci, path)) unmounted.push_back(absl::CHexEscape(path));
   }

@@ -6,16 +6,21 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
+#include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/client/apps.h"
 #include "core/client/credentials.h"
 #include "core/client/projects.h"
+#include "core/client/refusal.h"
 #include "core/client/volumes.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/object.h"
+#include "core/volume_protocol/import.h"
 
 namespace quorate::cli::commands {
 
@@ -32,6 +37,10 @@ becomes the app /shop/web. No volume is ever deleted.
   --no-deps               leaves out what --service depends on
   --remove-orphans        deletes the services that are no longer in the files
   --replace-volumes       lets a service leave the volume that has its data
+  --pull                  upgrades the services whose images' tags have moved
+  --skip-docker-socket    leaves out the services that need Docker's socket
+  --import=DIRECTORY      copies this mounted directory into a volume, once,
+                          instead of uploading it read-only; may be repeated
   --registry=HOST[/PATH]  builds images, and pushes them there
   --builder=PROGRAM       buildah or docker; by default the first that exists
   --print                 prints the apps as JSON, without asking the cluster
@@ -46,6 +55,9 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
   session.AddFlag(&remove_orphans_, "remove_orphans");
   session.AddFlag(&options_.replace_volumes, "replace_volumes");
   session.AddFlag(&options_.registry, "registry");
+  session.AddFlag(&options_.pull, "pull");
+  session.AddFlag(&options_.skip_docker_socket, "skip_docker_socket");
+  session.AddListFlag(&options_.imported, "import");
   session.AddFlag(&builder_, "builder");
   session.AddFlag(&print_, "print");
 }
@@ -53,10 +65,15 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
 bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
   const auto process = session_.shell().LoadOptions();
   const std::string directory = process.ok() ? process->working_directory : "/";
+  if (process.ok()) load_.environment = process->environment;
+  load_.working_directory = directory;
+  for (std::string& path : load_.env_files)
+    path = compose::AbsolutePath(directory, path);
   bool has_compose_file = false;
   for (const std::string& word : paths) {
     const std::string path = compose::AbsolutePath(directory, word);
-    std::vector<std::string> found = compose::DefaultFiles(path, files_);
+    std::vector<std::string> found =
+        compose::FilesOfDirectory(path, files_, load_);
     if (found.empty()) found = {path};
     // A pipe can be read only once.
     has_compose_file |=
@@ -65,15 +82,15 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
     load_.files.insert(load_.files.end(), found.begin(), found.end());
   }
   const bool has_flags =
-      print_ || remove_orphans_ || options_.replace_volumes ||
-      !load_.with_dependencies ||
+      !options_.imported.empty() || print_ || options_.pull ||
+      options_.skip_docker_socket || remove_orphans_ ||
+      options_.replace_volumes || !load_.with_dependencies ||
       !(load_.name + options_.registry + builder_).empty() ||
       load_.env_files.size() + load_.profiles.size() + load_.services.size() >
           0;
   if (!has_compose_file && !has_flags) return false;
-  load_.environment = session_.Check(process).environment;
-  load_.working_directory = directory;
-  for (std::string& path : load_.env_files)
+  session_.Check(process);
+  for (std::string& path : options_.imported)
     path = compose::AbsolutePath(directory, path);
   // Without a host, the images would go to Docker Hub.
   std::string& registry = options_.registry;
@@ -89,6 +106,23 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
   return true;
 }
 
+bool ComposeDeploy::TakesService(const std::string& name) {
+  if (print_ || remove_orphans_ || !load_.services.empty() ||
+      !options_.imported.empty())
+    session_.FailUsage("one of the flags applies only to 'mesos deploy'");
+  const auto project = LocalProject(session_.shell());
+  load_.with_dependencies = true;
+  if (!project || !project->root["services"].members.contains(name)) {
+    if (Takes({}))
+      session_.FailUsage(
+          "the flags for Compose files need a service of this directory");
+    return false;
+  }
+  load_.services = {name};
+  load_.with_dependencies = false;
+  return Takes({"."});
+}
+
 void ComposeDeploy::FailOnErrors() {
   if (report_.ok()) return;
   for (const std::string& line : report_.warnings())
@@ -96,6 +130,44 @@ void ComposeDeploy::FailOnErrors() {
   session_.Fail(
       absl::StrCat("nothing was changed, because of these problems:\n",
                    absl::StrJoin(report_.errors(), "\n")));
+}
+
+void ComposeDeploy::CheckImportsAreMounted() {
+  std::set<std::string> mounted;
+  for (const std::string& name : project_.selected) {
+    for (const compose::Node& mount :
+         project_.root["services"][name]["volumes"].items) {
+      if (mount[compose::kRelativeMark].is_text() ||
+          mount["source"].text.starts_with(project_.directory + "/"))
+        mounted.insert(mount["source"].text);
+    }
+  }
+  for (const std::string& path : options_.imported) {
+    if (!mounted.contains(path) || files_.IsRegularFile(path))
+      session_.Fail("--import: no service mounts " + Printable(path) +
+                    " as a directory of the project; correct the path");
+  }
+}
+
+// A writable directory holds data if its image says so, or if it cannot be an
+// upload. Returns whether it has added any to those that the user has named.
+bool ComposeDeploy::ChooseImports() {
+  std::vector<std::string> chosen;
+  for (const auto& [path, covers_volume] : translation_.writable_uploads) {
+    if (covers_volume || !files_.Pack(path).ok()) chosen.push_back(path);
+  }
+  if (chosen.empty()) return false;
+  const auto allowed = session_.Marathon(
+      {.method = "POST",
+       .target = "/v2/quorate/imports/" + compose::IdSegment(project_.name) +
+                 "/local.d?dryRun=true",
+       .body = "{}"});
+  if (absl::IsNotFound(allowed.status()) || client::IsDenied(allowed.status()))
+    return false;
+  session_.Check(allowed);
+  options_.imported.insert(options_.imported.end(), chosen.begin(),
+                           chosen.end());
+  return true;
 }
 
 void ComposeDeploy::InspectCluster() {
@@ -107,8 +179,12 @@ void ComposeDeploy::InspectCluster() {
   const auto volumes = session_.Check(session_.AskMarathon<client::VolumeList>(
       {.target = "/v2/quorate/volumes"}));
   cluster.volumes.emplace();
-  for (const client::VolumeRecord& volume : volumes.volumes)
+  for (const client::VolumeRecord& volume : volumes.volumes) {
+    if (volume.reason == volumes::kAwaitsImport) continue;
     cluster.volumes->insert(volume.name);
+    if (volume.expires_at.empty())
+      cluster.volume_agents[volume.name] = volume.agent_id;
+  }
   if (!project_.root["secrets"].members.empty()) {
     const auto info = session_.Check(
         session_.AskMarathon<client::MarathonInfo>({.target = "/v2/info"}));
@@ -131,14 +207,17 @@ void ComposeDeploy::InspectMaster() {
     cluster.secrets->insert(secret.name);
 }
 
-std::vector<Definition> ComposeDeploy::Translate(bool strict) {
+std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
+  dry_run_ = dry_run;
   project_ = compose::LoadProject(load_, files_, report_);
   FailOnErrors();
   const auto usual = compose::DefaultFiles(project_.directory, files_);
-  if (usual.size() == 2 && load_.files == std::vector{usual[0]})
+  if (usual.size() == 2 && !project_.variables.contains("COMPOSE_FILE") &&
+      load_.files == std::vector{usual[0]})
     report_.Warn(project_.root,
                  compose::BaseName(usual[1]) +
                      " is not read; name it too, or deploy the directory");
+  CheckImportsAreMounted();
   options_.origin = Printable(
       absl::StrCat(session_.shell().HostName(), ":", project_.directory));
   if (!print_) InspectCluster();
@@ -158,7 +237,29 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict) {
 }
 
 std::vector<Definition> ComposeDeploy::Definitions() {
-  translation_ = compose::Translate(project_, files_, options_, report_);
+  const std::string group = "/" + compose::IdSegment(project_.name);
+  const compose::Report earlier = report_;
+  const auto translate = [&] {
+    report_ = earlier;
+    translation_ = compose::Translate(project_, files_, options_, report_);
+  };
+  translate();
+  // An image can settle an error, such as a route without a port.
+  if (!print_ && !translation_.image_questions.empty()) {
+    LookUpImages(session_, group, translation_, dry_run_, options_);
+    translate();
+  }
+  if (const size_t named = options_.imported.size();
+      !print_ && report_.ok() && ChooseImports()) {
+    translate();
+    // A service that needs several agents may share the directory.
+    if (!report_.ok()) options_.imported.resize(named);
+    if (!report_.ok()) translate();
+  }
+  if (!print_ && report_.ok() && !translation_.path_questions.empty()) {
+    LookUpHostPaths(session_, group, translation_, options_);
+    translate();
+  }
   FailOnErrors();
   const auto define = [&](Definition::Kind kind, const json::Value& value) {
     return Definition{kind, std::string(value["id"].AsString()),
@@ -172,7 +273,8 @@ std::vector<Definition> ComposeDeploy::Definitions() {
 }
 
 std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
-  for (const auto& [repository, build] : translation_.builds) {
+  for (const std::string& repository : translation_.build_order) {
+    const compose::Build& build = translation_.builds.at(repository);
     session_.Progress((dry_run ? "would build and push " : "build and push ") +
                       repository);
     for (const compose::DeployedApp& app : options_.cluster.project.apps) {
@@ -218,9 +320,32 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
     put("optionalServices", translation_.optional_services);
     put("externalVolumes", translation_.external_volumes);
     put("externalSecrets", translation_.external_secrets);
+    std::vector<std::string> imported;
+    for (const auto& [volume, source] : translation_.imports)
+      imported.push_back(volume);
+    out.PutIfSet("importedVolumes", imported);
     out.Put("removeOrphans", remove_orphans_);
   });
   return file;
+}
+
+void ComposeDeploy::PlacePins() {
+  for (const auto& [name, agent_id] : translation_.placed_volumes) {
+    session_.Progress("create " + name +
+                      " on the agent that has the host paths");
+    session_.Check(session_.Marathon(
+        {.method = "POST",
+         .target = absl::StrCat("/v2/quorate/named-volumes", name,
+                                "?agentId=", http::PercentEncode(agent_id))}));
+  }
+}
+
+void ComposeDeploy::ImportDirectories(const ImportDirectory& import) {
+  for (const auto& [volume, source] : translation_.imports) {
+    if (!import)
+      session_.Fail("this program cannot import " + source.directory);
+    import({.volume = volume, .to = source.host}, source.directory);
+  }
 }
 
 void ComposeDeploy::StoreSecrets() {

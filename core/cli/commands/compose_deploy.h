@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/cli/commands/session.h"
+#include "core/cli/commands/volume_stream.h"
 #include "core/cli/compose/translate.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/deploy/deployer.h"
@@ -23,10 +24,15 @@ class ComposeDeploy {
 
   // Whether `paths` are Compose files, or a directory with one.
   bool Takes(const std::vector<std::string>& paths);
+  // Instead: whether the working directory has this service, which is then the
+  // only one that is translated.
+  bool TakesService(const std::string& name);
+  bool with_dependencies() const { return load_.with_dependencies; }
+  const compose::Project& project() const { return project_; }
 
   // Changes nothing. The warnings are in the `ignored` of the first definition.
   // With --print, prints the result and exits.
-  std::vector<Definition> Translate(bool strict);
+  std::vector<Definition> Translate(bool strict, bool dry_run = false);
 
   // Builds and pushes the images, and returns the definitions that use them.
   // A dry run builds nothing, and assumes that the images have not changed.
@@ -37,11 +43,18 @@ class ComposeDeploy {
                          const DeployOptions& options);
   // Stores the secrets that the cluster lacks.
   void StoreSecrets();
+  // Fills the new volumes that stand for directories with data.
+  void ImportDirectories(const ImportDirectory& import);
+  bool has_imports() const { return !translation_.imports.empty(); }
+  // Creates the volumes that tie services to the agents with their host paths.
+  void PlacePins();
 
  private:
   void InspectCluster();
   void InspectMaster();
   void FailOnErrors();
+  bool ChooseImports();
+  void CheckImportsAreMounted();
   std::vector<Definition> Definitions();
 
   Session& session_;
@@ -51,6 +64,7 @@ class ComposeDeploy {
   std::string builder_;
   bool remove_orphans_ = false;
   bool print_ = false;
+  bool dry_run_ = false;
 
   compose::Report report_;
   compose::Project project_;

@@ -248,6 +248,52 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
   }
 }
 
+// The load balancers of all releases end this warning with the same words.
+bool NamesTakenPort(const std::string& warning) {
+  return absl::StrContains(warning, "; free that port");
+}
+
+// Returns the warning about a published port that another program still holds,
+// or "". A load balancer needs some seconds to take a port that was just freed.
+std::string AwaitPublishedPorts(Session& session,
+                                const DefinitionFile& project) {
+  const io::Instant deadline = session.clock().Now() + std::chrono::seconds(15);
+  for (;; session.Sleep(std::chrono::seconds(1))) {
+    std::string taken;
+    for (const client::AppSummary& app :
+         session
+             .Check(session.AskMarathon<client::AppList>(
+                 {.target = "/v2/quorate/apps"}))
+             .apps) {
+      const auto warning = std::ranges::find_if(app.warnings, NamesTakenPort);
+      if (warning != app.warnings.end() &&
+          std::ranges::count(project.ids, app.id) > 0)
+        taken = Printable(app.id + ": " + *warning);
+    }
+    if (taken.empty() || session.clock().Now() > deadline) return taken;
+  }
+}
+
+[[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
+                                const DeployOptions& options,
+                                const std::vector<std::string>& warnings) {
+  DeployResult result = RunDeployment(session, project, options);
+  if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
+      !options.detach && std::ranges::any_of(result.warnings, NamesTakenPort)) {
+    if (const std::string taken = AwaitPublishedPorts(session, project);
+        !taken.empty()) {
+      result.kind = DeployResult::Kind::kFailed;
+      result.message =
+          "the project runs, but a published port does not reach it. If Docker "
+          "has the port, stop that container, and the cluster takes over.\n" +
+          taken;
+    }
+  }
+  result.warnings.insert(result.warnings.begin(), warnings.begin(),
+                         warnings.end());
+  ExitWith(session, result);
+}
+
 // Stops at the first part that fails.
 [[noreturn]] void DeployAll(Session& session, const DeployPlan& plan,
                             const DeployOptions& options,
@@ -285,7 +331,9 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
 
 }  // namespace
 
-void Deploy(Session& session) {
+void Deploy(Session& session) { DeployImporting(session, nullptr); }
+
+void DeployImporting(Session& session, const ImportDirectory& import) {
   ChangeFlags flags(session);
   ComposeDeploy compose(session);
   std::vector<std::string> variables;
@@ -310,7 +358,7 @@ void Deploy(Session& session) {
         "from --var");
   std::vector<Definition> definitions =
       is_compose
-          ? compose.Translate(strict)
+          ? compose.Translate(strict, options.dry_run)
           : LoadDefinitions(session, paths, ParseVariables(session, variables));
   std::vector<std::string> warnings;
   for (const Definition& definition : definitions) {
@@ -328,7 +376,12 @@ void Deploy(Session& session) {
     const DeployPlan plan = {
         {compose.Request(std::move(definitions), options)}};
     if (!options.dry_run) compose.StoreSecrets();
-    DeployAll(session, plan, options, warnings);
+    if (!options.dry_run) compose.PlacePins();
+    if (!options.dry_run && compose.has_imports()) {
+      CheckAllParts(session, plan, options);
+      compose.ImportDirectories(import);
+    }
+    DeployProject(session, plan.deployments.front(), options, warnings);
   }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
             warnings);

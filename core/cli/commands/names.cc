@@ -5,7 +5,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/compose/cluster_state.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/table.h"
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
@@ -25,17 +27,9 @@ std::string IdOfService(Shell& shell, const std::string& word) {
                ? ""
                : id;
   }
-  const UserFiles& files = shell.files();
-  auto options = shell.LoadOptions();
-  if (!options.ok()) return "";
-  options->files = compose::DefaultFiles(options->working_directory, files);
-  if (options->files.empty()) return "";
-  // A variable that only a deployment needs may be missing.
-  compose::Report report;
-  const compose::Project project =
-      compose::LoadProject(*options, files, report);
-  return project.root["services"].members.contains(word)
-             ? compose::AppId(project.name, word)
+  const auto project = LocalProject(shell);
+  return project && project->root["services"].members.contains(word)
+             ? compose::AppId(project->name, word)
              : "";
 }
 
@@ -144,6 +138,46 @@ std::string ExpandServiceName(Session& session, const std::string& word) {
   if (absl::IsInvalidArgument(found.status()))
     session.Fail(found.status().message());
   return found.ok() && found->id == id ? id : word;
+}
+
+std::optional<compose::Project> LocalProject(Shell& shell) {
+  const UserFiles& files = shell.files();
+  auto options = shell.LoadOptions();
+  if (!options.ok()) return std::nullopt;
+  options->files =
+      compose::FilesOfDirectory(options->working_directory, files, *options);
+  if (options->files.empty()) return std::nullopt;
+  // A variable that only a deployment needs may be missing.
+  compose::Report report;
+  return compose::LoadProject(*options, files, report);
+}
+
+size_t RequiredNames(Session& session) {
+  return LocalProject(session.shell()) ? 0 : 1;
+}
+
+std::string NameOrLocalProject(Session& session,
+                               const std::vector<std::string>& words) {
+  if (!words.empty()) return words[0];
+  const auto project = LocalProject(session.shell());
+  if (!project || project->name.empty() ||
+      project->root["services"].members.empty())
+    session.FailUsage(
+        "this directory has no valid Compose file; name the project");
+  std::string id = "/" + compose::IdSegment(project->name);
+  if (!project->is_named_after_directory) return id;
+  const auto group = session.AskMarathon<compose::DeployedProject>(
+      {.target = "/v2/groups" + id});
+  if (absl::IsNotFound(group.status())) return id;
+  const std::string here = Printable(
+      absl::StrCat(session.shell().HostName(), ":", project->directory));
+  for (const compose::DeployedApp& app : session.Check(group).apps) {
+    if (app.origin.empty() || app.origin == here) continue;
+    session.Fail(
+        Printable(absl::StrCat(id, " was deployed from ", app.origin,
+                               "; if you mean that project, add its name")));
+  }
+  return id;
 }
 
 Workload FindApp(Session& session, const std::string& word) {

@@ -20,6 +20,8 @@ void DeployedApp::Read(const client::Field& in) {
   in.Optional("container.docker.image", image);
   in.Optional(absl::StrCat("labels.", marathon::kComposeOriginLabel), origin);
   in.Optional("env", env);
+  in.Optional("labels", labels);
+  in.Optional("instances", instances);
   in.Read(source);
   in.Optional("container.volumes", mounts);
 }

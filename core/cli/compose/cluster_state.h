@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_CLI_COMPOSE_CLUSTER_STATE_H_
 #define QUORATE_CORE_CLI_COMPOSE_CLUSTER_STATE_H_
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -26,6 +27,8 @@ struct DeployedApp {
   std::string image;
   std::string origin;  // Empty unless it comes from a Compose file.
   std::map<std::string, json::Value> env;
+  std::map<std::string, std::string> labels;
+  int64_t instances = 0;
   std::vector<DeployedMount> mounts;
   json::Value source;
 
@@ -48,6 +51,8 @@ struct ClusterState {
   bool stores_secrets = true;
   std::optional<std::set<std::string>> volumes;
   std::optional<std::set<std::string>> secrets;
+  std::map<std::string, std::string>
+      volume_agents;  // By the name of the volume.
 };
 
 }  // namespace quorate::cli::compose

@@ -1,74 +1,116 @@
 #include "core/cli/compose/images.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/compose/builds.h"
 #include "core/cli/compose/names.h"
+#include "core/marathon/spec/policy.h"
 
 namespace quorate::cli::compose {
 namespace {
 
-Build ReadBuild(const Context& context, const Field& service) {
-  const Field field = service["build"];
-  Build build = {.context = field["context"].Text(context.project.directory),
-                 .input = field["dockerfile_inline"].Text()};
-  const auto add = [&](const char* flag, const std::string& value) {
-    if (!value.empty())
-      build.flags.push_back(absl::StrCat("--", flag, "=", value));
-  };
-  std::string file = field["dockerfile"].Text("Dockerfile");
-  if (build.context.starts_with('/')) {
-    file = AbsolutePath(build.context, file);
-    if (build.input.empty() && context.files.KindOf(file) != Files::Kind::kFile)
-      field.Refuse(file + " does not exist; correct 'context' or 'dockerfile'");
-  }
-  add("file", build.input.empty() ? file : "-");
-  add("target", field["target"].Text());
-  add("network", field["network"].Text());
-  add("shm-size", field["shm_size"].Text());
-  add("platform", service["platform"].Text());
-  for (const Field& each : field["args"].Members()) {
-    if (each.present())
-      add("build-arg", absl::StrCat(each.key(), "=", each.Text()));
-  }
-  for (const Field& each : field["labels"].Members())
-    add("label", absl::StrCat(each.key(), "=", each.Text()));
-  for (const Field& each : field["extra_hosts"].Items())
-    add("add-host", each.Text());
-  for (const Field& use : field["secrets"].Items()) {
-    const Field entry = FindEntry(context, "secrets", use.Text(), use);
-    add("secret", absl::StrCat("id=", use.Text(),
-                               entry["file"].present() ? ",src=" : ",env=",
-                               entry["file"].Or(entry["environment"]).Text()));
-  }
-  if (field["no_cache"].Bool()) add("no-cache", "true");
-  if (field["pull"].Bool()) add("pull", "true");
-  return build;
+using marathon::kImageVolumesLabel;
+using marathon::ResolvedImage;
+
+// The record may be for an earlier name.
+std::optional<ResolvedImage> RecordOf(const DeployedApp* app) {
+  if (app == nullptr || !app->labels.contains(marathon::kImageLabel))
+    return std::nullopt;
+  return marathon::DecodeResolvedImage(app->labels.at(marathon::kImageLabel));
 }
 
-// The service whose `build` makes the image of `service`, or "".
-std::string BuilderOf(const Context& context, const Field& service) {
-  if (service["build"].present()) return service.key();
-  const std::string image = service["image"].Text();
-  for (const auto& [name, other] : context.project.root["services"].members) {
-    if (other["build"].is_map() && !image.empty() &&
-        other["image"].text == image)
-      return name;
+bool RequiresMounts(const DeployedApp& app) {
+  const auto label = app.labels.find(kImageVolumesLabel);
+  return label != app.labels.end() && label->second == "require-mount";
+}
+
+// Resolving an image that 3.1 has deployed would replace its instances unasked.
+bool StaysUnresolved(const Context& context, const DeployedApp* deployed,
+                     const std::string& name) {
+  return !context.options.pull && deployed != nullptr &&
+         deployed->image == name && !RecordOf(deployed) &&
+         (deployed->instances > 0 || !deployed->mounts.empty());
+}
+
+// A new service gets the digest that the project already runs under that name.
+std::optional<ResolvedImage> DeployedImage(const Context& context,
+                                           const std::string& id,
+                                           const std::string& name) {
+  std::optional<ResolvedImage> found;
+  for (const DeployedApp& each : context.options.cluster.project.apps) {
+    if (each.image != name || (found && each.id != id)) continue;
+    if (const auto record = RecordOf(&each); record && record->name == name)
+      found = record;
   }
-  return "";
+  return found;
+}
+
+bool NamesPlatformOf(const Node& owner, const ResolvedImage& image) {
+  return std::ranges::any_of(image.platforms, [&](const std::string& each) {
+    return (owner["platform"].text + "/").starts_with(each + "/");
+  });
+}
+
+std::optional<ResolvedImage> LookedUpImage(const Context& context,
+                                           const Field& owner, App& app) {
+  const std::string& name = app.image().name;
+  if (const auto found = context.options.images.find(name);
+      found != context.options.images.end()) {
+    const auto& [image, error] = found->second;
+    if (!error.empty() && !(image && NamesPlatformOf(owner.node(), *image))) {
+      owner["image"].Refuse(
+          error +
+          (image ? ", or name its 'platform' if the hosts emulate that" : ""));
+    }
+    return image;
+  }
+  if (app.instances == 0 || name.empty() ||
+      context.result.builds.contains(name))
+    return std::nullopt;
+  App question(app.id);
+  question.image() = {name, context.options.pull || app.image().force_pull};
+  question.task.constraints = app.task.constraints;
+  // The translation of the whole app reports an error.
+  if (const auto json = question.ToJson(); json.ok())
+    context.result.image_questions.emplace(name, *json);
+  return std::nullopt;
 }
 
 }  // namespace
+
+void ResolveImage(const Context& context, const Field& owner, App& app) {
+  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  const std::string& name = app.image().name;
+  std::optional<ResolvedImage>& resolved = app.task.resolved_image;
+  resolved.reset();
+  if (!StaysUnresolved(context, deployed, name)) {
+    if (!context.options.pull && !app.image().force_pull)
+      resolved = DeployedImage(context, app.id, name);
+    if (!resolved) resolved = LookedUpImage(context, owner, app);
+  }
+  // Without an answer, the service keeps the volumes of its earlier image.
+  if (!resolved) resolved = RecordOf(deployed);
+  if (!resolved) {
+    if (deployed != nullptr && RequiresMounts(*deployed))
+      app.image_volumes = marathon::ImageVolumes::kRequireMount;
+    return;
+  }
+  if (resolved->name != name) resolved->digest.clear();
+  resolved->name = name;
+  if (!resolved->digest.empty()) app.image().force_pull = false;
+}
 
 void TranslateImage(const Context& context, const Field& service, App& app) {
   const TranslateOptions& options = context.options;
   const std::string builder = BuilderOf(context, service);
   std::string image = service["image"].Text();
   if (!builder.empty() && !options.registry.empty()) {
-    image = options.registry + AppId(context.project.name, builder);
-    context.result.builds[image] = ReadBuild(context, context.service(builder));
+    image = AddBuild(context, builder);
     if (options.built.contains(image)) image = options.built.at(image);
   } else if (image.empty()) {
     service.Refuse(builder.empty() ? "needs an 'image' or a 'build'"
@@ -95,8 +137,12 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
                      {"always", "daily", "weekly"})) {
     app.image().force_pull = true;
   }
+  ResolveImage(context, service, app);
+  const std::optional<ResolvedImage>& resolved = app.task.resolved_image;
   if (!IsOneOf(service["platform"].Text("linux"),
-               {"linux", "linux/amd64", "linux/x86_64"})) {
+               {"linux", "linux/amd64", "linux/x86_64"}) &&
+      !(resolved && resolved->platforms.size() == 1 &&
+        NamesPlatformOf(service.node(), *resolved))) {
     service["platform"].Warn(
         "has no effect on agents, which pull for their own architecture; "
         "remove it");

@@ -1,4 +1,4 @@
-// A service's image, and how it is built.
+// A service's image, and what its name stands for.
 
 #ifndef QUORATE_CORE_CLI_COMPOSE_IMAGES_H_
 #define QUORATE_CORE_CLI_COMPOSE_IMAGES_H_
@@ -7,7 +7,12 @@
 
 namespace quorate::cli::compose {
 
+// Follows TranslateScheduling.
 void TranslateImage(const Context& context, const Field& service, App& app);
+
+// Sets the resolved image of `app` for the name that it has. `owner` is the
+// service or step with the key `image`.
+void ResolveImage(const Context& context, const Field& owner, App& app);
 
 }  // namespace quorate::cli::compose
 

@@ -152,8 +152,13 @@ void ExpandBuild(const PathBase& base, Node& build, Report& report) {
   const std::string& context = build["context"].text;
   if (!absl::StrContains(context, "://") && !context.starts_with("git@"))
     ResolvePath(base, build.Find("context"));
-  for (const char* key : {"args", "labels"})
+  for (const char* key : {"args", "labels", "additional_contexts"})
     AssignmentsToMap(build.Find(key), report);
+  if (Node* contexts = build.Find("additional_contexts")) {
+    for (auto& [name, place] : contexts->members) {
+      if (!absl::StrContains(place.text, ':')) ResolvePath(base, &place);
+    }
+  }
 }
 
 void ExpandService(const PathBase& base, Node& service, Report& report) {
@@ -171,7 +176,7 @@ void ExpandService(const PathBase& base, Node& service, Report& report) {
     if (key == "ports") ExpandPorts(value, report);
     for (Node& item : value.items) {
       if (key == "volumes") ExpandMount(base, item, report);
-      if (key == "pre_start")
+      if (key == "pre_start" || key == "post_start" || key == "pre_stop")
         AssignmentsToMap(item.Find("environment"), report);
       if (key == "secrets" || key == "configs") WrapInMap("source", item);
       if (key != "env_file" && key != "label_file") continue;

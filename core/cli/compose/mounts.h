@@ -16,7 +16,8 @@ void TranslateMounts(const Context& context, const Field& service, App& app);
 void TranslateConfigsAndSecrets(const Context& context, const Field& service,
                                 App& app);
 
-bool IsDockersPath(const std::string& path);
+// Whether the service mounts Docker's socket or directory.
+bool NeedsDocker(const Node& service);
 
 }  // namespace quorate::cli::compose
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/merge.h"
@@ -18,6 +19,7 @@
 #include "core/cli/compose/selection.h"
 #include "core/cli/definitions/yaml_reader.h"
 #include "core/cli/setup/encoding.h"
+#include "core/cli/table.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -56,6 +58,9 @@ class Loader {
     project_.variables = WithEnvFiles(options_.environment, project_.directory,
                                       options_.env_files, Node());
     ChooseName();
+    const std::string first = BaseName(options_.files.front());
+    if (!IsOneOf(Cut(first, ".").first, {"compose", "docker-compose"}))
+      project_.stack_file = Printable(first);
     project_.variables["COMPOSE_PROJECT_NAME"] = project_.name;
     project_.root = LoadFiles(
         options_.files, {project_.directory, project_.variables, 0}, Node());
@@ -73,6 +78,11 @@ class Loader {
       AddFromFiles("label_file", "labels", service);
     }
     return std::move(project_);
+  }
+
+  Variables VariablesIn(const std::string& directory) {
+    return WithEnvFiles(options_.environment, directory, options_.env_files,
+                        Node());
   }
 
  private:
@@ -249,6 +259,8 @@ class Loader {
       for (auto& [name, service] : services->members)
         ApplyScope(scope, service);
     }
+    for (const char* section : {"configs", "secrets"})
+      ReadVariables(scope, root.Find(section));
     return root;
   }
 
@@ -256,13 +268,31 @@ class Loader {
   // which differ for an included one.
   void ApplyScope(const Scope& scope, Node& service) {
     Inherit(scope, service.Find("environment"));
-    if (Node* steps = service.Find("pre_start")) {
+    for (const char* key : {"pre_start", "post_start", "pre_stop"}) {
+      Node* steps = service.Find(key);
+      if (steps == nullptr) continue;
       for (Node& step : steps->items) Inherit(scope, step.Find("environment"));
     }
     if (Node* build = service.Find("build");
         build != nullptr && build->is_map()) {
       Inherit(scope, build->Find("args"));
       build->members.emplace("context", build->WithText(scope.directory));
+    }
+  }
+
+  // The translation does not know the variables of an included project.
+  void ReadVariables(const Scope& scope, Node* entries) {
+    if (entries == nullptr || scope.depth == 0) return;
+    for (auto& [name, entry] : entries->members) {
+      const std::string* value =
+          LookupIn(scope.variables)(entry["environment"].text);
+      if (value == nullptr ||
+          options_.environment.contains(entry["environment"].text) ||
+          entry["content"].is_text())
+        continue;
+      entry.members["content"] = entry["environment"].WithText(*value);
+      entry.members.erase("environment");
+      if (!Charge(entry)) return;
     }
   }
 
@@ -309,7 +339,8 @@ class Loader {
     }
     const Node& home = path.empty() ? document : other;
     const Node& base = home["services"][extends["service"].text];
-    if (!base.is_map() && report_.ok()) {
+    if (!home["services"].members.contains(extends["service"].text) &&
+        report_.ok()) {
       report_.Refuse(
           extends,
           absl::StrCat("there is no service '", extends["service"].text,
@@ -436,6 +467,33 @@ std::vector<std::string> DefaultFiles(const std::string& directory,
     if (found.empty()) break;
   }
   return found;
+}
+
+std::vector<std::string> FilesOfDirectory(const std::string& directory,
+                                          const Files& files,
+                                          LoadOptions& options) {
+  std::vector<std::string> usual = DefaultFiles(directory, files);
+  if (files.KindOf(directory) != Files::Kind::kDirectory) return usual;
+  Report reported_by_load;
+  Variables variables =
+      Loader(options, files, reported_by_load).VariablesIn(directory);
+  // The shell's variable must not take over a directory of other definitions.
+  if (variables["COMPOSE_FILE"].empty() ||
+      (usual.empty() && directory != options.working_directory &&
+       options.environment.contains("COMPOSE_FILE")))
+    return usual;
+  const std::string& separator = variables["COMPOSE_PATH_SEPARATOR"];
+  std::vector<std::string> named = absl::StrSplit(
+      variables["COMPOSE_FILE"], separator.empty() ? ":" : separator);
+  for (std::string& path : named) path = AbsolutePath(directory, path);
+  if (!options.env_files.empty() || DirectoryOf(named.front()) == directory)
+    return named;
+  for (const std::string& place : {DirectoryOf(named.front()), directory}) {
+    const std::string path = AbsolutePath(place, ".env");
+    if (files.KindOf(path) == Files::Kind::kFile)
+      options.env_files.push_back(path);
+  }
+  return named;
 }
 
 }  // namespace quorate::cli::compose

@@ -54,6 +54,8 @@ struct Project {
   Node root;
   std::set<std::string> selected;
   Variables variables;
+  // The name of the first file, unless it is a variant of compose.yaml.
+  std::string stack_file;
 };
 
 // The result is incomplete unless `report` is ok.
@@ -68,6 +70,12 @@ bool IsComposeFile(const std::string& path, absl::string_view bytes);
 // and the override file. Empty if there is none.
 std::vector<std::string> DefaultFiles(const std::string& directory,
                                       const Files& files);
+
+// The same, unless COMPOSE_FILE names others, in the shell or in the
+// directory's .env. That .env is then added to `options`, if they have none.
+std::vector<std::string> FilesOfDirectory(const std::string& directory,
+                                          const Files& files,
+                                          LoadOptions& options);
 
 }  // namespace quorate::cli::compose
 

@@ -14,6 +14,9 @@ void TranslateScheduling(const Context& context, const Field& service,
 // Restarts and upgrades. These depend on all other parts of `app`.
 void TranslatePolicies(const Context& context, const Field& service, App& app);
 
+// Whether an item of `devices` is a name such as nvidia.com/gpu=all.
+bool IsGpuDevice(const Node& device);
+
 }  // namespace quorate::cli::compose
 
 #endif  // QUORATE_CORE_CLI_COMPOSE_SCHEDULING_H_

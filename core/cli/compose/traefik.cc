@@ -65,23 +65,42 @@ std::vector<std::string> NamesIn(const std::string& list) {
                         absl::ByAnyChar(", "), absl::SkipEmpty());
 }
 
-bool IsTraefik(const Node& service) {
-  return Cut(BaseName(Cut(service["image"].text, "@").first), ":").first ==
-         "traefik";
+bool HasFlag(const Node& service, const std::string& start) {
+  std::string line = " " + service["command"].text;
+  for (const Node& word : service["command"].items) line += " " + word.text;
+  return absl::StrContains(absl::AsciiStrToLower(line + " "), "--" + start);
 }
 
-bool ReadsDockersLabels(const Node& service) {
-  const auto has_flag = [](const Node& word) {
-    const std::string text = absl::AsciiStrToLower(word.text);
-    return absl::StrContains(text, "--providers.docker") ||
-           absl::StrContains(text, "--providers.swarm");
-  };
-  return has_flag(service["command"]) ||
-         std::ranges::any_of(service["command"].items, has_flag) ||
-         (IsTraefik(service) &&
-          std::ranges::any_of(service["volumes"].items, [](const Node& mount) {
-            return IsDockersPath(mount["source"].text);
-          }));
+bool IsTraefiksFile(const Node& mount) {
+  const std::string& target = mount["target"].text;
+  return target == "/etc/traefik" ||
+         IsOneOf(BaseName(target),
+                 {"traefik.yml", "traefik.yaml", "traefik.toml"});
+}
+
+// Traefik takes its settings from flags, a file or variables.
+bool IsTraefik(const Node& service) {
+  return HasFlag(service, "entrypoints") || HasFlag(service, "providers.") ||
+         std::ranges::any_of(service["volumes"].items, IsTraefiksFile) ||
+         std::ranges::any_of(service["configs"].items, IsTraefiksFile) ||
+         std::ranges::any_of(
+             service["environment"].members, [](const auto& each) {
+               return each.first.starts_with("TRAEFIK_PROVIDERS_");
+             });
+}
+
+// Without any settings, it is the service that has both Docker's socket and the
+// public port of a project with Traefik's labels.
+bool ReadsDockersLabels(const Node& service, bool project_has_labels) {
+  const bool is_public =
+      std::ranges::any_of(service["ports"].items, [](const Node& port) {
+        return IsOneOf(port["published"].text, {"80", "443"});
+      });
+  return HasFlag(service, "providers.docker") ||
+         HasFlag(service, "providers.swarm") ||
+         (NeedsDocker(service) &&
+          (IsTraefik(service) || HasFlag(service, "docker ") ||
+           (is_public && project_has_labels)));
 }
 
 void RefuseLabel(const Field& label) {
@@ -112,6 +131,11 @@ void AddMiddlewareOption(const std::string& key, const Field& option,
              !key.starts_with("headers.customrequest") &&
              key != "headers.allowedhosts") {
     option.Warn("has no effect; let the service do this itself");
+  } else if (key.starts_with("forwardauth.")) {
+    option.Refuse(
+        "the load balancers cannot do this; move the route to a proxy service "
+        "that checks the login, such as oauth2-proxy with --upstream, or use "
+        "basicauth");
   } else if (key != "redirectscheme.permanent") {
     RefuseLabel(option);
   }
@@ -188,10 +212,29 @@ void TakeRouteOptions(TraefikLabels& middleware, RouteOptions& options) {
   if (!response.empty()) options["RESPONSE_FIELDS"].insert(0, response);
 }
 
+// The file's only TCP port, or else the lowest of the file and the image, as in
+// Traefik. Returns 0 if that is not known.
+int DefaultPort(const Node& service, const App& app) {
+  std::set<int> ports;
+  const auto add = [&ports](const std::string& text) {
+    int port = 0;
+    if (!text.ends_with("/udp") &&
+        absl::SimpleAtoi(Cut(text, "/").first, &port))
+      ports.insert(port);
+  };
+  for (const Node& each : service["expose"].items) add(each.text);
+  for (const Node& each : service["ports"].items)
+    add(each["target"].text + "/" + each["protocol"].text);
+  if (ports.size() == 1) return *ports.begin();
+  if (!app.task.resolved_image) return 0;
+  std::ranges::for_each(app.task.resolved_image->ports, add);
+  return ports.empty() ? 0 : *ports.begin();
+}
+
 // Reads the Traefik service to which `router` leads.
-void ReadBackend(const Field& service, const TraefikLabels& backends,
-                 const TraefikLabels& router, ServiceRoute& route,
-                 RouteOptions& options) {
+void ReadBackend(const Field& service, const App& app,
+                 const TraefikLabels& backends, const TraefikLabels& router,
+                 ServiceRoute& route, RouteOptions& options) {
   const std::set<std::string> names = FirstParts(backends);
   std::vector<std::string> chosen = NamesIn(LabelText(router, "service"));
   if (chosen.empty()) chosen.assign(names.begin(), names.end());
@@ -215,16 +258,8 @@ void ReadBackend(const Field& service, const TraefikLabels& backends,
       RefuseLabel(label);
     }
   }
-  std::set<std::string> declared;
-  for (const Node& each : service.node()["expose"].items) {
-    if (!each.text.ends_with("/udp"))
-      declared.insert(Cut(each.text, "/").first);
-  }
-  for (const Node& each : service.node()["ports"].items) {
-    if (each["protocol"].text != "udp") declared.insert(each["target"].text);
-  }
-  if (port == 0 &&
-      (declared.size() != 1 || !absl::SimpleAtoi(*declared.begin(), &port))) {
+  if (port == 0) port = DefaultPort(service.node(), app);
+  if (port == 0) {
     router.at("rule").Refuse(
         "the port is not known; add the label "
         "traefik.http.services.NAME.loadbalancer.server.port");
@@ -271,10 +306,13 @@ void CheckTraefikLabels(const TraefikLabels& labels,
 }  // namespace
 
 Traefik::Traefik(const Context& context) {
+  const bool has_labels = std::ranges::any_of(
+      context.root["services"].Members(),
+      [](const Field& service) { return !TraefikLabelsOf(service).empty(); });
   for (const Field& service : context.root["services"].Members()) {
     middlewares_.merge(
         LabelsBelow(TraefikLabelsOf(service), "http.middlewares."));
-    if (ReadsDockersLabels(service.node())) ReadProxy(service);
+    if (ReadsDockersLabels(service.node(), has_labels)) ReadProxy(service);
     if (IsTraefik(service.node()) && !Replaces(service.key()))
       unread_file_ = service;
   }
@@ -320,11 +358,7 @@ void Traefik::ReadProxy(const Field& service) {
   }
   for (const char* key : {"volumes", "configs"}) {
     for (const Field& mount : service[key].Items()) {
-      const std::string& target = mount.node()["target"].text;
-      if (target == "/etc/traefik" ||
-          IsOneOf(BaseName(target),
-                  {"traefik.yml", "traefik.yaml", "traefik.toml"}))
-        unread_file_ = mount;
+      if (IsTraefiksFile(mount.node())) unread_file_ = mount;
     }
   }
 }
@@ -369,7 +403,8 @@ Traefik::Route Traefik::ReadRouter(const Labels& router) const {
       route.served.acme = true;
     if (key.starts_with("tls.domains"))
       label.Warn(
-          "has no effect; each host of the rule gets a certificate of its own");
+          "has no effect; each host of the rule gets a certificate of its own, "
+          "unless 'mesos https enable --wildcards' covers it");
     if (IsOneOf(key, {"tls", "tls.certresolver", "redirect.entrypoint"}) ||
         key.starts_with("tls.domains")) {
       tls |= label.Text() != "false";
@@ -474,7 +509,7 @@ void Traefik::AddRoutes(const Field& service, App& app) const {
     }
 
     Route route = ReadRouter(router);
-    ReadBackend(service, LabelsBelow(labels, "http.services."), router,
+    ReadBackend(service, app, LabelsBelow(labels, "http.services."), router,
                 route.served, route.options);
     for (const HostAndPath& place : std::set(places.begin(), places.end())) {
       routes[place].push_back(route);

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_CLI_COMPOSE_TRANSLATE_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,8 +13,18 @@
 #include "core/cli/compose/cluster_state.h"
 #include "core/cli/compose/project.h"
 #include "core/json/value.h"
+#include "core/marathon/spec/resolved_image.h"
+#include "core/marathon/spec/service.h"
 
 namespace quorate::cli::compose {
+
+// What the cluster has said about the name of an image.
+struct ImageAnswer {
+  std::optional<marathon::ResolvedImage> image;
+  // Refuses the image's services. If `image` is set too, it is for another
+  // architecture.
+  std::string error;
+};
 
 struct TranslateOptions {
   ClusterState cluster;
@@ -23,12 +34,27 @@ struct TranslateOptions {
   std::map<std::string, std::string> built;
   // Lets a deployed service leave the volume that has its data.
   bool replace_volumes = false;
+  // The mounted directories that the user wants copied into volumes.
+  std::vector<std::string> imported;
+  // Unless this is set, a service keeps its digest while its image keeps its
+  // name.
+  bool pull = false;
+  bool skip_docker_socket = false;  // Leaves out the services that mount it.
+  std::map<std::string, ImageAnswer> images;  // By name.
+  // The ids of the agents that have a service's host paths, by the id of its
+  // app.
+  std::map<std::string, std::vector<std::string>> path_holders;
 };
 
 struct Build {
   std::string context;
   std::vector<std::string> flags;  // Both buildah and docker take them.
   std::string input;               // For `dockerfile_inline`.
+};
+
+struct Import {
+  std::string directory;
+  std::optional<std::string> host;  // Set if its service is tied to one.
 };
 
 struct Translation {
@@ -41,6 +67,19 @@ struct Translation {
   // The services that are not selected, and those of them that have profiles.
   std::vector<std::string> other_services;
   std::vector<std::string> optional_services;
+  std::map<std::string, Import> imports;  // By the new volume that each fills.
+  // The directories that are uploaded for the first time although their mounts
+  // are writable, and whether each covers a VOLUME of its image.
+  std::map<std::string, bool> writable_uploads;
+  std::vector<std::string> build_order;  // An image follows its bases.
+  // What `images` and `path_holders` of the options lack, under the same keys.
+  // The caller asks Marathon about these apps, and translates again.
+  std::map<std::string, json::Value> image_questions;
+  std::map<std::string, json::Value> path_questions;
+  // The volumes to create in advance, and the ids of their agents.
+  std::map<std::string, std::string> placed_volumes;
+  // The mounts of the services that a `volumes_from` names.
+  std::map<std::string, std::vector<marathon::Mount>> donated;
 };
 
 // The result must not be used unless `report` is ok.

@@ -22,7 +22,7 @@ constexpr UnsupportedKeys kKeysWithoutEffect[] = {
      "cpu_shares cpuset mem_swappiness oom_kill_disable oom_score_adj "
      "storage_opt cgroup_parent",
      "set deploy.resources instead"},
-    {"domainname", "put the whole name into 'hostname'"},
+
     {"external_links", "join the other project's network instead"},
     {"isolation", "remove it, as it is for Windows"},
     {"ipam enable_ipv4 enable_ipv6 gw_priority priority interface_name",
@@ -37,17 +37,15 @@ constexpr UnsupportedKeys kKeysWithoutEffect[] = {
 
 constexpr UnsupportedKeys kRefusedKeys[] = {
     {"ipv4_address ipv6_address link_local_ips mac_address",
+     "an instance takes its address from its host, and may move to another; "
      "remove it, and reach the service by its name"},
-    {"volumes_from", "mount the same named volume in both services"},
     {"subpath", "use a volume of its own"},
-    {"post_start pre_stop",
-     "move the command into the entrypoint, or use pre_start"},
-    {"use_api_socket provider models credential_spec runtime",
+    {"use_api_socket provider models credential_spec",
      "remove it, because agents run runc without a Docker daemon"},
-    {"userns_mode uts cgroup device_cgroup_rules",
+    {"uts device_cgroup_rules",
      "remove it; 'devices' and 'privileged' give access to the host"},
     {"template_driver", "use 'content' with variables"},
-    {"additional_contexts entitlements platforms ssh",
+    {"entitlements platforms ssh",
      "build with your own tools, and name the 'image'"},
 };
 

@@ -551,12 +551,8 @@ TEST_F(ComposeTest, ASelectionNamesTheOtherServices) {
 
 // Any difference would change a running stack at its next deployment.
 TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
-  options_.cluster.project.apps = {
-      {.id = "/shop/web",
-       .image = "i",
-       .origin = "desk:/shop",
-       .labels = {{"QUORATE_IMAGE_VOLUMES", "require-mount"}},
-       .instances = 1}};
+  ASSERT_EQ(Web("labels: [QUORATE_IMAGE_VOLUMES=require-mount]"), "");
+  Deploy();
   ASSERT_EQ(Read(R"(services:
   web:
     image: i

@@ -1,6 +1,8 @@
 #include "core/cli/deploy/deployer.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -10,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/table.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::cli {
@@ -97,6 +100,38 @@ bool ChangesInstances(const client::Change& change) {
       change.fields, [](const client::FieldChange& field) {
         return field.path == "/instances" || field.path == "/scaling/instances";
       });
+}
+
+struct FileRoom {
+  std::optional<uint64_t>
+      bytes;  // A Marathon that says this also shares uploads.
+
+  void Read(const client::Field& in) { in.Optional("fileRoomBytes", bytes); }
+};
+
+// Keeps one of the uploads that apps share, and checks the room for the rest.
+absl::Status FitUploads(const DeployOptions& options, const Value& dry_run,
+                        std::vector<client::MissingFiles>& uploads) {
+  constexpr size_t kOverheadBytes = 1024;  // As Marathon counts it.
+  const std::optional<uint64_t> room = client::As<FileRoom>(dry_run).bytes;
+  if (!room) return absl::OkStatus();
+  std::set<std::string> shared;
+  size_t total = 0;
+  for (const client::MissingFiles& each : std::exchange(uploads, {})) {
+    const size_t bytes = options.uploads->at(each.digest).size();
+    if (marathon::IsSharedUpload(each.app_id, bytes) &&
+        !shared
+             .insert(absl::StrCat(marathon::ParentId(each.app_id), each.digest))
+             .second)
+      continue;
+    total += bytes + kOverheadBytes;
+    uploads.push_back(each);
+  }
+  if (total <= *room) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrCat("Too many bytes of files: the uploads need ", total,
+                   ", and Marathon has room for ", *room,
+                   "; delete unused apps, or raise --max_file_bytes"));
 }
 
 // Marathon cannot tell a second database from a second worker, so it only
@@ -221,6 +256,8 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
         absl::StrCat("upload ", files.container_path, " of ", files.app_id));
     Report(line, "", line);
   }
+  const absl::Status fits = FitUploads(options_, dry_run.source, to_upload_);
+  if (!fits.ok()) return Finish(Kind::kError, std::string(fits.message()));
   if (options_.dry_run) {
     std::ranges::for_each(StepLines(dry_run), print_);
     return Conclude(changes.empty() ? "nothing to change"
@@ -291,7 +328,8 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
           client::AppList::kSubject, "an app's 'status' is missing");
       return Finish(Kind::kError, std::string(error.message()));
     }
-    if (status == "Failed" || CannotRun(app) || app.outdated > 0) {
+    if (status == "Failed" || CannotRun(app) || app.outdated > 0 ||
+        (app.unsettled > 0 && success_.empty())) {
       return Finish(Kind::kFailed,
                     absl::StrCat("the definition is stored already, but is not "
                                  "in effect; correct it or restart the app: ",

@@ -120,6 +120,8 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
     CheckHostPorts,         // the fixed ports
     CheckUploads,           // and the files that the definitions name.
     CheckPublishedPorts,    // No other app has a port that a service publishes.
+    CheckUdpPorts,          // The same holds for UDP.
+    CheckSidecars,          // A sidecar has a network to share.
     CheckMemoryShare,       // A team keeps to its share of Marathon's memory
     CheckPortShare,         // and of the service ports.
 };
@@ -129,6 +131,7 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
     CheckRightToForce,        // It cancels no deployment of another team.
     CheckPersistentVolumes,   // It destroys no persistent volume.
     CheckLocks,               // No deployment holds its apps, unless forced.
+    CheckConstraints,         // Its services have agents to run on.
     CheckOneShots,            // It skips no migration.
     CheckIndexes,             // It stops no index that is still needed.
     CheckDeploymentShare,     // The team may start another deployment,
@@ -200,7 +203,7 @@ std::vector<MissingUpload> FindMissingUploads(Engine& engine,
   for (const auto& [id, entry] : change.specs) {
     if (!entry.after) continue;
     for (const auto& [digest, path] : UploadsOf(*entry.after)) {
-      if (!engine.files().uploads().contains(UploadName(id, digest)) &&
+      if (!engine.files().Has(UploadName(id, digest)) &&
           !(entry.before && UploadsOf(*entry.before).contains(digest))) {
         missing.push_back({id, digest, path});
       }

@@ -7,6 +7,9 @@
 
 namespace quorate::marathon {
 
+// constraints.cc
+void CheckConstraints(Review& review);
+
 // mounts.cc
 void CheckReplacedVolumes(Review& review);
 void CheckRemovedMounts(Review& review);
@@ -19,6 +22,8 @@ void CheckServicesLeftOut(Review& review);
 // ports.cc
 void CheckHostPorts(Review& review);
 void CheckPublishedPorts(Review& review);
+void CheckUdpPorts(Review& review);
+void CheckSidecars(Review& review);
 
 // shares.cc
 void CheckMemoryShare(Review& review);

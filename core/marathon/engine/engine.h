@@ -43,6 +43,8 @@ struct Adoption;
 class AgentWatch;
 class Evacuations;
 class FileStore;
+class ImageLookups;
+class PathLookups;
 class NameServers;
 class NamedVolumes;
 class StoredOperations;
@@ -143,6 +145,9 @@ class Engine {
   // Calls `done` once state().agents is current, or after 2 s at the latest.
   void RefreshAgents(std::function<void()> done);
 
+  // Keeps a one-off app for another minute. Returns false for any other id.
+  bool RenewLease(const std::string& id);
+
   // Ends the back-off delay and a suspension. NotFound unless `id` is queued.
   absl::Status ResetDelay(const std::string& id);
 
@@ -165,7 +170,14 @@ class Engine {
   Evacuations& evacuations();
   StoredOperations& operations();
   Recorder& recorder();
+
+  // The address that the load balancers share. It is empty if they have none.
+  const std::string& floating_address() const;
+  void SetFloatingAddress(const std::string& address);
+
   FileStore& files();
+  ImageLookups& image_lookups();
+  PathLookups& path_lookups();
   Projects& projects();
 
   // Events are built only while there is an observer. Null removes it.

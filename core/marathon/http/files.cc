@@ -18,57 +18,94 @@
 namespace quorate::marathon {
 namespace {
 
-// Erases as many expendable uploads of the app's own team as `bytes` need.
-// Erases none if that is not enough.
-absl::Status MakeRoomForUpload(const Call& call, size_t bytes) {
-  FileStore& files = call.engine.files();
-  size_t total = 0;
-  for (const auto& [name, upload] : files.uploads()) total += upload.bytes;
-  std::map<std::string, size_t> held;  // By team.
-  const auto held_by = [&](const rights::Team& team) {
-    if (held.try_emplace(team.name).second) {
-      for (const auto& [name, upload] : files.uploads())
-        held[team.name] += team.Owns(upload.app_id) ? upload.bytes : 0;
-    }
-    return held[team.name];
-  };
-  size_t freed = 0;
-  const auto check = [&] {
-    return call.caller.CheckShare(
-        {call.id},
-        {"bytes of files", call.engine.options().max_file_bytes,
-         "delete unused apps, or raise --max_file_bytes"},
-        total - freed, bytes, [&](const rights::Team& team) {
-          return held_by(team) - std::min(freed, held_by(team));
-        });
-  };
-  if (check().ok()) return absl::OkStatus();
-  std::vector<std::string> victims;
-  for (const std::string& name : files.Expendable()) {
-    const FileStore::Upload& upload = files.uploads().at(name);
-    if (call.caller.PartyOf(upload.app_id) != call.caller.PartyOf(call.id) ||
-        !call.caller.May(rights::Right::kDeploy, upload.app_id)) {
-      continue;
-    }
-    victims.push_back(name);
-    freed += upload.bytes;
-    if (check().ok()) break;
+// The room for the uploads of one app, which those of its own team can make.
+class UploadRoom {
+ public:
+  UploadRoom(const Call& call, std::string app_id)
+      : call_(call), app_id_(std::move(app_id)), files_(call.engine.files()) {
+    for (const auto& [name, upload] : files_.uploads()) total_ += upload.bytes;
   }
-  RETURN_IF_ERROR(check());
-  for (const std::string& name : victims) files.Erase(name);
-  return absl::OkStatus();
-}
+
+  // Erases as many expendable uploads as `bytes` need, or none if that is not
+  // enough.
+  absl::Status Make(size_t bytes) {
+    const std::vector<std::string> victims = ChooseVictims(bytes);
+    RETURN_IF_ERROR(Check(bytes));
+    for (const std::string& name : victims) files_.Erase(name);
+    return absl::OkStatus();
+  }
+
+  // The most that Make would accept.
+  size_t Largest() {
+    size_t fits = 0, exceeds = call_.engine.options().max_file_bytes + 1;
+    ChooseVictims(exceeds);
+    while (exceeds - fits > 1) {
+      const size_t middle = fits + (exceeds - fits) / 2;
+      (Check(middle).ok() ? fits : exceeds) = middle;
+    }
+    return fits;
+  }
+
+ private:
+  std::vector<std::string> ChooseVictims(size_t bytes) {
+    std::vector<std::string> victims;
+    if (Check(bytes).ok()) return victims;
+    for (const std::string& name : files_.Expendable()) {
+      const FileStore::Upload& upload = files_.uploads().at(name);
+      if (call_.caller.PartyOf(upload.app_id) !=
+              call_.caller.PartyOf(app_id_) ||
+          !call_.caller.May(rights::Right::kDeploy, upload.app_id))
+        continue;
+      victims.push_back(name);
+      freed_ += upload.bytes;
+      if (Check(bytes).ok()) break;
+    }
+    return victims;
+  }
+
+  size_t HeldBy(const rights::Team& team) {
+    if (held_.try_emplace(team.name).second) {
+      for (const auto& [name, upload] : files_.uploads())
+        held_[team.name] += team.Owns(upload.app_id) ? upload.bytes : 0;
+    }
+    return held_[team.name] - std::min(freed_, held_[team.name]);
+  }
+
+  absl::Status Check(size_t bytes) {
+    return call_.caller.CheckShare(
+        {app_id_},
+        {"bytes of files", call_.engine.options().max_file_bytes,
+         "delete unused apps, or raise --max_file_bytes"},
+        total_ - freed_, bytes,
+        [this](const rights::Team& team) { return HeldBy(team); });
+  }
+
+  const Call& call_;
+  const std::string app_id_;
+  FileStore& files_;
+  size_t total_ = 0;
+  size_t freed_ = 0;
+  std::map<std::string, size_t> held_;  // By team.
+};
 
 }  // namespace
 
 void WriteMissingFiles(const Call& call, const Change& change,
                        ObjectWriter& out) {
-  out.PutEachIfAny(
-      "missingFiles", FindMissingUploads(call.engine, change),
+  const std::vector<MissingUpload> all =
+      FindMissingUploads(call.engine, change);
+  if (all.empty()) return;
+  out.PutEach(
+      "missingFiles", all,
       [](const MissingUpload& missing, ObjectWriter& item) {
         item.Put("appId", missing.app_id).Put("containerPath", missing.path);
         item.Put("digest", missing.digest);
       });
+  const std::string& first = all.front().app_id;
+  if (std::ranges::all_of(all, [&](const MissingUpload& each) {
+        return call.caller.PartyOf(each.app_id) == call.caller.PartyOf(first);
+      }))
+    out.Put("fileRoomBytes", UploadRoom(call, first).Largest());
 }
 
 http::Response handlers::PostFiles(const Call& call) {
@@ -79,9 +116,9 @@ http::Response handlers::PostFiles(const Call& call) {
   std::string text = volumes::EncodeArchive(*archive);
   const std::string digest = volumes::DigestOfArchive(text);
   const std::string name = UploadName(call.id, digest);
-  if (!call.engine.files().uploads().contains(name)) {
+  if (!call.engine.files().Has(name)) {
     const absl::Status room =
-        MakeRoomForUpload(call, text.size() + FileStore::kOverheadBytes);
+        UploadRoom(call, call.id).Make(text.size() + FileStore::kOverheadBytes);
     if (!room.ok()) return ErrorResponse(room);
   }
   call.engine.files().Put(name, std::move(text));

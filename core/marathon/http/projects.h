@@ -12,9 +12,13 @@ struct Call;
 namespace handlers {
 
 http::Response ListProjects(const Call& call);
+http::Response LookUpHostPaths(const Call& call);
+http::Response LookUpImages(const Call& call);
 http::Response PutProject(const Call& call);
 http::Response StopProject(const Call& call);
 http::Response StartProject(const Call& call);
+http::Response RestartProject(const Call& call);
+http::Response RenewLease(const Call& call);
 
 http::Response GetRollback(const Call& call);
 http::Response PostRollback(const Call& call);

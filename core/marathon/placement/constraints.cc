@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "core/wire/host_attribute.h"
 
 namespace quorate::marathon {
 namespace {
@@ -66,6 +67,16 @@ int CountOf(const Counts& counts, const std::string& value) {
   return it == counts.end() ? 0 : it->second;
 }
 
+// Whether the constraint spells out the name that `mesos hosts` shows.
+bool NamesJoinedHost(const Constraint& constraint, const Agent& agent) {
+  if (constraint.op == Op::kGroupBy || constraint.op == Op::kMaxPer ||
+      !constraint.value)
+    return false;
+  const std::string* name = agent.Field(wire::kHostAttribute);
+  return name != nullptr && (constraint.value == *name ||
+                             constraint.value == "\\Q" + *name + "\\E");
+}
+
 }  // namespace
 
 Constraints::Constraints(const std::vector<Constraint>& constraints) {
@@ -111,6 +122,8 @@ bool Constraints::Compiled::Allows(const Agent& agent, const Spread& spread,
                                    const Target& target) const {
   const std::string* value = agent.Field(constraint.field);
   if (value == nullptr) return constraint.op == Op::kUnlike;
+  if (value == &agent.hostname && NamesJoinedHost(constraint, agent))
+    return constraint.op != Op::kUnlike;
   const Counts& counts = CountsOf(&spread, constraint.field);
   const int here = CountOf(counts, *value);
   const std::string wanted = constraint.value.value_or("");

@@ -1,6 +1,7 @@
 #include "core/marathon/spec/file_mounts.h"
 
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/id.h"
 #include "core/volume_protocol/files/file_options.h"
 
 namespace quorate::marathon {
@@ -28,6 +29,10 @@ std::map<std::string, std::string> UploadsOf(const RunSpec& spec) {
 
 std::string UploadName(const std::string& app_id, const std::string& digest) {
   return app_id + "@" + digest;
+}
+
+bool IsSharedUpload(const std::string& app_id, size_t bytes) {
+  return bytes >= 64 << 10 && ParentId(app_id) != kRootId;
 }
 
 }  // namespace quorate::marathon

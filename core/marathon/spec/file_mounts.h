@@ -22,6 +22,10 @@ std::map<std::string, std::string> UploadsOf(const RunSpec& spec);
 // An upload belongs to one app, and is stored and requested under this name.
 std::string UploadName(const std::string& app_id, const std::string& digest);
 
+// Whether an upload of this size also serves the other apps of its app's group.
+// Smaller ones are stored for each app, as a leader of release 3.1 expects.
+bool IsSharedUpload(const std::string& app_id, size_t bytes);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_SPEC_FILE_MOUNTS_H_

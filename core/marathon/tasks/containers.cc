@@ -7,6 +7,7 @@
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/mount.h"
 
@@ -54,7 +55,7 @@ void AddNetworks(const RunSpec& spec, const LaunchSettings& settings,
 void SetDocker(const RunSpec& spec, const AppContainer& container,
                const ImageSpec& image, const std::vector<BoundPort>& ports,
                ContainerInfo::DockerInfo* docker) {
-  docker->set_image(image.name);
+  docker->set_image(ImageToLaunch(spec, image));
   docker->set_force_pull_image(image.force_pull);
   docker->set_privileged(container.privileged);
   for (const auto& [key, value] : container.parameters) {
@@ -75,7 +76,7 @@ void SetImage(const RunSpec& spec, const ImageSpec& image,
               ContainerInfo* info) {
   mesos::v1::Image& out = *info->mutable_mesos()->mutable_image();
   out.set_type(mesos::v1::Image::DOCKER);
-  out.mutable_docker()->set_name(image.name);
+  out.mutable_docker()->set_name(ImageToLaunch(spec, image));
   out.set_cached(!image.force_pull);
   if (!image.pull_secret.empty()) {
     SetSecret(spec, image.pull_secret, out.mutable_docker()->mutable_config());

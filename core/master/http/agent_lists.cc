@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/master/hosts/agent_attributes.h"
 #include "core/master/state/events.h"
 #include "core/wire/agent_list.h"
 #include "core/wire/agent_list.pb.h"
@@ -9,11 +10,12 @@
 namespace quorate::master {
 namespace {
 
-void FillListEntry(const std::string& id, const mesos::v1::AgentInfo& info,
-                   bool detailed, wire::AgentList::Entry& entry) {
+void FillListEntry(const Context& context, const std::string& id,
+                   const mesos::v1::AgentInfo& info, bool detailed,
+                   wire::AgentList::Entry& entry) {
   entry.mutable_agent_id()->set_value(id);
   entry.set_hostname(info.hostname());
-  *entry.mutable_attributes() = info.attributes();
+  FillAttributes(context, id, info, entry.mutable_attributes());
   if (info.has_domain()) *entry.mutable_domain() = info.domain();
   for (const mesos::v1::Resource& resource : info.resources()) {
     if (detailed && resource.name() == "ports")
@@ -28,7 +30,7 @@ wire::AgentList AgentListOf(const Context& context, bool detailed) {
     if (silent && !detailed) continue;
     wire::AgentList::Entry& entry =
         silent ? *list.add_silent() : *list.add_connected();
-    FillListEntry(id, agent->info, detailed, entry);
+    FillListEntry(context, id, agent->info, detailed, entry);
     if (agent->deactivated) {
       entry.mutable_unavailability()->mutable_start()->set_nanoseconds(0);
     } else if (agent->unavailability) {
@@ -46,7 +48,7 @@ wire::AgentList AgentListOf(const Context& context, bool detailed) {
   if (!detailed) return list;
   list.set_detailed(true);
   for (const auto& [id, agent] : context.cluster.recovered_agents())
-    FillListEntry(id, agent.info, detailed, *list.add_silent());
+    FillListEntry(context, id, agent.info, detailed, *list.add_silent());
   return list;
 }
 

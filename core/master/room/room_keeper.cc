@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/allocator/quota_book.h"
 #include "core/budget/decoded_size.h"
+#include "core/master/hosts/agent_attributes.h"
 #include "core/master/state/events.h"
 #include "core/wire/room/room.h"
 
@@ -42,15 +43,16 @@ bool Holds(const Waiter& waiter, const RoomPlan& plan) {
   return waiter.hold && waiter.hold->agent_id == plan.agent->id;
 }
 
-void DescribeCandidate(const RoomPlan& plan, const Framework& framework,
-                       const std::string& role, mesos::v1::Offer& offer) {
+void DescribeCandidate(const Context& context, const RoomPlan& plan,
+                       const Framework& framework, const std::string& role,
+                       mesos::v1::Offer& offer) {
   const Agent& agent = *plan.agent;
   offer.mutable_id()->set_value("");
   offer.mutable_framework_id()->set_value(framework.id);
   offer.mutable_agent_id()->set_value(agent.id);
   offer.set_hostname(agent.info.hostname());
   offer.mutable_allocation_info()->set_role(role);
-  *offer.mutable_attributes() = agent.info.attributes();
+  FillAttributes(context, agent.id, agent.info, offer.mutable_attributes());
   if (agent.info.has_domain()) *offer.mutable_domain() = agent.info.domain();
   if (agent.unavailability)
     *offer.mutable_unavailability() = *agent.unavailability;
@@ -62,8 +64,9 @@ void DescribeCandidate(const RoomPlan& plan, const Framework& framework,
 
 // Proposes the next best plans. The held agent is always among them, so that
 // the framework checks it again.
-void Propose(std::vector<RoomPlan> plans, const Framework& framework,
-             Waiter& waiter, wire::RoomAdvice::Answer& answer) {
+void Propose(const Context& context, std::vector<RoomPlan> plans,
+             const Framework& framework, Waiter& waiter,
+             wire::RoomAdvice::Answer& answer) {
   std::ranges::stable_sort(plans, {}, [&](const RoomPlan& plan) {
     return std::tuple(plan.collects, plan.victims.size(), !Holds(waiter, plan),
                       plan.cost);
@@ -74,7 +77,7 @@ void Propose(std::vector<RoomPlan> plans, const Framework& framework,
     const bool is_held = Holds(waiter, plans[i]);
     if (is_held ||
         (i >= waiter.refused && i < waiter.refused + kCandidatesPerAnswer)) {
-      DescribeCandidate(plans[i], framework, waiter.need.role,
+      DescribeCandidate(context, plans[i], framework, waiter.need.role,
                         *answer.add_candidates());
       waiter.proposed[plans[i].agent->id] = plans[i].victims.size();
     }
@@ -348,7 +351,7 @@ size_t RoomKeeper::Survey(Waiter& waiter, const QuotaRoom& quotas) {
       waiter, waiter.hold ? &*held : nullptr, planner.met_outlasting());
   answer.set_explanation(
       absl::StrCat(cause, cause.empty() || remedy.empty() ? "" : "; ", remedy));
-  Propose(std::move(plans), framework, waiter, answer);
+  Propose(context_, std::move(plans), framework, waiter, answer);
   waiter.next_survey = now + kSurveyPause;
   return planner.work() + kWorkPerCandidate * answer.candidates_size();
 }

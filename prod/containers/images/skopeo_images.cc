@@ -1,5 +1,8 @@
 #include "prod/containers/images/skopeo_images.h"
 
+#include <fcntl.h>
+#include <glog/logging.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <cstdint>
@@ -8,11 +11,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/status_macros.h"
 #include "prod/containers/images/copy_layers.h"
 #include "prod/containers/images/overlay.h"
 #include "prod/containers/images/whiteouts.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
+#include "prod/disk/disk.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
@@ -31,6 +37,27 @@ ToolCall::OnWritten ProgressOf(std::function<void(uint64_t)> on_progress) {
     if (written.ok() && *written < *reported + kMinProgressBytes) return;
     on_progress(*reported = written.value_or(*reported));
   };
+}
+
+// A container that runs may delete a file while it is being copied.
+absl::Status TakeOverFiles(const std::string& from, const std::string& to,
+                           bool in_use) {
+  if (!in_use) return PosixDisk().Rename(from, to);
+  constexpr int kAttempts = 3;
+  absl::Status copied;
+  for (int i = 0; i < kAttempts; ++i) {
+    RETURN_IF_ERROR(PosixDisk().MakeDirectories(to));
+    copied = CopyDirectory(from, to);
+    if (copied.ok()) break;
+    RETURN_IF_ERROR(PosixDisk().RemoveTree(to));
+  }
+  return copied;
+}
+
+absl::Status SyncFileSystemOf(const std::string& directory) {
+  const UniqueFd fd(open(directory.c_str(), O_DIRECTORY | O_CLOEXEC));
+  return fd && syncfs(fd.get()) == 0 ? absl::OkStatus()
+                                     : ErrnoStatus(errno, directory);
 }
 
 class SkopeoImages final : public io::Images {
@@ -70,6 +97,33 @@ class SkopeoImages final : public io::Images {
     });
   }
 
+  std::string Architecture() override {
+    utsname host = {};
+    uname(&host);
+    const std::string machine = host.machine;
+    if (machine == "x86_64") return "amd64";
+    return machine == "aarch64" ? "arm64" : machine;
+  }
+
+  std::unique_ptr<io::Job> Inspect(const io::PullSpec& spec, Document document,
+                                   const OnDocument& done) override {
+    const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
+    if (!skopeo.ok()) return tools_.Report(skopeo.status(), done);
+    ToolCall call{
+        .arguments = {*skopeo, "inspect", "--raw", "--retry-times=1",
+                      spec.credentials.empty() ? "--no-creds"
+                                               : "--authfile=/dev/stdin"},
+        .input = spec.credentials};
+    if (document == Document::kConfiguration)
+      call.arguments.push_back("--config");
+    if (spec.insecure) call.arguments.push_back("--tls-verify=false");
+    call.arguments.push_back("docker://" + spec.reference);
+    return tools_.Run(call, [done](const ToolResult& result) {
+      if (result.status.ok()) return done(result.output);
+      done(WithLoggedMessage(result.status, result.errors));
+    });
+  }
+
   std::unique_ptr<io::Job> Unpack(const std::string& blob,
                                   const std::string& directory,
                                   io::Job::Done done) override {
@@ -89,6 +143,26 @@ class SkopeoImages final : public io::Images {
       return CopyLayers(layers, bundle + "/rootfs");
     }
     return MountOverlay(layers, bundle);
+  }
+
+  absl::Status MountLastingRoot(const std::vector<std::string>& layers,
+                                const std::string& bundle,
+                                const std::string& previous,
+                                bool in_use) override {
+    const bool is_copy = IsOnOverlay(bundle) || IsOnOverlay(layers.front());
+    const char* files = is_copy ? "/rootfs" : io::kRootChangesDirectory;
+    bool inherits = !previous.empty();
+    if (inherits) {
+      const absl::Status taken =
+          TakeOverFiles(previous + files, bundle + files, in_use);
+      inherits = taken.ok();
+      LOG_IF(WARNING, !inherits)
+          << bundle << " starts with only the files of its image: " << taken;
+    }
+    if (is_copy && !inherits)
+      RETURN_IF_ERROR(CopyLayers(layers, bundle + files));
+    if (inherits ? in_use : is_copy) RETURN_IF_ERROR(SyncFileSystemOf(bundle));
+    return is_copy ? absl::OkStatus() : MountLastingOverlay(layers, bundle);
   }
 
   absl::Status UnmountRoot(const std::string& bundle) override {

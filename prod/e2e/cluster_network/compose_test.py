@@ -39,8 +39,8 @@ WEB = """  web:
     depends_on: {my_db: {condition: service_healthy}}
     volumes: ["./www:/www", /www/cache, "$SHARED:/host"]
     secrets: [key]
-    ports: ["8081:80", "127.0.0.1:8082:80", "${UDP:-31053}:53/udp",
-            {target: 80, published: 31080, mode: host}]
+    ports: ["8081:80", "127.0.0.1:8082:80", "31053:53/udp",
+            {target: 80, published: "${DIRECT:-31080}", mode: host}]
     labels:
       traefik.http.routers.a.rule: Host(`shop.test`) && PathPrefix(`/page`)
 secrets: {key: {environment: WORD}}
@@ -117,7 +117,7 @@ class ComposeTest(unittest.TestCase):
             self.assertIn("/shop/my-db", self.mesos(verb + " my_db"))
         again = json.loads(self.mesos("deploy --json .").splitlines()[-1])
         self.assertEqual(again["message"], "nothing to change")
-        self.write(".env", "WORD=one\nUDP=53")
+        self.write(".env", "WORD=one\nDIRECT=53")
         self.assertIn("no agent offers", self.mesos("deploy .", 1))
 
     def test_new_policies_and_routes_keep_the_container(self):
@@ -163,13 +163,76 @@ class ComposeTest(unittest.TestCase):
         self.mesos("deploy .")
         self.assertIn("one\ntwo\ntwo\n", self.mesos("exec sql cat /data/log"))
 
-    def test_no_service_starts_to_fill_an_unmounted_volume(self):
-        service = (DB % "db") + f"    image: {self.database}\n"
-        self.enter("rows", service.replace('"./data:/data"', ""))
-        self.assertIn("'volumes: [/data, /more]'", self.mesos("deploy .", 3))
-        self.enter("rows", service.replace("./data:", ""))
-        self.assertIn("VOLUME /more is lost", self.mesos("deploy ."))
+    def push(self, name, registry=None, **config):
+        with network_test.inside(self.net.agents[0].host):
+            return (registry or self.registry).push(
+                name, [busybox_layer()], **config)
+
+    def test_the_volumes_of_an_image_keep_and_share_their_data(self):
+        self.enter("rows", (DB % "db").replace('"./data:/data"', "") + f"""\
+    image: {self.database}
+  reader: {{<<: *common, command: sleep 600, volumes_from: ["db:ro"]}}
+""")
+        self.mesos("deploy .")
+        self.write(".env", "WORD=two")
+        self.mesos("deploy .")
+        self.assertIn("one\ntwo\n", self.mesos("exec reader cat /data/log"))
+        self.assertIn("Read-only", self.mesos("exec reader touch /more/a", 1))
         self.mesos("delete --group rows")
+
+    def test_a_tag_is_resolved_once_and_pulled_on_request(self):
+        def use(image):
+            self.enter("tags", f"  app: {{<<: *common, image: '{image}',"
+                       " command: sleep 600, environment: [UNSET]}\n")
+
+        with network_test.inside(self.net.agents[0].host):
+            own = Registry(self.net.folder / "own")
+            self.addCleanup(own.stop)
+            private = Registry(self.net.folder / "private", private=True)
+            self.addCleanup(private.stop)
+        image = self.push("app", own, Env=["V=one", "UNSET=image"])
+        use(image)
+        self.mesos("deploy .")
+        self.assertNotIn("UNSET=image", self.mesos("exec app env"))
+        self.push("app", own, Env=["V=two"])
+        self.assertIn("nothing to change", self.mesos("deploy ."))
+        self.mesos("deploy --pull .")
+        self.assertIn("V=two", self.mesos("exec app env"))
+        task = self.net.tasks("/tags/app")[0]["id"]
+        for other, cause in (
+                (image + ":absent", "no such image"),
+                (self.push("app", private), "requires a login"),
+                (self.push("big", architecture="s390x"), "for linux/s390x")):
+            use(other)
+            self.assertIn(cause, self.mesos("deploy --dry-run .", 1))
+        own.stop()
+        use(image + ":next")
+        self.assertIn("is not resolved", self.mesos("deploy --dry-run ."))
+        self.assertIn("cannot reach the registry", self.mesos("deploy .", 1))
+        self.assertEqual(self.net.tasks("/tags/app")[0]["id"], task)
+        self.mesos("rollback tags")
+        self.assertIn("V=one", self.mesos("exec app env"))
+        self.mesos("delete --group tags")
+
+    def test_a_build_uses_the_images_of_other_services(self):
+        self.enter("parts", """  app:
+    <<: *common
+    command: /busybox sleep 600
+    build:
+      additional_contexts: {notes: ./notes, more: "service:more"}
+      secrets: [{source: key, target: other}]
+  base: {image: localhost/base, scale: 0, build: {dockerfile: Base}}
+  more: {scale: 0, build: {dockerfile: Base}}
+secrets: {key: {file: notes/a}}
+""")
+        shutil.copy("/bin/busybox", self.folder)
+        self.write("notes/a", "noted")
+        self.write("Base", "FROM scratch\nCOPY busybox /\n")
+        self.write("Dockerfile", "FROM localhost/base\nCOPY --from=notes a /\n"
+                   "COPY --from=more busybox /cat\n")
+        self.mesos(f"deploy . --registry={self.registry.address}")
+        self.assertIn("noted", self.mesos("exec app /cat /a"))
+        self.mesos("delete --group parts")
 
     def test_an_image_is_built_pushed_and_deployed_by_its_digest(self):
         self.enter("made", "  app: {<<: *common, build: {args: [WORD]}}\n")

@@ -168,6 +168,8 @@ class Gpus(unittest.TestCase):
         (CDI / "gpus.json").write_text(json.dumps({
             "kind": "example.com/gpu", "devices": [
                 {"name": "1", "containerEdits": {"deviceNodes": [node]}}]}))
+        (CDI / "empty.yaml").touch()
+        self.addCleanup((CDI / "empty.yaml").unlink, missing_ok=True)
         self.assertEqual(SECOND, self.output(1, container=mesos(BUSYBOX)))
         self.assertIn("describe 1 GPUs", self.agent.refusal(
             "true", resources=self.offered(2), container=mesos(BUSYBOX)))

@@ -88,7 +88,7 @@ def _write_layout(
     ids = ["sha256:" + hashlib.sha256(layer).hexdigest() for layer in layers]
     document = {
         "os": "linux",
-        "architecture": "amd64",
+        "architecture": config.pop("architecture", "amd64"),
         "config": config,
         "rootfs": {"type": "layers", "diff_ids": ids},
         "history": [{"created": "2020-01-01T00:00:00Z"} for _ in layers],

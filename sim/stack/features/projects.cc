@@ -172,6 +172,11 @@ class Projects final : public Feature {
     const Exit start = Run("start blog");
     ExpectSuccess(start);
     CheckOutcome(file_, start);
+    if (!deployed_ || random.Below(2) == 0) return;
+    SetDeployed(std::nullopt);
+    const Exit restart = Run("restart blog");
+    ExpectSuccess(restart);
+    CheckOutcome(file_, restart);
   }
 
   void RollBack(io::Random& random) {
@@ -313,6 +318,8 @@ class Projects final : public Feature {
       return Fail("two instances of ", db.app, " run at once");
     const std::string volume = stack_.SourceOfMount(db, "/data");
     if (volume.empty()) return Fail(db.ToString(), " has no volume");
+    if (stack_.SourceOfMount(db, "/index").empty())
+      return Fail(db.ToString(), " has no volume for its image's VOLUME");
     if (!has_data_) {
       has_data_ = WritePost(db.host->files(), volume).ok();
     } else if (db.ReadOnHost(volume + "/post").empty()) {

@@ -57,6 +57,7 @@ class Terminal {
     cli::commands::Servers servers;  // As a profile names them.
     std::function<io::Instant()> last_progress;
     std::function<void(const std::string&)> record;  // Gets commands and exits.
+    int client_number = 0;                           // See ApiClient.
   };
 
   // `world` and `network` outlive this object.

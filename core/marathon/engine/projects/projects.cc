@@ -36,7 +36,7 @@ bool IsDispensable(const Project& project, int64_t number) {
 bool HasAllUploads(const FileStore& files, const ProjectVersion& version) {
   for (const auto& [id, spec] : version.services) {
     for (const auto& [digest, path] : UploadsOf(*spec)) {
-      if (!files.uploads().contains(UploadName(id, digest))) return false;
+      if (!files.Has(UploadName(id, digest))) return false;
     }
   }
   return true;

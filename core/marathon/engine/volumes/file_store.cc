@@ -7,6 +7,7 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/rollback_target.h"
 #include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/storage/keys.h"
 
 namespace quorate::marathon {
@@ -14,14 +15,20 @@ namespace {
 
 constexpr Version kInUse = Version::max();
 
+std::string GroupUploadName(absl::string_view name) {
+  const size_t at = std::min(name.find('@'), name.size());
+  return absl::StrCat(name.substr(0, name.rfind('/', at)), name.substr(at));
+}
+
 // For each upload that is named, the latest version that names it, or kInUse.
 std::map<std::string, Version> LastUsesOfUploads(
-    const State& state, const FileStore::ListUsers& others) {
+    const FileStore& files, const State& state,
+    const FileStore::ListUsers& others) {
   std::map<std::string, Version> uses;
-  const auto add = [&uses](const RunSpecPtr& spec, bool in_use) {
+  const auto add = [&](const RunSpecPtr& spec, bool in_use) {
     if (!spec) return;
     for (const auto& [digest, path] : UploadsOf(*spec)) {
-      Version& last = uses[UploadName(spec->id, digest)];
+      Version& last = uses[files.StoredName(UploadName(spec->id, digest))];
       last = std::max(last, in_use ? kInUse : spec->version);
     }
   };
@@ -66,28 +73,38 @@ void FileStore::Index(const std::string& name, size_t bytes) {
   uploads_[name] = {.app_id = name.substr(0, name.find('@')),
                     .bytes = bytes + kOverheadBytes,
                     .leased_until = context_.clock.Now() + kUploadLease};
+  if (IsSharedUpload(uploads_[name].app_id, bytes))
+    shared_.emplace(GroupUploadName(name), name);
+}
+
+std::string FileStore::StoredName(const std::string& name) const {
+  const auto shared = shared_.find(GroupUploadName(name));
+  return uploads_.contains(name) || shared == shared_.end() ? name
+                                                            : shared->second;
 }
 
 const std::string* FileStore::Find(const std::string& name) const {
-  const auto found = store_.state().find(absl::StrCat(keys::kFiles, name));
+  const auto found =
+      store_.state().find(absl::StrCat(keys::kFiles, StoredName(name)));
   return found == store_.state().end() ? nullptr : &found->second;
 }
 
 void FileStore::Put(const std::string& name, std::string archive) {
-  const bool is_new = !uploads_.contains(name);
-  Index(name, archive.size());
+  const bool is_new = !Has(name);
+  Index(StoredName(name), archive.size());
   if (is_new)
     context_.journal.Put(absl::StrCat(keys::kFiles, name), std::move(archive));
 }
 
 void FileStore::Erase(const std::string& name) {
   context_.journal.Erase(absl::StrCat(keys::kFiles, name));
+  std::erase_if(shared_, [&](const auto& each) { return each.second == name; });
   uploads_.erase(name);
 }
 
 std::vector<std::string> FileStore::Expendable() const {
   std::map<std::string, Version> uses =
-      LastUsesOfUploads(context_.state, other_users_);
+      LastUsesOfUploads(*this, context_.state, other_users_);
   std::vector<std::string> names;
   for (const auto& [name, upload] : uploads_) {
     if (uses.contains(name) ? uses.at(name) != kInUse
@@ -101,7 +118,7 @@ std::vector<std::string> FileStore::Expendable() const {
 
 void FileStore::Collect() {
   const std::map<std::string, Version> uses =
-      LastUsesOfUploads(context_.state, other_users_);
+      LastUsesOfUploads(*this, context_.state, other_users_);
   for (const std::string& name : Expendable()) {
     if (!uses.contains(name)) Erase(name);
   }

@@ -42,6 +42,12 @@ class FileStore {
 
   // By UploadName.
   const std::map<std::string, Upload>& uploads() const { return uploads_; }
+  // The name under which the content is stored, which is that of another app if
+  // IsSharedUpload. Returns `name` if there is no such content.
+  std::string StoredName(const std::string& name) const;
+  bool Has(const std::string& name) const {
+    return uploads_.contains(StoredName(name));
+  }
   // Null unless it is durable. Valid until control returns to the event loop.
   const std::string* Find(const std::string& name) const;
 
@@ -61,6 +67,8 @@ class FileStore {
   const store::Store& store_;
   std::map<std::string, Upload> uploads_;
   ListUsers other_users_;
+  // The names of the shared uploads, by the UploadName of their group.
+  std::map<std::string, std::string> shared_;
   io::Timer collection_;
 };
 

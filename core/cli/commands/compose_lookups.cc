@@ -1,0 +1,125 @@
+#include "core/cli/commands/compose_lookups.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/json/copy.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr io::Duration kLookupLimit = std::chrono::minutes(5);
+constexpr io::Duration kLookupOutageLimit = std::chrono::minutes(1);
+
+struct LookupResult {
+  std::string name;
+  std::string state;
+  std::string message;
+  std::string label;
+  std::vector<std::string> agent_ids;
+
+  void Read(const client::Field& in) {
+    in.Required("name", name);
+    in.Required("state", state);
+    in.Optional("message", message);
+    in.Optional("label", label);
+    in.Optional("agentIds", agent_ids);
+  }
+};
+
+struct LookupResults {
+  static constexpr char kSubject[] = "Marathon's answer to the lookup";
+
+  std::vector<LookupResult> results;
+
+  void Read(const client::Field& in) { in.Required("results", results); }
+};
+
+// Repeats the request until no result is pending.
+std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
+                                      std::map<std::string, json::Value> open) {
+  const std::string target =
+      absl::StrCat(path, "?lookup=", session.environment().random().Uuid());
+  const io::Instant began = session.clock().Now();
+  std::vector<LookupResult> results;
+  bool has_said = false;
+  while (!open.empty()) {
+    json::Value::Array apps;
+    for (const auto& [name, app] : open) apps.push_back(app);
+    const auto answer = session.AskMarathon<LookupResults>(
+        {.method = "POST",
+         .target = target,
+         .body = absl::StrCat(R"({"services":)",
+                              json::ToText(json::Value(apps)), "}")});
+    const io::Duration waited = session.clock().Now() - began;
+    if (absl::IsNotFound(answer.status()))
+      break;  // Marathon 3.1 lacks the route.
+    if (!absl::IsUnavailable(answer.status()) || waited > kLookupOutageLimit) {
+      const LookupResults all = session.Check(answer);
+      for (const LookupResult& each : all.results) {
+        if (each.state != "pending" && open.erase(each.name) > 0)
+          results.push_back(each);
+      }
+    }
+    if (open.empty()) break;
+    const std::string name = Printable(open.begin()->first);
+    if (waited > kLookupLimit)
+      session.Fail(
+          "nothing was changed, because the agents take too long to look up " +
+          name);
+    if (waited > std::chrono::seconds(5) && !std::exchange(has_said, true))
+      session.Progress("the agents are looking up " + name);
+    session.Sleep(std::clamp<io::Duration>(
+        waited / 3, std::chrono::milliseconds(100), std::chrono::seconds(1)));
+  }
+  for (const auto& [name, app] : open) results.push_back({name, "unsupported"});
+  return results;
+}
+
+}  // namespace
+
+void LookUpImages(Session& session, const std::string& group,
+                  const compose::Translation& draft, bool dry_run,
+                  compose::TranslateOptions& options) {
+  for (LookupResult& each : AwaitLookup(session, "/v2/quorate/images" + group,
+                                        draft.image_questions)) {
+    compose::ImageAnswer& answer = options.images[each.name];
+    answer.image = marathon::DecodeResolvedImage(each.label);
+    if (!answer.image && each.message.empty())
+      each.message =
+          "this needs a Marathon and an agent with images of a release after "
+          "3.1";
+    const bool goes_on = each.state == "found" ||
+                         (each.state == "unreachable" && dry_run) ||
+                         (each.state == "unsupported" && !options.pull);
+    if (!goes_on) {
+      answer.error = each.message;
+    } else if (!each.message.empty()) {
+      session.Progress(Printable(absl::StrCat(
+          "warning: ", each.name,
+          answer.image
+              ? ": "
+              : " is not resolved, so its digest and VOLUMEs are unknown: ",
+          each.message)));
+    }
+  }
+}
+
+void LookUpHostPaths(Session& session, const std::string& group,
+                     const compose::Translation& draft,
+                     compose::TranslateOptions& options) {
+  for (const LookupResult& each : AwaitLookup(
+           session, "/v2/quorate/host-paths" + group, draft.path_questions)) {
+    if (each.state == "refused")
+      session.Fail(Printable(absl::StrCat("nothing was changed: ", each.name,
+                                          ": ", each.message)));
+    options.path_holders[each.name] = each.agent_ids;
+  }
+}
+
+}  // namespace quorate::cli::commands

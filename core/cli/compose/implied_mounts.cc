@@ -1,0 +1,167 @@
+#include "core/cli/compose/implied_mounts.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/compose/images.h"
+#include "core/cli/compose/mounts.h"
+#include "core/cli/compose/names.h"
+#include "core/cli/compose/scheduling.h"
+#include "core/launch_spec/scratch_paths.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
+#include "core/marathon/spec/modes.h"
+
+namespace quorate::cli::compose {
+namespace {
+
+constexpr size_t kMaxImageVolumes = 100;
+
+bool HasLabelValue(const App& app, const char* name, const char* value) {
+  return app.labels.contains(name) && app.labels.at(name) == value;
+}
+
+bool IsCovered(const std::string& path, const Node& service, const App& app) {
+  const auto covers = [&path](const std::string& target) {
+    return target.starts_with('/') &&
+           marathon::IsWithin(path, AbsolutePath("/", Cut(target, ":").first));
+  };
+  for (const char* key : {"volumes", "tmpfs", "configs", "secrets"}) {
+    for (const Node& each : service[key].items) {
+      if (covers(each.is_text() ? each.text : each["target"].text)) return true;
+    }
+  }
+  return std::ranges::any_of(app.mounts, covers, &Mount::target);
+}
+
+bool IsDonor(const Project& project, const std::string& name) {
+  for (const auto& [other, service] : project.root["services"].members) {
+    for (const Node& item : service["volumes_from"].items) {
+      if (Cut(item.text, ":").first == name) return true;
+    }
+  }
+  return false;
+}
+
+bool MayHaveSeveralInstances(const App& app) {
+  return app.instances > 1 || app.mode == ServiceMode::kEveryAgent ||
+         app.labels.contains(marathon::kCanaryInstancesLabel) ||
+         HasLabelValue(app, marathon::kLostHostLabel, "replace");
+}
+
+}  // namespace
+
+std::string AnonymousVolumeName(const App& app, const std::string& target) {
+  std::string name = absl::StrCat(app.id, "/", UniqueSegment(target));
+  if (app.has_replica_volumes)
+    absl::StrAppend(&name, "-", marathon::kSlotTemplate);
+  return name;
+}
+
+void AddImageVolumes(const Context& context, const Field& service, App& app) {
+  if (!app.task.resolved_image ||
+      HasLabelValue(app, marathon::kImageVolumesLabel, "discard") ||
+      (app.mode == ServiceMode::kOnce &&
+       !IsDonor(context.project, service.key())))
+    return;
+  std::set<std::string> paths;
+  for (const std::string& path : app.task.resolved_image->volumes)
+    paths.insert(AbsolutePath("/", path));
+  if (paths.size() > kMaxImageVolumes)
+    return service["image"].Refuse(
+        "has more than 100 VOLUMEs; set the label "
+        "QUORATE_IMAGE_VOLUMES=discard");
+  for (const std::string& path : paths) {
+    if (launch_spec::IsScratchPath(path) ||
+        IsCovered(path, service.node(), app))
+      continue;
+    if (MayHaveSeveralInstances(app) && !app.has_replica_volumes) {
+      service["image"].Warn(
+          absl::StrCat("the files in its VOLUME ", path,
+                       " end with each instance, because there are several; "
+                       "mount a volume whose name has {{.Task.Slot}}, "
+                       "or set the label QUORATE_IMAGE_VOLUMES=discard"));
+      continue;
+    }
+    app.has_exclusive_volume = true;
+    app.upgrade.capacity = {0, 0};
+    // It precedes the mounts that lie inside it.
+    app.mounts.insert(
+        app.mounts.begin(),
+        {path, false, Mount::NamedVolume{AnonymousVolumeName(app, path)}});
+  }
+}
+
+// The loader has refused cycles and unknown services.
+std::vector<Mount> MountsOfDonor(const Context& context, const Field& item) {
+  const auto [name, mode] = Cut(item.Text(), ":");
+  if (!IsOneOf(mode, {"", "ro", "rw"}) ||
+      item.Text().starts_with("container:")) {
+    item.Refuse(
+        "must be SERVICE or SERVICE:ro; to share with another project, use an "
+        "external volume");
+    return {};
+  }
+  if (!context.result.donated.contains(name)) {
+    const Field service = context.service(name);
+    App donor(AppId(context.project.name, name));
+    donor.compose.service = name;
+    for (const Field& labels :
+         {service["labels"], service["deploy"]["labels"]}) {
+      for (const Field& label : labels.Members())
+        donor.labels[label.key()] = label.Text();
+    }
+    TranslateScheduling(context, service, donor);
+    TranslateImage(context, service, donor);
+    TranslateMounts(context, service, donor);
+    if (donor.has_replica_volumes)
+      item.Refuse(
+          "each replica of that service has its own volumes; mount one by its "
+          "name");
+    context.result.donated[name] = donor.mounts;
+  }
+  std::vector<Mount> mounts = context.result.donated.at(name);
+  for (Mount& mount : mounts) mount.read_only |= mode == "ro";
+  return mounts;
+}
+
+std::string PinWithHostPaths(const Context& context, const App& app,
+                             const std::string& usual) {
+  const ClusterState& cluster = context.options.cluster;
+  const auto answer = context.options.path_holders.find(app.id);
+  if (answer == context.options.path_holders.end()) {
+    App question(app.id);
+    question.task.container->image = app.task.container->image;
+    question.task.constraints = app.task.constraints;
+    for (const Mount& mount : app.mounts) {
+      const auto* host = mount.As<Mount::HostPath>();
+      if (host != nullptr && !marathon::IsSystemPath(host->path))
+        question.mounts.push_back(mount);
+      // The data in a volume has already decided on the agent.
+      const auto* volume = mount.As<Mount::NamedVolume>();
+      if (volume != nullptr && cluster.volume_agents.contains(volume->name))
+        return usual;
+    }
+    // The translation of the whole app reports an error.
+    if (const auto json = question.ToJson(); json.ok() && app.instances > 0)
+      context.result.path_questions[app.id] = *json;
+    return usual;
+  }
+  const std::vector<std::string>& holders = answer->second;
+  if (holders.empty()) return usual;
+  const auto is_on_holder = [&](const std::string& pin) {
+    const std::string& agent =
+        cluster.volume_agents.contains(pin)
+            ? cluster.volume_agents.at(pin)
+            : context.result.placed_volumes.emplace(pin, holders.front())
+                  .first->second;
+    return std::ranges::count(holders, agent) > 0;
+  };
+  std::string pin = usual;
+  for (int number = 2; !is_on_holder(pin); ++number)
+    pin = absl::StrCat(context.group(), "/host", number, ".anchor");
+  return pin;
+}
+
+}  // namespace quorate::cli::compose

@@ -1,0 +1,186 @@
+// What `mesos deploy` finds out before it changes a Compose project: its
+// images, the agents with its host paths, and the room for its uploads.
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/hosts/endpoints.h"
+#include "scenarios/marathon/marathon_cluster.h"
+#include "scenarios/scenario.h"
+#include "sim/disk/process_disk.h"
+#include "sim/provisioning/steps.h"
+#include "sim/stack/shell/terminal.h"
+
+namespace quorate::scenarios {
+namespace {
+
+cli::commands::Servers ServersOf(MarathonCluster& c) {
+  std::vector<io::Endpoint> marathons;
+  marathons.reserve(c.marathon.instances().size());
+  for (const auto* node : c.marathon.instances())
+    marathons.push_back(node->address());
+  return {.master = hosts::EndpointsText(c.cluster.master_endpoints()),
+          .marathon = hosts::EndpointsText(marathons),
+          .chosen = true};
+}
+
+struct LookupSetup {
+  explicit LookupSetup(sim::World& world,
+                       const marathon::MarathonOptions& options = {})
+      : world(world),
+        c(world, 3, options),
+        mesos(world, c.cluster.network(),
+              {.servers = ServersOf(c),
+               .last_progress = [&world] { return world.now(); },
+               .record = [](const std::string&) {},
+               .client_number = 1}) {
+    mesos.login.clear();
+    Push("one");
+    agent::ProvisioningOptions provisioning;
+    provisioning.images.docker_containerizer = true;
+    for (sim::AgentNode* agent : c.cluster.agents()) {
+      agent->ChangeFlags([&](agent::AgentOptions& flags) {
+        sim::AddProvisioningSteps(*agent, remote, provisioning, &flags);
+      });
+      agent->Kill();
+      agent->Restart();
+    }
+    c.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+    world.RunFor(15s);
+  }
+
+  sim::Remote::Image& Push(const std::string& layer,
+                           const std::string& tag = "latest") {
+    return remote.images["registry.test/app:" + tag] = {.layers = {layer}};
+  }
+  static std::string Service(const std::string& name, const std::string& keys,
+                             const std::string& tag = "") {
+    return absl::StrCat("  ", name, ": {image: registry.test/app", tag,
+                        ", network_mode: none, ", keys, "}\n");
+  }
+  void Write(const std::string& services) {
+    mesos.files["/shop/compose.yaml"] = "services:\n" + services;
+  }
+  void Expect(const std::string& line, int code = 0,
+              const std::string& text = "") {
+    const sim::stack::Exit exit = mesos.Run(line);
+    if (exit.code != code || !absl::StrContains(exit.output, text))
+      world.FailStuck(
+          absl::StrCat(line, " exits with ", exit.code, ": ", exit.output));
+  }
+  // The directories of the layers that all containers run.
+  std::set<std::string> Layers() {
+    world.RunFor(15s);
+    std::set<std::string> all;
+    for (const auto& [bundle, layers] : remote.mounts)
+      all.insert(layers.begin(), layers.end());
+    return all;
+  }
+  absl::Status Fill(int agent, const std::string& directory) {
+    sim::ProcessDisk disk(
+        c.cluster.agents()[agent]->files(),
+        [](io::Duration) { return absl::OkStatus(); },
+        [] { return io::WallTime(); });
+    return disk.MakeDirectories(directory + "/rows");
+  }
+
+  sim::World& world;
+  sim::Remote remote;
+  MarathonCluster c;
+  sim::stack::Terminal mesos;
+};
+
+SCENARIO(Lookups, OnlyAPullFollowsAMovedTagAndARollbackReturns) {
+  LookupSetup s(world);
+  s.Write(LookupSetup::Service("web", ""));
+  s.Expect("deploy /shop");
+  const auto first = s.Layers();
+  s.Expect("deploy /shop --pull", 0, "nothing to change");
+  s.Push("two");
+  s.Expect("deploy /shop", 0, "nothing to change");
+  s.Expect("scale shop/web 3");
+  s.Expect("restart shop/web");
+  EXPECT_NOW(s.Layers() == first);
+  s.Expect("deploy /shop --pull --keep-instances");
+  const auto second = s.Layers();
+  EXPECT_NOW(second.size() == 1 && second != first);
+  s.Push("bad").command = "exit 1";
+  s.Expect("deploy /shop --pull --keep-instances", 3);
+  EXPECT_NOW(s.Layers() == second);
+  s.Expect("rollback shop");
+  EXPECT_NOW(s.Layers() == first);
+}
+
+SCENARIO(Lookups, AnUnusableImageStopsNothing) {
+  LookupSetup s(world);
+  s.Push("one").volumes = {"/data"};
+  s.Write(LookupSetup::Service("db", ""));
+  s.Expect("deploy /shop");
+  s.Write(LookupSetup::Service("db", "", ":2"));
+  s.Expect("deploy /shop --dry-run", 1, "no such image");
+  s.Push("two", "2").credentials = "secret";
+  s.Expect("deploy /shop", 1, "requires a login");
+  s.Push("two", "2").architecture = "arm64";
+  s.Expect("deploy /shop", 1, "is for linux/arm64");
+  s.remote.registry_error = absl::UnavailableError("connection refused");
+  s.Expect("deploy /shop --dry-run", 0, "is not resolved");
+  s.Expect("deploy /shop", 1, "cannot reach the registry");
+  EXPECT_NOW(s.c.Starts("/shop/db").size() == 1 && s.c.Count("/shop/db") == 1);
+  s.Write(LookupSetup::Service("db", "environment: [A=1]"));
+  s.Expect("deploy /shop");
+  s.Expect("deploy /shop --pull", 1, "cannot reach the registry");
+  s.Expect("delete --group shop");
+  s.Expect("deploy /shop", 0, "the stored copy is used");
+  EXPECT_NOW(s.c.state().volume_copies.size() == 1);
+}
+
+SCENARIO(Lookups, AHostPathSelectsItsAgent) {
+  LookupSetup s(world);
+  REQUIRE_NOW(s.Fill(1, "/srv/a").ok() && s.Fill(2, "/srv/b").ok());
+  s.Write(LookupSetup::Service("a", "volumes: ['/srv/a:/a', '/srv/b:/b']"));
+  s.Expect("deploy /shop --dry-run", 1, "lacks another of the paths");
+  const std::string b = LookupSetup::Service("b", "volumes: ['/srv/b:/b']");
+  s.Write(LookupSetup::Service("a", "volumes: ['/srv/a:/a']") + b);
+  s.Expect("deploy /shop");
+  REQUIRE_NOW(s.c.Count("/shop/a") == 1 && s.c.Count("/shop/b") == 1);
+  EXPECT_NOW(s.c.Running("/shop/a")[0]->agent == s.c.cluster.agents()[1]);
+  EXPECT_NOW(s.c.Running("/shop/b")[0]->agent == s.c.cluster.agents()[2]);
+  s.Expect("deploy /shop", 0, "nothing to change");
+  const auto on = [](const std::string& rack) {
+    return "volumes: ['/srv/a:/a'], deploy: {placement: {constraints: "
+           "[node.labels.rack == " +
+           rack + "]}}";
+  };
+  s.Write(LookupSetup::Service("a", on("r0")) + b);
+  s.Expect("deploy /shop", 1, "which has its volume");
+  s.Expect("deploy /shop --replace-volumes");
+  s.Write(LookupSetup::Service("a", on("r9")) + b);
+  s.Expect("deploy /shop --dry-run", 1, "exclude every agent");
+  s.Write(LookupSetup::Service("new", on("r9")));
+  s.Expect("deploy /shop --dry-run", 0, "exclude every agent");
+}
+
+SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {
+  marathon::MarathonOptions options;
+  options.engine.max_file_bytes = 200'000;
+  LookupSetup s(world, options);
+  const auto user = [](const std::string& name) {
+    return LookupSetup::Service(name, "volumes: ['./big:/big:ro']");
+  };
+  s.mesos.files["/shop/big"] = std::string(200'000, 'a');
+  s.Write(user("a") + user("b") + user("c"));
+  s.Expect("deploy /shop --dry-run", 1, "--max_file_bytes");
+  s.mesos.files["/shop/big"].resize(100'000);
+  s.Expect("deploy /shop");
+  s.Expect("delete shop/a");
+  s.c.marathon.AwaitLeader().Kill();
+  world.RunFor(12min);
+  s.Expect("deploy /shop --project=other", 1, "--max_file_bytes");
+  s.Expect("scale shop/b 3");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
