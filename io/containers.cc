@@ -39,4 +39,8 @@ void Containers::CountInodes(const std::string&, OnMeasured done) {
   done(absl::UnimplementedError("this container backend counts no inodes"));
 }
 
+void Containers::Sockets(const std::string&, const OnSockets& done) {
+  done(absl::UnimplementedError("this container backend lists no sockets"));
+}
+
 }  // namespace quorate::io

@@ -58,6 +58,9 @@ class Agent {
 
   // Handles SIGUSR1: kills all tasks, unregisters, and exits with code 0.
   void ShutDown();
+  // Handles SIGPWR: has the tasks moved and stopped, and exits with code 0. The
+  // agent keeps its id.
+  void PrepareForPowerOff();
 
   View view() const;
   // Cheap accessors for three fields of the view; view() also lists all tasks.

@@ -31,9 +31,11 @@ struct CertificateList {
 
   std::string server;  // Empty while ordering is off.
   std::vector<PublicCertificate> certificates;
+  std::vector<std::string> wildcards;
 
   void Read(const Field& in) {
     in.Optional("server", server);
+    in.Optional("wildcards", wildcards);
     in.Required("certificates", certificates);
   }
 };

@@ -30,6 +30,7 @@ void AppSummary::Read(const Field& in) {
   in.Optional("unhealthy", unhealthy);
   in.Optional("staged", staged);
   in.Optional("outdated", outdated);
+  in.Optional("unsettled", unsettled);
   in.Optional("deploymentId", deployment_id);
   in.Optional("reason", reason);
   in.Optional("obstacle", obstacle);
@@ -111,6 +112,8 @@ void DeploymentProgress::Read(const Field& in) {
 bool DeploymentProgress::is_running() const { return state == "running"; }
 
 void Balancer::Read(const Field& in) {
+  in.Optional("address", address);
+  in.Optional("floating", floating);
   in.Required("name", name);
   in.Required("reporting", reporting);
   in.Optional("silentSeconds", silent_seconds);
@@ -118,6 +121,7 @@ void Balancer::Read(const Field& in) {
 }
 
 void BalancerList::Read(const Field& in) {
+  in.Optional("floatingAddress", floating_address);
   in.Required("balancers", balancers);
 }
 

@@ -52,6 +52,8 @@ struct AppSummary {
   std::optional<Canary> canary;
   std::optional<TaskFailure> last_failure;
   std::vector<std::string> suspected_task_ids;  // Their hosts are silent.
+  // The instances of a service that are unhealthy or keep restarting.
+  int64_t unsettled = 0;
 
   void Read(const Field& in);
 };
@@ -189,6 +191,9 @@ struct Balancer {
   bool reporting = false;
   int64_t silent_seconds = 0;
   uint64_t problems = 0;
+  std::string address;  // Empty if it cannot take the floating address.
+  // "holds IP", "stands by for IP", an error, or empty.
+  std::string floating;
 
   void Read(const Field& in);
 };
@@ -198,6 +203,7 @@ struct BalancerList {
   static constexpr char kSubject[] = "Marathon's list of load balancers";
 
   std::vector<Balancer> balancers;
+  std::string floating_address;
 
   void Read(const Field& in);
 };

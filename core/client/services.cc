@@ -55,6 +55,8 @@ void ServiceList::Read(const Field& in) {
   in.Optional("servers", servers);
   in.Optional("barrier", barrier);
   in.Optional("certificates", certificates);
+  in.Optional("floatingAddress", floating_address);
+  in.Optional("floatingPeers", floating_peers);
 }
 
 void Event::Read(const Field& in) {

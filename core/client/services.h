@@ -81,6 +81,8 @@ struct ServiceList {
   std::map<std::string, std::string> servers;  // IP addresses, by name.
   int64_t barrier = 0;
   std::string certificates;  // The SHA-256 of the CertificateBundle, if any.
+  std::string floating_address;
+  std::vector<std::string> floating_peers;
 
   void Read(const Field& in);
 };

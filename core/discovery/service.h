@@ -91,6 +91,10 @@ struct MarathonInfo {
   // whose names are not validated.
   std::map<std::string, std::string> servers = {};
   std::string certificates = {};  // The hash of the bundle, if there is one.
+  // Both are empty without a floating address. The peers are the load balancers
+  // that have reported to this leader.
+  std::string floating_address = {};
+  std::set<std::string> floating_peers = {};
   bool operator==(const MarathonInfo&) const = default;
 };
 

@@ -151,7 +151,11 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
           .ip = AddressOf(list->marathon_ip),
           .master = io::ParseEndpoint(list->master).value_or(io::Endpoint()),
           .barrier = list->barrier,
-          .certificates = list->certificates};
+          .certificates = list->certificates,
+          .floating_address = AddressOf(list->floating_address)};
+  for (const std::string& ip : list->floating_peers) {
+    if (IsIpv4Address(ip)) info.floating_peers.insert(ip);
+  }
   for (const std::string& item : list->agents) {
     const absl::StatusOr<io::Endpoint> agent = io::ParseEndpoint(item);
     if (agent.ok() && IsIpv4Address(agent->ip)) info.agents.insert(*agent);

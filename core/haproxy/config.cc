@@ -208,6 +208,11 @@ void UpdateServers(const std::string& name,
   proxy.servers = wanted;
 }
 
+bool HasPrimary(const Service& service) {
+  const auto label = service.labels.find("QUORATE_PRIMARY_CHECK");
+  return label != service.labels.end() && label->second == "true";
+}
+
 }  // namespace
 
 BuiltConfig BuildConfig(const Services& services, const Settings& settings,
@@ -232,6 +237,10 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
     const PortOptions applied = SettleOptions(grant, built.by_app);
     Restrict(grant, settings, clients, can_listen, built.by_app);
     AddProxies(grant, applied, built.config);
+  }
+  for (auto& [name, proxy] : built.config) {
+    const auto app = services.find(*proxy.apps.begin());
+    proxy.has_primary = app != services.end() && HasPrimary(app->second);
   }
   for (const auto& [id, lines] : built.by_app) {
     built.problems.insert(lines.begin(), lines.end());
@@ -283,6 +292,11 @@ std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
     } else if (namesake->second.servers != proxy.servers) {
       UpdateServers(name, AttainableServers(namesake->second.servers, proxy),
                     proxy, commands);
+      if (!namesake->second.has_primary || proxy.servers.empty()) continue;
+      for (const io::Endpoint& former : proxy.retired) {
+        commands.push_back(absl::StrCat("shutdown sessions server ", name, "/",
+                                        ServerName(former)));
+      }
     }
   }
   return commands;

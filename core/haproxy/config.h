@@ -33,6 +33,8 @@ struct Proxy {
   std::set<std::string> apps;
   size_t port_index = 0;
   PortOptions options = {};
+  // Only one server may be used at a time, even by open connections.
+  bool has_primary = false;
 
   bool HasLabelsOf(const Proxy& other) const {
     return exposure == other.exposure && options == other.options;
@@ -49,6 +51,7 @@ struct ClientSettings {
   bool ipv6 = false;
   // Render records this for WasUpgraded.
   bool upgraded = false;
+  bool answers_health = false;  // See health.h.
 
   bool has_proxies() const { return !trusted_proxies.empty(); }
 };

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/health.h"
 #include "core/haproxy/http_rules.h"
 #include "core/haproxy/syntax.h"
 #include "core/haproxy/templates.h"
@@ -40,8 +41,8 @@ defaults
   clitcpka-idle 60s
   clitcpka-intvl 20s
   clitcpka-cnt 6
-  srvtcpka-idle 20s
-  srvtcpka-intvl 10s
+  srvtcpka-idle 5s
+  srvtcpka-intvl 2s
   srvtcpka-cnt 3
 )";
 
@@ -196,6 +197,18 @@ void RenderChallenges(const PublicCertificates& acme, std::string& text) {
        "[-_A-Za-z0-9]+$' } acme_host");
 }
 
+// The connection is closed, so that no probe stays with a replaced worker.
+void RenderHealth(std::string& text) {
+  Line(text, "acl health path ", kHealthPath);
+  Line(text, "http-request set-log-level silent if health");
+  Line(text, "http-request set-var(", kProbedVariable, ") int(1) if health");
+  constexpr char kAnswer[] =
+      "http-request return content-type text/plain hdr Connection close ";
+  Line(text, kAnswer, "status 503 string unfit if health { var(",
+       kUnfitVariable, ") -m int 1 }");
+  Line(text, kAnswer, "status 200 string ok if health");
+}
+
 void RenderBind(const io::Endpoint& address, absl::string_view options,
                 const ClientSettings& clients, std::string& text) {
   Line(text, "bind ", address.ToString(), options);
@@ -217,6 +230,7 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   }
   RenderMode(/*http=*/true, settings, text);
   Line(text, kSetHost);
+  if (clients.answers_health) RenderHealth(text);
   RenderChallenges(settings.public_certificates, text);
   RenderPathRules(config, text);
   if (settings.hands_over) {

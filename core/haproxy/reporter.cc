@@ -21,7 +21,7 @@ void Reporter::Update(const Services& services, const Problems& problems) {
   auto known = Lint(services);
   std::string body;
   json::JsonWriter out(&body);
-  out.StartObject().Key("problems").StartArray();
+  out.StartArray();
   size_t count = 0;
   for (const auto& [id, messages] : AsSentences(problems, kMaxProblemsPerApp)) {
     for (const std::string& message : messages) {
@@ -31,9 +31,21 @@ void Reporter::Update(const Services& services, const Problems& problems) {
       out.Key("message").String(message).EndObject();
     }
   }
-  out.EndArray().EndObject();
+  out.EndArray();
   if (body == body_) return;
   body_ = std::move(body);
+  SendSoon();
+}
+
+void Reporter::SetFloating(const std::string& address,
+                           const std::string& state) {
+  if (address == address_ && state == floating_) return;
+  address_ = address;
+  floating_ = state;
+  if (body_) SendSoon();
+}
+
+void Reporter::SendSoon() {
   if (std::exchange(changed_, true)) return;
   next_ = clock_.RunAfter(kDelay, [this] { Send(); });
 }
@@ -41,7 +53,13 @@ void Reporter::Update(const Services& services, const Problems& problems) {
 void Reporter::Send() {
   changed_ = false;
   next_ = clock_.RunAfter(kRepeatInterval, [this] { Send(); });
-  watcher_.Put(target_, *body_, [this](int status) {
+  std::string report;
+  json::JsonWriter out(&report);
+  out.StartObject().Key("problems").Raw(*body_);
+  if (!address_.empty())
+    out.Key("address").String(address_).Key("floating").String(floating_);
+  out.EndObject();
+  watcher_.Put(target_, std::move(report), [this](int status) {
     if (std::exchange(last_status_, status) == status || status < 300) return;
     LOG(WARNING) << "Marathon answered " << status << " to PUT " << target_
                  << ", so this load balancer's problems are only in this log";

@@ -30,13 +30,20 @@ class Reporter {
   // Leaves out the problems that Marathon finds in `services` by itself.
   void Update(const Services& services, const Problems& problems);
 
+  // Offers this balancer, which has the IP address `address`, for the floating
+  // address. `state` is client::Balancer::floating.
+  void SetFloating(const std::string& address, const std::string& state);
+
  private:
+  void SendSoon();
   void Send();
 
   io::Clock& clock_;
   Watcher& watcher_;
   const std::string target_;
-  std::optional<std::string> body_;
+  std::optional<std::string> body_;  // The problems, as a JSON array.
+  std::string address_;
+  std::string floating_;
   bool changed_ = false;  // Since the last report.
   int last_status_ = 200;
   io::Timer next_;

@@ -223,6 +223,7 @@ void HaproxyNode::Load(absl::string_view config) {
 
 void HaproxyNode::Execute(absl::string_view command) {
   const Words words = absl::StrSplit(command, absl::ByAnyChar(" /"));
+  if (words[0] == "shutdown") return;  // The model has no sessions.
   const auto backend = backends_.find(words.at(2));
   const std::string& server = words.at(3);
   const bool adds = words[0] == "add";

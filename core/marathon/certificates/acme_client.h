@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MARATHON_CERTIFICATES_ACME_CLIENT_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,6 +30,14 @@ struct AcmeSettings {
   // The "host:port" at which challenges are tested. Empty for port 80 of the
   // certificate's name.
   std::string check_address;
+
+  // Each is "*.DOMAIN", and serves the names directly below DOMAIN.
+  std::vector<std::string> wildcards = {};
+  // How lego answers the DNS challenges of the wildcards.
+  std::string dns_provider = {};
+  std::map<std::string, std::string> dns_variables = {};
+  std::string dns_resolver = {};  // "host:port". Empty for the system's.
+  bool dns_unchecked = false;  // The zone's name servers are not asked first.
 };
 
 struct IssuedCertificate {
@@ -47,7 +56,8 @@ class AcmeClient {
   virtual absl::StatusOr<AcmeAccount> NewAccount() = 0;
 
   // Registers the account if necessary, and orders a certificate with a new
-  // key. The load balancers answer the HTTP challenge.
+  // key. The load balancers answer the HTTP challenge, unless `name` is one of
+  // the wildcards.
   virtual std::unique_ptr<io::Job> Order(const AcmeSettings& settings,
                                          const AcmeAccount& account,
                                          const std::string& name,

@@ -56,6 +56,13 @@ absl::Status CertificateStore::Load() {
   if (in) {
     settings_ = {TextAt(*in, "server"), TextAt(*in, "email"),
                  TextAt(*in, "serverCa"), TextAt(*in, "checkAddress")};
+    for (const json::Value& each : (*in)["wildcards"].items())
+      settings_.wildcards.emplace_back(each.AsString());
+    settings_.dns_provider = TextAt(*in, "dnsProvider");
+    for (const auto& [name, value] : (*in)["dnsVariables"].members())
+      settings_.dns_variables.emplace(name, value.AsString());
+    settings_.dns_resolver = TextAt(*in, "dnsResolver");
+    settings_.dns_unchecked = (*in)["dnsUnchecked"].AsBool();
     account_ = {TextAt(*in, "key"), TextAt(*in, "thumbprint")};
   }
   bool whole = in.has_value();
@@ -81,6 +88,11 @@ void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
     out.Put("server", settings_.server).Put("email", settings_.email);
     out.Put("serverCa", settings_.server_ca);
     out.Put("checkAddress", settings_.check_address);
+    out.Put("wildcards", settings_.wildcards);
+    out.Put("dnsProvider", settings_.dns_provider);
+    out.Put("dnsVariables", settings_.dns_variables);
+    out.Put("dnsResolver", settings_.dns_resolver);
+    out.Put("dnsUnchecked", settings_.dns_unchecked);
     out.Put("key", account_.key).Put("thumbprint", account_.thumbprint);
   });
   store::Transaction change;

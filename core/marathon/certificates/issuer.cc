@@ -23,7 +23,9 @@ constexpr io::Duration kTickInterval = std::chrono::seconds(1);
 constexpr io::Duration kScanInterval = std::chrono::minutes(1);
 // All load balancers learn of a new name within this time.
 constexpr io::Duration kSpreadTime = std::chrono::seconds(3);
-constexpr io::Duration kOrderTimeout = std::chrono::minutes(3);
+constexpr auto kOrderTimeout = std::chrono::minutes(3);
+// A DNS provider may need minutes to publish a record.
+constexpr auto kDnsOrderTimeout = std::chrono::minutes(20);
 // Doubling this allows five orders in an hour, as Let's Encrypt does.
 constexpr io::Duration kFirstPause = std::chrono::minutes(2);
 constexpr int64_t kMaxDoublings = 7;
@@ -35,6 +37,10 @@ io::Duration PauseAfter(int64_t attempts) {
 
 io::WallTime RenewalTime(const IssuedCertificate& certificate) {
   return certificate.end - (certificate.end - certificate.begin) / 3;
+}
+
+std::string WildcardOver(const std::string& name) {
+  return "*" + name.substr(name.find('.'));
 }
 
 }  // namespace
@@ -100,11 +106,10 @@ void Issuer::Tick() {
     DropUnused();
     Publish();
   }
-  if (!job_ && !storing_attempt_) CheckNext();
+  if (!job_ && !storing_attempt_ && Obstacle().empty()) CheckNext();
 }
 
 void Issuer::FindNames() {
-  if (stored_.settings().server.empty()) return;
   std::set<std::string> names;
   for (const auto& [id, spec] : state_.catalog.specs()) {
     names.merge(CertifiedNamesOf(*spec));
@@ -130,8 +135,12 @@ void Issuer::FindNames() {
 void Issuer::DropUnused() {
   std::vector<std::string> unused;
   size_t kept = 0;
+  std::set<std::string> subjects;
+  for (const auto& [name, wanted] : wanted_) {
+    if (Obstacle().empty()) subjects.insert(SubjectOf(name));
+  }
   for (const auto& [name, record] : stored_.records()) {
-    if (wanted_.contains(name)) continue;
+    if (subjects.contains(name)) continue;
     const io::WallTime end = std::max(
         record.certificate.end, record.attempted_at + std::chrono::days(1));
     if (clock_.WallNow() > end || ++kept > kMaxNames) unused.push_back(name);
@@ -139,18 +148,41 @@ void Issuer::DropUnused() {
   for (const std::string& name : unused) stored_.Delete(name);
 }
 
+// A load balancer knows no wildcards, and gets a copy under each host name.
 void Issuer::Publish() {
   std::vector<std::string> names;
   names.reserve(wanted_.size());
-  for (const auto& [name, wanted] : wanted_) names.push_back(name);
+  for (const auto& [name, wanted] : wanted_) {
+    if (Obstacle().empty()) names.push_back(name);
+  }
   bundle_ = ObjectText([&](ObjectWriter& out) {
     out.Put("thumbprint", stored_.account().thumbprint).Put("names", names);
     ObjectWriter certificates = out.Object("certificates");
-    for (const auto& [name, record] : stored_.records()) {
-      certificates.PutIfSet(name, record.certificate.pem);
+    std::set<std::string> served;
+    for (const auto& [name, wanted] : wanted_) served.insert(name);
+    for (const auto& [name, record] : stored_.records()) served.insert(name);
+    for (const std::string& name : served) {
+      if (!name.starts_with('*'))
+        certificates.PutIfSet(name, CertificateOf(name).pem);
     }
   });
   digest_ = absl::BytesToHexString(auth::Sha256(bundle_));
+}
+
+std::string Issuer::SubjectOf(const std::string& name) const {
+  const std::string wildcard = WildcardOver(name);
+  return std::ranges::count(stored_.settings().wildcards, wildcard) > 0
+             ? wildcard
+             : name;
+}
+
+// After a change of the wildcards, the former certificate bridges the order.
+IssuedCertificate Issuer::CertificateOf(const std::string& name) const {
+  const IssuedCertificate own = RecordOf(name).certificate;
+  const IssuedCertificate shared = RecordOf(WildcardOver(name)).certificate;
+  const bool shares =
+      SubjectOf(name) != name ? !shared.pem.empty() : own.pem.empty();
+  return shares ? shared : own;
 }
 
 CertificateRecord Issuer::RecordOf(const std::string& name) const {
@@ -176,11 +208,12 @@ void Issuer::CheckNext() {
   std::string next;
   io::Instant earliest = clock_.Now();
   for (const auto& [name, wanted] : wanted_) {
-    if (wanted.check_at > earliest || !IsDue(name)) continue;
+    if (wanted.check_at > earliest || !IsDue(SubjectOf(name))) continue;
     next = name;
     earliest = wanted.check_at;
   }
   if (next.empty()) return;
+  if (SubjectOf(next) != next) return OnChecked(next, absl::OkStatus());
   job_ = CheckChallenge(environment_, next, stored_.settings().check_address,
                         stored_.account().thumbprint,
                         std::bind_front(&Issuer::OnChecked, this, next));
@@ -196,11 +229,12 @@ void Issuer::OnChecked(const std::string& name, const absl::Status& status) {
   wanted.check_error = std::string(status.message());
   if (!status.ok()) return;
   wanted.pause.Reset();
-  CertificateRecord record = RecordOf(name);
+  const std::string subject = SubjectOf(name);
+  CertificateRecord record = RecordOf(subject);
   ++record.attempts;
   record.attempted_at = clock_.WallNow();
   storing_attempt_ = true;
-  stored_.Save(name, record, [this, name] { Order(name); });
+  stored_.Save(subject, record, [this, subject] { Order(subject); });
 }
 
 void Issuer::Order(const std::string& name) {
@@ -208,9 +242,11 @@ void Issuer::Order(const std::string& name) {
   // Configure has come in between.
   if (RecordOf(name).attempts == 0) return;
   LOG(INFO) << "ordering a certificate for " << name;
-  order_timeout_ = clock_.RunAfter(kOrderTimeout, [this, name] {
-    OnOrdered(name, absl::DeadlineExceededError(
-                        "the order did not end within 3 minutes"));
+  const auto limit = name.starts_with('*') ? kDnsOrderTimeout : kOrderTimeout;
+  order_timeout_ = clock_.RunAfter(limit, [this, name, limit] {
+    OnOrdered(name,
+              absl::DeadlineExceededError(absl::StrCat(
+                  "the order did not end within ", limit.count(), " minutes")));
   });
   job_ =
       backend_.client->Order(stored_.settings(), stored_.account(), name,
@@ -259,7 +295,7 @@ std::string Issuer::ProblemOf(const std::string& name) const {
   if (wanted != wanted_.end() && !wanted->second.check_error.empty()) {
     return wanted->second.check_error;
   }
-  const CertificateRecord record = RecordOf(name);
+  const CertificateRecord record = RecordOf(SubjectOf(name));
   if (!record.error.empty()) {
     return absl::StrCat(
         record.error, "; the next attempt is at ",
@@ -275,7 +311,7 @@ void Issuer::AddNotes(const RunSpec& spec,
     const std::string problem = ProblemOf(name);
     if (problem.empty()) continue;
     if (++count > haproxy::kMaxListItems) return;
-    const IssuedCertificate old = RecordOf(name).certificate;
+    const IssuedCertificate old = CertificateOf(name);
     notes.push_back(old.pem.empty()
                         ? absl::StrCat("Marathon has no certificate for ", name,
                                        ": ", problem, ".")

@@ -1,5 +1,6 @@
 // Obtains and renews a certificate for each host name with the label
-// HAPROXY_n_ACME, one at a time, for one term of leadership.
+// HAPROXY_n_ACME, one at a time, for one term of leadership. The names
+// below one of the settings' wildcards share its certificate.
 //
 // ACME servers limit failed and repeated orders. An attempt is therefore stored
 // before it begins, and a certificate is kept until it expires, even if its app
@@ -41,6 +42,8 @@ class Issuer {
   absl::Status Configure(AcmeSettings settings, bool discard_unreadable);
 
   const CertificateStore& stored() const { return stored_; }
+  // What is served for the host name `name`. Its `pem` may be empty.
+  IssuedCertificate CertificateOf(const std::string& name) const;
   // Why nothing is ordered. Empty if that is not so.
   std::string Obstacle() const;
   // Why `name` has no certificate, or none that is being renewed. Else empty.
@@ -65,6 +68,8 @@ class Issuer {
   void FindNames();
   void DropUnused();
   void Publish();
+  // The name that is ordered for `name`: a wildcard, or `name` itself.
+  std::string SubjectOf(const std::string& name) const;
   CertificateRecord RecordOf(const std::string& name) const;
   bool IsDue(const std::string& name) const;
   void CheckNext();
@@ -79,7 +84,7 @@ class Issuer {
   const AcmeBackend backend_;
   CertificateStore stored_;
   absl::Status load_error_;
-  std::map<std::string, Wanted> wanted_;
+  std::map<std::string, Wanted> wanted_;  // By host name.
   Version scanned_version_;
   io::Instant scan_at_;
   std::string bundle_;

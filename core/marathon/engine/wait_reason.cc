@@ -12,6 +12,7 @@
 #include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/modes/one_shots.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/shortages.h"
@@ -157,6 +158,10 @@ std::string ProblemOf(const Instance& instance) {
   if (instance.unreachable_since) return "unreachable";
   if (condition < Condition::kRunning) return "starting";
   if (condition > Condition::kRunning) return "being killed";
+  const TaskProcess& process = instance.tasks.front().process;
+  if (process.state == TaskProcess::State::kDown)
+    return StrCat("down (", process.message, ")");
+  if (!process.is_up()) return "waiting for a post_start hook";
   for (const Task& task : instance.tasks) {
     for (const HealthResult& result : task.health) {
       if (result.alive) continue;
@@ -167,6 +172,8 @@ std::string ProblemOf(const Instance& instance) {
   const RunSpec& spec = *instance.spec;
   if (HasHealthChecks(spec) && !instance.healthy().has_value())
     return "not yet healthy";
+  if (instance.closed_port != 0)
+    return StrCat("not yet listening on port ", instance.closed_port);
   if (!instance.PassesChecks()) return "not yet ready";
   return StrCat("not yet up for ", WholeSeconds(MinUptimeOf(spec)), " s");
 }
@@ -223,6 +230,8 @@ std::string WaitReason(const State& state, const Workload& workload,
                        io::Instant now) {
   if (const std::string id = UnstartedDependency(state, workload); !id.empty())
     return StrCat("waiting for ", id, " to start");
+  if (const auto id = AwaitedNetworkOwner(state, workload); !id.empty())
+    return StrCat("waiting for ", id, ", whose network it shares");
   if (!workload.deployment_id.empty() && !workload.deploying) {
     std::string reason = OtherStepReason(state, workload);
     if (!reason.empty()) return reason;

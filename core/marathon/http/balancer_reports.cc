@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/http/url.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/json/text.h"
 #include "core/marathon/spec/problem.h"
@@ -44,11 +45,17 @@ absl::Status BalancerReports::Put(const std::string& name,
     report.bytes += id.size() + message.size();
     report.messages[id].push_back(std::move(message));
   }
+  Sighting seen{.time = clock_.Now()};
+  Field(body, malformed)["address"].Read(seen.address);
+  Field(body, malformed)["floating"].Read(seen.floating);
+  seen.floating = Abbreviate(seen.floating, kMaxMessageBytes);
+  if (!seen.address.empty() && !http::IsIpv4Address(seen.address))
+    return InvalidField("/address", "must be an IPv4 address");
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
-  if (!retired_.contains(name)) last_report_[name] = clock_.Now();
+  if (!retired_.contains(name)) last_report_[name] = std::move(seen);
   if (last_report_.size() > kMaxListed) {
     last_report_.erase(std::ranges::min_element(
-        last_report_, {}, [](const auto& entry) { return entry.second; }));
+        last_report_, {}, [](const auto& entry) { return entry.second.time; }));
   }
   if (report.messages.empty()) {
     reports_.erase(name);
@@ -91,14 +98,23 @@ absl::Status BalancerReports::Retire(const std::string& name) {
 
 std::vector<BalancerReports::Balancer> BalancerReports::List() const {
   std::vector<Balancer> list;
-  for (const auto& [name, time] : last_report_) {
-    if (clock_.Now() - time > kMemory) continue;
+  for (const auto& [name, seen] : last_report_) {
+    if (clock_.Now() - seen.time > kMemory) continue;
     const auto report = reports_.find(name);
     list.push_back(
-        {name, clock_.Now() - time,
-         report == reports_.end() ? 0 : report->second.messages.size()});
+        {name, clock_.Now() - seen.time,
+         report == reports_.end() ? 0 : report->second.messages.size(),
+         seen.address, seen.floating});
   }
   return list;
+}
+
+std::vector<std::string> BalancerReports::Addresses() const {
+  std::vector<std::string> addresses;
+  for (const Balancer& each : List()) {
+    if (!each.address.empty()) addresses.push_back(each.address);
+  }
+  return addresses;
 }
 
 void BalancerReports::AddNotes(const std::string& id,

@@ -47,11 +47,16 @@ class BalancerReports {
 
   struct Balancer {
     std::string name;
-    io::Duration silence;  // Since its last report.
-    size_t problems = 0;   // The apps that it does not serve as written.
+    io::Duration silence;      // Since its last report.
+    size_t problems = 0;       // The apps that it does not serve as written.
+    std::string address = {};  // See client::Balancer for these two.
+    std::string floating = {};
   };
   // Those that have reported within kMemory, by name.
   std::vector<Balancer> List() const;
+
+  // The addresses of those that can take the floating address.
+  std::vector<std::string> Addresses() const;
 
   bool empty() const { return reports_.empty(); }
 
@@ -62,11 +67,17 @@ class BalancerReports {
     io::Timer expiry;
   };
 
+  struct Sighting {
+    io::Instant time;
+    std::string address;
+    std::string floating;
+  };
+
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;
 
   io::Clock& clock_;
   std::map<std::string, Report> reports_;  // By name. None is empty.
-  std::map<std::string, io::Instant> last_report_;
+  std::map<std::string, Sighting> last_report_;
   std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.
 };
 

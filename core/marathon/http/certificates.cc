@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "core/haproxy/port_request.h"
 #include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/http/responses.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr size_t kMaxAcmeSettingBytes = 200;
 constexpr size_t kMaxServerCaBytes = 64 << 10;
+constexpr size_t kMaxDnsItems = 50;
+constexpr size_t kMaxDnsVariableBytes = 8 << 10;
 
 // The settings become arguments and file names of lego.
 bool IsPlainSetting(const std::string& text, absl::string_view punctuation) {
@@ -28,6 +31,47 @@ bool IsPlainSetting(const std::string& text, absl::string_view punctuation) {
          });
 }
 
+// A variable must not make lego read a file of the host or run other code.
+bool IsProviderVariable(const std::string& name, const std::string& value) {
+  return IsPlainSetting(name, "_") && absl::StrContains(name, '_') &&
+         !name.starts_with("LD_") && !name.ends_with("_FILE") &&
+         !name.ends_with("_PATH") && value.size() <= kMaxDnsVariableBytes &&
+         !absl::StrContains(value, '\0');
+}
+
+absl::Status CheckWildcards(const AcmeSettings& settings) {
+  const std::string& provider = settings.dns_provider;
+  if (settings.wildcards.empty() && provider.empty() &&
+      settings.dns_variables.empty() && settings.dns_resolver.empty() &&
+      !settings.dns_unchecked)
+    return absl::OkStatus();
+  const auto is_wildcard = [](const std::string& name) {
+    return name.starts_with("*.") && name == absl::AsciiStrToLower(name) &&
+           haproxy::IsCertifiable("a" + name.substr(1));
+  };
+  if (settings.wildcards.empty() || settings.wildcards.size() > kMaxDnsItems ||
+      !std::ranges::all_of(settings.wildcards, is_wildcard))
+    return InvalidField("/wildcards",
+                        "must be 1 to 50 names like *.example.com");
+  if (provider.empty() || !IsPlainSetting(provider, "-") ||
+      provider == "exec" || provider == "manual") {
+    return InvalidField(
+        "/dnsProvider",
+        "must be a code from 'lego dnshelp' other than exec and manual");
+  }
+  for (const auto& [name, value] : settings.dns_variables) {
+    if (settings.dns_variables.size() <= kMaxDnsItems &&
+        IsProviderVariable(name, value))
+      continue;
+    return InvalidField("/dnsVariables",
+                        "must be up to 50 of the provider's variables, of 8 "
+                        "KiB each, and name no file; give the value itself");
+  }
+  if (!IsPlainSetting(settings.dns_resolver, ":.-"))
+    return InvalidField("/dnsResolver", "must be HOST or HOST:PORT");
+  return absl::OkStatus();
+}
+
 absl::StatusOr<AcmeSettings> ReadAcmeSettings(const json::Value& body) {
   Problems malformed;
   AcmeSettings settings;
@@ -36,7 +80,13 @@ absl::StatusOr<AcmeSettings> ReadAcmeSettings(const json::Value& body) {
   in["email"].Required().Read(settings.email);
   in["serverCa"].Read(settings.server_ca);
   in["checkAddress"].Read(settings.check_address);
+  in["wildcards"].Read(settings.wildcards);
+  in["dnsProvider"].Read(settings.dns_provider);
+  in["dnsVariables"].Read(settings.dns_variables);
+  in["dnsResolver"].Read(settings.dns_resolver);
+  in["dnsUnchecked"].Read(settings.dns_unchecked);
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
+  RETURN_IF_ERROR(CheckWildcards(settings));
   if (!settings.server.starts_with("https://") ||
       !IsPlainSetting(settings.server, ":/.-_~") ||
       !http::ParseUrl(settings.server)) {
@@ -97,15 +147,15 @@ http::Response ListCertificates(const Call& call) {
   }
   return ObjectResponse([&](ObjectWriter& out) {
     out.PutIfSet("server", stored.settings().server);
+    if (!stored.settings().wildcards.empty())
+      out.Put("wildcards", stored.settings().wildcards);
     out.PutEach("certificates", apps,
                 [&](const auto& each, ObjectWriter& item) {
                   item.Put("name", each.first).Put("apps", each.second);
                   item.PutIfSet("problem", call.issuer->ProblemOf(each.first));
-                  const auto record = stored.records().find(each.first);
-                  if (record != stored.records().end() &&
-                      !record->second.certificate.pem.empty()) {
-                    item.Put("validUntil", record->second.certificate.end);
-                  }
+                  const IssuedCertificate served =
+                      call.issuer->CertificateOf(each.first);
+                  if (!served.pem.empty()) item.Put("validUntil", served.end);
                 });
   });
 }

@@ -6,12 +6,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/http/url.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/problem.h"
 #include "core/marathon/views/progress.h"
 
 namespace quorate::marathon::handlers {
@@ -147,14 +149,41 @@ http::Response GetProgress(const Call& call) {
 
 http::Response ListBalancers(const Call& call) {
   return ObjectResponse([&](ObjectWriter& out) {
+    out.PutIfSet("floatingAddress", call.engine.floating_address());
     out.PutEach(
         "balancers", call.balancers.List(),
         [](const BalancerReports::Balancer& each, ObjectWriter& item) {
           item.Put("name", each.name).Put("problems", each.problems);
+          item.PutIfSet("address", each.address);
+          item.PutIfSet("floating", each.floating);
           item.Put("silentSeconds", each.silence / std::chrono::seconds(1));
           item.Put("reporting", each.silence < BalancerReports::kLifetime);
         });
   });
+}
+
+http::Response PutFloatingAddress(const Call& call) {
+  const auto refuse = [](absl::string_view why) {
+    return ErrorResponse(InvalidField("/address", std::string(why)));
+  };
+  const std::string ip(call.body["address"].AsString());
+  const int first = http::IsIpv4Address(ip) ? std::stoi(ip) : 0;
+  if (first == 0 || first == 127 || first >= 224)
+    return refuse("must be a unicast IPv4 address, such as 192.0.2.10");
+  std::vector<std::string> hosts = call.balancers.Addresses();
+  hosts.push_back(call.engine.master_endpoint().ip);
+  for (const auto& [id, known] : call.state().agents.all()) {
+    if (known.registered) hosts.push_back(known.agent->ip);
+  }
+  if (std::ranges::count(hosts, ip) > 0)
+    return refuse("belongs to a host of the cluster; choose an unused address");
+  call.engine.SetFloatingAddress(ip);
+  return ListBalancers(call);
+}
+
+http::Response DeleteFloatingAddress(const Call& call) {
+  call.engine.SetFloatingAddress("");
+  return ListBalancers(call);
 }
 
 http::Response RetireBalancer(const Call& call) {

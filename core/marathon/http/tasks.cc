@@ -13,6 +13,7 @@
 #include "core/framework_host/framework_host.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -256,6 +257,10 @@ http::Response ListServices(const Call& call) {
     out.Put("frameworkName", call.engine.options().framework_name);
     out.Put("barrier", call.engine.name_servers().latest_barrier());
     if (call.issuer) out.PutIfSet("certificates", call.issuer->digest());
+    if (const std::string& ip = call.engine.floating_address(); !ip.empty()) {
+      out.Put("floatingAddress", ip);
+      out.Put("floatingPeers", call.balancers.Addresses());
+    }
     out.Put("marathonIp", call.shell.options().advertise.ip);
     if (const io::Endpoint& master = call.engine.master_endpoint();
         !master.ip.empty()) {

@@ -10,6 +10,8 @@ namespace quorate::marathon::keys {
 inline constexpr absl::string_view kFramework = "framework";
 // A restore from a backup writes this key, with an empty value.
 inline constexpr absl::string_view kRestored = "restored";
+// The value is the load balancers' IPv4 address, or empty.
+inline constexpr absl::string_view kFloatingAddress = "floating-address";
 
 // These are prefixes. The comments say what follows.
 inline constexpr absl::string_view kGroup = "group:";        // Group id.

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,8 @@
 #include "core/master/operations/operations.h"
 #include "core/master/state/events.h"
 #include "core/master/tokens/token_publisher.h"
+#include "core/wire/evacuation/evacuation.h"
+#include "core/wire/evacuation/power_off.h"
 
 namespace quorate::master {
 namespace {
@@ -26,6 +29,18 @@ void NoteFullDisk(Agent& agent, const wire::Pong& pong, Offers& offers) {
   LOG(WARNING) << "the disk of agent " << agent.id
                << (was_full ? " has space again" : " is full");
   offers.Reconsider(agent);
+}
+
+// Marathon must forget the notice before it is offered the agent again.
+void RelayPowerOff(Agent& agent, const std::string& notice, Cluster& cluster,
+                   Offers& offers) {
+  offers.Withhold(agent, wire::kPowerOffExpiry + std::chrono::seconds(1));
+  for (const auto& [id, framework] : cluster.frameworks()) {
+    if (framework->connected() &&
+        std::ranges::count(framework->info.labels().labels(), wire::kEvacuation,
+                           &mesos::v1::Label::key) > 0)
+      SendMessage(*framework, agent.id, wire::kPowerOff, notice);
+  }
 }
 
 }  // namespace
@@ -163,6 +178,8 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
     case wire::AgentMessage::kExecutorMessage: {
       ++context_.metrics.AddCounter("master/messages_executor_to_framework");
       const wire::FrameworkMessage& from = message.executor_message();
+      if (from.executor_id().value() == wire::kPowerOff)
+        return RelayPowerOff(agent, from.data(), context_.cluster, offers_);
       Framework* framework =
           context_.cluster.FindFramework(from.framework_id().value());
       const bool valid = framework != nullptr && framework->connected();

@@ -214,7 +214,8 @@ flags::Program AgentProgram() {
           "state in --work_dir. Restarted with the same directory, it recovers "
           "its tasks, reservations and persistent volumes.\n\n"
           "SIGUSR1 ends the agent and its tasks; SIGTERM ends only the "
-          "agent.",
+          "agent. SIGPWR prepares a shutdown of the host: the agent has its "
+          "tasks moved and stopped, and exits.",
       .version = "1.12.0",
   };
 }

@@ -86,7 +86,8 @@ void ProtectFiles(agent::AgentOptions* options) {
 void Serve(prod::EventLoop& loop, prod::Environment& environment,
            prod::SystemdNotifier& systemd, agent::AgentOptions options) {
   agent::Agent agent(environment, std::move(options));
-  loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1}, [&](int signal) {
+  loop.HandleSignals({SIGTERM, SIGINT, SIGUSR1, SIGPWR}, [&](int signal) {
+    if (signal == SIGPWR) return agent.PrepareForPowerOff();
     if (signal == SIGUSR1) return agent.ShutDown();
     systemd.Stopping();
     environment.Exit(io::kExitOk, "stopping on a signal; tasks keep running");

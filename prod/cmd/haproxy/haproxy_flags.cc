@@ -193,7 +193,8 @@ haproxy::ClientSettings HaproxyFlags::clients(
               trusted_proxies_ == "none" ? "" : trusted_proxies_.value_or("")),
           .passes_headers = upgraded && !trusted_proxies_,
           .ipv6 = ipv6_.value_or(!upgraded),
-          .upgraded = upgraded};
+          .upgraded = upgraded,
+          .answers_health = true};
 }
 
 haproxy::Settings HaproxyFlags::settings() const {

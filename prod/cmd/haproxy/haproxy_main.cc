@@ -21,7 +21,9 @@
 #include "prod/bridge/marathon_link.h"
 #include "prod/bridge/metrics_port.h"
 #include "prod/bridge/process.h"
+#include "prod/cmd/haproxy/floating_address.h"
 #include "prod/cmd/haproxy/haproxy_flags.h"
+#include "prod/cmd/haproxy/health_flag.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
 #include "prod/environment.h"
 #include "prod/program.h"
@@ -43,7 +45,8 @@ flags::Program Describe() {
           "labels of an app select and configure its ports.\n\n"
           "SIGTERM also stops HAProxy. SIGHUP restarts only this program, "
           "which reads its flags and certificates again and drops no "
-          "connection.\n\n"
+          "connection. SIGUSR2 ends only this program, and its next run adopts "
+          "HAProxy.\n\n"
           "Without --config_dir, flags are also read from the files in "
           "/etc/marathon-haproxy/conf, if that directory exists.",
       .version = std::string(kVersion),
@@ -120,6 +123,33 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   return current.Follow(update(haproxy::ClusterUnion::kCurrent));
 }
 
+// The parts that a signal may find at any stage of the start.
+struct Lifecycle {
+  void Stop() {
+    systemd->Stopping();
+    if (floating) floating->Stop();
+    if (!health) return process->Stop();
+    health->Withdraw([this] { process->Stop(); });
+  }
+
+  // Offers this load balancer to clients, and reports on it.
+  void Announce(EventLoop& loop, Environment& environment,
+                const HaproxyFlags& values, haproxy::Watcher& watcher) {
+    reporter.emplace(loop, watcher, values.name());
+    health.emplace(&loop, process->socket_path(),
+                   [&watcher] { return watcher.following(); });
+    floating.emplace(environment, values.work_dir(),
+                     values.settings().http_port, watcher, *reporter);
+    if (!CanFloat(values.settings())) floating->Stop();
+  }
+
+  std::optional<SystemdNotifier> systemd;
+  std::optional<ManagedHaproxy> process;
+  std::optional<haproxy::Reporter> reporter;
+  std::optional<HealthFlag> health;
+  std::optional<FloatingAddress> floating;
+};
+
 [[noreturn]] void Run(int argc, char** argv) {
   bridge::Invocation invocation(argc, argv);
   flags::FlagSet flags(Describe());
@@ -134,12 +164,10 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
                           "install the package haproxy, or set --haproxy"));
 
   EventLoop loop;
-  std::optional<SystemdNotifier> systemd;
-  std::optional<ManagedHaproxy> process;
-  loop.HandleSignals({SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
-    if (signal == SIGHUP) return invocation.Repeat();
-    systemd->Stopping();
-    process->Stop();
+  Lifecycle parts;
+  loop.HandleSignals({SIGTERM, SIGINT, SIGHUP, SIGUSR2}, [&](int signal) {
+    if (signal == SIGUSR2) return parts.process->Detach();
+    signal == SIGHUP ? invocation.Repeat() : parts.Stop();
   });
   Environment environment(&loop, {});
   bridge::MarathonLink marathon(kName, environment, values.bridge());
@@ -148,11 +176,11 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   InitLogging(kName, logging);
   const auto lock =
       bridge::LockWorkDir(kName, environment.disk(), values.work_dir());
-  systemd.emplace(&loop, EnvironmentVariables());
-  process.emplace(&loop, environment, program, values.work_dir());
+  parts.systemd.emplace(&loop, EnvironmentVariables());
+  parts.process.emplace(&loop, environment, program, values.work_dir());
 
   const std::string saved = PrepareWorkDir(environment.disk(), values);
-  haproxy::Updater updater(loop, *process, values.settings());
+  haproxy::Updater updater(loop, *parts.process, values.settings());
   updater.RestoreHolders(saved);
   updater.clients = values.clients(saved);
   LOG_IF(WARNING, updater.clients.passes_headers)
@@ -161,19 +189,18 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   const bridge::MetricsPort metrics(
       kName, environment, values.bridge(), marathon,
       [&](auto& out) { AddMetrics(updater, old, out); });
-  std::optional<haproxy::Reporter> reporter;
   updater.on_problems = [&](const auto&, const auto& problems) {
-    reporter->Update(marathon.watcher()->services(), problems);
+    parts.reporter->Update(marathon.watcher()->services(), problems);
   };
   haproxy::CertificateCopy certificates(
       environment, MakeCertificateDirectory(values),
       std::bind_front(&haproxy::Updater::SetCertificates, &updater));
   haproxy::Watcher* watcher = nullptr;
-  process->Start(WithoutServices(values, saved), [&] {
-    systemd->Ready();
+  parts.process->Start(WithoutServices(values, saved), [&] {
+    parts.systemd->Ready();
     watcher = &FollowClusters(marathon, old, clusters, updater,
                               [&] { certificates.Update(*watcher); });
-    reporter.emplace(loop, *watcher, values.name());
+    parts.Announce(loop, environment, values, *watcher);
   });
   environment.Run();
 }

@@ -41,6 +41,10 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   void Start(std::string fallback, std::function<void()> on_ready);
   // Gives open connections a few seconds to end, and then ends the program.
   void Stop();
+  // Ends the program, and leaves HAProxy running for its next start.
+  void Detach() { environment_.Exit(io::kExitOk, "HAProxy keeps serving"); }
+  // For CallMasterCli.
+  const std::string& socket_path() const { return socket_path_; }
 
   absl::Status CanListen(const io::Endpoint& address) override;
   void Load(std::string config, Done done) override;

@@ -29,7 +29,9 @@ using marathon::IssuedCertificate;
 constexpr size_t kMaxPemBytes = 32 << 10;
 
 // The last entry of lego's log is the fatal one, and may have several lines.
-absl::Status LegoError(const ToolResult& result) {
+// Every team can read it, and a provider may quote its credentials.
+absl::Status LegoError(const ToolResult& result, const AcmeSettings& settings) {
+  constexpr size_t kShortestSecret = 6;
   constexpr absl::string_view kStamp = "2006/01/02 15:04:05 ";
   std::vector<absl::string_view> entry;
   for (absl::string_view line :
@@ -41,7 +43,12 @@ absl::Status LegoError(const ToolResult& result) {
     entry.push_back(absl::StripAsciiWhitespace(line));
   }
   if (entry.empty()) return result.status;
-  return absl::UnavailableError("lego: " + absl::StrJoin(entry, " "));
+  std::vector<std::pair<std::string, std::string>> hidden;
+  for (const auto& [name, value] : settings.dns_variables) {
+    if (value.size() >= kShortestSecret) hidden.emplace_back(value, "$" + name);
+  }
+  return absl::UnavailableError(
+      "lego: " + absl::StrReplaceAll(absl::StrJoin(entry, " "), hidden));
 }
 
 class LegoOrder final : public io::Job {
@@ -65,8 +72,8 @@ class LegoOrder final : public io::Job {
       tool_ = tools.Report(call.status(), done);
       return;
     }
-    tool_ = tools.Run(*call, [this, done](const ToolResult& result) {
-      done(result.status.ok() ? ReadResult() : LegoError(result));
+    tool_ = tools.Run(*call, [this, done, settings](const ToolResult& result) {
+      done(result.status.ok() ? ReadResult() : LegoError(result, settings));
     });
   }
 
@@ -96,27 +103,45 @@ class LegoOrder final : public io::Job {
     RETURN_IF_ERROR(disk_.MakeDirectories(keys));
     RETURN_IF_ERROR(
         Write(absl::StrCat(keys, "/", settings.email, ".key"), account.key));
-    // Nobody reads the web root. It keeps lego from listening on port 80.
     ToolCall call{.arguments = {*program, "--server=" + settings.server,
                                 "--email=" + settings.email, "--accept-tos",
-                                "--path=" + path, "--domains=" + name_, "--pem",
-                                "--http", "--http.webroot=" + path, "run"}};
+                                "--path=" + path, "--domains=" + name_,
+                                "--pem"}};
     if (!settings.server_ca.empty()) {
       RETURN_IF_ERROR(Write(path + "/ca.pem", settings.server_ca));
       call.environment = {"LEGO_CA_CERTIFICATES=" + path + "/ca.pem"};
     }
+    AddChallenge(settings, call);
+    call.arguments.emplace_back("run");
     return call;
+  }
+
+  void AddChallenge(const AcmeSettings& settings, ToolCall& call) const {
+    std::vector<std::string>& flags = call.arguments;
+    if (!name_.starts_with('*')) {
+      // Nobody reads the web root. It keeps lego from listening on port 80.
+      flags.insert(flags.end(), {"--http", "--http.webroot=" + directory_});
+      return;
+    }
+    flags.push_back("--dns=" + settings.dns_provider);
+    if (!settings.dns_resolver.empty())
+      flags.push_back("--dns.resolvers=" + settings.dns_resolver);
+    if (settings.dns_unchecked) flags.emplace_back("--dns.disable-cp");
+    for (const auto& [name, value] : settings.dns_variables)
+      call.environment.push_back(absl::StrCat(name, "=", value));
   }
 
   // One unusable file would fail every reload of every load balancer.
   absl::StatusOr<IssuedCertificate> ReadResult() {
     const absl::StatusOr<std::string> pem = disk_.ReadFile(
-        absl::StrCat(directory_, "/certificates/", name_, ".pem"));
+        absl::StrCat(directory_, "/certificates/",
+                     absl::StrReplaceAll(name_, {{"*", "_"}}), ".pem"));
     RETURN_IF_ERROR(pem.status());
     if (pem->size() > kMaxPemBytes) {
       return absl::OutOfRangeError("the issued chain has more than 32 KiB");
     }
-    RETURN_IF_ERROR(CheckServerPem(*pem, name_));
+    RETURN_IF_ERROR(
+        CheckServerPem(*pem, absl::StrReplaceAll(name_, {{"*", "a"}})));
     const auto validity = OpenSslPki().ValidityOf(*pem);
     RETURN_IF_ERROR(validity.status());
     return IssuedCertificate{*pem, validity->begin, validity->end};

@@ -4,8 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/cli/table.h"
 #include "core/client/certificates.h"
 #include "core/json/writer.h"
@@ -32,14 +34,47 @@ flags of enable
   --server_ca=FILE      the authority of a private server's own certificate
   --check_address=HOST  a load balancer's host[:port], at which Marathon tests
                         challenges if it cannot reach the public addresses
+  --wildcards=NAMES     such as '*.example.com', separated by commas; all host
+                        names directly below one share its certificate
+  --dns=PROVIDER        the wildcards' DNS provider; see 'lego dnshelp'
+  --dns_env=FILE        the provider's credentials, as lines of NAME=VALUE
+  --dns_resolver=HOST   a name server's host[:port], in place of the system's
+  --dns_unchecked       does not wait until the zone's name servers have the
+                        challenge, for hosts that cannot reach them
   --discard_unreadable  deletes the account and the certificates that Marathon's
                         --certificates_key does not decrypt, if the key is lost
 )";
 
 struct AcmeFlags {
   std::optional<std::string> server, email, server_ca, check_address;
+  std::optional<std::string> wildcards, dns, dns_env, dns_resolver;
+  bool dns_unchecked = false;
   bool discard_unreadable = false;
+  bool operator==(const AcmeFlags&) const = default;
 };
+
+void WriteWildcards(Session& session, const AcmeFlags& flags,
+                    json::JsonWriter& out) {
+  out.Key("wildcards").StartArray();
+  for (const absl::string_view name :
+       absl::StrSplit(flags.wildcards.value_or(""), ',', absl::SkipEmpty()))
+    out.String(name);
+  out.EndArray().Key("dnsProvider").String(flags.dns.value_or(""));
+  out.Key("dnsResolver").String(flags.dns_resolver.value_or(""));
+  out.Key("dnsUnchecked").Bool(flags.dns_unchecked);
+  if (!flags.dns_env) return;
+  const std::string text = session.Check(ReadSecretFile(*flags.dns_env));
+  out.Key("dnsVariables").StartObject();
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    line = absl::StripAsciiWhitespace(line);
+    if (line.empty() || line.front() == '#') continue;
+    const size_t equals = line.find('=');
+    if (equals == line.npos || line.back() == '"' || line.back() == '\'')
+      session.Fail("each line of --dns_env must be NAME=VALUE, without quotes");
+    out.Key(line.substr(0, equals)).String(line.substr(equals + 1));
+  }
+  out.EndObject();
+}
 
 std::string AcmeSettingsJson(Session& session, const AcmeFlags& flags) {
   if (!flags.server || !flags.email) {
@@ -52,6 +87,7 @@ std::string AcmeSettingsJson(Session& session, const AcmeFlags& flags) {
   if (flags.server_ca) {
     out.Key("serverCa").String(session.Check(ReadSecretFile(*flags.server_ca)));
   }
+  WriteWildcards(session, flags, out);
   out.Key("checkAddress").String(flags.check_address.value_or("")).EndObject();
   return body;
 }
@@ -59,7 +95,10 @@ std::string AcmeSettingsJson(Session& session, const AcmeFlags& flags) {
 std::string AcmeServerLine(const client::CertificateList& list) {
   return list.server.empty()
              ? "no certificates are ordered; see 'mesos help https'"
-             : "certificates are ordered from " + cli::Printable(list.server);
+             : "certificates are ordered from " +
+                   cli::Printable(absl::StrCat(
+                       list.server, list.wildcards.empty() ? "" : ", with ",
+                       absl::StrJoin(list.wildcards, " ")));
 }
 
 void ListPublicCertificates(Session& session) {
@@ -91,6 +130,11 @@ void RunHttpsCommand(Session& session) {
   session.AddFlag(&flags.email, "email");
   session.AddFlag(&flags.server_ca, "server_ca");
   session.AddFlag(&flags.check_address, "check_address");
+  session.AddFlag(&flags.wildcards, "wildcards");
+  session.AddFlag(&flags.dns, "dns");
+  session.AddFlag(&flags.dns_env, "dns_env");
+  session.AddFlag(&flags.dns_resolver, "dns_resolver");
+  session.AddFlag(&flags.dns_unchecked, "dns_unchecked");
   session.AddFlag(&flags.discard_unreadable, "discard_unreadable");
   const std::vector<std::string> words = session.Parse({kHttpsUsage, 0, 1});
   http::Request request{.method = "DELETE", .target = "/v2/quorate/acme"};
@@ -98,8 +142,7 @@ void RunHttpsCommand(Session& session) {
     request.method = "PUT";
     if (flags.discard_unreadable) request.target += "?discardUnreadable=true";
     request.body = AcmeSettingsJson(session, flags);
-  } else if (flags.server || flags.email || flags.server_ca ||
-             flags.check_address || flags.discard_unreadable) {
+  } else if (flags != AcmeFlags()) {
     session.FailUsage("only 'https enable' takes these flags");
   } else if (words.empty()) {
     return ListPublicCertificates(session);
@@ -108,6 +151,8 @@ void RunHttpsCommand(Session& session) {
   }
   const auto list =
       session.Check(session.AskMarathon<client::CertificateList>(request));
+  if (!flags.wildcards.value_or("").empty() && list.wildcards.empty())
+    session.Fail("this Marathon has ignored --wildcards; upgrade it");
   session.Show(list.source, {AcmeServerLine(list)});
 }
 

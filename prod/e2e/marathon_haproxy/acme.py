@@ -1,5 +1,6 @@
 """pebble as an ACME server, with a name server of its own."""
 
+import http.server
 import json
 import pathlib
 import socket
@@ -15,18 +16,43 @@ from prod.local import http_client, processes
 
 
 class _Names(socketserver.UDPServer):
-    """Gives every name the IPv4 address `target`."""
+    """Gives every name the IPv4 address `target`, and the TXT `text`."""
 
     target = HOST
+    text = b""
 
     def finish_request(self, request: Any, client_address: Any) -> None:
         query = request[0]
         question = query[12:query.index(0, 12) + 5]
-        wants_ipv4 = question.endswith(b"\0\1\0\1")
-        head = query[:2] + bytes([0x85, 0x80, 0, 1, 0, wants_ipv4, 0, 0, 0, 0])
-        record = b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4" + socket.inet_aton(self.target)
-        self.socket.sendto(head + question + record * wants_ipv4,
+        kind = question[-4:]
+        data = {b"\0\1\0\1": socket.inet_aton(self.target),
+                b"\0\x10\0\1": bytes([len(self.text)]) + self.text
+                }.get(kind, b"")
+        head = query[:2] + bytes([0x85, 0x80, 0, 1, 0, bool(data), 0, 0, 0, 0])
+        record = b"\xc0\x0c" + kind + bytes([0, 0, 0, 0, 0, len(data)]) + data
+        self.socket.sendto(head + question + record * bool(data),
                            client_address)
+
+
+def serve_dns_api(at_exit: Callable[..., Any], names: _Names,
+                  token: str) -> str:
+    """Returns a URL. With /TOKEN, it serves lego's provider httpreq."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            if not self.path.startswith(f"/{token}/"):
+                return self.send_error(403)
+            if self.path.endswith("/present"):
+                names.text = json.loads(body)["value"].encode()
+            self.send_response(200)
+            self.end_headers()
+
+    server = http.server.HTTPServer((HOST, 0), Handler)
+    threading.Thread(target=server.serve_forever).start()
+    at_exit(server.server_close)
+    at_exit(server.shutdown)
+    return f"http://{HOST}:{server.server_port}"
 
 
 class Pebble:

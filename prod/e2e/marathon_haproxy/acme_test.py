@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
-from prod.e2e.marathon_haproxy.acme import Pebble
+from prod.e2e.marathon_haproxy.acme import Pebble, serve_dns_api
 from prod.e2e.marathon_haproxy.bridge import Bridge, fetch
 from prod.local import cluster as local
 
@@ -65,11 +65,11 @@ class AcmeTest(unittest.TestCase):
         return self.mesos("https", "enable", status=status,
                           *(f"--{key}={flags[key]}" for key in flags))
 
-    def deploy(self):
+    def deploy(self, names=NAME):
         return self.mesos("deploy", "-", "--no-verify", text=json.dumps({
             "id": "web", "cpus": 0.1, "mem": 64,
             "cmd": f"exec {sys.executable} {WEB} {self.folder} 1",
-            "labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": NAME,
+            "labels": {"HAPROXY_GROUP": "external", "HAPROXY_0_VHOST": names,
                        "HAPROXY_0_PORT": "none", "HAPROXY_0_ACME": "true",
                        "HAPROXY_0_REDIRECT_TO_HTTPS": "true"}}))
 
@@ -77,13 +77,13 @@ class AcmeTest(unittest.TestCase):
         await_true("mesos why says " + text,
                    lambda: text in self.mesos("why", "web", status=None))
 
-    def await_served(self, bridge, other_than=b""):
+    def await_served(self, bridge, other_than=b"", name=NAME):
         """Returns the certificate."""
         seen = []
 
         def served():
             certificate, reply = self.pebble.fetch(
-                (HOST, bridge.https_port), NAME)
+                (HOST, bridge.https_port), name)
             seen.append(certificate)
             return reply.status == 200 and certificate != other_than
 
@@ -160,6 +160,40 @@ class AcmeTest(unittest.TestCase):
         self.await_why("does not decrypt")
         self.enable(discard_unreadable="true")
         self.await_served(self.first, other_than=certificate)
+
+    def test_one_wildcard_serves_the_names_below_it(self):
+        self.start_pebble()
+        api = serve_dns_api(self.addCleanup, self.pebble.names, "t0ken")
+        resolver = "%s:%d" % self.pebble.names.server_address
+        file = self.folder / "dns.env"
+
+        def enable(text=f"HTTPREQ_ENDPOINT={api}/t0ken", **changed):
+            file.write_text("HTTPREQ_POLLING_INTERVAL=1\n" + text)
+            return self.enable(**{
+                "wildcards": "*.shop.test", "dns": "httpreq", "dns_env": file,
+                "dns_resolver": resolver, "dns_unchecked": "true", **changed})
+
+        for bad, message in (({"wildcards": "shop.test"}, "*.example.com"),
+                             ({"dns": "exec"}, "lego dnshelp"),
+                             ({"text": f"A_FILE={file}"}, "name no file"),
+                             ({"text": "token"}, "NAME=VALUE")):
+            self.assertIn(message, enable(status=1, **bad))
+        self.deploy(NAME + ",shop.test")
+        enable(f"HTTPREQ_ENDPOINT={api}/wrong")
+        self.await_why("httpreq: 403")
+        apex = self.await_served(self.first, name="shop.test")
+        enable()
+        shared = self.await_served(self.first, other_than=apex)
+        self.stop_marathon()
+        self.cluster.up()
+        self.deploy(NAME + ",new.shop.test")
+        self.assertEqual(
+            self.await_served(self.second, name="new.shop.test"), shared)
+        self.assertIn("with *.shop.test", self.mesos("https"))
+        self.assertEqual(
+            self.pebble.process.log.read_text().count("Issued certificate"), 2)
+        self.mesos("https", "disable")
+        self.assertEqual(self.await_served(self.start_bridge("third")), shared)
 
     def test_a_failed_renewal_keeps_the_old_certificate(self):
         self.start_pebble(lifetime_seconds=12)

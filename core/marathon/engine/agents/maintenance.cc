@@ -40,18 +40,27 @@ void Maintenance::OnInverseOffers(
       if (evacuated_.erase(agent_id) > 0) ApplySoon();
       continue;
     }
-    LOG_IF(INFO, !evacuated_.contains(agent_id))
-        << "moving instances off agent " << agent_id << " for its maintenance";
-    evacuated_[agent_id] = context_.clock.RunAfter(kExpiry, [this, agent_id] {
-      ApplySoon();
-      evacuated_.erase(evacuated_.find(agent_id));
-    });
+    Prolong(agent_id, kExpiry);
     ApplySoon();
   }
   accept.set_type(Call::ACCEPT_INVERSE_OFFERS);
   if (accept.has_accept_inverse_offers()) calls_.Send(std::move(accept));
   decline.set_type(Call::DECLINE_INVERSE_OFFERS);
   if (decline.has_decline_inverse_offers()) calls_.Send(std::move(decline));
+}
+
+void Maintenance::Evacuate(const std::string& agent_id, io::Duration time) {
+  Prolong(agent_id, time);
+  Apply();
+}
+
+void Maintenance::Prolong(const std::string& agent_id, io::Duration time) {
+  LOG_IF(INFO, !evacuated_.contains(agent_id))
+      << "moving instances off agent " << agent_id << " for its maintenance";
+  evacuated_[agent_id] = context_.clock.RunAfter(time, [this, agent_id] {
+    ApplySoon();
+    evacuated_.erase(evacuated_.find(agent_id));
+  });
 }
 
 void Maintenance::SetMoveRequested(Instance& instance, bool requested) {

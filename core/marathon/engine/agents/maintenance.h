@@ -33,6 +33,9 @@ class Maintenance {
   void OnInverseOffers(
       const mesos::v1::scheduler::Event::InverseOffers& offers);
 
+  // Moves the agent's instances until `time` after the last call.
+  void Evacuate(const std::string& agent_id, io::Duration time);
+
   // Requests the move of `instance`, or withdraws the request. A resident
   // instance stays, and is only marked as one that a drain is about to stop.
   void SetMoveRequested(Instance& instance, bool requested);
@@ -42,6 +45,7 @@ class Maintenance {
   void Apply();
   void Apply(Instance& instance);
   void ApplySoon();
+  void Prolong(const std::string& agent_id, io::Duration time);
   std::set<std::string> AgentsWithResidents() const;
 
   Context& context_;

@@ -316,8 +316,10 @@ void Tracker::OnProcessReport(const TaskStatus& status, Instance& instance,
   if (process.restarts != before.restarts) {
     // Without another instance, clients gain nothing from waiting for its
     // ports.
-    const bool has_peer = context_.state.WorkloadOf(instance).instances.Count(
-                              Availability::kAvailable) > 0;
+    const InstanceSet& all = context_.state.WorkloadOf(instance).instances;
+    const bool has_peer = all.Count(Availability::kAvailable) +
+                              all.Count(Availability::kLeaving) >
+                          0;
     Update(instance, [&] {
       instance.awaits_readiness = true;
       instance.readiness.reset();

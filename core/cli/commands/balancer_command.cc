@@ -1,0 +1,93 @@
+#include "core/cli/commands/balancer_command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/client/deployments.h"
+#include "core/json/writer.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr char kBalancerUsage[] =
+    R"(usage: mesos balancer [--floating_address=IP]
+
+Lists the load balancers. If they have a floating address, the exit status is 3
+unless one holds it and all others stand by.
+
+flags
+  --floating_address=IP  gives them an unused IPv4 address, which moves to
+                         another one when its host fails; none removes it
+)";
+
+constexpr int kSecondsToFloat = 40;
+
+bool IsFloatingSettled(const client::BalancerList& list) {
+  const std::string& ip = list.floating_address;
+  int holders = 0;
+  for (const client::Balancer& each : list.balancers) {
+    if (!each.reporting || each.address.empty()) continue;
+    if (each.floating == "holds " + ip) {
+      ++holders;
+    } else if (each.floating != (ip.empty() ? "" : "stands by for " + ip)) {
+      return false;
+    }
+  }
+  return ip.empty() || holders == 1;
+}
+
+void SetFloatingAddress(Session& session, const std::string& ip) {
+  http::Request request{.method = ip == "none" ? "DELETE" : "PUT",
+                        .target = "/v2/quorate/floating-address"};
+  if (ip != "none") {
+    json::JsonWriter out(&request.body);
+    out.StartObject().Key("address").String(ip).EndObject();
+  }
+  const auto answer = session.Marathon(request);
+  if (absl::IsNotFound(answer.status()))
+    session.Fail("this Marathon has no floating address; upgrade it");
+  session.Check(answer);
+}
+
+}  // namespace
+
+void RunBalancerCommand(Session& session) {
+  std::optional<std::string> ip;
+  session.AddFlag(&ip, "floating_address");
+  session.Parse({kBalancerUsage, 0, 0});
+  if (ip) SetFloatingAddress(session, *ip);
+  const auto read = [&session] {
+    return session.Check(session.AskMarathon<client::BalancerList>(
+        {.target = "/v2/quorate/balancers"}));
+  };
+  // Hosts that cannot hear each other take the address within two seconds.
+  for (int waited = 0, settled = 0;
+       ip && waited < kSecondsToFloat && settled < 4; ++waited) {
+    settled = IsFloatingSettled(read()) ? settled + 1 : 0;
+    session.Sleep(std::chrono::seconds(1));
+  }
+  const auto list = read();
+  Table table({{"NAME"}, {"ADDRESS"}, {"REPORTED"}, {"FLOATING ADDRESS"}});
+  const auto cell = [](const std::string& text) {
+    return text.empty() ? "-" : Printable(text);
+  };
+  for (const client::Balancer& each : list.balancers) {
+    table.Add({cell(each.name), cell(each.address),
+               absl::StrCat(each.silent_seconds, " s ago"),
+               cell(each.reporting ? each.floating : "")});
+  }
+  session.Show(list.source, table.Lines());
+  if (IsFloatingSettled(list)) return;
+  session.Fail(
+      "the floating address has not settled; see 'journalctl -u "
+      "marathon-floating-address' on the load balancers. If several hold it "
+      "for over a minute, let IP protocol 112 pass between them",
+      Session::kFailed);
+}
+
+}  // namespace quorate::cli::commands

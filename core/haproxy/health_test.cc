@@ -1,0 +1,48 @@
+#include "core/haproxy/health.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/haproxy/config.h"
+
+namespace quorate::haproxy {
+namespace {
+
+// Each letter is a server that is up, down or in maintenance.
+std::string ServerStates(const char* backend, const std::string& letters) {
+  std::string text = "1\n9 successor 1 http - 2 0 0\n";
+  for (const char each : letters) {
+    absl::StrAppend(&text, "3 ", backend, " 1 name 10.0.0.1 ",
+                    each == 'u' ? 2 : 0, each == 'm' ? " 1" : " 0", " 1\n");
+  }
+  return text;
+}
+
+TEST(BalancerHealth, FailsOnlyIfAnotherBalancerMayDoBetter) {
+  const auto serves = [](const char* web, const char* api, bool follows) {
+    return CanServe(ServerStates("web", web) + ServerStates("api", api),
+                    follows);
+  };
+  EXPECT_TRUE(serves("", "m", true));
+  EXPECT_FALSE(serves("", "", false));
+  EXPECT_FALSE(serves("dd", "d", true));
+  EXPECT_TRUE(serves("udd", "d", true));
+  EXPECT_FALSE(serves("udd", "d", false));
+  EXPECT_TRUE(serves("udd", "udd", false));
+  EXPECT_TRUE(serves("ummm", "d", false));
+}
+
+TEST(Primary, ItsSuccessorEndsItsSessions) {
+  Config running = {{"db", {.servers = {{"10.0.0.1", 1}}}}};
+  Config wanted = {{"db", {.has_primary = true}}};
+  EXPECT_EQ(UpdateServers(wanted, running).back(),
+            "disable server db/10.0.0.1_1");
+  wanted["db"].servers = {{"10.0.0.2", 1}};
+  EXPECT_EQ(UpdateServers(wanted, running).back(),
+            "shutdown sessions server db/10.0.0.1_1");
+}
+
+}  // namespace
+}  // namespace quorate::haproxy

@@ -1,0 +1,251 @@
+#include "core/marathon/engine/instances/socket_watch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/history/event.h"
+#include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/private_messages.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/image_check.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/policy.h"
+#include "core/marathon/state/durations.h"
+#include "core/marathon/state/ports.h"
+#include "core/volume_protocol/inquiry/channel.h"
+
+namespace quorate::marathon {
+namespace {
+
+constexpr char kSocketQuestion[] = "sockets ";
+constexpr io::Duration kSocketPoll = std::chrono::milliseconds(250);
+// These three are counted in answers, so that an outage does not use them up.
+// The serving instance that is asked for its ports may be on a dead host.
+constexpr int64_t kModelPatience = std::chrono::seconds(3) / kSocketPoll;
+// A new version may have given up some of its ports, or all of them.
+constexpr int64_t kFurtherPortPatience = std::chrono::seconds(30) / kSocketPoll;
+constexpr int64_t kFirstPortPatience = std::chrono::minutes(5) / kSocketPoll;
+// The connections of a pool never close, so each instance may take this long.
+constexpr io::Duration kMaxConnectionWait = std::chrono::minutes(1);
+// From here on, Linux chooses the ports, which differ between instances.
+constexpr int kFirstEphemeralPort = 32768;
+
+bool IsJudgedBySockets(const RunSpec& spec) {
+  return spec.app() && IsComposeService(spec) && !RunsOnce(spec) &&
+         spec.network_mode() != NetworkSpec::Mode::kHost;
+}
+
+std::set<int> DeclaredTcpPorts(const RunSpec& spec) {
+  std::set<int> ports;
+  for (const DeclaredPort& port : DeclaredPorts(spec)) {
+    if (port.number != 0 && std::ranges::count(port.protocols, "tcp") > 0)
+      ports.insert(port.number);
+  }
+  return ports;
+}
+
+// Prefers the active configuration. Returns null if none is available.
+const Instance* AnyAvailable(const Workload& workload) {
+  for (const Config config : {Config::kCurrent, Config::kOutdated}) {
+    for (const Availability availability :
+         {Availability::kAvailable, Availability::kLeaving}) {
+      const auto& bucket = workload.instances.bucket(config, availability);
+      if (!bucket.empty()) return *bucket.begin();
+    }
+  }
+  return nullptr;
+}
+
+// After a failover, the instances that serve are unconfirmed at first.
+bool MayHaveAvailable(const Workload& workload) {
+  return AnyAvailable(workload) != nullptr ||
+         workload.instances.Count(Availability::kUnconfirmed) > 0;
+}
+
+io::Duration ConnectionWaitOf(const RunSpec& spec) {
+  const UpgradePolicy policy = UpgradePolicyOf(spec);
+  if (policy.drain_seconds) return io::Duration::zero();
+  const io::Duration wait =
+      std::min(FromSeconds(spec.app()->kill_grace_period_seconds.value_or(0)),
+               kMaxConnectionWait);
+  if (!policy.deadline_seconds) return wait;
+  return std::min(wait, FromSeconds(*policy.deadline_seconds) / 4 /
+                            std::max(spec.instances, 1));
+}
+
+}  // namespace
+
+bool SocketWatch::ExpectsPortsOf(const Instance& instance) const {
+  const RunSpec& spec = *instance.spec;
+  return IsJudgedBySockets(spec) &&
+         (!HasHealthChecks(spec) || HasImageCheck(spec)) &&
+         (models_.contains(spec.id) ||
+          MayHaveAvailable(context_.state.WorkloadOf(instance)));
+}
+
+void SocketWatch::WatchStart(const Instance& instance) {
+  if (!instance.awaits_ports) return;
+  starts_.try_emplace(instance.tasks.front().id);
+  PollSoon();
+}
+
+io::Duration SocketWatch::WatchStop(const Instance& instance) {
+  const io::Duration least = DrainTimeOf(*instance.spec);
+  if (!IsJudgedBySockets(*instance.spec) || instance.inactive) return least;
+  const std::string& id = instance.tasks.front().id;
+  const auto [stop, is_new] = stops_.try_emplace(id);
+  if (!is_new) return least;
+  Ask(instance);
+  PollSoon();
+  // Without another instance, waiting would only prolong the outage.
+  const Workload& workload = context_.state.WorkloadOf(instance);
+  const io::Duration wait = ConnectionWaitOf(*instance.spec);
+  if (wait == io::Duration::zero() || workload.Wanted() == 0 ||
+      !MayHaveAvailable(workload))
+    return least;
+  calls_.After([this, id, least] {
+    if (stops_.contains(id)) stops_.at(id).due = context_.clock.Now() + least;
+  });
+  return least + wait;
+}
+
+void SocketWatch::PollSoon() {
+  if (std::exchange(polling_, true)) return;
+  poll_ = context_.clock.RunAfter(kSocketPoll, [this] { Poll(); });
+}
+
+void SocketWatch::Poll() {
+  State& state = context_.state;
+  std::erase_if(starts_, [&](const auto& each) {
+    const Instance* instance = state.FindByTask(each.first);
+    return !instance || !instance->awaits_ports || instance->decommissioned;
+  });
+  std::erase_if(
+      stops_, [&](const auto& each) { return !state.FindByTask(each.first); });
+  std::erase_if(models_, [&](const auto& each) {
+    const Workload* workload = state.FindWorkload(each.first);
+    return workload == nullptr || workload->Wanted() == 0;
+  });
+  std::set<std::string> asked;  // The workloads whose model was asked.
+  for (const auto& [id, start] : starts_) {
+    const Instance& instance = *state.FindByTask(id);
+    const Instance* model = AnyAvailable(state.WorkloadOf(instance));
+    if (model && !start.has_model && asked.insert(model->spec->id).second)
+      Ask(*model);
+    Ask(instance);
+  }
+  for (const auto& [id, stop] : stops_) {
+    if (!stop.killed && stop.due && *stop.due <= context_.clock.Now())
+      Ask(*state.FindByTask(id));
+  }
+  polling_ = false;
+  if (!starts_.empty() || !stops_.empty()) PollSoon();
+}
+
+void SocketWatch::Ask(const Instance& instance) {
+  if (instance.condition() != Condition::kRunning ||
+      !instance.tasks.front().process.is_up())
+    return;
+  volumes::Question question;
+  question.set_sockets_of(instance.tasks.front().id);
+  question.set_id(kSocketQuestion + question.sockets_of());
+  calls_.SendNow(PrivateMessage(instance.agent->id, volumes::kInquiryChannel,
+                                question.SerializeAsString()));
+}
+
+void SocketWatch::OnAnswer(const std::string& agent_id,
+                           const volumes::Answer& answer) {
+  if (!answer.id().starts_with(kSocketQuestion)) return;
+  const std::string id(absl::StripPrefix(answer.id(), kSocketQuestion));
+  Instance* instance = context_.state.FindByTask(id);
+  if (instance == nullptr || instance->agent->id != agent_id ||
+      !instance->tasks.front().process.is_up())
+    return;
+  const volumes::Answer::Sockets& sockets = answer.sockets();
+  const Ports open(sockets.listening().begin(), sockets.listening().end());
+  if (answer.has_sockets() && !instance->awaits_ports) Learn(*instance, open);
+  if (const auto found = stops_.find(id); found != stops_.end()) {
+    Stop& stop = found->second;
+    if (!stop.due || context_.clock.Now() < *stop.due ||
+        sockets.connections() > 0 || std::exchange(stop.killed, true))
+      return;
+    killer_.Forget(id);
+    killer_.Kill(id, agent_id);
+  } else if (instance->awaits_ports && starts_.contains(id)) {
+    if (!answer.has_sockets() || sockets.image_has_health_check())
+      return tracker_.OnPortsOpen(*instance);
+    JudgeStart(*instance, starts_.at(id), open);
+  }
+}
+
+// What the active configuration has shown outweighs an older instance.
+void SocketWatch::Learn(const Instance& instance, const Ports& ports) {
+  const Workload& workload = context_.state.WorkloadOf(instance);
+  if (!workload.active || (instance.decommissioned && ports.empty())) return;
+  Listeners& model = models_[workload.id];
+  if (!model.spec || workload.instances.IsCurrent(instance) ||
+      model.spec->last_config_change_at !=
+          workload.active->last_config_change_at)
+    model = {instance.spec, ports};
+  for (const Config config : {Config::kCurrent, Config::kOutdated}) {
+    for (const Instance* each :
+         workload.instances.bucket(config, Availability::kPending)) {
+      const auto start = starts_.find(each->tasks.front().id);
+      if (start != starts_.end()) start->second.has_model = true;
+    }
+  }
+}
+
+// A port that the definition has renumbered is expected at its new number.
+SocketWatch::Ports SocketWatch::ExpectedPorts(const RunSpec& spec) const {
+  const auto model = models_.find(spec.id);
+  if (model == models_.end()) return {};
+  const Ports before = DeclaredTcpPorts(*model->second.spec);
+  const Ports declared = DeclaredTcpPorts(spec);
+  Ports added = declared;
+  std::erase_if(added, [&](int port) { return before.contains(port); });
+  Ports expected;
+  for (const int port : model->second.ports) {
+    if (before.contains(port) && !declared.contains(port) && !added.empty()) {
+      expected.insert(added.begin(), added.end());
+    } else if (port < kFirstEphemeralPort || declared.contains(port)) {
+      expected.insert(port);
+    }
+  }
+  return expected;
+}
+
+void SocketWatch::JudgeStart(Instance& instance, Start& start,
+                             const Ports& open) {
+  ++start.answers;
+  if (!start.has_model && start.answers < kModelPatience &&
+      MayHaveAvailable(context_.state.WorkloadOf(instance)))
+    return;
+  if (!open.empty() && *open.begin() < kFirstEphemeralPort)
+    ++start.answers_with_ports;
+  Ports closed = ExpectedPorts(*instance.spec);
+  std::erase_if(closed, [&](int port) { return open.contains(port); });
+  if (!closed.empty()) {
+    const Ports declared = DeclaredTcpPorts(*instance.spec);
+    const auto needed = std::ranges::find_first_of(closed, declared);
+    instance.closed_port = needed == closed.end() ? *closed.begin() : *needed;
+    // An instance that serves none of its routes never replaces one that does.
+    if (instance.awaits_readiness && needed != closed.end() &&
+        std::ranges::find_first_of(open, declared) == open.end())
+      return;
+    if (start.answers < kFirstPortPatience &&
+        start.answers_with_ports < kFurtherPortPatience)
+      return;
+    context_.Record(
+        instance, history::kind::kCheckFailed,
+        absl::StrCat("it counts as ready, but does not listen on port ",
+                     instance.closed_port, " as its predecessor did"));
+  }
+  Learn(instance, open);
+  tracker_.OnPortsOpen(instance);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,54 @@
+#include "prod/cmd/haproxy/health_flag.h"
+
+#include <glog/logging.h>
+
+#include <chrono>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/haproxy/health.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr io::Duration kHealthPause = std::chrono::milliseconds(500);
+// This limits the listing of servers to 200 kB a second.
+constexpr io::Duration kHealthPausePerByte = std::chrono::microseconds(5);
+constexpr io::Duration kTimeToNotice = std::chrono::seconds(10);
+
+}  // namespace
+
+// A reload clears the variables, so each round sets the verdict of the last
+// one. A call that crosses a reload fails, and changes nothing.
+void HealthFlag::Poll() {
+  poll_.Cancel();
+  call_ = CallMasterCli(
+      loop_, socket_,
+      absl::StrCat("experimental-mode on;@1 set var ", haproxy::kUnfitVariable,
+                   " int(", fit_ && !withdrawn_ ? 0 : 1, ");@1 get var ",
+                   haproxy::kProbedVariable, ";@1 show servers state"),
+      [this](const absl::StatusOr<std::string>& result) {
+        const std::string output = result.value_or("");
+        io::Duration pause =
+            kHealthPause + kHealthPausePerByte * std::ssize(output);
+        probed_ |= absl::StrContains(output, "value=<1>");
+        if (absl::StrContains(output, "# be_id") &&
+            haproxy::CanServe(output, follows_marathon_()) != fit_) {
+          fit_ = !fit_;
+          pause = io::Duration::zero();
+          LOG(INFO) << haproxy::kHealthPath << " answers "
+                    << (fit_ ? 200 : 503);
+        }
+        poll_ = loop_->RunAfter(pause, [this] { Poll(); });
+      });
+}
+
+void HealthFlag::Withdraw(const std::function<void()>& done) {
+  if (std::exchange(withdrawn_, true) || !probed_) return done();
+  LOG(INFO) << "serving for another 10 s while " << haproxy::kHealthPath
+            << " answers 503";
+  Poll();
+  notice_ = loop_->RunAfter(kTimeToNotice, done);
+}
+
+}  // namespace quorate::prod

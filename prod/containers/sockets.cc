@@ -1,0 +1,80 @@
+#include "prod/containers/sockets.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <string>
+#include <system_error>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace quorate::prod {
+namespace {
+
+// The kernel prints an address as one or four 32-bit words of its memory.
+bool IsLoopbackInProc(absl::string_view hex) {
+  constexpr size_t kWordDigits = 8;
+  in6_addr address = {};
+  const size_t words = hex.size() == 4 * kWordDigits ? 4 : 1;
+  for (size_t i = 0; i < words; ++i) {
+    if (!absl::SimpleHexAtoi(hex.substr(i * kWordDigits, kWordDigits),
+                             &address.s6_addr32[i]))
+      return false;
+  }
+  if (words == 4 && !IN6_IS_ADDR_V4MAPPED(&address))
+    return IN6_IS_ADDR_LOOPBACK(&address);
+  return address.s6_addr[4 * (words - 1)] == IN_LOOPBACKNET;
+}
+
+// A line begins with "NUMBER: ADDRESS:PORT ADDRESS:PORT STATE". A kernel
+// without IPv6 lacks the second table.
+io::ContainerSockets ReadSocketTables(const std::string& process) {
+  std::set<uint32_t> listening;
+  std::map<uint32_t, size_t> connections;  // By local port.
+  for (const char* name : {"/net/tcp", "/net/tcp6"}) {
+    std::ifstream table(process + name);
+    for (std::string line; std::getline(table, line);) {
+      const std::vector<absl::string_view> words =
+          absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
+      uint32_t port = 0;
+      int state = 0;
+      if (words.size() < 6 || !absl::SimpleHexAtoi(words[2], &port) ||
+          !absl::SimpleHexAtoi(words[5], &state) || IsLoopbackInProc(words[1]))
+        continue;
+      if (state == TCP_LISTEN) listening.insert(port);
+      // In the last three, one side has finished, but the answer is on its way.
+      if (state == TCP_ESTABLISHED || state == TCP_CLOSE_WAIT ||
+          state == TCP_FIN_WAIT1 || state == TCP_LAST_ACK)
+        ++connections[port];
+    }
+  }
+  io::ContainerSockets sockets;
+  for (const uint32_t port : listening) {
+    sockets.listening.push_back(static_cast<uint16_t>(port));
+    sockets.connections += connections[port];
+  }
+  return sockets;
+}
+
+}  // namespace
+
+absl::StatusOr<io::ContainerSockets> ReadSockets(
+    const std::vector<pid_t>& processes) {
+  for (const pid_t pid : processes) {
+    const std::string process = absl::StrCat("/proc/", pid);
+    std::error_code ended;
+    const auto own = std::filesystem::read_symlink("/proc/self/ns/net", ended);
+    if (std::filesystem::read_symlink(process + "/ns/net", ended) != own &&
+        !ended)
+      return ReadSocketTables(process);
+  }
+  return absl::NotFoundError("the container has no network of its own");
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,136 @@
+"""Upgrades, restarts and shutdowns on systemd hosts lose no request, and the
+floating address follows the load balancers that work."""
+
+import concurrent.futures
+import re
+import unittest
+
+from prod.e2e.harness import hosts
+from prod.e2e.harness.harness import await_true
+from prod.e2e.packages import debian_trees, founded, support
+from prod.e2e.packages.founded import run
+from prod.local import http_client
+
+FLOATING = "10.0.0.77"
+HOOK = "/etc/marathon-haproxy/floating-address-hook"
+# No service has a health check, and only `front` declares its port.
+FILES = {
+    "shop/compose.yaml": f"""
+x-slow: &slow
+  image: {founded.BUSYBOX}
+  init: true
+  environment: [RELEASE=1]
+  volumes: ['./www:/www:ro']
+  command: sh -c 'sleep 9; exec httpd -f -h /www'
+services:
+  front: {{<<: *slow, ports: ['8001:80'], depends_on: [api]}}
+  api: {{<<: *slow}}
+  db:
+    image: {founded.BUSYBOX}
+    volumes: ['data:/data']
+    stop_signal: SIGINT
+    command: sh -c 'trap "sleep 2; echo INT >>/data/log; exit" INT;
+      while sleep 1; do :; done'
+volumes: {{data: }}
+""",
+    "shop/www/index.html": "ok",
+    "shop/www/cgi-bin/call":
+        '#!/bin/sh\necho; wget -qO- -T 20 "http://api/$QUERY_STRING" 2>&1\n',
+    "shop/www/cgi-bin/slow": "#!/bin/sh\nsleep 7; echo; echo -n ok\n",
+}
+
+
+def call(ip, path=""):
+    return http_client.try_request(
+        (ip, 8001), "GET", "/cgi-bin/call?" + path, timeout=20).text
+
+
+class PlannedChangesTest(unittest.TestCase):
+    def under_load(self, host, change):
+        """Sends quick requests, and some that take 7 s, during `change`."""
+        ip = self.site.ip(host)
+        await_true("the shop serves", lambda: call(ip) == "ok", 180)
+        with concurrent.futures.ThreadPoolExecutor(20) as pool:
+            changed, replies = pool.submit(change), []
+            while not concurrent.futures.wait([changed], 0.4).done:
+                path = "" if len(replies) % 4 else "cgi-bin/slow"
+                replies.append(pool.submit(call, ip, path))
+        changed.result()
+        self.assertEqual({each.result() for each in replies}, {"ok"})
+
+    def await_clean_stops(self, host, count):
+        log = support.eventually(
+            lambda: host.run("mesos exec shop/db cat /data/log"))
+        self.assertEqual(log.split(), ["INT"] * count)
+
+    def await_holder(self, among):
+        def holders():
+            return [host for host in among
+                    if FLOATING in host.run("ip -4 address")]
+
+        await_true("one host has the address", lambda: len(holders()) == 1)
+        await_true("it answers there", lambda: http_client.try_request(
+            (FLOATING, 80), "GET", "/_quorate/health", timeout=1).status)
+        return holders()[0]
+
+    def check_one_host(self, host):
+        founded.write(host, FILES)
+        run(host, "chmod +x shop/www/cgi-bin/*; mesos deploy shop")
+        self.under_load(host, lambda: run(host, """
+            sed -i s/RELEASE=1/RELEASE=2/ shop/compose.yaml; mesos deploy shop
+            systemctl restart mesos-agent marathon-haproxy"""))
+        self.site.shut_down(host)
+        self.site.power_on(host)
+        self.await_clean_stops(host, 1)
+        run(host, "systemctl stop mesos-master marathon")
+        self.site.shut_down(host)
+        self.site.power_on(host)
+        self.await_clean_stops(host, 2)
+
+    def check_setting_the_address(self, host):
+        command = "mesos balancer --floating_address="
+        for bad, message in ("10.0.0.1", "unused"), ("a.test", "IPv4"):
+            self.assertIn(message, run(host, f"! {command}{bad}"))
+        # The hook fails once.
+        host.run(f"""cat >{HOOK} <<'END'
+#!/bin/sh
+echo "$@" >>/run/claims; [ $(wc -l </run/claims) -gt 1 ]
+END
+            chmod +x {HOOK}""")
+        self.assertIn("holds", run(host, command + FLOATING))
+        self.assertEqual(host.run("cat /run/claims"),
+                         f"{FLOATING} 10.0.0.1\n" * 2)
+
+    def test_from_one_host_to_three(self):
+        support.require_root()
+        layers = founded.layers("keepalived")
+        packages = support.build_packages(
+            self.enterContext(debian_trees.scratch_directory()))
+        hosts.require()
+        site = self.site = self.enterContext(founded.Site(layers))
+        first = site.boot(1, packages)
+        join = re.findall(r"mesos join \S+", first.run("mesos init"))[0]
+        self.check_one_host(first)
+        self.check_setting_the_address(first)
+
+        others = [site.boot(number, packages) for number in (2, 3)]
+        for host in others:
+            host.run(join)
+        await_true("the new hosts stand by", lambda: 2 == first.run(
+            "mesos balancer || true").count("stands by"))
+        self.under_load(others[0], lambda: site.shut_down(first))
+        self.assertIn("shutting down", run(others[0], "mesos events"))
+        holder = self.await_holder(others)
+        site.power_on(first)
+        self.await_clean_stops(first, 3)
+
+        site.cut_power(holder)
+        others.remove(holder)
+        holder = self.await_holder([first, *others])
+        run(first, "mesos balancer --floating_address=none || true")
+        await_true("the address is gone",
+                   lambda: FLOATING not in holder.run("ip -4 address"))
+
+
+if __name__ == "__main__":
+    unittest.main()

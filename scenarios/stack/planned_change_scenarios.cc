@@ -1,0 +1,184 @@
+// Compose services without health checks, in upgrades and shutdowns.
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
+#include "scenarios/scenario.h"
+#include "sim/containers/containers.h"
+#include "sim/stack/stack.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using StallInstance = sim::stack::Instance;
+
+sim::Plan PlanWithoutFaults() {
+  const sim::Plan drawn = sim::stack::DrawStackPlan(1);
+  sim::Plan plan;
+  for (sim::Plan::Knob knob : drawn.knobs()) {
+    knob.value = knob.name == std::string("init-settings") ? 1 : knob.tame;
+    plan.Add(knob);
+  }
+  return plan;
+}
+
+// The project "stall", whose sockets the scenario opens and closes.
+struct Stall {
+  explicit Stall(sim::World& world) : stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+    stack.mesos.login = sim::stack::LoginOf("admin");
+    stack.product.remote.images["registry.test/a:1"].command = "sleep 1000000";
+  }
+
+  // Returns the newest instance 15 s later. `web` has further keys of that
+  // service, and `rest` further services.
+  const StallInstance& Deploy(const std::string& web,
+                              const std::string& rest = "") {
+    stack.mesos.files["/stall/compose.yaml"] = absl::StrCat(
+        "services:\n  web: {image: registry.test/a:1, environment: [N=",
+        ++release, "], ", web, "}\n  ", rest);
+    stack.mesos.Run("deploy /stall", {.interrupt_after = 5s});
+    stack.world.RunFor(10s);
+    CHECK(!stack.instances.history().empty());
+    return stack.instances.history().back();
+  }
+
+  static io::ContainerSockets& Sockets(const StallInstance& instance) {
+    return instance.host->containers().sockets[instance.spec.id];
+  }
+  void Require(bool condition, const char* what) {
+    if (!condition) stack.transcript.Fail("expected that ", what);
+  }
+  bool Ends(const StallInstance& instance, io::Duration within) {
+    return stack.world.RunUntil([&] { return instance.ended.has_value(); },
+                                within);
+  }
+  bool Says(const std::string& target, const std::string& text) {
+    const auto answer = stack.mesos.Marathon({.target = target});
+    return answer.ok() && absl::StrContains(json::ToText(*answer), text);
+  }
+
+  sim::AgentNode& ShutDown(const StallInstance& instance, io::Duration within) {
+    auto& host = static_cast<sim::AgentNode&>(*instance.host);
+    host.process()->Later(0s, "SIGPWR",
+                          [&] { host.role()->PrepareForPowerOff(); });
+    Require(stack.world.RunUntil([&] { return !host.running(); }, within),
+            "the agent exits in time");
+    Require(instance.ended.has_value(), "the task has ended before the agent");
+    host.LosePower();
+    return host;
+  }
+
+  const sim::Plan plan = PlanWithoutFaults();
+  sim::stack::Stack stack;
+  int release = 0;
+};
+
+SCENARIO(Readiness, ClosedPortOutlastsFailover) {
+  Stall s(world);
+  const auto& old = s.Deploy("ports: ['8001:80']");
+  Stall::Sockets(old).listening = {80, 40000};
+  const auto& next = s.Deploy("ports: ['8001:80']");
+  s.stack.product.marathon.Leader()->LosePower();
+  s.Require(!s.Ends(old, 6min), "the old instance stays");
+  s.Require(s.Says("/v2/quorate/apps/stall/web", "listening on port 80"),
+            "the wait is explained");
+  Stall::Sockets(next).listening = {80, 40001};
+  s.Require(s.Ends(old, 10s), "the new instance takes over");
+}
+
+SCENARIO(Readiness, PortsMayChange) {
+  Stall s(world);
+  const auto& first = s.Deploy("ports: ['8001:80']");
+  Stall::Sockets(first).listening = {80, 9100};
+  const auto& second = s.Deploy("ports: ['8001:80']");
+  Stall::Sockets(second).listening = {80};
+  s.Require(!s.Ends(first, 25s), "an undeclared port is awaited");
+  s.Require(s.Ends(first, 20s), "it is given up");
+  s.Require(s.Says("/quorate/history", "port 9100"), "an event says so");
+  world.RunFor(10s);
+  const auto& third = s.Deploy("ports: ['8001:8080']");
+  s.Require(!s.Ends(second, 1min), "a renumbered port is awaited");
+  Stall::Sockets(third).listening = {8080};
+  s.Require(s.Ends(second, 10s), "its old number is not");
+}
+
+SCENARIO(Readiness, ConnectionsGetTheGracePeriod) {
+  Stall s(world);
+  const std::string keys = "expose: [80], stop_grace_period: 40s";
+  const auto& first = s.Deploy(keys);
+  Stall::Sockets(first).connections = 1;
+  const auto& second = s.Deploy(keys);
+  s.Require(!s.Ends(first, 25s), "a connection delays the stop");
+  s.Require(s.Ends(first, 15s), "the grace period limits that");
+  world.RunFor(10s);
+  Stall::Sockets(second).connections = 1;
+  s.Deploy(keys);
+  Stall::Sockets(second).connections = 0;
+  s.Require(s.Ends(second, 1s), "the stop follows the last connection");
+}
+
+SCENARIO(HostShutdown, ReplacementComesFirst) {
+  Stall s(world);
+  const auto& old = s.Deploy("expose: [80]");
+  s.ShutDown(old, 15s);
+  const auto all = s.stack.instances.Running("/stall/web");
+  s.Require(all.size() == 1 && all[0]->started + 5s < old.ended,
+            "the replacement has proven itself");
+  s.Require(s.Says("/quorate/history", "the host is shutting down"),
+            "an event says so");
+}
+
+SCENARIO(HostShutdown, DependantsStopFirstAndReturn) {
+  Stall s(world);
+  s.Deploy("volumes: ['data:/a'], depends_on: [db]",
+           "db: {image: registry.test/a:1, volumes: ['data:/a']}\nvolumes: "
+           "{data: {}}");
+  const auto& web = *s.stack.instances.Running("/stall/web").at(0);
+  const auto& db = *s.stack.instances.Running("/stall/db").at(0);
+  s.ShutDown(db, 10s).Restart();
+  s.Require(web.ended && *web.ended + 1s < db.ended, "web stops before db");
+  world.RunFor(15s);
+  s.Require(s.stack.instances.Running(db.app).size() == 1 &&
+                s.stack.instances.Running(web.app).size() == 1,
+            "both return");
+}
+
+SCENARIO(HostShutdown, NeedsNoMaster) {
+  Stall s(world);
+  s.stack.product.remote.images["registry.test/a:1"].command =
+      "trap '' TERM; sleep 1000000";
+  const auto& web = s.Deploy("stop_grace_period: 100s");
+  for (auto* master : s.stack.product.cluster.masters()) master->LosePower();
+  const io::Instant began = world.now();
+  s.ShutDown(web, 115s);
+  s.Require(web.ended > began + 100s, "the task gets its grace period");
+}
+
+SCENARIO(FloatingAddress, OutlastsFailoverAndNeedsAnAdministrator) {
+  Stall s(world);
+  const auto put = [&](const char* user, const std::string& ip) {
+    s.stack.mesos.login = sim::stack::LoginOf(user);
+    return s.stack.mesos
+        .Marathon({.method = "PUT",
+                   .target = "/v2/quorate/floating-address",
+                   .body = R"({"address":")" + ip + "\"}"})
+        .ok();
+  };
+  world.RunFor(15s);
+  s.Require(!put("alice", "192.0.2.7"), "a team is refused");
+  s.Require(!put("admin", s.stack.product.cluster.agents()[0]->ip()),
+            "an agent's address is refused");
+  s.Require(put("admin", "192.0.2.7"), "an unused one is accepted");
+  s.stack.product.marathon.Leader()->LosePower();
+  world.RunFor(15s);
+  const auto list = s.stack.mesos.Marathon({.target = "/v2/quorate/services"});
+  s.Require(list.ok() && (*list)["floatingAddress"].AsString() == "192.0.2.7",
+            "the next leader publishes it");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
