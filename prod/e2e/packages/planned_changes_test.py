@@ -35,7 +35,7 @@ volumes: {{data: }}
 """,
     "shop/www/index.html": "ok",
     "shop/www/cgi-bin/call":
-        '#!/bin/sh\necho; wget -qO- -T 20 "http://api/$QUERY_STRING" 2>&1\n',
+        '#!/bin/sh\necho; wget -qO- "http://api/$QUERY_STRING" 2>&1\n',
     "shop/www/cgi-bin/slow": "#!/bin/sh\nsleep 7; echo; echo -n ok\n",
 }
 
@@ -49,7 +49,7 @@ class PlannedChangesTest(unittest.TestCase):
     def under_load(self, host, change):
         """Sends quick requests, and some that take 7 s, during `change`."""
         ip = self.site.ip(host)
-        await_true("the shop serves", lambda: call(ip) == "ok", 180)
+        support.eventually(lambda: self.assertEqual(call(ip), "ok"), 90)
         with concurrent.futures.ThreadPoolExecutor(20) as pool:
             changed, replies = pool.submit(change), []
             while not concurrent.futures.wait([changed], 0.4).done:

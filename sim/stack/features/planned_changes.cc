@@ -1,4 +1,4 @@
-// The Compose project "kiosk" has no health checks, and its instances listen
+// The Compose project "booth" has no health checks, and its instances listen
 // only 12 s after their start. The file declares the port of `till`, and not
 // that of `stock`. The operator releases it, drains hosts and shuts them down.
 //
@@ -19,9 +19,9 @@ namespace {
 
 constexpr io::Duration kTimeToListen = 12s;
 constexpr io::Duration kRequestTime = 8s;
-constexpr char kKioskFile[] = R"(services:
-  till: {image: registry.test/kiosk:1, environment: [RELEASE=$0], ports: ['8090:80']}
-  stock: {image: registry.test/kiosk:1, environment: [RELEASE=$0], scale: 2})";
+constexpr char kBoothFile[] = R"(services:
+  till: {image: registry.test/booth:1, environment: [RELEASE=$0], ports: ['8090:80']}
+  stock: {image: registry.test/booth:1, environment: [RELEASE=$0], scale: 2})";
 
 class PlannedChanges final : public Feature {
  public:
@@ -29,7 +29,7 @@ class PlannedChanges final : public Feature {
 
   void SetUp() override {
     if (stack_.plan.at("planned-change") == 0) return;
-    stack_.product.remote.images["registry.test/kiosk:1"].command =
+    stack_.product.remote.images["registry.test/booth:1"].command =
         "sleep 1000000";
     Release();
     stack_.world.RunFor(kTimeToListen);
@@ -63,7 +63,7 @@ class PlannedChanges final : public Feature {
 
  private:
   Instances::List Running(const std::string& service) const {
-    return stack_.instances.Running("/kiosk/" + service);
+    return stack_.instances.Running("/booth/" + service);
   }
   bool Listens(const Instance& instance) const {
     return now() >= instance.started + kTimeToListen;
@@ -78,7 +78,7 @@ class PlannedChanges final : public Feature {
   void Call(const Instance& caller, const std::string& service) {
     const KernelNetwork& kernel = KernelOf(caller);
     std::set<std::string> backends = kernel.BackendsOf(absl::StrJoin(
-        kernel.Resolve(service + ".default.kiosk.quorate.internal."), " "));
+        kernel.Resolve(service + ".default.booth.quorate.internal."), " "));
     if (backends.empty() && IsPromised())
       return Fail("a call to ", service, " has no server");
     for (const Instance* each : Running(service)) {
@@ -108,9 +108,9 @@ class PlannedChanges final : public Feature {
   }
 
   void Release() {
-    stack_.mesos.files["/kiosk/compose.yaml"] =
-        absl::Substitute(kKioskFile, ++release_);
-    ExpectSuccess(stack_.mesos.Run("deploy /kiosk --force", {.user = "admin"}));
+    stack_.mesos.files["/booth/compose.yaml"] =
+        absl::Substitute(kBoothFile, ++release_);
+    ExpectSuccess(stack_.mesos.Run("deploy /booth --force", {.user = "admin"}));
   }
 
   // hosts.cc repairs a drain that cannot be ended here.
