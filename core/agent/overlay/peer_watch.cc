@@ -63,6 +63,12 @@ absl::Status PeerWatch::RunRound() {
     // An avoided backend gets no calls, but would get them if it were
     // forgotten.
     if (plan_.routing().IsBackend(address)) Watch(address);
+    // A firewall may silence only the gateway, so its instances are asked too.
+    if (address != overlay::SubnetOf(address)) continue;
+    const auto backends = plan_.routing().BackendsIn(address);
+    if (backends.empty()) continue;
+    Watch(backends.front());
+    Watch(backends.back());
   }
   if (verdicts == plan_.verdicts()) return absl::OkStatus();
   LogHostVerdicts(plan_.verdicts(), verdicts);

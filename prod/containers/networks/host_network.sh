@@ -141,10 +141,12 @@ up() {
   echo 1 >/proc/sys/net/ipv4/ip_forward
 }
 
-# Listing would read every element, so this adds a chain that exists already.
+# Listing would read every element, so this tries to add a chain. A real
+# transaction would look like a change of the firewall.
 check() {
-  nft add chain ip "$table" pick0 2>/dev/null || fail "the nftables table has gone"
-  read -r forwards </proc/sys/net/ipv4/ip_forward
+  nft --check add chain ip "$table" pick0 2>/dev/null ||
+    fail "the nftables table has gone"
+  forwards=$(cat /proc/sys/net/ipv4/ip_forward)
   [ "$forwards" = 1 ] || fail "IP forwarding was turned off"
   runs guard || fail "the guard table has gone"
   runs resolver || fail "the resolver has exited"

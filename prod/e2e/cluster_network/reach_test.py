@@ -116,6 +116,7 @@ class ReachTest(unittest.TestCase):
         net.cluster.heal()
         self.await_servers(self.near, self.far)
         self.assertIsNone(kept.poll())
+        self.assertNotIn("restoring the cluster network", net.agents[0].log())
 
     def test_a_restarted_agent_finds_idle_connections(self):
         client = self.subscribe("api", self.far)
@@ -150,6 +151,14 @@ class ReachTest(unittest.TestCase):
             with self.assertRaises(subprocess.TimeoutExpired):
                 client.wait(12)
             agent.resume()
+
+    def test_a_caller_whose_host_ignores_pings_is_not_reset(self):
+        self.assertIn(self.db, self.web.ask("db", keep="db"))
+        self.on(0, "nft 'table ip own { chain input { type filter hook input "
+                "priority 0; icmp type echo-request drop; }; }'")
+        self.net.agents[1].await_log(
+            r"(?s)does not answer.*is no longer avoided")
+        self.assertIn(self.db, self.web.ask("db", keep="db"))
 
     def test_the_balancer_serves_after_a_reboot(self):
         self.start_balancer()
@@ -187,6 +196,12 @@ class ReachTest(unittest.TestCase):
         self.net.agents[0].stop()
         self.net.remove_network(self.net.agents[0])
         self.assertNotIn("quorate", self.on(0, "iptables-nft -S"))
+
+    def test_an_idle_host_does_not_keep_reading_its_firewall(self):
+        result = (self.net.agents[0].folder
+                  / "run/cluster-network/firewall.obstacle")
+        await_true("the result stays for 8 s", lambda: result.exists()
+                   and time.time() - result.stat().st_mtime > 8)
 
     def test_encryption_waits_for_every_agent(self):
         # The agents share this test's own mount namespace.
