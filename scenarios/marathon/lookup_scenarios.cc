@@ -159,8 +159,7 @@ SCENARIO(Lookups, AHostPathSelectsItsAgent) {
   s.Expect("deploy /shop --replace-volumes");
   s.Write(LookupSetup::Service("a", on("r9")) + b);
   s.Expect("deploy /shop --dry-run", 1, "exclude every agent");
-  s.Write(LookupSetup::Service("new", on("r9")));
-  s.Expect("deploy /shop --dry-run", 0, "exclude every agent");
+  s.Expect("deploy /shop --project=new --dry-run", 0, "exclude every agent");
 }
 
 SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {

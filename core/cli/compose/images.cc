@@ -120,6 +120,7 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
              !std::ranges::all_of(image, absl::ascii_isgraph)) {
     service["image"].Refuse(
         "'" + image + "' is not the name of an image; check its variables");
+    image.clear();  // It is not looked up.
   } else if (!builder.empty()) {
     service["image"].Warn(
         "is pulled, and not built; add --registry=HOST[/PATH] to build it");

@@ -56,7 +56,7 @@ void CheckConstraints(Review& review) {
         before->constraints != after->constraints) {
       review.Object(after->id, text);
     } else {
-      review.Lint(after->id, text);
+      review.Warn(after->id, text);
     }
   }
 }

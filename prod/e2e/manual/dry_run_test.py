@@ -96,7 +96,8 @@ class DryRunTest(unittest.TestCase):
                          marathon_port=port + 2, chronos_port=port + 3),
             with_frameworks=("marathon", "chronos"))
         self.addCleanup(cluster.down)
-        with mock.patch.dict(os.environ,
+        # Nothing listens there, so a dry run only warns about each image.
+        with mock.patch.dict(os.environ, MESOS_DOCKER_REGISTRY=HOST + ":1",
                              MARATHON_ENABLE_FEATURES="secrets,gpu_resources"):
             cluster.up()
         servers = [f"--master={HOST}:{port}", f"--marathon={HOST}:{port + 2}",
