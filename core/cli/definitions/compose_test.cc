@@ -549,11 +549,7 @@ TEST_F(ComposeTest, ASelectionNamesTheOtherServices) {
   EXPECT_EQ(absl::StrJoin(result_.optional_services, " "), "tool");
 }
 
-// Any difference would change a running stack at its next deployment.
-TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
-  ASSERT_EQ(Web("labels: [QUORATE_IMAGE_VOLUMES=require-mount]"), "");
-  Deploy();
-  ASSERT_EQ(Read(R"(services:
+constexpr char kFileOfRelease31[] = R"(services:
   web:
     image: i
     user: u
@@ -563,8 +559,13 @@ TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
     ports: ["81:80", "31053:53/udp"]
     volumes: ["./d:/d", "/srv:/a:ro"]
     pre_start: [{command: warm}]
-)"),
-            "");
+)";
+
+// Any difference would change a running stack at its next deployment.
+TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
+  ASSERT_EQ(Web("labels: [QUORATE_IMAGE_VOLUMES=require-mount]"), "");
+  Deploy();
+  ASSERT_EQ(Read(kFileOfRelease31), "");
   const json::Value released = *json::Parse(R"(
     [{"args":["warm"], "container":{"docker":{"image":"i",
     "parameters":[{"key":"cap-add", "value":"NET_RAW"}, {"key":"cap-add",
@@ -604,8 +605,11 @@ TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
     "upgradeStrategy":{"maximumOverCapacity":0, "minimumHealthCapacity":0}}])");
   marathon::Problems problems;
   for (size_t i = 0; i < 2; ++i) {
-    EXPECT_EQ(SpecToJson(marathon::ReadApp({result_.apps.at(i), problems})),
-              SpecToJson(marathon::ReadApp({released[i], problems})));
+    const marathon::RunSpec old = marathon::ReadApp({released[i], problems});
+    marathon::RunSpec spec = marathon::ReadApp({result_.apps.at(i), problems});
+    EXPECT_FALSE(NeedsNewInstances(old, spec));
+    spec.labels.erase("QUORATE_COMPOSE_STEPS");  // 3.1 had no checksum.
+    EXPECT_EQ(SpecToJson(spec), SpecToJson(old));
   }
   EXPECT_TRUE(problems.empty());
 }
