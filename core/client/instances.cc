@@ -23,6 +23,9 @@ void AppTask::Read(const Field& in) {
   in.Optional("version", version);
   in.Optional("stagedAt", staged_at);
   in.Optional("startedAt", started_at);
+  in.Optional("restarts", restarts);
+  in.Optional("restarting", restarting);
+  in.Optional("restartedAt", restarted_at);
   in.Optional("ports", ports);
   in.Optional("ipAddresses", addresses);
   in.Optional("localVolumes", volumes);

@@ -46,7 +46,10 @@ struct AppTask {
   std::vector<IpAddress> addresses;
   std::vector<LocalVolume> volumes;
   std::vector<HealthResult> health;
-  std::string version;  // That of its definition.
+  std::string version;   // That of its definition.
+  int64_t restarts = 0;  // By its agent, in place.
+  bool restarting = false;
+  std::string restarted_at;
 
   void Read(const Field& in);
 };

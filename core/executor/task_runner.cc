@@ -47,6 +47,8 @@ std::string Preface(const TaskProgress& progress) {
   return cause.empty() ? "" : cause + ". ";
 }
 
+}  // namespace
+
 std::string ExitText(const std::optional<int>& wait_status) {
   if (!wait_status.has_value()) {
     return "Command terminated with unknown status";
@@ -58,8 +60,6 @@ std::string ExitText(const std::optional<int>& wait_status) {
   return absl::StrCat("Command terminated with signal ",
                       SignalText(WTERMSIG(*wait_status)));
 }
-
-}  // namespace
 
 io::Duration GraceOf(const mesos::v1::KillPolicy& policy,
                      io::Duration otherwise) {
@@ -112,7 +112,7 @@ void TaskRunner::Restore(TaskProgress progress) {
 }
 
 void TaskRunner::Resume() {
-  if (phase_ == Phase::kRunning) checks_.Start(progress_);
+  if (phase_ == Phase::kRunning && !progress_.down()) checks_.Start(progress_);
   if (phase_ == Phase::kKilling) container_.Terminate();
   ArmTimer();
 }
@@ -144,6 +144,27 @@ void TaskRunner::CatchUp(const TaskStatus& last) {
     updates_.SendUpdate(
         MakeStatus(mesos::v1::TASK_KILLING, progress_.kill().cause()));
   }
+}
+
+void TaskRunner::SetDown(const std::string& message) {
+  checks_.Stop();
+  progress_.set_down(true);
+  Announce(message);
+}
+
+void TaskRunner::SetUp() {
+  if (phase_ != Phase::kRunning) return;
+  progress_.Clear();
+  progress_.set_start_time(Nanoseconds(clock_.Now()));
+  Announce();
+  Resume();
+}
+
+void TaskRunner::Announce(const std::string& message) {
+  if (phase_ != Phase::kRunning) return;
+  held_.reset();
+  NoteProgress();
+  updates_.SendUpdate(MakeStatus(mesos::v1::TASK_RUNNING, message));
 }
 
 void TaskRunner::NoteProgress() {
@@ -231,6 +252,7 @@ void TaskRunner::OnAcknowledged() {
 }
 
 void TaskRunner::OnUnhealthy(const std::string& message) {
+  if (container_.HandleUnhealthy(message)) return;
   progress_.mutable_kill()->set_unhealthy(true);
   Kill(Grace(), message);
 }
@@ -267,7 +289,9 @@ TaskStatus TaskRunner::MakeStatus(TaskState state,
   status.set_state(state);
   if (!message.empty()) status.set_message(message);
   checks_.Describe(&status);
-  if (progress_.kill().unhealthy()) status.set_healthy(false);
+  if (progress_.kill().unhealthy() ||
+      (progress_.down() && state == mesos::v1::TASK_RUNNING))
+    status.set_healthy(false);
   if (const mesos::v1::ContainerID* id = container_.nested_id()) {
     *status.mutable_container_status()->mutable_container_id() = *id;
   }

@@ -46,6 +46,12 @@ class TaskRunner final : private TaskContainer::Listener,
   void CatchUp(const mesos::v1::TaskStatus& last);
   const TaskProgress& progress() const { return progress_; }
 
+  // These are for a running task whose command is restarted. From SetDown to
+  // SetUp it is unhealthy, and has no checks. All three send TASK_RUNNING.
+  void SetDown(const std::string& message);
+  void SetUp();
+  void Announce(const std::string& message = "");
+
   // Ends the runner without an update, because the agent reports the end.
   void Stop();
 
@@ -105,6 +111,9 @@ class TaskRunner final : private TaskContainer::Listener,
   std::optional<mesos::v1::TaskStatus> held_;
   io::Timer timer_;  // For max_completion_time, then for SIGKILL.
 };
+
+// Describes a status from wait(2), which may have been lost.
+std::string ExitText(const std::optional<int>& wait_status);
 
 // Whether the framework understands TASK_KILLING.
 bool WantsKilling(const mesos::v1::FrameworkInfo& framework);

@@ -10,9 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/command_tasks/check_probe.h"
 #include "core/agent/command_tasks/image_check.h"
+#include "core/agent/command_tasks/service_process.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/api/task_validation.h"
 #include "core/base/mutation.h"
+#include "core/launch_spec/exec_request.h"
 #include "core/launch_spec/image_health.h"
 
 namespace quorate::agent {
@@ -72,7 +74,23 @@ CommandTask::CommandTask(const Context& context,
                    owner.run->container_id, RecordOf(context.options, owner),
                    executor::WantsKilling(framework)),
       context_(context),
-      owner_(owner) {}
+      owner_(owner) {
+  const auto settings = launch_spec::ServiceSettingsOf(task().info);
+  if (settings == nullptr || !settings->has_restart()) return;
+  service_ = std::make_unique<ServiceProcess>(
+      ServiceProcess::Context{
+          .environment = context.environment,
+          .containerizer = context.containerizer,
+          .container_id = container_id(),
+          .runner = runner(),
+          .record = *record().mutable_process(),
+          .save = [this] { Save(); },
+          .restart = [this] { return Restart(); },
+          .run_hook = std::bind_front(&CommandTask::RunHook, this)},
+      *settings);
+}
+
+CommandTask::~CommandTask() = default;
 
 TaskStatus CommandTask::LastStatus() const {
   return task().statuses.empty() ? TaskStatus() : *task().statuses.back();
@@ -91,12 +109,14 @@ void CommandTask::Begin() {
 
 void CommandTask::Restore(const TaskRecord& saved, bool exited) {
   // The previous agent may have seen the exit, and deleted the sandbox.
-  owner_.state =
-      exited ? Executor::State::kTerminating : Executor::State::kRunning;
+  owner_.state = exited && !service_ ? Executor::State::kTerminating
+                                     : Executor::State::kRunning;
   restored_ = true;
   exited_ = exited;
   record().set_signalled(saved.signalled());
   record().set_abandoned(saved.abandoned());
+  if (service_ && saved.has_process())
+    *record().mutable_process() = saved.process();
   // The checkpoint may be ahead of the record, or the record may be lost.
   TaskProgress progress = saved.progress();
   if (Mutated(NamedBug("agent.stand_in_kill_forgotten"))) progress.clear_kill();
@@ -124,6 +144,7 @@ void CommandTask::Resume() {
   runner().Resume();
   if (!record().abandoned()) runner().CatchUp(LastStatus());
   OnStarted();
+  if (service_) runner().Announce();  // Its last report may have been lost.
   Save();  // The previous agent may have died before it wrote the record.
 }
 
@@ -133,6 +154,10 @@ void CommandTask::OnStarted() {
   UseImageHealth();
   PrepareStandIn();
   listener()->OnStarted();
+  // Clients are waiting for a service that has crashed.
+  if (service_ && service_->was_restarted() && task().info.has_health_check())
+    record().mutable_task()->mutable_health_check()->set_delay_seconds(0);
+  if (service_) service_->OnStarted();
   if (!std::exchange(needs_stand_in_, true)) context_.stand_in.AddTask();
 }
 
@@ -144,7 +169,8 @@ void CommandTask::UseImageHealth() {
 }
 
 bool CommandTask::ProbesOftenAtStart() const {
-  return launch_spec::UsesImageHealth(task().info);
+  return launch_spec::UsesImageHealth(task().info) ||
+         (service_ && service_->was_restarted());
 }
 
 void CommandTask::PrepareStandIn() {
@@ -154,6 +180,62 @@ void CommandTask::PrepareStandIn() {
     *record().mutable_surroundings() =
         SurroundingsOf(*context_.containerizer.Find(container_id()));
   }
+}
+
+// -----------------------------------------------------------------------------
+// Services
+
+bool CommandTask::OnProcessExited(const Termination& termination) {
+  if (listener() == nullptr || runner().killing()) {
+    service_->Cancel();
+    return false;
+  }
+  if (restored_ && termination.wait_status.has_value()) listener()->OnStarted();
+  if (!service_->OnExited(termination)) return false;
+  restored_ = exited_ = false;
+  return true;
+}
+
+// A backup must not find a writer that it has not frozen.
+bool CommandTask::Restart() {
+  if (IsPaused()) return false;
+  context_.containerizer.Restart(container_id(), [this] {
+    owner_.pid =
+        context_.containerizer.Find(container_id())->status.executor_pid();
+    OnStarted();
+  });
+  return true;
+}
+
+bool CommandTask::HandleUnhealthy(const std::string& message) {
+  return service_ && service_->OnUnhealthy(message);
+}
+
+bool CommandTask::OnMessage(const std::string& data) {
+  launch_spec::RestartRule rule;
+  if (!service_ || !rule.ParseFromString(data)) return false;
+  service_->SetRule(rule);
+  return true;
+}
+
+std::unique_ptr<Probe> CommandTask::RunHook(const launch_spec::Hook& hook,
+                                            Probe::Done done) {
+  CommandInfo command;
+  command.set_shell(false);
+  std::vector<std::string> words(hook.command().begin(), hook.command().end());
+  if (words.empty() || hook.has_user() || hook.has_working_dir() ||
+      !hook.environment().empty()) {
+    words = launch_spec::EncodeExec(
+        {.user = hook.user(),
+         .directory = hook.working_dir(),
+         .variables = {hook.environment().begin(), hook.environment().end()},
+         .arguments = words});
+  }
+  command.set_value(words.front());
+  command.mutable_arguments()->Add(words.begin(), words.end());
+  auto config = SessionConfig(std::move(command), /*network_only=*/false);
+  return NewCheckProbe(context_.environment, context_.containerizer,
+                       context_.consoles, std::move(config), std::move(done));
 }
 
 // -----------------------------------------------------------------------------
@@ -189,14 +271,16 @@ void CommandTask::OnExited(const Termination& termination) {
 }
 
 void CommandTask::Kill(const mesos::v1::KillPolicy& policy) {
-  if (!exited_) runner().Kill(executor::GraceOf(policy, runner().Grace()));
+  if (!exited_ || service_)
+    runner().Kill(executor::GraceOf(policy, runner().Grace()));
 }
 
 void CommandTask::ShutDown(io::Duration grace_period) {
-  if (!exited_) runner().ShutDown(grace_period);
+  if (!exited_ || service_) runner().ShutDown(grace_period);
 }
 
 void CommandTask::Signal() {
+  if (service_ && service_->OnKill()) return;
   // The call may end this task.
   const std::string id = container_id();
   const absl::Status sent = context_.containerizer.Kill(id, SIGTERM);
@@ -213,6 +297,7 @@ bool CommandTask::HasExited() const {
 
 void CommandTask::Stop() {
   runner().Stop();
+  if (service_) service_->Cancel();
   retry_.Cancel();
   if (std::exchange(needs_stand_in_, false)) context_.stand_in.RemoveTask();
 }
@@ -250,6 +335,13 @@ std::unique_ptr<Probe> CommandTask::ProbePort(uint16_t port,
 std::unique_ptr<Probe> CommandTask::RunInside(CommandInfo command,
                                               bool network_only,
                                               Probe::Done done) {
+  return NewCheckProbe(
+      context_.environment, context_.containerizer, context_.consoles,
+      SessionConfig(std::move(command), network_only), std::move(done));
+}
+
+absl::StatusOr<ContainerConfig> CommandTask::SessionConfig(CommandInfo command,
+                                                           bool network_only) {
   // A check runs as its task's user, and leaves the sandbox as it is.
   command.clear_user();
   command.clear_uris();
@@ -259,16 +351,14 @@ std::unique_ptr<Probe> CommandTask::RunInside(CommandInfo command,
       .session = true,
       .network_only = network_only};
   *request.call.mutable_command() = std::move(command);
-  return NewCheckProbe(
-      context_.environment, context_.containerizer, context_.consoles,
-      MakeNestedConfig(request, *context_.containerizer.Find(container_id()),
-                       owner_, context_.options.advertise.ip),
-      std::move(done));
+  return MakeNestedConfig(request, *context_.containerizer.Find(container_id()),
+                          owner_, context_.options.advertise.ip);
 }
 
 void CommandTask::SendUpdate(TaskStatus status) {
   status.set_uuid(context_.environment.random().UuidBytes());
   status.set_source(TaskStatus::SOURCE_EXECUTOR);
+  if (service_) service_->OnUpdate(status, record().task().has_health_check());
   // The containerizer has forgotten the addresses of a container that has
   // ended.
   if (runner().ended() && !task().statuses.empty()) {

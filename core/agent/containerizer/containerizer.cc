@@ -50,6 +50,7 @@ struct Containerizer::Container {
   bool destroyed = false;
   absl::Status launch_error;
   OnLaunched on_launched;  // Null once the launch has succeeded.
+  std::function<void()> on_restarted;
   Termination termination;
   std::vector<OnEnded> waiters;
   uint64_t end_order = 0;
@@ -180,6 +181,8 @@ void Containerizer::OnRecovered() {
       if (on_recovered != nullptr) on_recovered();
     } else if (container->phase == Phase::kQueued) {
       MakeSandbox(*container);
+    } else if (container->phase == Phase::kExited) {
+      KeepOrDrain(*container);
     } else {
       CleanUpIfDrained(id);
     }
@@ -317,10 +320,7 @@ bool Containerizer::Fail(Container& container, const absl::Status& status) {
   }
   container.termination.message = std::string(container.launch_error.message());
   if (Mutated(Bug::kFailedLaunchNotUndone)) container.progress.entered = 0;
-  container.phase = Phase::kDraining;
-  const std::string id = container.id();
-  Destroy(id);
-  CleanUpIfDrained(id);
+  Drain(container);
   return true;
 }
 
@@ -352,9 +352,66 @@ void Containerizer::OnExited(Container& container,
         "The container's exit status is unknown: the agent restarted just "
         "before starting it, or its supervisor was killed";
   }
+  disk_.Remove(container.id());
+  if (container.destroyed || !container.launch.config.stays_after_exit)
+    return Drain(container);
+  container.phase = Phase::kExited;
+  if (!recovering_) KeepOrDrain(container);
+}
+
+void Containerizer::KeepOrDrain(Container& container) {
+  if (!container.launch.config.stays_after_exit(container.termination))
+    return Drain(container);
+  container.termination = {.wait_status = container.termination.wait_status};
+  for (const std::string& child : ChildrenOf(container.id())) Destroy(child);
+}
+
+void Containerizer::Restart(const std::string& id,
+                            std::function<void()> on_started) {
+  Container* const container = Lookup(id);
+  if (container == nullptr || container->phase != Phase::kExited) return;
+  container->phase = Phase::kRestarting;
+  container->on_restarted = std::move(on_started);
+  steps_.PrepareRestart(container->launch, [this, container](
+                                               const absl::Status& status) {
+    if (container->destroyed) return Drain(*container);
+    if (!status.ok()) return OnRestarted(*container, status);
+    agent::Launch& launch = container->launch;
+    launch.spec.isolation = std::make_shared<io::Isolation>(launch.isolation);
+    // Until here, the kept exit status lets the next agent find the container.
+    environment_.containers().Destroy(container->id());
+    environment_.containers().Launch(
+        launch.spec, [this, container,
+                      alive = std::weak_ptr<bool>(alive_)](const auto& info) {
+          if (!alive.expired()) OnRestarted(*container, info);
+        });
+  });
+}
+
+void Containerizer::OnRestarted(Container& container,
+                                const absl::StatusOr<io::ContainerInfo>& info) {
+  if (!info.ok()) {
+    container.termination = {
+        .reason = TaskStatus::REASON_CONTAINER_LAUNCH_FAILED,
+        .message = absl::StrCat("Failed to restart the command: ",
+                                info.status().message())};
+    return Drain(container);
+  }
+  container.launch.status.set_executor_pid(static_cast<uint32_t>(info->pid));
+  Watch(container);
+  steps_.OnStarted(container.launch);
+  if (container.destroyed) return Destroy(container.id());
+  std::exchange(container.on_restarted, nullptr)();
+}
+
+void Containerizer::SetServing(const std::string& id, bool serving) {
+  if (const agent::Launch* launch = Find(id))
+    steps_.SetServing(*launch, serving);
+}
+
+void Containerizer::Drain(Container& container) {
   container.phase = Phase::kDraining;
   const std::string id = container.id();
-  disk_.Remove(id);
   Destroy(id);
   CleanUpIfDrained(id);
 }
@@ -420,7 +477,7 @@ bool Containerizer::Wait(const std::string& id, OnEnded done) {
 absl::Status Containerizer::Kill(const std::string& id, int signal) {
   const Container* const container = Lookup(id);
   if (container == nullptr) return NotRunning(id);
-  if (container->phase > Phase::kRunning) return absl::OkStatus();
+  if (container->phase >= Phase::kDraining) return absl::OkStatus();
   const bool running = container->phase == Phase::kRunning;
   if (signal == SIGKILL || (signal == SIGTERM && !running)) {
     Destroy(id);
@@ -451,6 +508,8 @@ void Containerizer::Destroy(const std::string& id_argument) {
     Fail(*container, absl::OkStatus());
   } else if (container->phase == Phase::kPreparing) {
     steps_.Cancel(container->launch, container->progress);
+  } else if (container->phase == Phase::kExited) {
+    Drain(*container);
   } else if (container->phase <= Phase::kRunning) {
     environment_.containers().Destroy(id);
   }

@@ -1,8 +1,9 @@
 // Launches, watches and cleans up the agent's containers: executors and the
 // containers nested in them.
 //
-// A container passes through the values of Containerizer::Phase in order. It
-// can be destroyed in any of them, and the agent can crash in any of them.
+// A container passes through the values of Containerizer::Phase in order,
+// except that a restart leads back to kRunning. It can be destroyed in any of
+// them, and the agent can crash in any of them.
 
 #ifndef QUORATE_CORE_AGENT_CONTAINERIZER_CONTAINERIZER_H_
 #define QUORATE_CORE_AGENT_CONTAINERIZER_CONTAINERIZER_H_
@@ -84,6 +85,12 @@ class Containerizer {
   // ends, a nested one with its parent or by Remove.
   bool Wait(const std::string& id, OnEnded done);
 
+  // Starts the process of a container that has stayed after its exit. If that
+  // fails, the container ends, and `on_started` is not called.
+  void Restart(const std::string& id, std::function<void()> on_started);
+  // See LaunchStep::SetServing.
+  void SetServing(const std::string& id, bool serving);
+
   // SIGKILL destroys the container. After SIGTERM it lasts until all of its
   // processes have ended. Before the process has started, both abort the
   // launch. NotFound for an unknown id; OK for a container that has ended.
@@ -125,6 +132,8 @@ class Containerizer {
     kPreparing,  // Sandbox, steps, record.
     kStarting,   // io::Containers::Launch is pending.
     kRunning,
+    kExited,  // Has no process, but keeps all that the steps have prepared.
+    kRestarting,
     kDraining,  // Has no process; waits for its children and for recovery.
     kCleaning,  // The steps are undone.
     kEnded,     // A nested container whose Termination is kept.
@@ -157,6 +166,10 @@ class Containerizer {
   // The end, in order.
   void Watch(Container& container);
   void OnExited(Container& container, const io::ContainerExit& exit);
+  void KeepOrDrain(Container& container);
+  void OnRestarted(Container& container,
+                   const absl::StatusOr<io::ContainerInfo>& info);
+  void Drain(Container& container);
   void CleanUpIfDrained(const std::string& id);
   void Finish(Container& container);
   void Forget(const std::string& id);

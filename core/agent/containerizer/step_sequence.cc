@@ -99,6 +99,20 @@ void StepSequence::OnStarted(const Launch& launch) {
   for (const auto& step : steps_) step->OnStarted(launch);
 }
 
+void StepSequence::PrepareRestart(Launch& launch, LaunchStep::Done done,
+                                  size_t first) {
+  if (first == steps_.size()) return done(absl::OkStatus());
+  steps_[first]->PrepareRestart(
+      launch, [this, &launch, first,
+               done = std::move(done)](const absl::Status& status) {
+        status.ok() ? PrepareRestart(launch, done, first + 1) : done(status);
+      });
+}
+
+void StepSequence::SetServing(const Launch& launch, bool serving) {
+  for (const auto& step : steps_) step->SetServing(launch, serving);
+}
+
 void StepSequence::UpdateVolumes(const Launch& launch,
                                  const std::vector<mesos::v1::Resource>& before,
                                  const LaunchStep::Done& done) {

@@ -48,6 +48,9 @@ class StepSequence {
   void Prepare(Launch& launch, Progress& progress, LaunchStep::Done done);
   void Cancel(const Launch& launch, Progress& progress);
   void OnStarted(const Launch& launch);
+  // Runs the steps from `first` on, one at a time, until one fails.
+  void PrepareRestart(Launch& launch, LaunchStep::Done done, size_t first = 0);
+  void SetServing(const Launch& launch, bool serving);
   // Reports the first error.
   void UpdateVolumes(const Launch& launch,
                      const std::vector<mesos::v1::Resource>& before,

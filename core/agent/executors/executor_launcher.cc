@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/launching.h"
+#include "core/agent/executors/volume_reader.h"
 #include "core/base/logging.h"
 
 namespace quorate::agent {
@@ -60,7 +61,9 @@ void ExecutorLauncher::Launch(Executor& executor) {
         context_.workload.FindFramework(executor.run->framework_id)->info,
         executor);
   }
-  runner_.Launch(executor.run);
+  runner_.Launch(executor.run,
+                 executor.tasks.size() == 1 &&
+                     IsVolumeReader(executor.tasks.begin()->second.info));
 }
 
 ContainerConfig ExecutorLauncher::Describe(const Executor& executor) const {
@@ -70,6 +73,11 @@ ContainerConfig ExecutorLauncher::Describe(const Executor& executor) const {
   if (CommandTask* const task = executor.command_task.get()) {
     config.on_fetched = [task] { task->Begin(); };
     config.on_recovered = [task] { task->Resume(); };
+    if (task->restarts_in_place()) {
+      config.stays_after_exit = [task](const Termination& end) {
+        return task->OnProcessExited(end);
+      };
+    }
   }
   return config;
 }

@@ -12,6 +12,7 @@
 #include "core/auth/token.h"
 #include "core/flags/values.h"
 #include "core/launch_spec/image_health.h"
+#include "core/launch_spec/service.h"
 #include "core/v0/agent_id.h"
 #include "core/v0/upid.h"
 
@@ -160,6 +161,11 @@ void RunTaskDirectly(const TaskInfo& task, ContainerConfig* config) {
   AppendVolumes(task.resources(), &config->volumes);
   // Only an executor's process calls the agent.
   config->environment.erase("QUORATE_AGENT_CERTIFICATE");
+  config->service = launch_spec::ServiceSettingsOf(task);
+  if (config->service) {
+    config->environment.erase("LIBPROCESS_IP");
+    config->environment.erase("LIBPROCESS_PORT");
+  }
   if (task.resources_size() > 0) {
     config->environment["MESOS_ALLOCATION_ROLE"] =
         task.resources(0).allocation_info().role();

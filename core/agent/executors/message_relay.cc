@@ -1,5 +1,6 @@
 #include "core/agent/executors/message_relay.h"
 
+#include "core/agent/command_tasks/command_task.h"
 #include "core/agent/executors/executor_events.h"
 
 namespace quorate::agent {
@@ -17,6 +18,9 @@ MessageRelay::MessageRelay(const Workload& workload, MasterChannel& master,
 void MessageRelay::ToExecutor(const wire::FrameworkMessage& message) {
   Executor* executor = workload_.FindExecutor(message.framework_id().value(),
                                               message.executor_id().value());
+  if (executor != nullptr && executor->command_task != nullptr &&
+      executor->command_task->OnMessage(message.data()))
+    return ++valid_messages_;
   if (executor == nullptr || executor->stream == nullptr)
     return ++invalid_messages_;
   ++valid_messages_;

@@ -39,6 +39,7 @@ class NetworkStep final : public LaunchStep {
   Stage stage() const override { return Stage::kNetwork; }
   std::set<Feature> features() const override { return {Feature::kNetworks}; }
   OverlayMember* overlay_member() override { return overlay_.get(); }
+  void SetServing(const Launch& launch, bool serving) override;
   absl::Status Check(const ContainerConfig& config) const override;
   bool MayOverlap(const Launch& launch, Stage earlier) const override;
   // Is not cancelled, because an interrupted plugin may leave anything behind.
@@ -55,6 +56,8 @@ class NetworkStep final : public LaunchStep {
     std::string first_result;
     std::string aliases;  // Its lines for /etc/hosts on its first network.
     std::vector<std::string> cluster_networks;
+    std::string sandbox;          // Of the container that has created it.
+    DockerParameters parameters;  // Likewise.
   };
   // A container whose /etc/hosts lists the aliases on its networks.
   struct HostsReader {
@@ -70,9 +73,12 @@ class NetworkStep final : public LaunchStep {
   // Fails if a requested address was not assigned.
   absl::Status AddNamespace(const Launch& launch, const NetworkPlan& plan,
                             const NetworkRecord& record);
+  absl::Status ShareNamespace(const Launch& launch, const NetworkPlan& plan);
+  DefaultDns DefaultDnsOf(const Launch& launch) const;
   // The namespace of the container or of its nearest ancestor, or null.
   const Namespace* Find(const Launch& launch) const;
   void Enter(Launch& launch, const NetworkPlan& plan) const;
+  void ProvideNames(Launch& launch, const NetworkPlan& plan, Done done);
   void AddNameFiles(Launch& launch, const NetworkPlan& plan, Done done);
   HostsReader& AddHostsReader(const std::string& id, const Namespace& network);
   std::string AliasesFor(const HostsReader& reader) const;

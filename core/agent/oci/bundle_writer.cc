@@ -155,6 +155,9 @@ absl::Status BundleWriter::AddUser(const StoredImage& image,
   const auto user = Resolve(choice, plan->parameters.groups);
   if (!user.ok()) return user.status();
   plan->oci.user = *user;
+  std::vector<uint32_t>& groups = plan->oci.user.groups;
+  if (plan->config.service && std::ranges::count(groups, user->gid) == 0)
+    groups.insert(groups.begin(), user->gid);
   plan->oci.environment.emplace("HOME", user->home);
   if (user->uid == 0) {
     const std::string& approved = plan->config.requested_user();
@@ -212,6 +215,23 @@ absl::Status BundleWriter::WriteProcess(OciExec exec, const std::string& user,
     auto ids = Resolve({user, /*on_host=*/user != "root"}, {});
     if (!ids.ok()) return ids.status();
     exec.user = *std::move(ids);
+  }
+  if (!exec.image_user.empty()) {
+    auto ids = Resolve({exec.image_user}, {});
+    if (!ids.ok()) return ids.status();
+    exec.environment.emplace("HOME", ids->home);
+    exec.user = *std::move(ids);
+  }
+  if (exec.follows_entrypoint) {
+    const absl::StatusOr<StoredImage> image = ReadBundleImage(disk_, bundle_);
+    if (!image.ok()) return image.status();
+    std::vector<std::string>& words = exec.arguments;
+    if (words.empty()) words.assign(image->cmd().begin(), image->cmd().end());
+    words.insert(words.begin(), image->entrypoint().begin(),
+                 image->entrypoint().end());
+    if (words.empty())
+      return absl::InvalidArgumentError(
+          "The image has neither an ENTRYPOINT nor a CMD; give a command");
   }
   const auto config = disk_.ReadFile(bundle_ + kConfigFile);
   if (!config.ok()) return config.status();

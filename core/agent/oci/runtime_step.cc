@@ -10,8 +10,10 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/oci/bundle_writer.h"
 #include "core/agent/oci/container_plan.h"
+#include "core/agent/oci/runtime_call.pb.h"
 #include "core/agent/volumes/volume_plan.h"
 #include "core/http/timeout.h"
+#include "core/launch_spec/exec_request.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -19,6 +21,35 @@ namespace {
 
 constexpr io::Duration kDeleteTimeout = std::chrono::minutes(1);
 constexpr char kProcessFile[] = "/process.json";
+// Only a container that can be restarted has this file.
+constexpr char kCallFile[] = "/runtime-call";
+
+std::string EncodeCall(const Launch& launch) {
+  RuntimeCall call;
+  for (const std::string& word : launch.spec.arguments) call.add_command(word);
+  for (const io::Mount& mount : launch.isolation.mounts) {
+    RuntimeCall::Pin& pin = *call.add_pins();
+    pin.set_source(mount.source);
+    pin.set_target(mount.target);
+  }
+  call.set_stop_signal(launch.isolation.stop_signal);
+  call.set_sandbox_owner(launch.spec.user);
+  return call.SerializeAsString();
+}
+
+absl::Status RestoreCall(const std::string& bytes, Launch& launch) {
+  RuntimeCall call;
+  if (!call.ParseFromString(bytes) || call.command().empty())
+    return absl::DataLossError("the container's bundle is damaged");
+  launch.spec.program = call.command(0);
+  launch.spec.arguments = {call.command().begin(), call.command().end()};
+  launch.spec.user = call.sandbox_owner();
+  launch.isolation.stop_signal = call.stop_signal();
+  launch.isolation.mounts.clear();
+  for (const RuntimeCall::Pin& pin : call.pins())
+    launch.isolation.mounts.push_back({pin.source(), pin.target()});
+  return absl::OkStatus();
+}
 
 // A container inherits the variables of its parents.
 bool HasSecretVariables(const Launch& launch) {
@@ -87,6 +118,63 @@ absl::Status CheckHostVolumes(const std::string& image_user,
         "'; name a user that the agent has, or use a sandbox path or a "
         "persistent volume"));
   }
+  return absl::OkStatus();
+}
+
+using launch_spec::ExecRequest;
+
+// A session may choose a user only where the task's image could have.
+absl::StatusOr<ExecRequest> ExecRequestOf(const Launch& session,
+                                          const ContainerConfig& container,
+                                          const RuntimeOptions& options) {
+  std::vector<std::string> words = session.spec.arguments;
+  words.resize(std::max<size_t>(words.size(), 1));
+  // Only the arguments have been authorized as a request.
+  if (std::exchange(words[0], session.spec.program) !=
+      launch_spec::kExecProgram)
+    return ExecRequest{.arguments = words};
+  auto request = launch_spec::DecodeExec(words);
+  const std::string& approved = container.requested_user();
+  if (!request.ok() || request->user.empty() || approved.empty() ||
+      approved == "root" ||
+      (IsDockerType(container.container) && !options.docker_enforce_task_user))
+    return request;
+  return absl::PermissionDeniedError(
+      absl::StrCat("The task is confined to the user '", approved,
+                   "', which excludes --user and 'mesos cp'; use a plain "
+                   "'mesos exec', with tar for files"));
+}
+
+OciExec ProcessOf(const Launch& session, const ExecRequest& request) {
+  OciExec exec{
+      .arguments = request.arguments,
+      .environment = OwnVariables(session),
+      .terminal = session.isolation.terminal,
+      .directory = request.directory,
+      .image_user = request.user,
+      .follows_entrypoint = request.kind == ExecRequest::Kind::kEntrypoint};
+  for (const std::string& each : request.variables)
+    AddVariable(each, &exec.environment);
+  return exec;
+}
+
+// The image may have no tar, so a program of the host enters its files. That
+// program is root, and must not see the task's variables.
+absl::Status PrepareCopy(io::ContainerRuntime& runtime,
+                         const std::string& bundle, const ExecRequest& request,
+                         Launch& session) {
+  const absl::StatusOr<io::RuntimeHost> host = runtime.Host();
+  if (!host.ok()) return host.status();
+  const std::string& init = host->init_program;
+  io::ContainerSpec& spec = session.spec;
+  spec.program = init.substr(0, init.rfind('/') + 1) + "mesos-unpack";
+  spec.arguments = request.arguments;
+  spec.arguments.insert(spec.arguments.begin(),
+                        {spec.program, "--copy-inside", bundle + "/rootfs"});
+  spec.environment.clear();
+  spec.user.clear();
+  session.isolation.runtime = true;
+  session.isolation.enter_parent = false;
   return absl::OkStatus();
 }
 
@@ -169,18 +257,45 @@ void RuntimeStep::Run(Launch& launch, Done done) {
         if (launch.config.kind != ContainerConfig::Kind::kTask) {
           launch.spec.user.clear();
         }
+        const std::string call = EncodeCall(launch);
         runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
-        done(absl::OkStatus());
+        if (!launch.config.stays_after_exit) return done(absl::OkStatus());
+        queue_.Run(
+            [=](io::Disk& disk) {
+              return WriteFile(disk, bundle + kCallFile, call);
+            },
+            done);
       });
 }
 
+void RuntimeStep::PrepareRestart(Launch& launch, Done done) {
+  if (!HasImage(launch.config.container)) return done(absl::OkStatus());
+  const std::string bundle = options_.BundleDir(launch.config.id);
+  const auto run = [this, &launch, bundle,
+                    done](const absl::StatusOr<std::string>& call) {
+    const absl::Status restored =
+        call.ok() ? RestoreCall(*call, launch) : call.status();
+    if (restored.ok())
+      runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
+    done(restored);
+  };
+  DeleteState(launch.config.id, [this, bundle, run,
+                                 done](const absl::Status& deleted) {
+    if (!deleted.ok()) return done(deleted);
+    queue_.Run(
+        [bundle](io::Disk& disk) { return disk.ReadFile(bundle + kCallFile); },
+        run);
+  });
+}
+
 void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
-  OciExec exec{.arguments = launch.spec.arguments,
-               .environment = OwnVariables(launch),
-               .terminal = launch.isolation.terminal};
-  exec.arguments.resize(std::max<size_t>(exec.arguments.size(), 1));
-  exec.arguments[0] = launch.spec.program;
+  const auto request =
+      ExecRequestOf(launch, container.config, options_.runtime);
+  if (!request.ok()) return done(request.status());
   const std::string bundle = options_.BundleDir(container.config.id);
+  if (request->kind == ExecRequest::Kind::kCopy)
+    return done(PrepareCopy(*runtime_, bundle, *request, launch));
+  const OciExec exec = ProcessOf(launch, *request);
   const std::string directory = ProcessDir(launch, container);
   const std::string user = launch.config.command.user().empty()
                                ? ""
@@ -230,15 +345,28 @@ void RuntimeStep::Cleanup(const Launch& launch, Done done) {
       std::move(done));
 }
 
+// This is the first step of a cleanup. Without the call, the next agent cannot
+// restart a container that has lost its volumes or its network.
 void RuntimeStep::Delete(const std::string& id, Done done) {
-  const auto finish = [this, id, done = std::move(done)](absl::Status status) {
+  DeleteState(
+      id, [this, id, done = std::move(done)](const absl::Status& deleted) {
+        queue_.Run(
+            [this, id, deleted](io::Disk& disk) {
+              RETURN_IF_ERROR(
+                  RemoveIfPresent(disk, options_.BundleDir(id) + kCallFile));
+              RETURN_IF_ERROR(
+                  RemoveIfPresent(disk, SecretConfigsDir(options_, id)));
+              return deleted;
+            },
+            done);
+      });
+}
+
+void RuntimeStep::DeleteState(const std::string& id, Done done) {
+  const auto finish = [this, id,
+                       done = std::move(done)](const absl::Status& status) {
     const auto node = deletions_.extract(id);  // Owns this callback.
-    queue_.Run(
-        [status, path = SecretConfigsDir(options_, id)](io::Disk& disk) {
-          RETURN_IF_ERROR(RemoveIfPresent(disk, path));
-          return Annotate("cannot delete the runtime's state", status);
-        },
-        done);
+    done(Annotate("cannot delete the runtime's state", status));
   };
   Deletion& deletion = deletions_[id];
   deletion.job = runtime_->Delete(options_.BundleDir(id), finish);

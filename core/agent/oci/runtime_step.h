@@ -29,6 +29,7 @@ class RuntimeStep final : public LaunchStep {
   }
   absl::Status Check(const ContainerConfig& config) const override;
   void Prepare(Launch& launch, Done done) override;
+  void PrepareRestart(Launch& launch, Done done) override;
   void Cleanup(const Launch& launch, Done done) override;
   void Recover(const std::vector<Launch*>& live, Done done) override;
 
@@ -42,6 +43,7 @@ class RuntimeStep final : public LaunchStep {
   void Join(Launch& launch, const Launch& container, Done done);
   // Holds the files of a debug container, inside the bundle that it joins.
   std::string ProcessDir(const Launch& launch, const Launch& container) const;
+  void DeleteState(const std::string& id, Done done);
   void Delete(const std::string& id, Done done);
   void DeleteAll(std::vector<std::string> ids, absl::Status status, Done done);
 

@@ -98,6 +98,13 @@ class StdioStep final : public LaunchStep {
     consoles_[launch.config.id] = std::move(console);
   }
 
+  void PrepareRestart(Launch& launch, Done done) override {
+    Cleanup(launch, [this, &launch,
+                     done = std::move(done)](const absl::Status& status) {
+      status.ok() ? Prepare(launch, done) : done(status);
+    });
+  }
+
   // Waits for the relay, so that the output is complete when the task ends.
   void Cleanup(const Launch& launch, Done done) override {
     const std::string& id = launch.config.id;

@@ -12,7 +12,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "core/cli/compose/names.h"
+#include "core/cli/compose/scheduling.h"
 #include "core/launch_spec/docker_parameters.h"
+#include "core/launch_spec/service.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -96,6 +98,11 @@ void TranslateLogging(const Field& logging, App& app) {
 }
 
 void TranslateHostSettings(const Field& service, App& app) {
+  // Every container has these two values.
+  service["cgroup"].Choice({"private"});
+  service["userns_mode"].Choice({"host"});
+  if (const Field name = service["domainname"]; !name.Text().empty())
+    app.AddParameter(name, "sysctl", "kernel.domainname=" + name.Text());
   for (const Field& setting : service["sysctls"].Members()) {
     app.AddParameter(setting, "sysctl",
                      absl::StrCat(setting.key(), "=", setting.Text()));
@@ -109,6 +116,7 @@ void TranslateHostSettings(const Field& service, App& app) {
                                       : limit.Text()));
   }
   for (const Field& device : service["devices"].Items()) {
+    if (IsGpuDevice(device.node())) continue;
     app.AddParameter(
         device, "device",
         device.node().is_map()
@@ -182,6 +190,41 @@ void TranslateHealthCheck(const Field& field, App& app) {
       std::min(check.interval_seconds, static_cast<int>(start_interval));
 }
 
+void TranslateHook(const Field& field, App& app, launch_spec::Hook& hook) {
+  if (app.mode == ServiceMode::kOnce)
+    field.Refuse(
+        "needs a service that keeps running; move it into the command");
+  for (const std::string& word : field["command"].Words())
+    hook.add_command(word);
+  if (hook.command().empty())
+    field["command"].Refuse("is missing; name the program that the hook runs");
+  if (!field["user"].Text().empty()) hook.set_user(field["user"].Text());
+  if (const Field directory = field["working_dir"]; !directory.Text().empty()) {
+    if (!directory.Text().starts_with('/'))
+      directory.Refuse("must be an absolute path");
+    hook.set_working_dir(directory.Text());
+  }
+  for (const Field& variable : field["environment"].Members()) {
+    if (variable.present())
+      hook.add_environment(absl::StrCat(variable.key(), "=", variable.Text()));
+  }
+  if (field["privileged"].Bool() && !app.container().privileged)
+    field["privileged"].Warn(
+        "has no effect, because a hook has the capabilities of its service; "
+        "use cap_add");
+}
+
+void TranslateHooks(const Field& service, App& app) {
+  launch_spec::Hooks hooks;
+  for (const Field& each : service["post_start"].Items())
+    TranslateHook(each, app, *hooks.add_post_start());
+  for (const Field& each : service["pre_stop"].Items())
+    TranslateHook(each, app, *hooks.add_pre_stop());
+  const absl::StatusOr<std::string> text = launch_spec::FormatHooks(hooks);
+  if (!text.ok()) service.Refuse(text.status().message());
+  app.task.hooks = text.value_or("");
+}
+
 }  // namespace
 
 void TranslateCommand(const Field& service, const Field& step, App& app) {
@@ -215,6 +258,10 @@ void TranslateEnvironment(const Context& context, const Field& environment,
     const std::string& name = variable.key();
     const std::string value = WithPlaceholders(context, variable, app);
     if (variable.present()) app.task.env[name] = {value};
+    if (const auto& image = app.task.resolved_image;
+        !variable.present() && image &&
+        std::ranges::count(image->variables, name) > 0)
+      app.AddParameter(variable, "unsetenv", name);
     const std::string& unset =
         variable.present() ? variable.node().unset : name;
     if (!unset.empty() && deployed != nullptr && deployed->env.contains(name) &&
@@ -237,10 +284,6 @@ void TranslateProcess(const Context& context, const Field& service, App& app) {
     for (const Field& item : service[key].Items())
       app.AddParameter(item, parameter, item.Text());
   }
-  if (!service["dns"].Items().empty())
-    service["dns"].Warn(
-        "replaces the server that knows the other services' names; remove it "
-        "if this service calls them");
   if (const Field name = service["hostname"]; !name.Text().empty())
     app.AddParameter(name, "hostname", WithPlaceholders(context, name, app));
   if (service["init"].Bool()) app.AddParameter(service, "init", "true");
@@ -249,6 +292,7 @@ void TranslateProcess(const Context& context, const Field& service, App& app) {
   if (service["tty"].Bool()) app.task.tty = true;
   app.task.kill_grace_period_seconds = service["stop_grace_period"].Seconds(10);
   TranslateHostSettings(service, app);
+  TranslateHooks(service, app);
   TranslateLogging(service["logging"], app);
   TranslateHealthCheck(service["healthcheck"], app);
 }

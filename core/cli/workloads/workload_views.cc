@@ -21,6 +21,7 @@ namespace {
 using json::Value;
 
 std::string HealthText(const client::AppTask& task) {
+  if (task.restarting) return "no";
   if (task.health.empty()) return "";
   return std::ranges::all_of(task.health, &client::HealthResult::alive) ? "yes"
                                                                         : "no";
@@ -29,6 +30,12 @@ std::string HealthText(const client::AppTask& task) {
 std::string HealthText(const client::PodTask& task) {
   if (task.conditions.empty()) return "";
   return task.conditions.front().value == "true" ? "yes" : "no";
+}
+
+std::string RestartsText(const client::AppTask& task) {
+  if (task.restarts == 0) return "";
+  return absl::StrCat(task.restarting ? " (restarting, " : " (", task.restarts,
+                      task.restarts == 1 ? " restart)" : " restarts)");
 }
 
 std::string RunText(const client::Run& run) {
@@ -151,7 +158,8 @@ std::vector<std::string> InstanceLines(
   for (const client::AppTask& task :
        client::As<client::AppTaskList>(answer).tasks) {
     table.Add({Printable(task.id), Printable(task.host),
-               absl::StrJoin(task.ports, ","), state_of(task), health_of(task),
+               absl::StrJoin(task.ports, ","),
+               state_of(task) + RestartsText(task), health_of(task),
                Printable(task.started_at)});
   }
   for (const client::PodInstance& instance :

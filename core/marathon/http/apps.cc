@@ -1,17 +1,20 @@
 #include "core/marathon/views/apps.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/requests/group_edits.h"
 #include "core/marathon/requests/label_selector.h"
 #include "core/marathon/requests/spec_edits.h"
+#include "core/marathon/spec/encoding.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -46,6 +49,18 @@ UpdateMode ModeOf(const Call& call) {
   if (call.request.method == "PATCH") return UpdateMode::kPatch;
   return call.query.Flag("partialUpdate", true) ? UpdateMode::kMerge
                                                 : UpdateMode::kReplace;
+}
+
+int ReplicasBeforeStop(const Call& call, const RunSpecPtr& service) {
+  const Project& project = call.engine.projects().Get(ProjectOf(service));
+  const ProjectVersion* version = project.Find(project.current);
+  int replicas = 0;
+  if (project.stopped.contains(call.id)) {
+    replicas = project.stopped.at(call.id);
+  } else if (version != nullptr && version->services.contains(call.id)) {
+    replicas = version->services.at(call.id)->instances;
+  }
+  return std::max(replicas, 1);
 }
 
 }  // namespace
@@ -137,11 +152,15 @@ http::Response DeleteApp(const Call& call) {
       DeploymentResult, /*force_by_default=*/true);
 }
 
+// As in Docker, restarting a service that is stopped starts it.
 http::Response RestartApp(const Call& call) {
-  if (const auto app = FindApp(call); !app.ok()) {
-    return ErrorResponse(app.status());
-  }
+  const absl::StatusOr<RunSpecPtr> app = FindApp(call);
+  if (!app.ok()) return ErrorResponse(app.status());
   return Deploy(call, [&](const EditContext& context) {
+    if ((*app)->instances == 0 && IsComposeService(**app))
+      return Scale(context.catalog,
+                   InstanceCounts{{call.id, ReplicasBeforeStop(call, *app)}},
+                   context.version);
     return Restart(context.catalog, call.id, context.version);
   });
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/networking.h"
 
 namespace quorate::marathon {
 namespace {
@@ -17,13 +18,13 @@ bool HasCheckOnPort(const TaskTemplate& task) {
              });
 }
 
-// The ports that are set up at the launch. A load balancer reaches any other
+// The ports that agents map. A load balancer reaches any other
 // one at the container's own address.
 std::vector<PortMapping> LaunchedPorts(const Service& service) {
   std::vector<PortMapping> ports;
   for (const ServiceRoute& route : service.routes) {
-    if (route.port.host_port || route.port.container_port == 0 ||
-        HasCheckOnPort(service.task))
+    if (route.port.host_port || PublishedUdpPortOf(route.port) != 0 ||
+        route.port.container_port == 0 || HasCheckOnPort(service.task))
       ports.emplace_back(route.port).service_port = 0;
   }
   return ports;
@@ -54,6 +55,14 @@ bool StartsToRequireMounts(const Service& before, const Service& after) {
          before.image_volumes != after.image_volumes;
 }
 
+// The command of 3.1 sends no checksum. A step that is added or removed also
+// changes the dependencies.
+bool ChangesSteps(const Service& before, const Service& after) {
+  return before.compose.steps != after.compose.steps &&
+         (before.dependencies != after.dependencies ||
+          (!before.compose.steps.empty() && !after.compose.steps.empty()));
+}
+
 }  // namespace
 
 bool NeedsNewInstances(const RunSpec& before, const RunSpec& after) {
@@ -62,6 +71,7 @@ bool NeedsNewInstances(const RunSpec& before, const RunSpec& after) {
   const Service old = DecodeService(before);
   const Service next = DecodeService(after);
   return old.task != next.task || old.mode != next.mode ||
+         ChangesSteps(old, next) ||
          !std::ranges::equal(old.mounts, next.mounts, ServesAs) ||
          LaunchedPorts(old) != LaunchedPorts(next) ||
          RoutesLeaveFirstPort(old, next) || StartsToRequireMounts(old, next);

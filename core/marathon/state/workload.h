@@ -182,6 +182,8 @@ struct Workload {
   // When a new workload first failed after its deployment had stopped the apps
   // that may hold its port. Not stored.
   std::optional<io::WallTime> alone_since;
+  // The version that created a Compose service. No value if 3.1 did that.
+  std::optional<Version> created_at;
 };
 
 }  // namespace quorate::marathon

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
 #define QUORATE_CORE_MARATHON_TASKS_LAUNCH_H_
 
+#include <optional>
 #include <string>
 
 #include "core/api/mesos.pb.h"
@@ -17,6 +18,7 @@ struct LaunchSettings {
   std::string bridge_name;    // The CNI network for "container/bridge".
   bool enforce_role = false;  // The setting of the top-level group.
   std::string principal;
+  std::optional<Version> created_at;  // See Workload.
 };
 
 // A new instance of `spec` with the host ports of `allocation`.

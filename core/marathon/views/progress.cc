@@ -152,6 +152,15 @@ void WriteSummary(const Engine& engine, const Workload& workload,
                                       spec->last_config_change_at;
                 }));
   out.PutIfSet("deploymentId", workload.deployment_id);
+  if (spec && FollowsDocker(*spec)) {
+    out.Put("unsettled",
+            std::ranges::count_if(instances, [](const Instance* each) {
+              return !each->decommissioned &&
+                     (each->healthy() == false ||
+                      (each->awaits_readiness &&
+                       each->tasks.front().process.restarts > 1));
+            }));
+  }
   PutCanary(workload, out);
   if (const auto moving =
           std::ranges::count(instances, true, &Instance::evacuating)) {

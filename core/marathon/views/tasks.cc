@@ -42,6 +42,11 @@ void WriteTaskWith(const Instance& instance,
   out.Put("state", TaskStateName(ShownCondition(instance, task.condition)));
   out.Put("stagedAt", instance.staged_at);
   out.PutIfSet("startedAt", task.started_at);
+  if (task.process.restarts > 0) {
+    out.Put("restarts", task.process.restarts)
+        .Put("restarting", task.process.state == TaskProcess::State::kDown);
+    out.PutIfSet("restartedAt", task.process.restarted_at);
+  }
   out.Put("version", instance.spec->version);
   out.PutEach("healthCheckResults", task.health,
               [&](const HealthResult& result, ObjectWriter& item) {

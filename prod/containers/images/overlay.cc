@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <ranges>
 
@@ -31,12 +32,11 @@ class ShortNames {
   absl::Status status_;
 };
 
-}  // namespace
-
-absl::Status MountOverlay(const std::vector<std::string>& layers,
-                          const std::string& bundle) {
+absl::Status MountLayers(const std::vector<std::string>& layers,
+                         const std::string& bundle, bool lasting) {
   for (const char* name : {"/rootfs", io::kRootChangesDirectory, "/work"}) {
     const std::string path = bundle + name;
+    if (lasting && access(path.c_str(), F_OK) == 0) continue;
     // The mode of "upper" becomes that of the container's root directory.
     if (mkdir(path.c_str(), 0755) != 0 || chmod(path.c_str(), 0755) != 0) {
       return ErrnoStatus(errno, path);
@@ -50,7 +50,8 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
   // "volatile": the changes end with the container, so unmounting need not sync
   // the whole underlying file system.
   const std::string options =
-      absl::StrCat("volatile,index=off,lowerdir=", absl::StrJoin(lower, ":"),
+      absl::StrCat(lasting ? "" : "volatile,",
+                   "index=off,lowerdir=", absl::StrJoin(lower, ":"),
                    ",upperdir=", names.Of(bundle + io::kRootChangesDirectory),
                    ",workdir=", names.Of(bundle + "/work"));
   if (!names.status().ok()) return names.status();
@@ -62,6 +63,18 @@ absl::Status MountOverlay(const std::vector<std::string>& layers,
   return ErrnoStatus(errno,
                      "cannot mount an overlay; --work_dir must be on a local "
                      "file system such as ext4 or XFS, not on NFS");
+}
+
+}  // namespace
+
+absl::Status MountOverlay(const std::vector<std::string>& layers,
+                          const std::string& bundle) {
+  return MountLayers(layers, bundle, /*lasting=*/false);
+}
+
+absl::Status MountLastingOverlay(const std::vector<std::string>& layers,
+                                 const std::string& bundle) {
+  return MountLayers(layers, bundle, /*lasting=*/true);
 }
 
 absl::Status UnmountOverlay(const std::string& bundle) {

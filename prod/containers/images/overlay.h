@@ -14,6 +14,10 @@ namespace quorate::prod {
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& bundle);
 
+// Likewise, but continues from the changes in `bundle`, and honours fsync.
+absl::Status MountLastingOverlay(const std::vector<std::string>& layers,
+                                 const std::string& bundle);
+
 // OK if nothing is mounted.
 absl::Status UnmountOverlay(const std::string& bundle);
 

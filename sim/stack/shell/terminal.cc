@@ -24,6 +24,7 @@
 #include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/secret_command.h"
 #include "core/cli/commands/status_commands.h"
+#include "core/cli/commands/view_commands.h"
 #include "core/cli/commands/volume_command.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
@@ -56,6 +57,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"run", commands::RunJob},
       {"scale", commands::Scale},
       {"secret", commands::RunSecretCommand},
+      {"show", commands::ShowWorkload},
       {"start", commands::StartProject},
       {"status", commands::ShowStatus},
       {"stop", commands::Stop},

@@ -138,6 +138,8 @@ void ApplyChange(Context& context, const ChangePtr& change) {
     Workload& workload = state.WorkloadFor(id);
     size += state.sizes.OfSpec(id);
     if (spec.after) {
+      if (!spec.before && !workload.active && IsComposeService(*spec.after))
+        workload.created_at = change->version;
       workload.versions[spec.after->version] = spec.after;
       context.journal.Save(*spec.after);
       state.sizes.SetVersions(id, workload.versions);

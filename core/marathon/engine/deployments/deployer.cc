@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/deployments/definitions.h"
+#include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/preconditions.h"
@@ -22,6 +23,7 @@
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/plan.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
@@ -35,6 +37,7 @@ using Type = Event::Type;
 
 // A new leader needs time to confirm instances before it judges a deadline.
 constexpr io::Duration kTimeAfterFailover = std::chrono::seconds(30);
+constexpr io::Duration kSettlingPollInterval = std::chrono::seconds(5);
 constexpr io::Duration kBarrierPollInterval = std::chrono::milliseconds(100);
 
 absl::Status NoSuchDeployment(const std::string& id) {
@@ -309,6 +312,25 @@ void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
   if (HoldsPorts()) context_.state.catalog.HoldPorts(*plan.change);
   canaries_.Begin(plan);
   StartDeadlines(deployment, least_time);
+  if (std::ranges::any_of(plan.change->specs, [](const auto& each) {
+        return each.second.after && FollowsDocker(*each.second.after);
+      }))
+    PollSettling(deployment.plan, kTimeAfterFailover);
+}
+
+void Deployer::PollSettling(const DeploymentPlanPtr& plan, io::Duration delay) {
+  progress_.at(plan->id).settling_poll = context_.clock.RunAfter(delay, [this,
+                                                                         plan] {
+    const Workload* late =
+        UnsettledService(context_.state, *plan, context_.clock.WallNow());
+    if (late == nullptr) return PollSettling(plan, kSettlingPollInterval);
+    Fail(std::string(plan->id),
+         absl::StrCat(late->id, " has not settled within ",
+                      kTimeToSettle / std::chrono::seconds(1), " s (",
+                      kDeployDeadlineLabel, "): ",
+                      WaitReason(context_.state, *late, context_.clock.Now())),
+         RollsBack(*late->active) && plan->rollback_of.empty());
+  });
 }
 
 void Deployer::StartDeadlines(const Deployment& deployment,
@@ -392,7 +414,8 @@ void Deployer::CompleteStep(Deployment& deployment) {
 bool Deployer::MayCompleteStep(const Deployment& deployment) {
   const DeploymentPlan& plan = *deployment.plan;
   Progress& progress = progress_.at(plan.id);
-  if (!progress.unfinished.empty()) return false;
+  if (!progress.unfinished.empty() || AwaitsRestart(context_.state, plan))
+    return false;
   const size_t next = deployment.step + 1;
   if (next == plan.steps.size()) return true;
   if (AwaitsAnother(context_.state, plan)) return false;
@@ -476,6 +499,22 @@ void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
   Fail(std::string(id), reason, RollsBack(spec));
 }
 
+void Deployer::FailFirstDeployment(const std::string& id, std::string reason) {
+  const State& state = context_.state;
+  Change unstarted = *state.deployments.at(id).plan->change;
+  const std::vector<std::string> spared = ServicesToSpare(state, unstarted);
+  for (const std::string& each : spared) unstarted.specs.erase(each);
+  if (!spared.empty())
+    absl::StrAppend(&reason, "; nothing was stopped, and these stay deployed: ",
+                    absl::StrJoin(spared, ", "));
+  const absl::StatusOr<Change> undo =
+      Revert(state.catalog, unstarted, NextVersion());
+  if (!undo.ok()) return Abandon(id, Result::kFailed, reason);
+  if (!undo->specs.empty())
+    ApplyChange(context_, std::make_shared<const Change>(*undo));
+  End(id, Result::kFailed, reason);
+}
+
 void Deployer::Fail(const std::string& id, const std::string& reason,
                     bool roll_back) {
   ++counters_.failed;
@@ -485,6 +524,8 @@ void Deployer::Fail(const std::string& id, const std::string& reason,
     return Abandon(id, Result::kFailed, reason);
   const ChangePtr change = context_.state.deployments.at(id).plan->change;
   const std::vector<std::string> kept = IdsWithNewData(context_.state, *change);
+  if (kept.empty() && IsFirstDeployment(*change))
+    return FailFirstDeployment(id, reason);
   std::string text = reason;
   if (!kept.empty()) {
     absl::StrAppend(&text,
@@ -506,14 +547,21 @@ absl::StatusOr<Submitted> Deployer::Reverse(const std::string& id,
                                             const std::string& reason) {
   const DeploymentPlanPtr plan = context_.state.deployments.at(id).plan;
   Change undone = *plan->change;
+  std::string text = reason;
   // Only a request may destroy data.
   if (result == Result::kFailed) {
     for (const std::string& kept : IdsWithNewData(context_.state, undone))
       undone.specs.erase(kept);
+    for (const std::string& spared : ServicesToSpare(context_.state, undone)) {
+      Change rest = undone;
+      rest.specs.erase(spared);
+      if (!Revert(context_.state.catalog, rest, NextVersion()).ok()) continue;
+      undone = std::move(rest);
+      absl::StrAppend(&text, "; ", spared, " has new data, and keeps running");
+    }
   }
   absl::StatusOr<Change> change =
       Revert(context_.state.catalog, undone, NextVersion());
-  std::string text = reason;
   // Without a rollback, the definitions of the later steps would take effect.
   if (!change.ok() && result == Result::kFailed) {
     const RevertiblePart part =
@@ -632,7 +680,8 @@ void Deployer::CheckInvariants(Invariants& check) const {
       return;
     const Progress& progress = progress_.at(id);
     check.Require(!progress.started || !progress.unfinished.empty() ||
-                      progress.barrier || AwaitsAnother(state, plan),
+                      progress.barrier || AwaitsAnother(state, plan) ||
+                      AwaitsRestart(state, plan),
                   id, "a deployment that waits for nothing advances");
     for (const auto& [spec_id, change] : plan.change->specs) {
       const Workload* workload = state.FindWorkload(spec_id);

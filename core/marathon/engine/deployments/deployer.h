@@ -71,11 +71,16 @@ class Deployer {
     // Set while the next step waits for the name servers.
     std::optional<NameServers::Barrier> barrier;
     io::Timer barrier_poll;
+    io::Timer settling_poll;
   };
 
   // Applies `change` to the catalog and carries out `draft`, whose steps it
   // fills in.
   Submitted Start(const ChangePtr& change, DeploymentPlan draft);
+  // Fails the deployment when one of its services does not settle.
+  void PollSettling(const DeploymentPlanPtr& plan, io::Duration delay);
+  // Withdraws the services that have not started, and stops nothing.
+  void FailFirstDeployment(const std::string& id, std::string reason);
   // Like Start, for a change of ids that the deployments `locks` hold.
   Submitted StartForced(const ChangePtr& change, DeploymentPlan draft,
                         const std::set<std::string>& locks);

@@ -105,7 +105,9 @@ bool BlamePortRivals(Context& context, Workload& workload,
   // That trial was of an earlier definition.
   if (workload.alone_since < workload.active->version)
     workload.alone_since.reset();
-  if (workload.alone_since) return crashed.staged_at < *workload.alone_since;
+  if (workload.alone_since)
+    return crashed.tasks.front().process.restarted_at.value_or(
+               crashed.staged_at) < *workload.alone_since;
   bool present = false;
   bool stopped = false;
   for (const RunSpecPtr& spec : rivals) {

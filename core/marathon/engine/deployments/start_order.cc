@@ -9,8 +9,10 @@ namespace {
 
 bool HasStartedNewInstance(const Workload& workload) {
   return std::ranges::any_of(workload.instances.all(), [&](const auto& entry) {
+    const TaskProcess& process = entry.second.tasks.front().process;
     return workload.instances.IsCurrent(entry.second) &&
-           entry.second.condition() == Condition::kRunning;
+           entry.second.condition() == Condition::kRunning &&
+           (process.is_up() || process.restarts > 0);
   });
 }
 

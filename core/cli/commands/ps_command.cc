@@ -1,0 +1,119 @@
+#include "core/cli/commands/ps_command.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/compose/names.h"
+#include "core/cli/table.h"
+#include "core/client/instances.h"
+#include "core/marathon/json/read.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/version.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr char kPsUsage[] = R"(usage: mesos ps [flags] [PROJECT|SERVICE]
+
+Lists the containers of a Compose project or a service, and the services that
+have none. The default is the project of this directory, or else all apps.
+
+  -a, --all         is always in effect
+)";
+
+std::string ContainerStatus(const client::AppTask& task, io::WallTime now) {
+  if (task.restarting && task.state == "TASK_RUNNING") return "restarting";
+  const auto started = marathon::ParseTimestamp(
+      task.restarted_at.empty() ? task.started_at : task.restarted_at);
+  if (task.state != "TASK_RUNNING" || !started)
+    return absl::AsciiStrToLower(absl::StripPrefix(task.state, "TASK_"));
+  const bool is_healthy =
+      std::ranges::all_of(task.health, &client::HealthResult::alive);
+  return absl::StrCat("up ", TextOf(now - *started),
+                      task.health.empty() ? ""
+                      : is_healthy        ? " (healthy)"
+                                          : " (unhealthy)");
+}
+
+std::string PublishedPortsText(const marathon::Service& service) {
+  std::vector<std::string> ports;
+  for (const marathon::ServiceRoute& route : service.routes) {
+    const std::string target =
+        absl::StrCat("->", route.port.container_port, "/", route.port.protocol);
+    if (route.hosts) ports.push_back(*route.hosts + target);
+    if (route.port.host_port.value_or(0) > 0) {
+      ports.push_back(absl::StrCat(*route.port.host_port, target));
+    } else if (!route.disabled && !route.only_by_host &&
+               !service.balancer_group.empty()) {
+      ports.push_back(
+          absl::StrCat(route.bind_address ? *route.bind_address + ":" : "",
+                       route.port.service_port, target));
+    }
+  }
+  return absl::StrJoin(ports, ", ");
+}
+
+void AddContainerRows(Session& session, const json::Value& app,
+                      const client::AppSummary& summary, Table& table) {
+  marathon::Problems problems;
+  const marathon::Service service = marathon::DecodeService(
+      marathon::ReadApp(marathon::Field(app, problems)));
+  if (!problems.empty()) session.Fail(problems.ToStatus().message());
+  const auto add = [&](const client::AppTask& task, const std::string& status) {
+    table.Add({Printable(service.id), Printable(OriginOf(task.id).instance),
+               Printable(app["container"]["docker"]["image"].AsString()),
+               Printable(task.host), Printable(status),
+               Printable(PublishedPortsText(service))});
+  };
+  const auto list = client::As<client::AppTaskList>(app);
+  for (const client::AppTask& task : list.tasks)
+    add(task, ContainerStatus(task, session.clock().WallNow()));
+  if (list.tasks.empty())
+    add({}, service.instances == 0 ? "stopped"
+                                   : absl::AsciiStrToLower(summary.status));
+}
+
+}  // namespace
+
+void ShowContainers(Session& session) {
+  bool all = true;
+  session.AddFlag(&all, "all");
+  session.AddFlag(&all, "a");
+  const auto words = session.Parse({kPsUsage, 0, 1});
+  const auto local = LocalProject(session.shell());
+  const std::string word = !words.empty() ? ExpandServiceName(session, words[0])
+                           : local        ? local->name
+                                          : "/";
+  const std::string id = marathon::ResolveId(
+      word.find('/') == word.npos ? compose::IdSegment(word) : word);
+  const auto summaries = session.Check(
+      session.AskMarathon<client::AppList>({.target = "/v2/quorate/apps"}));
+  const json::Value answer = session.Check(session.Marathon(
+      {.target = "/v2/apps?embed=apps.tasks&id=" + http::PercentEncode(id)}));
+  Table table(
+      {{"SERVICE"}, {"INSTANCE"}, {"IMAGE"}, {"HOST"}, {"STATUS"}, {"PORTS"}});
+  json::Value::Array shown;
+  for (const json::Value& app : answer["apps"].items()) {
+    const auto summary =
+        std::ranges::find(summaries.apps, std::string(app["id"].AsString()),
+                          &client::AppSummary::id);
+    if (summary == summaries.apps.end() || !marathon::IsWithin(summary->id, id))
+      continue;
+    AddContainerRows(session, app, *summary, table);
+    shown.push_back(app);
+  }
+  if (shown.empty() && !words.empty())
+    session.Fail(
+        Printable(absl::StrCat("no project or service is named '", words[0],
+                               "'; 'mesos ps /' lists all")));
+  session.Show(json::Value(json::Value::Object{{"apps", json::Value(shown)}}),
+               table.Lines());
+}
+
+}  // namespace quorate::cli::commands

@@ -1,0 +1,139 @@
+#include "core/marathon/engine/deployments/first_starts.h"
+
+#include <algorithm>
+
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/residency.h"
+
+namespace quorate::marathon {
+namespace {
+
+bool IsFirstStart(const SpecChange& entry) {
+  return entry.after && FollowsDocker(*entry.after) &&
+         (!entry.before || entry.before->instances == 0);
+}
+
+// Services that restart together race each other as they do at their first
+// start.
+bool MayCrashAtStart(const Change& change, const SpecChange& entry) {
+  return IsFirstStart(entry) || (change.specs.size() > 1 && entry.Restarts() &&
+                                 FollowsDocker(*entry.after) &&
+                                 !ConfigDiffers(*entry.before, *entry.after));
+}
+
+bool IsRestarting(const Instance& instance) {
+  const TaskProcess& process = instance.tasks.front().process;
+  return !instance.decommissioned && !instance.inactive &&
+         (!process.is_up() ||
+          (process.restarts > 0 && instance.awaits_readiness));
+}
+
+// A member of a replicated database may copy its data for any length of time.
+bool IsUnsettled(const Instance& instance) {
+  return instance.condition() == Condition::kRunning &&
+         instance.suspicion == Suspicion::kNone && instance.confirmed &&
+         (IsRestarting(instance) ||
+          (!instance.decommissioned && instance.healthy() == false &&
+           !HasReplicaVolumes(*instance.spec)));
+}
+
+// A rollback has no deadline, and may restore a version that has never worked.
+bool MustSettle(const DeploymentPlan& plan, const SpecChange& entry,
+                const Workload& workload) {
+  if (!entry.after || !FollowsDocker(*entry.after)) return false;
+  if (!plan.rollback_of.empty()) return workload.deploying;
+  if (!workload.verifying) return false;
+  return workload.deploying ? !UpgradePolicyOf(*entry.after).deadline_seconds
+                            : MayCrashAtStart(*plan.change, entry);
+}
+
+// True if a rollback gives one of the volumes or host ports of `spec` back to
+// another service.
+bool TakesOverFromAnother(const RunSpec& spec, const Change& change) {
+  const auto claims = [](const RunSpec& each) {
+    std::vector<std::string> all = NamedVolumesOf(each);
+    for (const int port : RequestedHostPorts(each)) {
+      if (port != 0) all.push_back(std::to_string(port));
+    }
+    return all;
+  };
+  const std::vector<std::string> own = claims(spec);
+  return std::ranges::any_of(change.specs, [&](const auto& each) {
+    const RunSpecPtr& before = each.second.before;
+    return before && before->id != spec.id &&
+           std::ranges::find_first_of(own, claims(*before)) != own.end();
+  });
+}
+
+}  // namespace
+
+bool IsFirstDeployment(const Change& change) {
+  return std::ranges::all_of(
+      change.specs, [](const auto& each) { return IsFirstStart(each.second); });
+}
+
+bool IsInFirstStart(const State& state, const Workload& workload) {
+  if (!workload.verifying) return false;
+  const Change& change =
+      *state.deployments.at(workload.deployment_id).plan->change;
+  return MayCrashAtStart(change, change.specs.at(workload.id)) &&
+         std::ranges::all_of(change.specs, [](const auto& each) {
+           return each.second.after != nullptr;
+         });
+}
+
+bool MayBeLaunchedAgain(const State& state, const Workload& workload,
+                        io::WallTime now) {
+  return workload.deploying && IsInFirstStart(state, workload) &&
+         (UpgradePolicyOf(*workload.active).deadline_seconds ||
+          now - workload.active->version < kTimeToSettle);
+}
+
+bool AwaitsRestart(const State& state, const DeploymentPlan& plan) {
+  return std::ranges::any_of(plan.change->specs, [&](const auto& each) {
+    const Workload& workload = *state.FindWorkload(each.first);
+    return workload.verifying && MayCrashAtStart(*plan.change, each.second) &&
+           std::ranges::any_of(workload.instances.all(), [](const auto& entry) {
+             return IsRestarting(entry.second);
+           });
+  });
+}
+
+const Workload* UnsettledService(const State& state, const DeploymentPlan& plan,
+                                 io::WallTime now) {
+  for (const auto& [id, entry] : plan.change->specs) {
+    const Workload& workload = *state.FindWorkload(id);
+    if (!MustSettle(plan, entry, workload)) continue;
+    for (const auto& [key, instance] : workload.instances.all()) {
+      const auto since = std::max<io::WallTime>(
+          plan.change->version,
+          instance.tasks.front().started_at.value_or(now));
+      if (now - since >= kTimeToSettle &&
+          workload.instances.IsCurrent(instance) && IsUnsettled(instance))
+        return &workload;
+    }
+  }
+  return nullptr;
+}
+
+std::vector<std::string> ServicesToSpare(const State& state,
+                                         const Change& change) {
+  const bool is_first = IsFirstDeployment(change);
+  std::vector<std::string> ids;
+  for (const auto& [id, entry] : change.specs) {
+    const Workload& workload = *state.FindWorkload(id);
+    if (!IsFirstStart(entry) ||
+        (workload.instances.Live(Config::kCurrent) == 0 &&
+         workload.finished_runs == 0) ||
+        (RunsOnce(*entry.after) && (workload.suspended || !is_first)))
+      continue;
+    if (is_first || (WritesToVolume(*entry.after) &&
+                     !TakesOverFromAnother(*entry.after, change)))
+      ids.push_back(id);
+  }
+  return ids;
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,53 @@
+#include "core/marathon/state/slots.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
+
+namespace quorate::marathon {
+
+int ChooseSlot(const Workload& workload, const Instance& instance) {
+  if (!FollowsDocker(*instance.spec) || RunsOnce(*instance.spec)) return 0;
+  if (instance.index > 0) return instance.index;
+  const auto is_beside = [&](const Instance& other) {
+    return other.agent->hostname == instance.agent->hostname;
+  };
+  std::set<int> held = {0};
+  std::set<int> staying = {0};
+  for (const auto& [id, other] : workload.instances.all()) {
+    if (other.decommissioned || other.inactive) continue;
+    held.insert(other.slot);
+    if (workload.instances.IsCurrent(other) && !other.evacuating)
+      staying.insert(other.slot);
+  }
+  int unused = 1;
+  while (held.contains(unused)) ++unused;
+  // If no instance is missing, this one starts before its predecessor stops.
+  std::tuple<bool, io::WallTime, int> best = {false, io::WallTime::min(),
+                                              unused};
+  if (std::ssize(held) <= workload.Wanted()) return unused;
+  for (const auto& [id, other] : workload.instances.all()) {
+    if (!staying.contains(other.slot))
+      best = std::max(best, {is_beside(other), other.staged_at, other.slot});
+  }
+  return std::get<int>(best);
+}
+
+std::string HostnameOf(const Instance& instance) {
+  constexpr size_t kMaxDnsLabelBytes = 63;
+  if (instance.slot == 0 ||
+      instance.spec->network_mode() == NetworkSpec::Mode::kHost)
+    return "";
+  const std::string suffix = absl::StrCat("-", instance.slot);
+  return absl::StrReplaceAll(
+             instance.spec->id.substr(1, kMaxDnsLabelBytes - suffix.size()),
+             {{"/", "-"}, {".", "-"}}) +
+         suffix;
+}
+
+}  // namespace quorate::marathon

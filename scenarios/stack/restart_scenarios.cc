@@ -1,0 +1,275 @@
+// Compose services that crash, start for the first time, or have hooks.
+
+#include <algorithm>
+#include <csignal>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
+#include "scenarios/scenario.h"
+#include "sim/containers/script.h"
+#include "sim/stack/kiosk.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using sim::stack::Instance;
+using sim::stack::Kiosk;
+
+// There is one agent. Scripts test for files in its root directory.
+struct KioskSite {
+  explicit KioskSite(sim::World& world) : stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+  }
+
+  static sim::Plan CalmPlan() {
+    const sim::Plan drawn = sim::stack::DrawStackPlan(0);
+    sim::Plan plan;
+    for (sim::Plan::Knob knob : drawn.knobs()) {
+      const std::string name = knob.name;
+      if (name == "agents" || name == "init-settings") knob.tame = 1;
+      knob.value = knob.tame;
+      plan.Add(knob);
+    }
+    return plan;
+  }
+
+  bool Holds(bool condition, const char* what) {
+    if (!condition) stack.transcript.Fail("expected that ", what);
+    return !stack.world.failure();
+  }
+  bool Deploys(const std::string& keys,
+               const std::string& script = Kiosk::kForever) {
+    return Holds(kiosk.Deploy(Kiosk::Service("web", script, keys)).status.ok(),
+                 "the deployment succeeds");
+  }
+  const Instance& latest() const { return stack.instances.history().back(); }
+  size_t starts() const { return stack.instances.history().size(); }
+  sim::AgentNode& agent() { return *stack.product.cluster.agents().front(); }
+  void Touch(const std::string& path) {
+    sim::AppendToFile(agent().files(), path, "");
+  }
+  bool Has(const std::string& path) {
+    return agent().files().Find(path, true).ok();
+  }
+  bool IsServed() { return !stack.product.balancer.Servers()[8001].empty(); }
+  void RestartAgent() {
+    agent().process()->Terminate();
+    agent().Restart();
+  }
+
+  const sim::Plan plan = CalmPlan();
+  sim::stack::Stack stack;
+  Kiosk kiosk{stack};
+};
+
+constexpr char kUntilReady[] = "test -e /ready && sleep 1000000; exit 1";
+constexpr char kSlowDatabase[] =
+    "volumes: [/data], healthcheck: {test: 'test -e /ready', interval: 2s}";
+
+SCENARIO(Restarts, NeedNoMasterAndOutlastTheAgent) {
+  KioskSite s(world);
+  if (!s.Deploys("restart: always")) return;
+  for (sim::Node* master : s.stack.product.cluster.masters())
+    master->process()->Terminate();
+  Kiosk::Crash(s.latest());
+  if (!s.Holds(s.kiosk.ComesBack(s.latest(), 1s), "it is back at once")) return;
+  // The agent dies before it sees the exit, and then during the delay.
+  for (const io::Duration pause : {0ms, 80ms}) {
+    world.RunFor(15s);
+    const Instance& web = s.latest();
+    Kiosk::Crash(web);
+    if (pause > 0s) world.RunFor(pause);
+    s.RestartAgent();
+    if (!s.Holds(s.kiosk.ComesBack(web, 5s), "the next agent restarts it"))
+      return;
+  }
+  for (sim::Node* master : s.stack.product.cluster.masters()) master->Restart();
+  world.RunFor(90s);
+  s.Holds(s.kiosk.Says("show kiosk/web", "(3 restarts)"), "all are counted");
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  const auto events = s.stack.mesos.Marathon({.target = "/quorate/history"});
+  s.Holds(events.ok() &&
+              absl::StrContains(json::ToText(*events), "the agent restarts it"),
+          "they are in the history");
+  s.Holds(s.starts() == 4, "Marathon replaces nothing");
+}
+
+SCENARIO(Restarts, AnInstanceThatIsDownGetsNoTrafficAndCanBeStopped) {
+  KioskSite s(world);
+  if (!s.Deploys("ports: ['8001:80'], deploy: {restart_policy: {delay: 20s}}"))
+    return;
+  Kiosk::Crash(s.latest());
+  world.RunFor(3s);
+  s.Holds(!s.IsServed() && s.kiosk.Says("show kiosk/web", "restarting"),
+          "it is withdrawn");
+  if (!s.Holds(world.RunUntil([&] { return s.IsServed(); }, 21s),
+               "it is served again"))
+    return;
+  Kiosk::Crash(s.latest());
+  world.RunFor(1s);
+  s.Holds(s.kiosk.Run("stop kiosk/web --wait=5secs").status.ok(),
+          "it stops at once");
+  world.RunFor(1min);
+  s.Holds(s.starts() == 2, "a stopped service is not restarted");
+}
+
+SCENARIO(Restarts, FollowThePolicyAlsoAfterItChanges) {
+  KioskSite s(world);
+  if (!s.Deploys("restart: always") || !s.Deploys("restart: 'on-failure:2'"))
+    return;
+  for (const bool is_allowed : {true, true, false}) {
+    world.RunFor(15s);
+    Kiosk::Crash(s.latest());
+    if (!s.Holds(s.kiosk.ComesBack(s.latest(), 30s) == is_allowed,
+                 "there are two restarts"))
+      return;
+  }
+  s.Holds(s.starts() == 3, "Marathon does not try again either");
+  if (!s.Deploys("restart: 'no'", "sleep 20; exit 1")) return;
+  world.RunFor(1min);
+  if (!s.Deploys("deploy: {replicas: 2}", "true")) return;
+  world.RunFor(1min);
+  s.Holds(s.starts() == 6, "each of the others runs once");
+}
+
+SCENARIO(Restarts, KeepTheNameAndTheFilesWhileTheDefinitionStays) {
+  KioskSite s(world);
+  if (!s.Deploys("ports: ['8001:80']")) return;
+  const auto identity = [&] { return s.kiosk.IdentityOf(s.latest()); };
+  const std::string first = "kiosk-web-1 " + s.latest().spec.id;
+  for (const char* line : {"restart kiosk/web", "stop kiosk", "start kiosk",
+                           "stop kiosk/web", "restart kiosk/web"})
+    s.Holds(s.kiosk.Run(line).status.ok(), line);
+  s.Holds(s.starts() == 4 && identity() == first, "commands keep them");
+  s.agent().LosePower();
+  world.RunFor(30s);
+  s.agent().Restart();
+  world.RunFor(1min);
+  s.Holds(s.starts() == 5 && identity() == first, "a reboot keeps them");
+  s.Deploys("environment: [A=1]");
+  s.Holds(identity() == "kiosk-web-1 " + s.latest().spec.id,
+          "an upgrade has new files");
+  s.Holds(s.kiosk.Run("delete --group kiosk").status.ok(), "it is deleted");
+  s.Deploys("environment: [A=1]");
+  s.Holds(identity() == "kiosk-web-1 " + s.latest().spec.id,
+          "a new service has new files");
+}
+
+SCENARIO(Restarts, AnUnhealthyServiceIsRestartedButMayRecoverInPeace) {
+  KioskSite s(world);
+  if (!s.Deploys("volumes: [/data], healthcheck: {test: 'test -e /ill && exit "
+                 "1; true', interval: 2s}"))
+    return;
+  s.Touch("/ill");
+  s.Holds(s.kiosk.ComesBack(s.latest(), 15s), "it is restarted");
+  s.RestartAgent();
+  world.RunFor(2min);
+  s.Holds(s.starts() == 2 && !s.latest().ended, "it is then left running");
+}
+
+SCENARIO(Restarts, AFirstDeploymentWaitsForItsDatabase) {
+  KioskSite s(world);
+  world.After(150s, "the database is ready", [&] { s.Touch("/ready"); });
+  const auto exit = s.kiosk.Deploy(
+      Kiosk::Service("db", Kiosk::kForever, kSlowDatabase) +
+      Kiosk::Service("web", kUntilReady, "restart: always, depends_on: [db]"));
+  s.Holds(exit.status.ok() && s.kiosk.Only("web") != nullptr, "it succeeds");
+  s.Holds(s.kiosk.Only("db") == &s.stack.instances.history().front(),
+          "the database starts once");
+}
+
+SCENARIO(Restarts, AFailedFirstDeploymentStopsNothing) {
+  KioskSite s(world);
+  const std::string two =
+      Kiosk::Service("db", Kiosk::kForever, kSlowDatabase) +
+      Kiosk::Service("web", kUntilReady, "depends_on: [db]");
+  const std::string three =
+      two + Kiosk::Service("late", Kiosk::kForever,
+                           "depends_on: {db: {condition: service_healthy}}");
+  const auto exit = s.kiosk.Deploy(three);
+  s.Holds(
+      exit.code == 3 && absl::StrContains(exit.output, "nothing was stopped"),
+      "it fails");
+  s.Holds(s.kiosk.Deploy(two).code == 3, "a repetition is no success");
+  world.RunFor(20s);
+  s.Holds(s.kiosk.Only("late") == nullptr,
+          "a dependant still waits for health");
+  s.Touch("/ready");
+  world.RunFor(70s);
+  s.Holds(s.kiosk.Deploy(three).status.ok() && s.kiosk.Only("late") != nullptr,
+          "it can be completed");
+  s.Holds(s.kiosk.Only("db") == &s.stack.instances.history().front(),
+          "the database starts once");
+}
+
+SCENARIO(Restarts, ACrashRollsAnUpgradeBackAndSparesItsNewDatabase) {
+  KioskSite s(world);
+  if (!s.Deploys("ports: ['8001:80']")) return;
+  const Instance& old = s.latest();
+  const auto exit =
+      s.kiosk.Deploy(Kiosk::Service("db", Kiosk::kForever, kSlowDatabase) +
+                     Kiosk::Service("web", kUntilReady,
+                                    "ports: ['8001:80'], depends_on: [db]"));
+  s.Holds(exit.code == 3 && world.now() - exit.began < 30s, "it fails at once");
+  world.RunFor(20s);
+  s.Holds(s.kiosk.Only("web") == &old && s.kiosk.Only("db") != nullptr,
+          "both run on");
+}
+
+SCENARIO(Restarts, ARollbackToAVersionThatNeverWorkedEnds) {
+  KioskSite s(world);
+  for (const char* keys : {"environment: [A=1]", "environment: [A=2]"})
+    s.Holds(s.kiosk.Deploy(Kiosk::Service("web", kUntilReady, keys)).code == 3,
+            "the command ends with a failure");
+  s.Deploys("");
+}
+
+SCENARIO(Restarts, AnExitCountsBeforeASlowCleanup) {
+  KioskSite s(world);
+  s.stack.product.remote.cni_delete.delay = 20s;
+  const auto exit =
+      s.kiosk.Deploy(Kiosk::Service("web", "sleep 1; exit 1", "restart: 'no'"));
+  s.Holds(exit.code == 3, "it does not pass its minimum uptime meanwhile");
+  s.Holds(world.now() - exit.began > 20s, "the cleanup was slow");
+}
+
+SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {
+  KioskSite s(world);
+  world.After(20s, "the hook can pass", [&] {
+    s.Holds(s.starts() == 1 && !s.IsServed(), "it runs without traffic");
+    s.Touch("/ready");
+  });
+  if (!s.Deploys("ports: ['8001:80'], post_start: [{command: /bin/sh -c 'test "
+                 "-e /ready'}], "
+                 "pre_stop: [{command: /bin/sh -c 'sleep 4; touch /stopped'}, "
+                 "{command: /bin/sh -c 'sleep 999'}]"))
+    return;
+  const Instance& web = s.latest();
+  s.Holds(s.Has("/ready") && s.IsServed() && s.starts() == 1,
+          "only the hook is repeated");
+  s.Holds(s.kiosk.Deploy(Kiosk::Service("web", Kiosk::kForever,
+                                        "ports: ['8001:80'], post_start: "
+                                        "[{command: /bin/sh -c false}]"))
+                  .code == 3,
+          "a failed hook fails an upgrade");
+  s.Holds(!s.Has("/stopped") && s.kiosk.Run("stop kiosk").status.ok(),
+          "it stops");
+  s.Holds(s.Has("/stopped") && web.wait_status == SIGTERM,
+          "the signal follows a hook that hangs");
+}
+
+SCENARIO(Restarts, AChangedStepReplacesItsService) {
+  KioskSite s(world);
+  for (const char* step : {"true", "true", "exit 0"})
+    s.Deploys(
+        absl::StrCat("pre_start: [{entrypoint: [/bin/sh, -c, '", step, "']}]"));
+  s.Holds(std::ranges::count(s.stack.instances.history(), "/kiosk/web",
+                             &Instance::app) == 2,
+          "it starts twice");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
