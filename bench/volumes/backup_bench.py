@@ -69,14 +69,15 @@ def measure(folder: pathlib.Path, mesos: list[str], port: int, mib: int) -> str:
             "containerPath": "data", "mode": "RW",
             "external": {"name": "rows"}}]}}))
     await_database()
-    run(BIN + "pgbench", *server, "-iq", f"-s{max(1, mib // MIB_PER_SCALE)}")
+    run(BIN + "pgbench", *server, "-iq", f"-s{max(1, mib // MIB_PER_SCALE)}",
+        "postgres")
     run(BIN + "psql", *server, "-c", "checkpoint")
     (volume,) = folder.glob("agent*/work/volumes/named/*/data")
     bare = bare_copy(volume, folder / "bare")
     (folder / "password").write_text("secret")
     # pgbench ends when its only client fails.
     with subprocess.Popen([BIN + "pgbench", *server, "-n", "-R200",
-                           "-T86400"]) as load:
+                           "-T86400", "postgres"]) as load:
         try:
             began = time.monotonic()
             run(*mesos, "volume", "backup", "/db/rows",

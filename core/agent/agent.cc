@@ -18,6 +18,7 @@
 #include "core/agent/drain/drain.h"
 #include "core/agent/drain/power_off.h"
 #include "core/agent/executors/executors.h"
+#include "core/agent/executors/volume_reader.h"
 #include "core/agent/full_disk/disk_monitor.h"
 #include "core/agent/http/endpoints.h"
 #include "core/agent/http/executor_api.h"
@@ -49,7 +50,6 @@
 #include "core/resources/domain/domain.h"
 #include "core/v0/agent_id.h"
 #include "core/volume_protocol/files/file_options.h"
-#include "core/volume_protocol/inquiry/channel.h"
 #include "core/wire/port.h"
 
 namespace quorate::agent {
@@ -661,11 +661,7 @@ std::optional<Executor::Cause> Agent::Core::Screen(
     return Executor::Cause{mesos::v1::TaskStatus::REASON_AGENT_DRAINING,
                            "The agent is draining"};
   }
-  const auto reads_volume = [](const mesos::v1::Label& label) {
-    return label.key() == volumes::kVolumeReader;
-  };
-  if (disk_.full() &&
-      std::ranges::none_of(task.labels().labels(), reads_volume))
+  if (disk_.full() && !IsVolumeReader(task))
     return FullDiskCause(disk_.full()->shortage());
   if (const auto refusal = volumes_.Refusal(task)) {
     return Executor::Cause{mesos::v1::TaskStatus::REASON_RESOURCES_UNKNOWN,

@@ -175,7 +175,7 @@ class VolumeProgram final : public Program {
   absl::Status Open() {
     const std::string& location = spec_.environment["RESTIC_REPOSITORY"];
     if (outside_->repositories.contains(location) == (action_ == "init"))
-      return ResticFails(action_ == "init" ? "1 it exists"
+      return ResticFails(action_ == "init" ? "1 it already exists"
                                            : "10 it is missing");
     repository_ = &outside_->repositories[location];
     if (action_ == "unlock") repository_->locks.clear();

@@ -12,9 +12,13 @@ Runner::Runner(Containerizer& containerizer, Store& store, Listener* listener)
     : containerizer_(containerizer), store_(store), listener_(listener) {}
 
 void Runner::Launch(std::shared_ptr<const Run> run) {
+  Launch(std::move(run), /*takes_last_space=*/false);
+}
+
+void Runner::Launch(std::shared_ptr<const Run> run, bool takes_last_space) {
   store_.Try(
-      [run](Checkpoints& checkpoints) {
-        RETURN_IF_ERROR(checkpoints.CheckSpace());
+      [run, takes_last_space](Checkpoints& checkpoints) {
+        if (!takes_last_space) RETURN_IF_ERROR(checkpoints.CheckSpace());
         return checkpoints.MakeSandbox(*run);
       },
       [this, run](const absl::Status& made) {

@@ -64,9 +64,11 @@ class Debian12Test(ToolsTest):
                 server.kill()
 
     def test_the_app_never_waits_for_s3_and_a_lock_ends_no_backup(self):
-        self.start(data=NAMED)
+        self.deploy("PUT", "/v2/apps/db/store", {**writer(data=NAMED), "cmd": (
+            "while sleep 0.5; do mv data/ping data/pong; done")})
         server, repository = self.enterContext(self.s3())
-        self.mesos(*BACKUP, *self.flags[1:], repository, "--keep=1")
+        self.mesos(*BACKUP, *self.flags[1:], repository, "--keep=1",
+                   "--before=")
         content = os.urandom(4 << 20)
         (self.directory() / "big").write_bytes(content)
         (self.folder / "hold-backup").touch()
@@ -74,7 +76,8 @@ class Debian12Test(ToolsTest):
         await_true("it uploads", lambda: self.get(
             "/v2/quorate/transfers")["transfers"][-1]["bytesDone"])
         server.send_signal(signal.SIGSTOP)
-        self.assertIn("+", self.command("exec", "db/store", "cat", "data/log"))
+        (self.directory() / "ping").touch()
+        await_true("the app runs", (self.directory() / "pong").exists)
         self.mesos("volume", "cancel", "db/rows")
         self.mesos("volume", "move", "db/rows")
         server.send_signal(signal.SIGCONT)
@@ -121,6 +124,8 @@ class Debian12Test(ToolsTest):
                  "repository/db_rows", *words], cwd=self.folder, check=True)
         self.mesos(*RESTORE, *self.flags)
         self.await_log("old+")
+        self.mesos(*BACKUP, *self.flags, "--keep=2")
+        self.assertEqual(self.backups()["ids"][0], "20250101T000000Z-1")
 
 
 class Debian13Test(Debian12Test):

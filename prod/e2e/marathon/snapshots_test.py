@@ -207,7 +207,7 @@ class FailuresTest(BackupTest):
     def test_a_volume_leaves_a_drained_host(self):
         self.start(data=PERSISTENT)
         agent = self.current()["agentId"]
-        self.command("drain", agent, "--leave_volumes", "--now")
+        self.command("drain", agent, "--now")
         self.addCleanup(self.command, "drain", agent, "--reactivate")
         self.mesos("volume", "move", "db/store")
         self.await_log("+-+")

@@ -75,6 +75,9 @@ class Moves final : public Feature {
     if (!list.ok()) return;
     may_run_ = !std::ranges::all_of(list->transfers, &client::Transfer::ended);
     if (!list->transfers.empty()) last_ = list->transfers.back();
+    if (!backed_up_rows_ && last_.kind == "backup" &&
+        last_.state == "succeeded")
+      backed_up_rows_.emplace();
   }
 
   // Returns true if nothing was in the transfer's way, and it has succeeded.

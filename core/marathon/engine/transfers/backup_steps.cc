@@ -57,8 +57,10 @@ std::string WithPipefail(const std::string& command) {
 Transfer::Steps Transfer::BackupSteps() const {
   using T = Transfer;
   const records::BackupSettings& settings = record_.settings();
-  Steps steps = {{"finding the volume", &T::FindSource},
-                 {"opening the repository", &T::OpenRepository, "open"}};
+  Steps steps = {{"finding the volume", &T::FindSource}};
+  if (record_.creates_repository())
+    steps.push_back({"creating the repository", &T::CreateRepository, "init"});
+  steps.push_back({"opening the repository", &T::OpenRepository, "open"});
   // An app that is scaled to zero has no task for the command.
   const bool idle = volume_->Users().empty() && volume_->IsServing();
   if (!settings.before().empty() && !idle)
@@ -89,11 +91,17 @@ Transfer::Steps Transfer::StepsWithoutSnapshot() const {
   return steps;
 }
 
+// This does not look for the repository first, because restic 0.18 would wait a
+// quarter of an hour for a missing bucket.
+Transfer::Done Transfer::CreateRepository() {
+  Done done = RunTask(source_);
+  if (absl::IsAlreadyExists(done.status())) return true;
+  return done;
+}
+
 Transfer::Done Transfer::OpenRepository() {
   using T = Transfer;
   Done done = RunTask(source_);
-  if (absl::IsNotFound(done.status()) && record_.creates_repository())
-    return Then({{"creating the repository", &T::ReadSource, "init"}});
   if (!done.ok() || !*done) return done;
   const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
   RETURN_IF_ERROR(found.status());

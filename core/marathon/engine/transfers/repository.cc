@@ -183,6 +183,8 @@ absl::Status ResticError(int exit_code, absl::string_view message) {
     return absl::NotFoundError(absl::StrCat(
         "this agent finds no repository; check --repository: ", message));
   }
+  if (MentionsAny(message, {"already exists", "already initialized"}))
+    return absl::AlreadyExistsError(absl::StrCat("restic failed: ", message));
   if (exit_code == kLockFailed || MentionsAny(message, {"already locked"})) {
     return absl::UnavailableError(absl::StrCat(
         "another restic uses the repository; try again after it: ", message));

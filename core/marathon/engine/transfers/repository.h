@@ -73,7 +73,7 @@ std::string CheckedPart(uint64_t check_number, int64_t volume_bytes);
 // In seconds since the Unix epoch.
 std::optional<int64_t> TimeOfBackup(const std::string& id);
 
-// NotFound means that the repository does not exist.
+// NotFound and AlreadyExists refer to the repository.
 absl::Status ResticError(int exit_code, absl::string_view message);
 
 // Hides the password of `repository`, and that of any other URL.

@@ -17,6 +17,8 @@
 namespace quorate::marathon {
 namespace {
 
+constexpr io::Duration kWaitForFirstAnswer = std::chrono::seconds(2);
+
 std::string DecodedVolumeName(const std::string& encoded) {
   const auto target = http::ParseTarget("/" + encoded);
   return target.ok() ? target->path.substr(1) : encoded;
@@ -74,6 +76,10 @@ Transfer::Steps Transfer::RestoreSteps() const {
 }
 
 Transfer::Done Transfer::ChooseReader() {
+  // The offer of its own agent is declined until that has answered.
+  if (presence_ && former_host_ == HostPresence::Verdict::kUnknown &&
+      !Lasts(kWaitForFirstAnswer))
+    return false;
   return reader_.agent ? true : ChooseTarget();
 }
 

@@ -254,7 +254,9 @@ bool Transfer::MayHostTarget(const Agent& agent) const {
   const std::string& to = record_.to();
   if (moves && is_own) return false;
   if (!to.empty()) return to == agent.id || to == agent.hostname;
-  if (is_own) return true;
+  // The master goes on offering a lost agent for some seconds.
+  if (is_own)
+    return !presence_ || former_host_ == HostPresence::Verdict::kAnswers;
   if (!moves && !FormerHostIsOff() && !Lasts(kWaitForOwnAgent)) return false;
   return Lasts(kWaitForSpread) ||
          std::ranges::none_of(

@@ -98,6 +98,7 @@ class Transfer {
 
   Steps BackupSteps() const;
   Steps StepsWithoutSnapshot() const;
+  Done CreateRepository();
   Done OpenRepository();
   Done AwaitLock();
   Done RunCommand();

@@ -58,9 +58,9 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
                           const MatchContext& match, const OpenOffer& offer) {
   Reservation& reservation = context_.state.reservations.at(id);
   const VolumeIds* ids = reservation.volume_ids.get();
-  if (MayHaveMoved(context_.state, reservation, offer))
-    return Rejections().set(
-        static_cast<size_t>(Rejection::kNoCorrespondingReservationFound));
+  const Rejections moved = Rejections().set(
+      static_cast<size_t>(Rejection::kNoCorrespondingReservationFound),
+      MayHaveMoved(context_.state, reservation, offer));
   if (!MayNeedResize(reservation, *matcher.spec())) {
     const Rejections reasons = matcher.CheckReserved(offer, id, match, ids);
     const io::Instant now = context_.clock.Now();
@@ -68,11 +68,12 @@ Rejections Resizer::Check(const std::string& id, const Matcher& matcher,
         now - incomplete_.try_emplace(id, now).first->second <
             kIncompleteForGood ||
         Mutated(NamedBug("marathon.reservation_not_resized"))) {
-      return reasons;
+      return reasons | moved;
     }
     reservation.resized = true;
     context_.journal.Save(reservation);
   }
+  if (moved.any()) return moved;
   OpenOffer trial = offer;
   ResourceList resized;
   Operations unused;
