@@ -551,9 +551,7 @@ TEST_F(ComposeTest, ASelectionNamesTheOtherServices) {
 
 constexpr char kFileOfRelease31[] = R"(services:
   web:
-    image: i
-    user: u
-    cap_add: [NET_RAW, CHOWN]
+    <<: {image: i, user: u, cap_add: [NET_RAW, CHOWN]}
     restart: on-failure:5
     healthcheck: {test: ok}
     ports: ["81:80", "31053:53/udp"]
