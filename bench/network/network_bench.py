@@ -84,7 +84,7 @@ def cpu_ms(net: NetworkCluster) -> float:
     agent = net.agents[0].folder
     ticks = 0
     for file in (net.master.folder / "pid", agent / "pid",
-                 agent / "run/cluster-network/unbound.pid"):
+                 agent / "run/cluster-network/resolver.pid"):
         stat = pathlib.Path("/proc", file.read_text().split()[0], "stat")
         ticks += sum(map(int, stat.read_text().split(")")[-1].split()[11:15]))
     return ticks * 1000 / os.sysconf("SC_CLK_TCK")

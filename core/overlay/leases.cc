@@ -162,9 +162,20 @@ Address Leases::NextAddress() {
 absl::Status Leases::PutService(const std::string& key, Service service) {
   service.DiscardUnknownFields();
   service.clear_contested_names();
+  for (const Service::UdpPort& port : service.udp_ports()) {
+    const uint32_t tunnel = table_.settings().port();
+    if (!IsPort(port.published()) || !IsPort(port.target()) ||
+        port.published() == tunnel || port.published() == tunnel + 1) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "its UDP port ", port.published(),
+          " is not valid, or carries the cluster network; publish another"));
+    }
+    service.add_names(absl::StrCat(kUdpPortPrefix, port.published()));
+  }
   if (service.id().size() > kMaxServiceIdBytes ||
       std::cmp_greater(
-          std::max(service.backends_size(), service.instances_size()),
+          std::max({service.backends_size(), service.instances_size(),
+                    service.members_size()}),
           kMaxInstances) ||
       !std::ranges::all_of(service.names(), IsServiceName)) {
     return absl::InvalidArgumentError(

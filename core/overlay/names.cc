@@ -86,14 +86,18 @@ std::string SearchDomainOf(absl::string_view network) {
   return absl::StrCat(ReversedPath(network), ".", kDomain);
 }
 
+bool IsOwnNetwork(absl::string_view network, absl::string_view app_id) {
+  const absl::string_view group = app_id.substr(0, app_id.rfind('/') + 1);
+  return group.size() > 1 &&
+         absl::StartsWith(absl::StrCat(network, "/"), group);
+}
+
 std::vector<std::string> NamesOn(absl::string_view network,
                                  absl::string_view app_id,
                                  absl::string_view aliases) {
   std::vector<std::string> names = {ReversedPath(app_id)};
-  const absl::string_view group = app_id.substr(0, app_id.rfind('/') + 1);
-  if (group != "/" && absl::StartsWith(absl::StrCat(network, "/"), group)) {
-    names.emplace_back(app_id.substr(group.size()));
-  }
+  if (IsOwnNetwork(network, app_id))
+    names.emplace_back(app_id.substr(app_id.rfind('/') + 1));
   for (const std::string& alias : SplitAliases(aliases)) names.push_back(alias);
   for (std::string& name : names) name += "." + ReversedPath(network);
   return names;

@@ -7,6 +7,7 @@
 #define QUORATE_CORE_OVERLAY_NAMES_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,17 @@ namespace quorate::overlay {
 inline constexpr char kDomain[] = "quorate.internal";
 // A label of a network in a definition: further names, separated by commas.
 inline constexpr char kAliasesLabel[] = "aliases";
+// A label of a task's NetworkInfo: the names of services, separated by commas,
+// that give this task its own address instead of the service's.
+inline constexpr char kOwnNamesLabel[] = "quorate/own-names";
+// A value of the Docker parameter `network` that names a namespace to join.
+inline constexpr char kSharedNetworkPrefix[] = "container:";
+// The service that has the name "udp-53" may publish that port. Every name on a
+// network has a dot, so this is none of them.
+inline constexpr char kUdpPortPrefix[] = "udp-";
+// Where a task asks for names, as under Docker.
+inline constexpr char kResolverAddress[] = "127.0.0.11";
+inline constexpr int kTtlSeconds = 2;
 // The executor id of a scheduler's MESSAGE call that holds a Publication, and
 // of the event that asks for a complete one. Both have an empty agent id.
 inline constexpr char kPublicationId[] = "quorate/network";
@@ -32,6 +44,11 @@ inline constexpr size_t kMaxSearchBytes = 247;
 inline bool IsClusterNetwork(absl::string_view name) {
   return !name.empty() && name.front() == '/';
 }
+
+inline bool IsPort(int64_t number) { return number > 0 && number <= 65535; }
+
+// Whether `network` is at or below the group of the app.
+bool IsOwnNetwork(absl::string_view network, absl::string_view app_id);
 
 // Checks all networks of one task. OK if none is a cluster network.
 absl::Status CheckNetworks(const std::vector<std::string>& networks);

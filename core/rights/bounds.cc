@@ -24,10 +24,10 @@ constexpr absl::string_view kResourceKeys[] = {
     "privileges",   "networks",       "low_ports",
     "certificates", "balancer_groups"};
 constexpr absl::string_view kPrivilegeNames[] = {
-    "docker",         "privileged",        "custom_executors",
-    "local_files",    "external_volumes",  "host_ipc",
-    "seccomp",        "haproxy_templates", "limits_above_requests",
-    "unsized_volumes"};
+    "docker",          "privileged",        "custom_executors",
+    "local_files",     "external_volumes",  "host_ipc",
+    "seccomp",         "haproxy_templates", "limits_above_requests",
+    "unsized_volumes", "udp_ports"};
 
 constexpr absl::string_view kRemoteSchemes[] = {"http://", "https://", "ftp://",
                                                 "ftps://"};
@@ -164,6 +164,8 @@ const std::set<std::string>& Bounds::entries(Resource resource) const {
 }
 
 bool Bounds::NeedsNoEntry(const std::string& network) const {
+  // This names the namespace of a task, which may be another team's.
+  if (network.starts_with("container:")) return false;
   if (!network.starts_with('/')) return entries(Resource::kNetwork).empty();
   return std::ranges::any_of(groups_, [&](const std::string& group) {
     return IsAtOrBelow(network, group);

@@ -58,6 +58,7 @@ enum class Privilege {
   // A quota counts neither of these two.
   kLimitsAboveRequests,
   kUnsizedVolumes,
+  kUdpPorts,  // A published one hides that port of every host's own programs.
 };
 
 // What one definition asks for.

@@ -42,6 +42,7 @@ PROGRAMS = (
     Program("mesos-executor", "quorate"),
     Program("mesos-fetcher", "quorate"),
     Program("mesos-init", "quorate"),
+    Program("mesos-resolver", "quorate"),
     Program("mesos-simulate", "quorate"),
     Program("mesos-unpack", "quorate"),
     Program("marathon", "quorate-marathon", "bin"),

@@ -39,7 +39,7 @@ BINARIES = ("mesos-master", "mesos-agent", "mesos-executor", "mesos-execute",
             "mesos-log", "mesos")
 # Programs that an agent starts for some tasks; copied if they were built.
 AGENT_PROGRAMS = ("mesos-containerizer", "mesos-fetcher", "mesos-unpack",
-                  "mesos-init")
+                  "mesos-init", "mesos-resolver")
 # How long `down` waits after TERM.
 GRACE = 5
 # How long `up` waits for ZooKeeper, for a leader, and for the agents.

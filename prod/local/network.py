@@ -12,7 +12,7 @@ _FIRST_PORT = 4799
 # What an agent will need. This runs in a network namespace of its own.
 _TRIAL = """
 PATH=$PATH:/usr/sbin:/sbin
-for tool in ip nft conntrack unbound; do
+for tool in ip nft conntrack; do
   command -v $tool >/dev/null || { echo "$tool is missing"; exit 1; }
 done
 ip link add trial type vxlan id 1 dstport 1 gbp

@@ -138,6 +138,13 @@ TEST(ClusterNames, OnlyAddressesBecomeForwarders) {
               ElementsAre("127.0.0.53", "fe80::1%eth0"));
 }
 
+TEST(ClusterNames, TheHostAsksNoServerThatOnlyItCouldReach) {
+  const HostConfig config{.range = "10.8.0.0/22"};
+  EXPECT_TRUE(CanForwardTo({"192.0.2.1"}, config));
+  for (const char* server : {"127.0.0.1", "0.0.0.0", "::1", "10.8.1.2"})
+    EXPECT_FALSE(CanForwardTo({"192.0.2.1", server}, config)) << server;
+}
+
 TEST(ClusterNames, BadValuesAreRefused) {
   for (const char* name : {"/", "/a/", "/a/../b", "/a.b", "/A", "/a b", "cni"})
     EXPECT_FALSE(CheckNetworks({"/shop", name}).ok()) << name;

@@ -1,5 +1,7 @@
 #include "core/agent/networks/name_files.h"
 
+#include <algorithm>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -7,46 +9,15 @@
 #include "core/agent/docker/values.h"
 #include "core/json/value.h"
 #include "core/overlay/names.h"
+#include "core/overlay/resolver/resolv_conf.h"
 
 namespace quorate::agent {
 namespace {
 
 using Words = std::vector<std::string>;
+using Resolver = overlay::ResolvSettings;
 
 constexpr char kAliasMarker[] = " # network alias";
-
-struct Resolver {
-  Words servers;
-  Words search;
-  Words options;
-
-  void Override(const Resolver& other) {
-    if (!other.servers.empty()) servers = other.servers;
-    if (!other.search.empty()) search = other.search;
-    if (!other.options.empty()) options = other.options;
-  }
-};
-
-Resolver ParseResolvConf(absl::string_view text, bool keep_loopback) {
-  Resolver resolver;
-  for (absl::string_view line : absl::StrSplit(text, '\n')) {
-    const Words words =
-        absl::StrSplit(line.substr(0, line.find_first_of("#;")),
-                       absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
-    if (words.size() < 2) continue;
-    const bool loopback =
-        absl::StartsWith(words[1], "127.") || words[1] == "::1";
-    if (words[0] == "nameserver" && (keep_loopback || !loopback)) {
-      resolver.servers.push_back(words[1]);
-    } else if (words[0] == "search" || words[0] == "domain") {
-      resolver.search.assign(words.begin() + 1, words.end());
-    } else if (words[0] == "options") {
-      resolver.options.insert(resolver.options.end(), words.begin() + 1,
-                              words.end());
-    }
-  }
-  return resolver;
-}
 
 Words WordsOf(const json::Value& array) {
   Words words;
@@ -70,11 +41,22 @@ void SearchFirst(Words domains, Resolver& resolver) {
   resolver.options.emplace_back("ndots:3");
 }
 
+// The search list must not hide a service, unless the container asks for that.
+void AskClusterFirst(const NameSources& sources, Resolver& resolver) {
+  resolver.servers = sources.cluster_servers;
+  const auto is_ndots = [](const std::string& option) {
+    return option.starts_with("ndots:");
+  };
+  if (std::ranges::any_of(sources.parameters.dns_options, is_ndots)) return;
+  std::erase_if(resolver.options, is_ndots);
+  resolver.options.emplace_back("ndots:0");
+}
+
 }  // namespace
 
 std::vector<std::string> NameServersOf(absl::string_view resolv_conf) {
-  Words servers = ParseResolvConf(resolv_conf, /*keep_loopback=*/true).servers;
-  // The C library skips a malformed address, but Unbound would not start.
+  Words servers = Resolver::Parse(resolv_conf, /*keep_loopback=*/true).servers;
+  // The C library skips a malformed address too.
   std::erase_if(servers, [](const std::string& server) {
     return !IsIpAddress(server.substr(0, server.find('%')));
   });
@@ -93,6 +75,11 @@ std::string HostsFile(const NameSources& sources) {
     absl::StrAppend(
         &text,
         "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n");
+  }
+  if (!sources.cluster_servers.empty()) {
+    text +=
+        "fe00::0 ip6-localnet\nff00::0 ip6-mcastprefix\n"
+        "ff02::1 ip6-allnodes\nff02::2 ip6-allrouters\n";
   }
   if (sources.hostname.empty()) return text + sources.aliases;
   for (const std::string& address :
@@ -119,9 +106,9 @@ std::string WithAliases(absl::string_view hosts, const std::string& aliases) {
 
 std::string ResolvConf(const NameSources& sources) {
   Resolver resolver =
-      ParseResolvConf(sources.resolv_conf, sources.host_network);
+      Resolver::Parse(sources.resolv_conf, sources.host_network);
   if (resolver.servers.empty() && !sources.host_network) {
-    resolver.Override(ParseResolvConf(sources.upstream_resolv_conf, false));
+    resolver.Override(Resolver::Parse(sources.upstream_resolv_conf, false));
   }
   const DefaultDns& defaults = sources.default_dns;
   resolver.Override({defaults.servers, defaults.search, defaults.options});
@@ -135,6 +122,7 @@ std::string ResolvConf(const NameSources& sources) {
       {parameters.dns_servers, parameters.dns_search, parameters.dns_options});
   if (!sources.cluster_domains.empty())
     SearchFirst(sources.cluster_domains, resolver);
+  if (!sources.cluster_servers.empty()) AskClusterFirst(sources, resolver);
   std::string text;
   for (const std::string& server : resolver.servers) {
     absl::StrAppend(&text, "nameserver ", server, "\n");

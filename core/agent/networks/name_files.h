@@ -28,6 +28,8 @@ struct NameSources {
   DefaultDns default_dns;  // Ranks between the host's and `cni_result`.
   std::string aliases;     // Results of AliasLine.
   std::vector<std::string> cluster_domains = {};  // They are searched first.
+  // If set, these replace all other servers, and the first knows short names.
+  std::vector<std::string> cluster_servers = {};
 };
 
 std::string HostsFile(const NameSources& sources);

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/overlay/names.h"
 #include "io/status_macros.h"
@@ -157,6 +158,12 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
   NetworkPlan plan{.parameters = *std::move(parameters)};
   plan.networks.assign(container.network_infos().begin(),
                        container.network_infos().end());
+  absl::string_view owner = plan.parameters.network;
+  if (absl::ConsumePrefix(&owner, overlay::kSharedNetworkPrefix) &&
+      !owner.empty()) {
+    plan.owner_task = std::string(owner);
+    plan.parameters.network.clear();
+  }
   absl::Status status;
   if (IsDockerType(container))
     status = AddDockerNetwork(container.docker(), &plan);
@@ -174,6 +181,16 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
     return network.name().empty();
   });
   RETURN_IF_ERROR(MergeClusterNetworks(&plan));
+  if (!plan.owner_task.empty()) {
+    if (plan.cluster_networks.empty() ||
+        plan.networks.front().port_mappings_size() > 0) {
+      return absl::InvalidArgumentError(
+          "A container that joins the namespace of another task needs that "
+          "task's cluster networks, and no port mappings");
+    }
+    plan.networks.clear();
+    return plan;
+  }
   plan.own_namespace |= !plan.networks.empty();
   plan.hostname = plan.parameters.hostname.empty() ? container.hostname()
                                                    : plan.parameters.hostname;

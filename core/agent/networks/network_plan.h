@@ -27,6 +27,9 @@ struct NetworkPlan {
   std::vector<std::string> cluster_networks = {};
   // The CNI configuration of that interface, once the agent has a subnet.
   std::string cluster_configuration = {};
+  // The task of the same framework whose namespace the container joins, or "".
+  // It must be on exactly the `cluster_networks`.
+  std::string owner_task = {};
 };
 
 absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config);

@@ -13,12 +13,16 @@
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/launch_spec/values.h"
+#include "core/marathon/spec/networking.h"
 #include "core/overlay/names.h"
 
 namespace quorate::cli::compose {
 namespace {
 
 constexpr char kBalancerGroup[] = "external";
+// By default, agents give these ports to tasks.
+constexpr int kFirstAgentPort = 31000;
+constexpr int kLastAgentPort = 32000;
 
 // The names that the service has on all its networks.
 std::set<std::string> CommonAliases(const Context& context,
@@ -27,10 +31,6 @@ std::set<std::string> CommonAliases(const Context& context,
                                  service["container_name"].Text(service.key())};
   const std::string host = service["hostname"].Text();
   if (overlay::IsServiceName(absl::AsciiStrToLower(host))) names.insert(host);
-  if (absl::StrContains(host, "{{"))
-    service["hostname"].Warn(
-        "is not a name in the network, because it has a placeholder; tasks." +
-        service.key() + " lists the instances");
   // Swarm's name.
   if (service["deploy"].present())
     names.insert(absl::StrCat(context.project.name, "_", service.key()));
@@ -90,8 +90,7 @@ PublishedPort ReadPublishedPort(const Field& field) {
       .address = field["host_ip"].Text(),
       .target = static_cast<int>(field["target"].Count(0, 65535)),
       .protocol = field["protocol"].Choice({"tcp", "udp"})};
-  port.on_agent = field["mode"].Choice({"ingress", "host"}) == "host" ||
-                  port.protocol == "udp";
+  port.on_agent = field["mode"].Choice({"ingress", "host"}) == "host";
   for (const char* comment : {"name", "app_protocol"}) field[comment].Text();
   const std::string first = Cut(field["published"].Text("0"), "-").first;
   if (!absl::SimpleAtoi(first, &port.number) || port.number > 65535 ||
@@ -106,6 +105,19 @@ PublishedPort ReadPublishedPort(const Field& field) {
                  " is not set; set that variable");
   if (port.address == "0.0.0.0") port.address.clear();
   return port;
+}
+
+// Opening such a port on every host would take it from other tasks.
+bool BelongsToAgents(const Context& context, const App& app, int port) {
+  if (port == 0 || (port >= kFirstAgentPort && port <= kLastAgentPort))
+    return true;
+  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  return deployed != nullptr &&
+         std::ranges::any_of(
+             deployed->source["container"]["portMappings"].items(),
+             [&](const json::Value& each) {
+               return each["hostPort"].AsInt(0) == port;
+             });
 }
 
 void PublishAtBalancers(const Field& field, const PublishedPort& port,
@@ -132,7 +144,7 @@ void AddPublishedPort(const Field& field, const PublishedPort& port,
                                  .name = name},
                         .disabled = port.protocol == "tcp"};
   if (absl::StrContains(port.address, ':') ||
-      (port.on_agent && !port.address.empty())) {
+      ((port.on_agent || port.protocol == "udp") && !port.address.empty())) {
     field.Warn(
         "is not published, because only a balanced TCP port can be bound to "
         "one address, which must be IPv4; remove the address to publish it on "
@@ -141,6 +153,12 @@ void AddPublishedPort(const Field& field, const PublishedPort& port,
     app.has_host_port |= port.number != 0;
     route.port.host_port = port.number;
     route.port.network_names = {app.task.networks.front().name};
+  } else if (port.protocol == "udp") {
+    route.port.labels[marathon::kPublishedUdpLabel] = absl::StrCat(port.number);
+    if (port.number == 53)
+      field.Warn(
+          "takes UDP port 53 on every host, also from marathon-dns; publish "
+          "another port if you use names in .mesos");
   } else {
     app.balancer_group = kBalancerGroup;
     PublishAtBalancers(field, port, route);
@@ -148,14 +166,51 @@ void AddPublishedPort(const Field& field, const PublishedPort& port,
   app.routes.push_back(route);
 }
 
+// NAME for `network_mode: service:NAME`, and otherwise "".
+std::string NetworkOwnerIn(const Field& service) {
+  const auto [kind, name] = Cut(service["network_mode"].Text(), ":");
+  return kind == "service" ? name : "";
+}
+
+// SelectServices refuses unknown services and cycles.
+void TranslateSidecar(const Context& context, const Field& service, App& app) {
+  std::string owner = service.key();
+  for (std::set<std::string> seen;
+       !NetworkOwnerIn(context.service(owner)).empty();) {
+    if (!seen.insert(owner).second) return;
+    owner = NetworkOwnerIn(context.service(owner));
+  }
+  for (const char* key : {"networks", "ports", "hostname", "dns", "dns_search",
+                          "dns_opt", "extra_hosts"}) {
+    const Node& value = service[key].node();
+    if (!value.text.empty() || !value.items.empty() || !value.members.empty())
+      service[key].Refuse(
+          "cannot be combined with this network_mode; move it to " + owner);
+  }
+  service["container_name"].Text();
+  if (context.service(owner)["network_mode"].Text() == "none")
+    service["network_mode"].Refuse(owner +
+                                   " has no network to share; give it one");
+  TranslateNetworks(context, context.service(owner), app);
+  app.aliases.clear();
+  app.has_host_port = true;  // Two instances would listen on the same ports.
+  if (!app.on_cluster_network()) return;
+  app.AddParameter(service, "network",
+                   overlay::kSharedNetworkPrefix +
+                       BaseName(AppId(context.project.name, owner)));
+}
+
 }  // namespace
 
 void TranslateNetworks(const Context& context, const Field& service, App& app) {
+  if (!NetworkOwnerIn(service).empty())
+    return TranslateSidecar(context, service, app);
   const std::set<std::string> common = CommonAliases(context, service);
   const std::string mode =
       service["network_mode"].Text().empty()
           ? ""
-          : service["network_mode"].Choice({"bridge", "host", "none"});
+          : service["network_mode"].Choice(
+                {"bridge", "host", "none", "service:NAME"});
   if (const Field field = service["deploy"]["endpoint_mode"];
       field.Choice({"vip", "dnsrr"}) == "dnsrr") {
     field.Warn("has no effect; tasks." + service.key() +
@@ -168,7 +223,15 @@ void TranslateNetworks(const Context& context, const Field& service, App& app) {
   if (mode == "none") app.AddParameter(service, "network", "none");
   if (mode == "bridge")
     JoinNetwork(context.group() + "/default/bridge", common, app);
-  app.has_host_port = mode == "host";
+  // Sidecars follow only when the old instance stops, and a check may need
+  // them.
+  app.has_host_port =
+      mode == "host" ||
+      std::ranges::any_of(context.project.root["services"].members,
+                          [&](const auto& other) {
+                            return other.second["network_mode"].text ==
+                                   "service:" + service.key();
+                          });
   if (!mode.empty()) return;
   if (joined.empty()) joined = {service["networks"]["default"]};
   const auto is_own = [&](const std::string& network) {
@@ -195,7 +258,7 @@ void TranslateNetworks(const Context& context, const Field& service, App& app) {
         "remove 'internal', which leaves the network closed to callers");
 }
 
-void TranslatePorts(const Field& service, App& app) {
+void TranslatePorts(const Context& context, const Field& service, App& app) {
   const std::vector<Field> exposed = service["expose"].Items();
   const std::vector<Field> ports = service["ports"].Items();
   if (ports.size() > kMaxPorts)
@@ -210,7 +273,9 @@ void TranslatePorts(const Field& service, App& app) {
   }
   std::set<std::string> names;
   for (const Field& field : ports) {
-    const PublishedPort port = ReadPublishedPort(field);
+    PublishedPort port = ReadPublishedPort(field);
+    port.on_agent |=
+        port.protocol == "udp" && BelongsToAgents(context, app, port.number);
     const std::string name = IdSegment(
         absl::StrCat(port.protocol, "-", port.number, "-", port.target, "-",
                      port.address, port.address == "::" ? "v6" : ""));

@@ -11,7 +11,7 @@ namespace quorate::cli::compose {
 
 void TranslateNetworks(const Context& context, const Field& service, App& app);
 // Follows TranslateNetworks.
-void TranslatePorts(const Field& service, App& app);
+void TranslatePorts(const Context& context, const Field& service, App& app);
 
 // Adds a port that the load balancers serve only under its host names.
 void AddRoutedPort(const std::string& name, ServiceRoute route, App& app);

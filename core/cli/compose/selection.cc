@@ -67,8 +67,15 @@ void CheckForCycle(const Node& services, const std::string& name,
 
 std::map<std::string, const Node*> DependenciesOf(const Node& service) {
   std::map<std::string, const Node*> names;
+  for (const Node& donor : service["volumes_from"].items) {
+    if (!donor.text.starts_with("container:"))
+      names[Cut(donor.text, ":").first] = &donor;
+  }
   for (const Node& link : service["links"].items)
     names[Cut(link.text, ":").first] = &link;
+  if (const Node& mode = service["network_mode"];
+      mode.text.starts_with("service:"))
+    names[Cut(mode.text, ":").second] = &mode;
   for (const auto& [name, entry] : service["depends_on"].members)
     names[name] = &entry;
   return names;

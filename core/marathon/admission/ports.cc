@@ -1,5 +1,7 @@
-// The ports that a definition names, and would not get.
+// The ports and the network namespace that a definition names, and would not
+// get.
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -12,6 +14,11 @@
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/networking.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/state/shortages.h"
 
 namespace quorate::marathon {
@@ -72,6 +79,50 @@ void CheckPublishedPorts(Review& review) {
         break;
       }
     }
+  }
+}
+
+void CheckUdpPorts(Review& review) {
+  std::map<int, std::string> added;  // The id of the app, by port.
+  for (const auto& [before, after] : review.defined) {
+    const auto held =
+        before ? PublishedUdpPortsOf(*before) : std::map<int, int>();
+    for (const auto& [port, target] : PublishedUdpPortsOf(*after)) {
+      if (!held.contains(port)) added[port] = after->id;
+    }
+  }
+  if (added.empty()) return;
+  const Overlay changed(review.state.catalog, review.change);
+  for (const RunSpecPtr& rival : changed.SpecsBelow(std::string(kRootId))) {
+    for (const auto& [port, target] : PublishedUdpPortsOf(*rival)) {
+      if (!added.contains(port) || added[port] == rival->id) continue;
+      review.Object(
+          added[port],
+          absl::StrCat("UDP port ", port, " is already published by ",
+                       review.caller.May(rights::Right::kRead, rival->id)
+                           ? rival->id
+                           : "another team's app",
+                       "; publish another port, or delete that app"));
+      break;
+    }
+  }
+}
+
+void CheckSidecars(Review& review) {
+  const Overlay changed(review.state.catalog, review.change);
+  for (const auto& [before, after] : review.defined) {
+    const std::string id = NetworkOwnerOf(*after);
+    if (id.empty()) continue;
+    const RunSpecPtr owner = changed.FindSpec(id);
+    if (owner && IsComposeService(*owner) && !RunsOnce(*owner) &&
+        IsOnClusterNetwork(*owner) && NetworkOwnerOf(*owner).empty() &&
+        std::ranges::is_permutation(owner->networks, after->networks, {},
+                                    &NetworkSpec::name, &NetworkSpec::name))
+      continue;
+    review.Object(after->id,
+                  absl::StrCat("it cannot share the network of ", id,
+                               "; deploy that as a Compose service that keeps "
+                               "running, with the same networks"));
   }
 }
 

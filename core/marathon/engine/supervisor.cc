@@ -8,6 +8,7 @@
 #include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/growth.h"
 #include "core/marathon/state/suspects.h"
 
@@ -58,6 +59,10 @@ void Supervisor::Evaluate(Workload& workload) {
 }
 
 void Supervisor::StopSurplus(Workload& workload) {
+  for (const Workload* sidecar : SidecarsOf(context_.state, workload.id))
+    context_.Touch(*sidecar);
+  for (const std::string& id : StrandedSidecars(context_.state, workload))
+    tracker_.Decommission(*workload.instances.Find(id));
   for (Instance* replaced :
        ChooseExpired(workload.instances, workload.Wanted()))
     tracker_.Decommission(*replaced);
@@ -69,7 +74,8 @@ void Supervisor::StopSurplus(Workload& workload) {
 }
 
 void Supervisor::QueueLaunches(Workload& workload) {
-  if (UnstartedDependency(context_.state, workload).empty()) {
+  if (UnstartedDependency(context_.state, workload).empty() &&
+      AwaitedNetworkOwner(context_.state, workload).empty()) {
     const auto [spec, count] = LaunchesOf(workload);
     queue_.Set(workload, spec, count);
   } else {

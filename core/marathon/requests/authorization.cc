@@ -16,6 +16,7 @@
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/overlay/names.h"
 #include "core/rights/bounds.h"
 #include "io/status_macros.h"
@@ -80,6 +81,9 @@ void AddAppDemands(const App& app, const std::string& user, Demands& demands) {
   }
   if (container.privileged) demands.Add(Privilege::kPrivileged);
   for (const auto& [key, value] : container.parameters) {
+    // A sidecar needs the right to deploy its owner instead.
+    if (key == "network" && value.starts_with(overlay::kSharedNetworkPrefix))
+      continue;
     demands.AddDockerParameter(key, value);
   }
   AddLinuxDemands(container.linux_info, /*parent_is_agent=*/true, demands);
@@ -101,6 +105,7 @@ Demands DemandsOf(const RunSpec& spec, const std::string& default_user) {
   spec.app() ? AddAppDemands(*spec.app(), user, demands)
              : AddPodDemands(*spec.pod(), user, demands);
   demands.Add(Resource::kRole, spec.role);
+  if (!PublishedUdpPortsOf(spec).empty()) demands.Add(Privilege::kUdpPorts);
   if (spec.network_mode() == NetworkSpec::Mode::kContainer) {
     for (const NetworkSpec& network : spec.networks) {
       demands.Add(Resource::kNetwork, network.name);
@@ -253,6 +258,8 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
   RETURN_IF_ERROR(caller.CheckBounds(id, NewLimitDemands(entry)));
   RETURN_IF_ERROR(
       caller.CheckBounds(id, SharedAliasDemands(caller, *entry.after)));
+  if (const std::string owner = NetworkOwnerOf(*entry.after); !owner.empty())
+    RETURN_IF_ERROR(caller.Check(Right::kDeploy, owner));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
   for (const std::string& name : NamedVolumesOf(*entry.after))
     RETURN_IF_ERROR(caller.Check(Right::kDeploy, name));

@@ -94,6 +94,10 @@ TEST_F(AuthorizationTest, EachThingThatAnAppAsksForIsBounded) {
       {"'labels': {'HAPROXY_0_VHOST': 'shop.test, pay.test'}", "'pay.test'"},
       {"'labels': {'HAPROXY_0_BACKEND_HEAD': 'x'}", "'haproxy_templates'"},
       {"'dependencies': ['/pay']", "lacks the right \"read\" for '/pay'"},
+      {"'networks': [{'name': '/edge'}], 'container': {'type': 'MESOS', "
+       "'portMappings': [{'containerPort': 7, 'protocol': 'udp', "
+       "'labels': {'QUORATE_PUBLISHED_UDP': '5000'}}]}",
+       "'udp_ports'"},
       {"'container': {'docker': {'image': 'a'}}", "'docker'"},
       {"'container': {'docker': {'image': 'a', 'privileged': true}}",
        "'privileged'"},

@@ -386,9 +386,10 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
       [loop, plugins = flags::SplitList(cni_plugins_dir_, ":")](auto&) {
         return prod::NewCniNetworks(loop, plugins);
       };
-  backends.host_network = [loop, directory = agent->runtime_dir](auto&) {
-    return prod::NewLinuxHostNetwork(loop,
-                                     directory + agent::kOverlayDirectory);
+  backends.host_network = [loop, programs,
+                           directory = agent->runtime_dir](auto&) {
+    return prod::NewLinuxHostNetwork(loop, directory + agent::kOverlayDirectory,
+                                     programs);
   };
   const prod::RuntimeChoice runtime = prod::ChooseRuntime(
       oci_runtime_, containers != nullptr && containers->has_cgroups());

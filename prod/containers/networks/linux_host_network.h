@@ -1,4 +1,4 @@
-// io::HostNetwork on iproute2, nftables, WireGuard and Unbound.
+// io::HostNetwork on iproute2, nftables, WireGuard and mesos-resolver.
 
 #ifndef QUORATE_PROD_CONTAINERS_NETWORKS_LINUX_HOST_NETWORK_H_
 #define QUORATE_PROD_CONTAINERS_NETWORKS_LINUX_HOST_NETWORK_H_
@@ -12,8 +12,8 @@
 namespace quorate::prod {
 
 // `directory` is created at the first call. Its remove.sh undoes all calls.
-std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(EventLoop* loop,
-                                                     std::string directory);
+std::unique_ptr<io::HostNetwork> NewLinuxHostNetwork(
+    EventLoop* loop, std::string directory, const std::string& launcher_dir);
 
 }  // namespace quorate::prod
 

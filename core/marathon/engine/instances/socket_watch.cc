@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "core/history/event.h"
 #include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/image_check.h"
@@ -80,7 +81,9 @@ io::Duration ConnectionWaitOf(const RunSpec& spec) {
 
 bool SocketWatch::ExpectsPortsOf(const Instance& instance) const {
   const RunSpec& spec = *instance.spec;
+  // The ports of a sidecar open only after the predecessor has stopped.
   return IsJudgedBySockets(spec) &&
+         SidecarsOf(context_.state, spec.id).empty() &&
          (!HasHealthChecks(spec) || HasImageCheck(spec)) &&
          (models_.contains(spec.id) ||
           MayHaveAvailable(context_.state.WorkloadOf(instance)));

@@ -206,7 +206,6 @@ void HostChecks::CheckNetworkSupport() {
   require("vxlan", "iproute2", "ip link add trial type vxlan id 1 dstport 1");
   require("nf_tables", "nftables", "nft add table ip trial");
   RequireTool("conntrack", "conntrack");
-  if (role_ == hosts::Role::kAgent) RequireTool("unbound", "unbound");
   Hold({"0.0.0.0", kVxlanPort}, SOCK_DGRAM, "the cluster's network");
 }
 

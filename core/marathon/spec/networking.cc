@@ -1,0 +1,42 @@
+#include "core/marathon/spec/networking.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/overlay/names.h"
+
+namespace quorate::marathon {
+
+int PublishedUdpPortOf(const PortMapping& mapping) {
+  const auto label = mapping.labels.find(kPublishedUdpLabel);
+  int port = 0;
+  return label != mapping.labels.end() &&
+                 absl::SimpleAtoi(label->second, &port) && overlay::IsPort(port)
+             ? port
+             : 0;
+}
+
+std::map<int, int> PublishedUdpPortsOf(const RunSpec& spec) {
+  std::map<int, int> ports;
+  const App* app = spec.app();
+  if (app == nullptr || !app->container) return ports;
+  for (const PortMapping& mapping : app->container->port_mappings) {
+    if (const int port = PublishedUdpPortOf(mapping))
+      ports.emplace(port, mapping.container_port);
+  }
+  return ports;
+}
+
+std::string NetworkOwnerOf(const RunSpec& spec) {
+  const App* app = spec.app();
+  if (app == nullptr || !app->container) return "";
+  for (const auto& [key, value] : app->container->parameters) {
+    absl::string_view name = value;
+    if ((key == "network" || key == "net") &&
+        absl::ConsumePrefix(&name, overlay::kSharedNetworkPrefix))
+      return absl::StrCat(spec.id.substr(0, spec.id.rfind('/') + 1), name);
+  }
+  return "";
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,28 @@
+// Two features of apps on cluster networks: UDP ports that are open on every
+// agent, and sidecars, which run in the network namespace of another app.
+
+#ifndef QUORATE_CORE_MARATHON_SPEC_NETWORKING_H_
+#define QUORATE_CORE_MARATHON_SPEC_NETWORKING_H_
+
+#include <map>
+#include <string>
+
+#include "core/marathon/spec/run_spec.h"
+
+namespace quorate::marathon {
+
+// A label of a port mapping. Its value is the port that the agents open.
+inline constexpr char kPublishedUdpLabel[] = "QUORATE_PUBLISHED_UDP";
+
+// 0 unless the mapping has that label with a valid port.
+int PublishedUdpPortOf(const PortMapping& mapping);
+// The container's ports, by published port.
+std::map<int, int> PublishedUdpPortsOf(const RunSpec& spec);
+
+// A sidecar has the Docker parameter network=container:NAME. Returns the id of
+// the app NAME in the sidecar's group, or "" if `spec` is no sidecar.
+std::string NetworkOwnerOf(const RunSpec& spec);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_SPEC_NETWORKING_H_
