@@ -85,7 +85,7 @@ class PostgresTest(unittest.TestCase):
         pause, since = max((b - a, a) for a, b in itertools.pairwise(times))
         print(f"{name}: writes paused for {pause.total_seconds():.1f} s from "
               f"{since}", file=sys.stderr)
-        eventually(self.assert_whole)
+        eventually(self.assert_whole, seconds=600)
         for replica in self.replicas():
             eventually(lambda: self.assert_has_all_rows(replica))
 

@@ -37,6 +37,9 @@ services:
       etcd: {condition: service_healthy}
     shm_size: 256m
     stop_grace_period: 2m
+    # A primary takes no writes during its last checkpoint, which this shortens.
+    pre_stop:
+      - command: psql -c checkpoint
     deploy:
       replicas: 3
       resources:
@@ -69,6 +72,14 @@ services:
       - etcd:/var/lib/etcd
       - ./start_etcd.py:/start_etcd.py:ro
     networks: [etcd]
+    # While etcd shuts down in order, it answers with an error that makes Patroni
+    # demote the primary. After a broken connection, Patroni asks another member.
+    stop_signal: SIGKILL
+    # This saves an election. It fails without harm in a member that follows.
+    pre_stop:
+      - command: >-
+          sh -c 'etcdctl move-leader
+          $$(etcdctl member list | grep -vm 1 $$ETCD_NAME | cut -d , -f 1)'
     deploy:
       replicas: 3
     healthcheck:

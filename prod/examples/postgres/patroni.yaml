@@ -26,6 +26,8 @@ bootstrap:
     failsafe_mode: true
     postgresql:
       use_pg_rewind: true
+      # After a failover, commits would wait until the standbys have new slots.
+      use_slots: false
       parameters:
         # A standby that has missed more than this needs 'mesos replace'.
         wal_keep_size: 1GB
@@ -49,7 +51,6 @@ postgresql:
     - host replication replicator all scram-sha-256
   parameters:
     unix_socket_directories: /tmp
-    max_slot_wal_keep_size: 4GB
     # Commits wait until a lost standby is noticed, or a new one has connected.
     wal_sender_timeout: 10s
     wal_receiver_timeout: 10s
