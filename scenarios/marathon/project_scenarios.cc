@@ -13,6 +13,7 @@
 #include "scenarios/scenario.h"
 #include "sim/provisioning/remote.h"
 #include "sim/provisioning/steps.h"
+#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -136,6 +137,63 @@ class ProjectCluster : public MarathonCluster {
  private:
   sim::World& simulation_;
 };
+
+SCENARIO(Project, ARestartSkipsMigrationsAndStoppedServices) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy(ShopRelease(1, "sleep 1")));
+  c.Finish(c.Scale("front", 0));
+  const auto before = c.state().catalog.specs();
+  c.Finish(c.Post("projects/shop::restart"));
+  for (const auto& [id, spec] : before)
+    EXPECT_NOW((c.state().catalog.FindSpec(id) != spec) == (id == "/shop/web"));
+  EXPECT_NOW(c.Instances() == "web1" && c.Standing() == "Running 1/1");
+}
+
+SCENARIO(Project, AOneOffLastsOnlyWhileItsLeaseIsRenewed) {
+  ProjectCluster c(world);
+  c.Finish(c.Deploy({{"web"}}));
+  const ShopService run = {"tool", 1, "", ",'QUORATE_ONE_OFF':'true'"};
+  for (const bool fails_over : {false, true}) {
+    c.Finish(c.Call("PUT", "/v2/apps/shop/tool", run.Json()));
+    for (int i = 0; fails_over && i < 5; ++i) {
+      world.RunFor(30s);
+      EXPECT_NOW(c.Post("leases/shop/tool").status == 200);
+    }
+    if (fails_over) c.FailOver();
+    EXPECT_NOW(c.Instances() == "tool1 web1" && c.Standing() == "Running 1/1");
+    EXPECT_NOW(c.Post("leases/shop/web").status == 404);
+    world.RunFor(90s);
+    EXPECT_NOW(c.Instances() == "web1");
+  }
+}
+
+SCENARIO(Project, ANewVolumeStaysClosedUntilAnImportSucceeds) {
+  sim::Remote remote;
+  ProjectCluster c(world);
+  sim::AddVolumeTasks({c.cluster.agents().begin(), c.cluster.agents().end()});
+  c.AllowVolumes(remote);
+  world.RunFor(30s);
+  const auto import = [&](const char* body) {
+    return c.Call("POST", "/v2/quorate/imports/shop/data", body).status;
+  };
+  EXPECT_NOW(import("{}") == 200);
+  const http::Response deployment =
+      c.Deploy({{"db", 1,
+                 ",'container':{'type':'MESOS','volumes':[{'containerPath':'"
+                 "data','mode':'RW','external':{'name':'data'}}]}"}});
+  c.FailOver();
+  EXPECT_NOW(c.Instances().empty());
+  EXPECT_NOW(import("{}") == 200);
+  c.Finish(deployment);
+  world.RunFor(2min);
+  EXPECT_NOW(c.Instances() == "db1" && import("{}") == 409);
+  const std::string former = c.state().FindVolume("/shop/data")->id;
+  EXPECT_NOW(import("{'replace':true}") == 200);
+  world.RunFor(2min);
+  EXPECT_NOW(c.Instances() == "db1" &&
+             c.state().FindVolume("/shop/data")->id != former);
+  EXPECT_NOW(c.state().volume_copies.contains(former));
+}
 
 SCENARIO(Project, EachRollbackTakesAllOfItFurtherBack) {
   ProjectCluster c(world);

@@ -12,12 +12,12 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewAccess,      NewHosts,     NewDiskHog,  NewData,
-    NewDeployments, NewJobs,      NewCapacity, NewRequests,
-    NewGreedyTeam,  NewBatchWork, NewNetwork,  NewConnections,
-    NewMoves,       NewEvents,    NewHttps,    NewAppModes,
-    NewReleases,    NewProjects,  NewReplicas, NewPlannedChanges,
-    NewDockerNames, NewRestarts};
+    NewAccess,         NewHosts,       NewDiskHog,  NewData,
+    NewDeployments,    NewJobs,        NewCapacity, NewRequests,
+    NewGreedyTeam,     NewBatchWork,   NewNetwork,  NewConnections,
+    NewMoves,          NewImports,     NewEvents,   NewHttps,
+    NewAppModes,       NewReleases,    NewProjects, NewReplicas,
+    NewPlannedChanges, NewDockerNames, NewRestarts};
 
 class StackSwarm {
  public:

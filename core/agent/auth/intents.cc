@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/state/model.h"
+#include "core/launch_spec/exec_request.h"
 
 namespace quorate::agent {
 namespace {
@@ -136,6 +137,11 @@ auth::Needs ContainerNeeds(const Inventory& inventory, Action action,
                          ? Action::kLaunchSessionAsUser
                          : Action::kLaunchNestedAsUser,
                      wanted ? wanted : inner});
+    const auto& words = target.command->arguments();
+    const auto request = launch_spec::DecodeExec({words.begin(), words.end()});
+    // The image decides which ids a name has, so any of its users may be root.
+    if (request.ok() && !request->user.empty())
+      needs.push_back({Action::kLaunchSessionAsUser, "root"});
   }
   return needs;
 }

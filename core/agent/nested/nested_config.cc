@@ -8,6 +8,7 @@
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/api/task_validation.h"
 #include "core/auth/token.h"
+#include "core/launch_spec/exec_request.h"
 #include "core/v0/agent_id.h"
 #include "io/status_macros.h"
 
@@ -104,6 +105,31 @@ mesos::v1::Environment TaskVariables(const Launch& parent,
   return parent.config.command.environment();
 }
 
+// The runtime applies an ExecRequest in an image. On the host, env(1) does.
+absl::Status ApplyExecRequest(const mesos::v1::ContainerInfo& parent,
+                              mesos::v1::CommandInfo& command) {
+  if (command.value() != launch_spec::kExecProgram || parent.has_docker() ||
+      parent.mesos().has_image())
+    return absl::OkStatus();
+  const auto request = launch_spec::DecodeExec(
+      {command.arguments().begin(), command.arguments().end()});
+  if (!request.ok()) return request.status();
+  if (!request->user.empty() ||
+      request->kind != launch_spec::ExecRequest::Kind::kCommand)
+    return absl::InvalidArgumentError(
+        "--user and 'mesos cp' need a task with an image; use a plain 'mesos "
+        "exec', with tar for files");
+  command.set_value("/usr/bin/env");
+  command.clear_arguments();
+  command.add_arguments("env");
+  if (!request->directory.empty())
+    command.add_arguments("--chdir=" + request->directory);
+  command.add_arguments("--");
+  for (const auto* words : {&request->variables, &request->arguments})
+    command.mutable_arguments()->Add(words->begin(), words->end());
+  return absl::OkStatus();
+}
+
 void MakeSession(const NestedRequest& request, const Launch& parent,
                  const Executor& executor, ContainerConfig* config) {
   config->kind = Kind::kDebug;
@@ -187,6 +213,7 @@ absl::StatusOr<ContainerConfig> MakeNestedConfig(const NestedRequest& request,
   v0::RemoveTokenFromPid(&config.environment);
   if (request.session) {
     MakeSession(request, parent, executor, &config);
+    RETURN_IF_ERROR(ApplyExecRequest(parent.config.container, config.command));
   } else {
     MakeTask(request, parent, executor, agent_ip, &config);
   }

@@ -271,7 +271,11 @@ absl::StatusOr<std::string> OciExecProcess(absl::string_view config,
   } else {
     json::CopyJson(process["user"], writer.Key("user"));
   }
-  json::CopyMembers(process, {"terminal", "args", "env", "user"}, writer);
+  writer.Key("cwd").String(exec.directory.empty()
+                               ? std::string(process["cwd"].AsString())
+                               : exec.directory);
+  json::CopyMembers(process, {"terminal", "args", "env", "user", "cwd"},
+                    writer);
   writer.EndObject();
   return text;
 }

@@ -71,6 +71,10 @@ struct OciExec {
   std::map<std::string, std::string> environment;  // Added to the container's.
   std::optional<io::UserIds> user;
   bool terminal = false;
+  std::string directory = {};  // Empty for the container's.
+  // BundleWriter resolves these two with the image.
+  std::string image_user = {};
+  bool follows_entrypoint = false;
 };
 
 // The process description for `runc exec` in the container of `config`.

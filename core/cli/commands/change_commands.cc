@@ -31,19 +31,23 @@ earlier number is restored, and the command exits with 3.
 
 )";
 
-constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] APP
+constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME]
 
 Replaces the instances of an app or a pod, within its upgradeStrategy. If a new
 instance fails, the command exits with 3. A pod is restarted by setting its
 label QUORATE_RESTARTED_AT.
 
+For a Compose project, by default that of this directory, restarts the services
+in the order of their dependencies, except stopped ones and those that run once.
+
 )";
 
-constexpr char kStopUsage[] = R"(usage: mesos stop [flags] NAME
+constexpr char kStopUsage[] = R"(usage: mesos stop [flags] [NAME]
 
 Scales an app or a pod to 0 and keeps its definition; 'mesos scale' starts it
 again. For a Compose project, stops all its services until 'mesos start'. For a
-job, ends its current runs and keeps its schedule.
+job, ends its current runs and keeps its schedule. The default is the project of
+this directory.
 
 )";
 
@@ -68,14 +72,6 @@ no volumes of deleted apps, undoing the creation of one that has some needs
 
   --replace-volumes lets a service leave the volume that has its data, or start
                     on one that was deleted since
-)";
-
-constexpr char kRunUsage[] = R"(usage: mesos run [flags] JOB
-
-Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
-
-  --arguments=TEXT  is appended to the job's command
-  --detach          returns as soon as the run is queued
 )";
 
 [[noreturn]] void SubmitChange(Session& session, const Workload& app,
@@ -153,6 +149,28 @@ client::Run AwaitRun(Session& session, const Workload& job, uint64_t previous) {
 
 }  // namespace
 
+const char kRunUsage[] = R"(usage: mesos run [flags] JOB
+       mesos run [flags] SERVICE COMMAND [ARGUMENT...]
+       mesos run [flags] --rm SERVICE
+
+Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
+
+  --arguments=TEXT  is appended to the job's command
+  --detach          returns as soon as the run is queued
+
+For a Compose service, runs COMMAND or its own command in a new container, with
+your input and terminal, and then removes the container. That has the service's
+image, entry point, variables, networks and volumes, but gets no requests.
+SERVICE is read from the files of this directory, and PROJECT/SERVICE is the
+deployed one. The exit status and -u, -e, -w and -T are as in 'mesos exec', and
+--project, --env-file and --registry as in 'mesos deploy'.
+
+  --rm              says that a single name is a service
+  --entrypoint=PROGRAM
+                    replaces the entry point
+  --no-deps         runs it although a service that it depends on is not up
+)";
+
 void Scale(Session& session) {
   ChangeFlags flags(session);
   const auto words =
@@ -169,9 +187,14 @@ void Scale(Session& session) {
 
 void Restart(Session& session) {
   ChangeFlags flags(session);
-  const auto words =
-      session.Parse({ChangeFlags::Usage(kRestartUsage).c_str(), 1, 1});
-  const Workload app = FindApp(session, words[0]);
+  const std::string name = NameOrLocalProject(
+      session, session.Parse({ChangeFlags::Usage(kRestartUsage).c_str(),
+                              RequiredNames(session), 1}));
+  const auto project = FindProject(session, name);
+  if (!absl::IsNotFound(project.status()) &&
+      ExpandServiceName(session, name) == name)
+    SwitchProject(session, session.Check(project), "restart", flags.options());
+  const Workload app = FindApp(session, name);
   if (!app.is_pod()) {
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
@@ -183,13 +206,13 @@ void Restart(Session& session) {
 
 void Stop(Session& session) {
   ChangeFlags flags(session);
-  const auto words =
-      session.Parse({ChangeFlags::Usage(kStopUsage).c_str(), 1, 1});
-  const absl::StatusOr<Workload> found = FindWorkload(session, words[0]);
+  const std::string name = NameOrLocalProject(
+      session, session.Parse({ChangeFlags::Usage(kStopUsage).c_str(),
+                              RequiredNames(session), 1}));
+  const absl::StatusOr<Workload> found = FindWorkload(session, name);
   if (!found.ok())
-    SwitchProject(session,
-                  FindProjectInstead(session, words[0], found.status()), "stop",
-                  flags.options());
+    SwitchProject(session, FindProjectInstead(session, name, found.status()),
+                  "stop", flags.options());
   const Workload& workload = *found;
   if (!workload.is_job()) SetInstances(session, workload, 0, flags.options());
   DeleteAtChronos(session,
@@ -271,7 +294,12 @@ void RunJob(Session& session) {
   bool detach = false;
   session.AddFlag(&arguments, "arguments");
   session.AddFlag(&detach, "detach");
-  const Workload job = FindJob(session, session.Parse({kRunUsage, 1, 1})[0]);
+  const std::string name = session.Parse({kRunUsage, 1, 1})[0];
+  if (const auto project = LocalProject(session.shell());
+      project && project->root["services"].members.contains(name))
+    session.Note(Printable("looking for a job; 'mesos run --rm " + name +
+                           "' runs the service"));
+  const Workload job = FindJob(session, name);
   const auto before = session.Check(FetchRuns(session, job));
   const uint64_t previous =
       before.runs.empty() ? 0 : before.runs.front().number;

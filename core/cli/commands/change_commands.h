@@ -12,6 +12,8 @@ void Restart(Session& session);
 void Stop(Session& session);
 void Delete(Session& session);
 void Rollback(Session& session);
+
+extern const char kRunUsage[];
 void RunJob(Session& session);
 
 }  // namespace quorate::cli::commands

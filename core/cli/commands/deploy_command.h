@@ -4,10 +4,13 @@
 #define QUORATE_CORE_CLI_COMMANDS_DEPLOY_COMMAND_H_
 
 #include "core/cli/commands/session.h"
+#include "core/cli/commands/volume_stream.h"
 
 namespace quorate::cli::commands {
 
 void Deploy(Session& session);
+// Can also fill volumes from the directories of a Compose project.
+void DeployImporting(Session& session, const ImportDirectory& import);
 
 }  // namespace quorate::cli::commands
 

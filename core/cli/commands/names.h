@@ -24,6 +24,16 @@ absl::StatusOr<Workload> FindWorkload(Session& session,
 // also names another app or a job.
 std::string ExpandServiceName(Session& session, const std::string& word);
 
+// The Compose project in the working directory. It is incomplete if its files
+// have errors.
+std::optional<compose::Project> LocalProject(Shell& shell);
+// The Syntax::min_words of a command whose NAME defaults to that project.
+size_t RequiredNames(Session& session);
+// The first word, or else that project's id. Fails if a project of that name
+// was deployed from another directory.
+std::string NameOrLocalProject(Session& session,
+                               const std::vector<std::string>& words);
+
 // These fail unless there is such an app or pod, or such a job.
 Workload FindApp(Session& session, const std::string& word);
 Workload FindJob(Session& session, const std::string& word);

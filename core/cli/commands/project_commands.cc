@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/names.h"
@@ -19,10 +20,11 @@ Lists the Compose projects. 'mesos apps', 'history', 'events', 'stop', 'start'
 and 'rollback' take the name of one.
 )";
 
-constexpr char kStartUsage[] = R"(usage: mesos start [flags] PROJECT
+constexpr char kStartUsage[] = R"(usage: mesos start [flags] [PROJECT]
 
 Starts the services that 'mesos stop PROJECT' has stopped, in the order of their
-dependencies and with their former numbers of instances.
+dependencies and with their former numbers of instances. The default is the
+project of this directory.
 
 )";
 
@@ -53,8 +55,9 @@ void ShowProjects(Session& session) {
 
 void StartProject(Session& session) {
   ChangeFlags flags(session);
-  const std::string word =
-      session.Parse({ChangeFlags::Usage(kStartUsage).c_str(), 1, 1})[0];
+  const std::string word = NameOrLocalProject(
+      session, session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
+                              RequiredNames(session), 1}));
   SwitchProject(session, session.Check(FindProject(session, word)), "start",
                 flags.options());
 }

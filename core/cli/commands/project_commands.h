@@ -25,7 +25,7 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
 
 void ShowProjectHistory(Session& session, const client::Project& project);
 
-// `verb` is "stop" or "start".
+// `verb` is "stop", "start" or "restart".
 [[noreturn]] void SwitchProject(Session& session,
                                 const client::Project& project,
                                 const char* verb, const DeployOptions& options);

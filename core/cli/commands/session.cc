@@ -384,7 +384,8 @@ void Session::Print(const std::vector<std::string>& lines) {
 }
 
 void Session::Progress(absl::string_view line) {
-  Write(json_ ? Shell::kStderr : Shell::kStdout, absl::StrCat(line, "\n"));
+  Write(json_ || output_is_reserved_ ? Shell::kStderr : Shell::kStdout,
+        absl::StrCat(line, "\n"));
 }
 
 void Session::Note(absl::string_view line) {

@@ -169,6 +169,8 @@ class Session {
   void Print(const std::vector<std::string>& lines);
   // Goes to standard error with --json, and otherwise to standard output.
   void Progress(absl::string_view line);
+  // Sends progress to standard error, because standard output carries data.
+  void ReserveOutput() { output_is_reserved_ = true; }
   // "mesos: LINE" on standard error.
   void Note(absl::string_view line);
   // Prints `answer` with --json, and otherwise `lines`.
@@ -222,6 +224,7 @@ class Session {
   std::optional<std::string> credential_;
   std::optional<flags::Duration> timeout_;
   bool json_ = false;
+  bool output_is_reserved_ = false;
   std::string authorization_;
   int error_code_ = kError;
   std::function<void()> cleanup_ = [] {};

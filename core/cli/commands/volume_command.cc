@@ -43,6 +43,8 @@ for a week.
   allow-empty [APP] after a restore of Marathon, stops waiting for agents that
                     may have volumes; with APP, lets it start without those
                     that were found
+  import, export    copy a directory or a tar stream into or out of a named
+                    volume; see 'mesos volume import --help'
   move, backup, restore --backup, transfers, backups, cancel, unschedule
                     see 'mesos volume move --help'
 

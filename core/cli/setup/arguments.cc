@@ -9,20 +9,27 @@
 namespace quorate::cli {
 namespace {
 
-absl::Status AddShortFlags(const std::string& argument, Arguments& out) {
-  const std::map<char, std::string> names = {{'f', "--follow"},
-                                             {'h', "--help"},
-                                             {'i', "--interactive"},
-                                             {'t', "--tty"}};
-  for (const char letter : argument.substr(1)) {
-    const auto name = names.find(letter);
-    if (name == names.end()) {
+// Returns true if the last flag takes the next argument as its value.
+absl::StatusOr<bool> AddShortFlags(const std::string& argument,
+                                   const std::set<std::string>& with_value,
+                                   Arguments& out) {
+  const std::map<char, std::string> names = {
+      {'T', "piped"},  {'a', "a"},    {'d', "detach"},      {'e', "env"},
+      {'f', "follow"}, {'h', "help"}, {'i', "interactive"}, {'n', "tail"},
+      {'t', "tty"},    {'u', "user"}, {'v', "volumes"},     {'w', "workdir"}};
+  for (size_t i = 1; i < argument.size(); ++i) {
+    const auto name = names.find(argument[i]);
+    if (name == names.end())
       return absl::InvalidArgumentError(
           absl::StrCat("unknown flag in '", argument, "'"));
-    }
-    out.flags.push_back(name->second);
+    out.flags.push_back("--" + name->second);
+    if (!with_value.contains(name->second)) continue;
+    if (++i == argument.size()) return true;
+    absl::StrAppend(&out.flags.back(), argument[i] == '=' ? "" : "=",
+                    argument.substr(i));
+    break;
   }
-  return absl::OkStatus();
+  return false;
 }
 
 // "--dry-run=a-b" becomes "--dry_run=a-b". The dash of "--no-" stays.
@@ -56,8 +63,12 @@ absl::StatusOr<Arguments> SplitArguments(
           !absl::StartsWith(arguments[i + 1], "--")) {
         absl::StrAppend(&out.flags.back(), "=", arguments[++i]);
       }
-    } else if (absl::Status added = AddShortFlags(argument, out); !added.ok()) {
-      return added;
+    } else {
+      const absl::StatusOr<bool> takes_next =
+          AddShortFlags(argument, with_value, out);
+      if (!takes_next.ok()) return takes_next.status();
+      if (*takes_next && i + 1 < arguments.size())
+        absl::StrAppend(&out.flags.back(), "=", arguments[++i]);
     }
   }
   return out;

@@ -17,8 +17,8 @@ struct Arguments {
 };
 
 // Accepts "--name value" for the flags in `with_value`, dashes for underscores
-// in a name, and -f, -h, -i and -t, also joined. Everything after "--" is a
-// word. With `flags_first`, so is everything after the first word.
+// in a name, and Docker's letters such as -it and -u USER. Everything after
+// "--" is a word. With `flags_first`, so is everything after the first word.
 absl::StatusOr<Arguments> SplitArguments(
     const std::vector<std::string>& arguments,
     const std::set<std::string>& with_value, bool flags_first);

@@ -24,6 +24,11 @@ TEST(Arguments, FlagsMayBeWrittenInTheUsualWays) {
             "--no-dry_run --var=a-b | -x --");
   EXPECT_EQ(Split({"--master", "--json"}), "--master --json | ");
   EXPECT_EQ(Split({"-fx"}), "unknown flag in '-fx'");
+  EXPECT_EQ(absl::StrJoin(SplitArguments({"-itu", "ann", "-eA=1", "-e=B=2"},
+                                         {"user", "env"}, true)
+                              ->flags,
+                          " "),
+            "--interactive --tty --user=ann --env=A=1 --env=B=2");
 }
 
 TEST(Arguments, TheCommandOfExecKeepsItsFlags) {

@@ -14,6 +14,8 @@ struct ProjectIntent {
   // The full names of what the project expects to exist.
   std::set<std::string> external_volumes;
   std::set<std::string> external_secrets;
+  // The client fills these from directories that may have been uploads.
+  std::set<std::string> imported_volumes;
   // The ids of the deployed services that are no longer in the files, whether
   // or not the change removes them.
   std::set<std::string> orphans;

@@ -10,6 +10,9 @@
 
 namespace quorate::marathon::handlers {
 
+// Whether the volume in the path may be created on that agent.
+absl::Status CheckCreation(const Call& call, const std::string& agent_id);
+
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
                      ObjectWriter& out);
 

@@ -16,7 +16,9 @@
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/views/apps.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -39,9 +41,9 @@ struct ProjectRequest {
 // Decides on the deployed services that the request does not define.
 ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   // With a misspelt otherServices, removeOrphans would remove too much.
-  constexpr absl::string_view kKeys[] = {"services",         "otherServices",
-                                         "optionalServices", "removeOrphans",
-                                         "externalVolumes",  "externalSecrets"};
+  constexpr absl::string_view kKeys[] = {
+      "services",        "otherServices",   "optionalServices", "removeOrphans",
+      "externalVolumes", "externalSecrets", "importedVolumes"};
   for (const auto& [key, field] : body.Members()) {
     if (std::ranges::count(kKeys, key) == 0)
       field.Fail("is not a key of a project; those are " +
@@ -50,6 +52,7 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   ProjectRequest request = {
       {.external_volumes = ReadNameSet(body["externalVolumes"]),
        .external_secrets = ReadNameSet(body["externalSecrets"])}};
+  request.intent.imported_volumes = ReadNameSet(body["importedVolumes"]);
   const std::set<std::string> others = ReadNameSet(body["otherServices"]);
   const std::set<std::string> optional = ReadNameSet(body["optionalServices"]);
   bool removes_orphans = false;
@@ -220,6 +223,41 @@ http::Response StartProject(const Call& call) {
                                         "or deploy the project again"));
   }
   return ScaleProject(call, counts, DeploymentResult);
+}
+
+http::Response RestartProject(const Call& call) {
+  Catalog::Specs services = ServicesOf(call.catalog(), call.id);
+  if (services.empty())
+    return MessageResponse(404,
+                           absl::StrCat("There is no project '", call.id, "'"));
+  std::erase_if(services, [](const auto& each) {
+    return each.second->instances == 0 || RunsOnce(*each.second);
+  });
+  if (services.empty())
+    return MessageResponse(
+        409, absl::StrCat("No service of ", call.id, " runs; use 'mesos start ",
+                          call.id, "'"));
+  Intent intent = IntentOf(call);
+  intent.verify = call.query.Flag("verify", true);
+  return Deploy(
+      call,
+      [&](const EditContext& context) -> absl::StatusOr<Change> {
+        Draft draft(context.catalog, context.version);
+        for (const auto& [id, spec] : services) {
+          const auto one = Restart(context.catalog, id, context.version);
+          if (!one.ok()) return one.status();
+          RETURN_IF_ERROR(draft.Restore(*one->specs.at(id).after));
+        }
+        return std::move(draft).Finish();
+      },
+      DeploymentResult, intent);
+}
+
+http::Response RenewLease(const Call& call) {
+  if (!call.engine.RenewLease(call.id))
+    return MessageResponse(
+        404, absl::StrCat("There is no one-off app '", call.id, "'"));
+  return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
 }
 
 }  // namespace quorate::marathon::handlers

@@ -9,6 +9,8 @@
 // With --forward, the agent signals only this process, as Docker does, and the
 // command gets the signal from here. If the command dies of it, as a shell does
 // that waits for a server, the other processes get the signal too.
+//
+// With --idle, it is the command, and keeps the container of `mesos run` alive.
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -99,6 +101,9 @@ int SuperviseForwarding(pid_t command, const sigset_t& signals) {
 
 int main(int argc, char** argv) {
   if (quorate::prod::PrintVersionIfAsked("mesos-init", argc, argv)) return 0;
+  if (argc == 2 && strcmp(argv[1], "--idle") == 0) {
+    while (true) pause();
+  }
   const bool forward = argc > 1 && strcmp(argv[1], "--forward") == 0;
   char** const arguments = argv + (forward ? 2 : 1);
   if (argc < 2 || arguments[0] == nullptr || getpid() != 1) {

@@ -8,6 +8,8 @@
 namespace quorate::prod {
 
 void Exec(Session& session);
+// `mesos run`.
+void RunJobOrService(Session& session);
 
 }  // namespace quorate::prod
 

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/table.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/event_views.h"
@@ -29,13 +31,14 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] NAME
+constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] [NAME]
        mesos logs [flags] --previous NAME [TASK]
 
 Copies the stdout and stderr of an app, a pod, a job or a task to standard
 output and standard error. That is the output of each instance and of a recent
 failure, or of a job's last run. Lines begin with their instance and host if
 there may be several. With --json, each line is an object.
+NAME may also be a Compose project, and is by default that of this directory.
 
   -f, --follow      goes on, also with instances that start later; for a task,
                     until it has ended
@@ -63,8 +66,9 @@ class LogsCommand {
     session.AddFlag(&query_.framework, "framework");
     session.AddFlag(&previous_, "previous");
     session.AddFlag(&host_, "host");
-    const std::vector<std::string> words = session.Parse({kLogsUsage, 1, 2});
-    query_.task = words[0];
+    const std::vector<std::string> words =
+        session.Parse({kLogsUsage, cli::commands::RequiredNames(session), 2});
+    query_.task = cli::commands::NameOrLocalProject(session, words);
     if (words.size() > 1) ended_task_ = words[1];
     if (words.size() > 1 && !previous_)
       session.FailUsage("too many arguments; only --previous takes a TASK");
@@ -87,6 +91,10 @@ class LogsCommand {
       if (const auto ended = SelectEnded(); ended.ok())
         return CopyEnded(*ended);
     }
+    if (absl::IsNotFound(current.status()) && query_.framework.empty() &&
+        container_.empty())
+      return CopyProject(cli::commands::FindProjectInstead(
+          session_, query_.task, current.status()));
     const cli::Selection selection = session_.Check(std::move(current));
     const std::vector<cli::TaskSummary> tasks =
         cli::TasksToLog(selection, session_.loop().WallNow());
@@ -100,6 +108,51 @@ class LogsCommand {
                                        container_, "'"));
     }
     prefixes_ = tasks.size() > 1 || (follow_ && !owner_.empty());
+    CopyTasks(tasks, selection);
+  }
+
+ private:
+  void CopyProject(const client::Project& project) {
+    owner_ = project.id;
+    services_ = project.services;
+    prefixes_ = true;
+    const cli::Selection all = session_.Check(SelectServices());
+    std::vector<cli::TaskSummary> tasks;
+    for (const std::string& id : services_) {
+      cli::Selection own = all;
+      std::erase_if(own.tasks, [&](const auto& task) {
+        return cli::OriginOf(task.id).owner != id;
+      });
+      std::ranges::copy(cli::TasksToLog(own, session_.loop().WallNow()),
+                        std::back_inserter(tasks));
+    }
+    if (tasks.empty() && !follow_)
+      session_.Fail(owner_ + " has no task yet; see 'mesos ps'");
+    CopyTasks(tasks, all);
+  }
+
+  // Marathon is asked about the services whose tasks the masters do not show.
+  absl::StatusOr<cli::Selection> SelectServices() {
+    const cli::State state = session_.HasMaster()
+                                 ? FetchState(session_).value_or(cli::State())
+                                 : cli::State();
+    cli::Selection all = {owner_};
+    for (const std::string& id : services_) {
+      absl::StatusOr<cli::Selection> own =
+          cli::SelectTasks(state, {.task = id});
+      uses_frameworks_ |= !own.ok();
+      if (!own.ok()) own = SelectAtFrameworks(session_, id);
+      if (absl::IsNotFound(own.status()))
+        continue;  // It was deleted meanwhile.
+      if (!own.ok()) return own;
+      all.tasks.insert(all.tasks.end(), own->tasks.begin(), own->tasks.end());
+    }
+    return all;
+  }
+
+  // `tasks` are those of `selection` to begin with.
+  void CopyTasks(const std::vector<cli::TaskSummary>& tasks,
+                 const cli::Selection& selection) {
     for (const cli::TaskSummary& task : tasks) {
       Start(task, tail_);
       while (!follow_ && Reap()) {
@@ -116,7 +169,6 @@ class LogsCommand {
     if (failures_ > 0) session_.Exit(Session::kError);
   }
 
- private:
   using Stream = io::Stdio::Stream;
 
   struct Copy {
@@ -129,6 +181,7 @@ class LogsCommand {
   };
 
   absl::StatusOr<cli::Selection> Select() {
+    if (!services_.empty()) return SelectServices();
     absl::StatusOr<cli::Selection> selection = absl::NotFoundError("");
     if (!uses_frameworks_ && session_.HasMaster()) {
       const absl::StatusOr<cli::State> state = FetchState(session_);
@@ -283,7 +336,11 @@ class LogsCommand {
   void PrintLines(const cli::TaskSummary& task, Stream stream,
                   const std::vector<std::string>& lines) {
     const bool is_out = stream == Stream::kOut;
-    const std::string prefix = absl::StrCat("[", task.Label(), "] ");
+    const std::string service =
+        services_.empty()
+            ? ""
+            : cli::OriginOf(task.id).owner.substr(owner_.size() + 1) + " ";
+    const std::string prefix = absl::StrCat("[", service, task.Label(), "] ");
     std::string text;
     for (const std::string& line : lines) {
       if (!session_.json()) {
@@ -369,7 +426,8 @@ class LogsCommand {
   std::string container_;
   std::string host_;
 
-  std::string owner_;  // Empty for a single task.
+  std::string owner_;                  // Empty for a single task.
+  std::vector<std::string> services_;  // Empty unless the owner is a project.
   // The source that has known the name is kept.
   bool uses_masters_ = false;
   bool uses_frameworks_ = false;

@@ -53,6 +53,8 @@ class ArchiveWriter {
   absl::Status Extract(ArchiveReader& reader, archive_entry* entry);
   // Applies the modes and times of directories.
   absl::Status Close();
+  // After an error, keeps the destructor from completing the last file.
+  void Abandon() { archive_write_fail(disk_.get()); }
 
  private:
   std::unique_ptr<archive, int (*)(archive*)> disk_{archive_write_disk_new(),

@@ -40,6 +40,39 @@ def layers(*further_packages: str) -> list[pathlib.Path]:
     return debian_trees.with_packages(base, list(further_packages))
 
 
+def layers_with_docker() -> list[pathlib.Path]:
+    """These are of Debian 13, the first release with Compose version 2."""
+    return debian_trees.with_packages(
+        debian_trees.fresh(debian_trees.DEBIAN_13),
+        [*_NEEDED.split(), "docker.io", "docker-cli", "docker-compose"])
+
+
+def _configure_docker(host: machine.Machine) -> None:
+    # Docker requests /dev/console, which a test host does not have.
+    runtime = host.root / "opt/runtime"
+    runtime.write_text(r"""#!/bin/sh
+console='{"allow":true,"type":"c","major":5,"minor":1,"access":"rwm"},'
+for word; do
+  [ "$last" != --bundle ] || sed -i "s/$console//g" "$word/config.json"
+  last=$word
+done
+exec runc "$@"
+""")
+    runtime.chmod(0o755)
+    host.mount_disk("/srv/docker")
+    (host.root / "etc/docker").mkdir(exist_ok=True)
+    # Without `dns`, Docker would fall back to public name servers.
+    (host.root / "etc/docker/daemon.json").write_text(json.dumps({
+        "data-root": "/srv/docker", "dns": ["127.0.0.1"],
+        "insecure-registries": [REGISTRY], "default-runtime": "test",
+        "runtimes": {"test": {"path": "/opt/runtime"}}}))
+    # Docker drops forwarded packets only if it has turned forwarding on.
+    unit = host.root / "etc/systemd/system/docker.service.d"
+    unit.mkdir(parents=True)
+    (unit / "test.conf").write_text(
+        "[Service]\nExecStartPre=sysctl net.ipv4.ip_forward=0\n")
+
+
 def run(host: machine.Machine, script: str) -> str:
     """Returns both output streams, and shows them in the test's log."""
     output = host.run("exec 2>&1\n" + script)
@@ -83,6 +116,8 @@ class Site(contextlib.ExitStack):
         super().__init__()
         self._layers = host_layers
         self.directory = self.enter_context(debian_trees.scratch_directory())
+        # The hosts that boot later have these directories, by their paths.
+        self.shared: dict[str, pathlib.Path] = {}
         self.network = hosts.Network()
         self.callback(self.network.close)
         self.callback(self.network.unplug_all)
@@ -102,9 +137,14 @@ class Site(contextlib.ExitStack):
         self.callback(host.close)
         self.callback(_save_journal, host)
         host.mount_disk("/var/lib/mesos-agent")
+        for path, source in self.shared.items():
+            host.mount_shared(source, path)
+        if (host.root / "usr/sbin/dockerd").exists():
+            _configure_docker(host)
         host.boot(self.network.host(name, f"10.0.0.{number}").path)
-        install(host, packages)
-        host.run(f"echo {REGISTRY} > /etc/mesos-agent/insecure_registries")
+        if packages:
+            install(host, packages)
+            host.run(f"echo {REGISTRY} > /etc/mesos-agent/insecure_registries")
         return host
 
     def found(self, packages: list[pathlib.Path],

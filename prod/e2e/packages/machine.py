@@ -181,10 +181,14 @@ class Machine:
     def mount_disk(self, path: str) -> None:
         """Keeps `path` off the overlay, where each launch of an agent would
         copy its image. Call it before the machine starts."""
-        disk = self._directory / "data", self.root / path.lstrip("/")
+        disk = self._directory / uuid.uuid4().hex, self.root / path.lstrip("/")
         for directory in disk:
             directory.mkdir()
         _run("mount", "--bind", *disk)
+
+    def mount_shared(self, source: pathlib.Path, path: str) -> None:
+        """Stands for a network file system. Call it before the start."""
+        _run("mount", "--mkdir", "--bind", source, self.root / path.lstrip("/"))
 
     def upload(self, files: list[pathlib.Path], path: str = "/root") -> None:
         directory = self.root / path.lstrip("/")

@@ -21,6 +21,7 @@ std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
 std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewHttps(Stack& stack);
 std::unique_ptr<Feature> NewJobs(Stack& stack);
+std::unique_ptr<Feature> NewImports(Stack& stack);
 std::unique_ptr<Feature> NewMoves(Stack& stack);
 std::unique_ptr<Feature> NewConnections(Stack& stack);
 std::unique_ptr<Feature> NewDockerNames(Stack& stack);

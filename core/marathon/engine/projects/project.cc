@@ -5,6 +5,7 @@
 
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/one_off.h"
 
 namespace quorate::marathon {
 
@@ -14,7 +15,8 @@ const ProjectVersion* Project::Find(int64_t number) const {
 }
 
 std::string ProjectOf(const RunSpecPtr& spec) {
-  if (!spec || !IsComposeService(*spec) || ParentId(spec->id) == kRootId)
+  if (!spec || !IsComposeService(*spec) || IsOneOff(*spec) ||
+      ParentId(spec->id) == kRootId)
     return "";
   return std::string(ParentId(spec->id));
 }

@@ -16,8 +16,8 @@ std::vector<VolumeSeries> SeriesOf(const State& state,
     }
   }
   if (const VolumeCopy* copy = state.FindVolume(volume)) {
-    all.push_back(
-        {volume, copy->id, copy->agent, copy->created_at, copy->created});
+    all.push_back({volume, copy->id, copy->agent, copy->created_at,
+                   copy->created && !AwaitsImport(*copy)});
   }
   return all;
 }

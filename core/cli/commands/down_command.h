@@ -1,0 +1,14 @@
+// `mesos down`.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_DOWN_COMMAND_H_
+#define QUORATE_CORE_CLI_COMMANDS_DOWN_COMMAND_H_
+
+#include "core/cli/commands/session.h"
+
+namespace quorate::cli::commands {
+
+void TakeProjectDown(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_DOWN_COMMAND_H_

@@ -1,0 +1,98 @@
+#include "prod/cmd/mesos/copy_command.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/workloads/names.h"
+#include "prod/cmd/mesos/task_pipe.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr char kCopyUsage[] = R"(usage: mesos cp [flags] NAME:PATH LOCAL_PATH
+       mesos cp [flags] LOCAL_PATH NAME:PATH
+
+Copies a file or a directory out of or into one running container, as 'docker
+cp' does. NAME is a service, an app, a job or a task. Its image needs no tar. A
+source that ends in '/.' stands for its content, and '-' is a tar stream. Begin
+a local path that has a colon with './'. For a whole volume, see 'mesos volume
+import --help'.
+
+  -a, --archive     keeps the owners; otherwise the copies belong to root in
+                    the container, and to you on this machine
+  --container=NAME  the container of a pod
+)";
+
+struct CopyEnd {
+  std::string task;  // Empty for this machine.
+  std::string path;
+};
+
+CopyEnd ParseCopyEnd(const std::string& word) {
+  size_t colon = word.find(':');
+  if (word.starts_with(cli::kJobPrefix) &&
+      word.find(':', colon + 1) != word.npos)
+    colon = word.find(':', colon + 1);
+  if (word.starts_with('.') || colon == word.npos || colon == 0)
+    return {"", word};
+  return {word.substr(0, colon), word.substr(colon + 1)};
+}
+
+// The name at the top of the stream; see CopyFiles.
+std::string TopOfStream(std::filesystem::path source) {
+  if (!source.has_filename()) source = source.parent_path();
+  return !source.has_filename() || source.filename() == ".."
+             ? "."
+             : source.filename().native();
+}
+
+std::string FindUnpackProgram(Session& session) {
+  std::error_code error;
+  const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
+  if (error) session.Fail("cannot read /proc/self/exe: " + error.message());
+  return self.parent_path() / "mesos-unpack";
+}
+
+}  // namespace
+
+void CopyTaskFiles(Session& session) {
+  TaskSession remote(session);
+  bool keeps_owners = false;
+  std::string container;
+  session.AddFlag(&keeps_owners, "archive");
+  session.AddFlag(&keeps_owners, "a");
+  session.AddFlag(&container, "container");
+  const std::vector<std::string> words = session.Parse({kCopyUsage, 2, 2});
+  const CopyEnd from = ParseCopyEnd(words[0]), to = ParseCopyEnd(words[1]);
+  if (from.task.empty() == to.task.empty() || from.path.empty() ||
+      to.path.empty())
+    session.FailUsage(
+        "one argument must be NAME:PATH, and the other a local path or '-'");
+  if (session.json() && to.path == "-")
+    session.FailUsage("--json and '-' both need the standard output");
+  const bool sends = from.task.empty();
+  const std::vector<std::string> pack = {"pack", from.path};
+  std::vector<std::string> unpack = {"unpack", to.path, TopOfStream(from.path)};
+  if (keeps_owners) unpack.emplace_back("owners");
+  TaskPipe pipe = {.direction = sends ? TaskPipe::Direction::kToTask
+                                      : TaskPipe::Direction::kFromTask,
+                   .command = {.kind = launch_spec::ExecRequest::Kind::kCopy,
+                               .arguments = sends ? unpack : pack}};
+  if ((sends ? from : to).path != "-") {
+    pipe.program = sends ? pack : unpack;
+    pipe.program.insert(pipe.program.begin(),
+                        {FindUnpackProgram(session), "--copy"});
+  }
+  const cli::TaskSummary task =
+      ChooseTask(session, {.task = from.task + to.task}, container);
+  session.Check(RunPipe(session, remote, task, pipe));
+  session.Show(json::Value(json::Value::Object{{"task", json::Value(task.id)}}),
+               {});
+  session.Exit(Session::kOk);
+}
+
+}  // namespace quorate::prod

@@ -1,0 +1,14 @@
+// `mesos cp`.
+
+#ifndef QUORATE_PROD_CMD_MESOS_COPY_COMMAND_H_
+#define QUORATE_PROD_CMD_MESOS_COPY_COMMAND_H_
+
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+void CopyTaskFiles(Session& session);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_COPY_COMMAND_H_

@@ -1,0 +1,219 @@
+#include "prod/cmd/mesos/task_session.h"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/api/nested_calls.h"
+#include "core/client/refusal.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/agent_login.h"
+#include "prod/cmd/mesos/cluster_commands.h"
+#include "prod/cmd/mesos/names.h"
+#include "prod/runtime/posix.h"
+
+namespace quorate::prod {
+namespace {
+
+constexpr int kSignalBase = 128;
+
+io::WindowSize TerminalSize() {
+  for (const int fd : {STDOUT_FILENO, STDIN_FILENO}) {
+    winsize size = {};
+    if (ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_row > 0) {
+      return {.rows = size.ws_row, .columns = size.ws_col};
+    }
+  }
+  return {.rows = 24, .columns = 80};
+}
+
+// Returns an empty string at the end of the input.
+absl::StatusOr<std::string> ReadPiece(int fd) {
+  std::string input(64 << 10, '\0');
+  ssize_t count = 0;
+  while ((count = read(fd, input.data(), input.size())) < 0) {
+    if (errno != EAGAIN && errno != EINTR) {
+      return ErrnoStatus(errno, "standard input");
+    }
+    // The shell may have left the stream non-blocking.
+    pollfd wanted = {.fd = fd, .events = POLLIN};
+    poll(&wanted, 1, -1);
+  }
+  input.resize(static_cast<size_t>(count));
+  return input;
+}
+
+absl::StatusOr<cli::FoundTask> Locate(const cli::TaskSummary& task,
+                                      const AgentLogin& login) {
+  if (task.location) return *task.location;
+  if (!login.answer()) {
+    return absl::UnavailableError(
+        "the task's agent is not registered with the leading master");
+  }
+  const auto agent = io::ParseEndpoint(login.answer()->agent);
+  if (!agent.ok()) return agent.status();
+  cli::FoundTask found{.agent = *agent};
+  const std::vector<std::string> ids =
+      absl::StrSplit(login.answer()->container, '.');
+  found.container.set_value(ids.front());
+  for (size_t i = 1; i < ids.size(); ++i)
+    found.container = api::ChildId(found.container, ids[i]);
+  return found;
+}
+
+// The masters hide a team's task if others have the same user.
+absl::StatusOr<cli::Selection> SelectToEnter(Session& session,
+                                             const cli::TaskQuery& query) {
+  auto selection =
+      SelectAtMasters(session, session.Check(FetchState(session)), query);
+  if (!absl::IsNotFound(selection.status()) || !query.framework.empty() ||
+      session.authorization().empty()) {
+    return selection;
+  }
+  const auto known = SelectAtFrameworks(session, query.task);
+  return known.ok() && !known->tasks.empty() ? known : selection;
+}
+
+}  // namespace
+
+cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
+                            const std::string& container) {
+  cli::Selection selection = session.Check(SelectToEnter(session, query));
+  if (!container.empty()) {
+    std::erase_if(selection.tasks, [&](const cli::TaskSummary& task) {
+      return cli::OriginOf(task.id).container != container;
+    });
+    if (selection.tasks.empty()) {
+      session.Fail(
+          absl::StrCat(query.task, " has no container '", container, "'"));
+    }
+  }
+  cli::TaskSummary task = session.Check(cli::TaskToEnter(selection));
+  // A script reads the command's own standard error.
+  if (task.id != query.task && isatty(STDERR_FILENO) != 0) {
+    session.Note(task.Sentence());
+  }
+  return task;
+}
+
+TaskSession::TaskSession(Session& session) : session_(session) {
+  session.loop().HandleSignals({SIGWINCH, SIGINT, SIGTERM, SIGHUP},
+                               [this](int signal) { OnSignal(signal); });
+}
+
+absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
+                                     const launch_spec::ExecRequest& request,
+                                     Streams streams) {
+  streams_ = std::move(streams);
+  result_.reset();
+  AgentLogin login(
+      session_,
+      absl::StrCat(
+          "/tickets/exec?task_id=", http::PercentEncode(task.id),
+          "&framework_id=",
+          task.location
+              ? http::PercentEncode(task.location->task.framework_id().value())
+              : ""));
+  RETURN_IF_ERROR(login.Renew());
+  const cli::FoundTask location = session_.Check(Locate(task, login));
+  const char* term = std::getenv("TERM");
+  if (streams_.tty && streams_.input >= 0) MakeTerminalRaw();
+  client_.emplace(
+      session_.environment(),
+      cli::ExecClient::Options{.agent = location.agent,
+                               .parent = location.container,
+                               .arguments = launch_spec::EncodeExec(request),
+                               .interactive = streams_.input >= 0,
+                               .terminal = streams_.tty
+                                               ? std::optional(TerminalSize())
+                                               : std::nullopt,
+                               .term = term != nullptr ? term : "xterm",
+                               .timeout = session_.timeout(),
+                               .authorization = login.authorization()},
+      cli::ExecClient::Callbacks{
+          .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); },
+          .on_writable = [this] { ReadInput(); },
+          .on_done = [this](const auto& end) { End(end); }});
+  while (!result_) {
+    session_.loop().RunOnce();
+    if (!login.due()) continue;
+    // The last ticket outlasts a failover of the masters.
+    if (const absl::Status renewed = login.Renew(); client::IsDenied(renewed))
+      End(renewed);
+    client_->Prolong(login.authorization());
+  }
+  client_.reset();
+  streams_.input = -1;
+  if (absl::StrContains(result_->status().message(), launch_spec::kExecProgram))
+    return absl::UnimplementedError(
+        "the task's agent is too old for this command or its flags; upgrade "
+        "it");
+  return *result_;
+}
+
+void TaskSession::End(const absl::StatusOr<int>& wait_status) {
+  if (result_) return;
+  result_ = wait_status;
+  if (!wait_status.ok()) return;
+  result_ = WIFEXITED(*wait_status) ? WEXITSTATUS(*wait_status)
+                                    : kSignalBase + WTERMSIG(*wait_status);
+}
+
+// Every key, Ctrl-C too, then goes to the remote terminal.
+void TaskSession::MakeTerminalRaw() {
+  termios settings;
+  if (tcgetattr(STDIN_FILENO, &settings) != 0) return;  // Not a terminal.
+  session_.set_cleanup(
+      [settings] { tcsetattr(STDIN_FILENO, TCSADRAIN, &settings); });
+  cfmakeraw(&settings);
+  tcsetattr(STDIN_FILENO, TCSANOW, &settings);
+}
+
+// On a thread, because epoll cannot watch regular files.
+void TaskSession::ReadInput() {
+  if (streams_.input < 0 || std::exchange(reading_, true)) return;
+  if (work_queue_ == nullptr) {
+    work_queue_ = session_.environment().NewWorkQueue("stdin");
+  }
+  work_queue_->Run([this, fd = streams_.input] { input_ = ReadPiece(fd); },
+                   [this] {
+                     if (streams_.input < 0) return;
+                     if (!input_.ok()) return End(input_.status());
+                     streams_.on_copied(input_->size());
+                     const bool has_room = client_->Write(*input_);
+                     if (input_->empty()) streams_.input = -1;
+                     reading_ = false;
+                     if (has_room) ReadInput();
+                   });
+}
+
+void TaskSession::OnOutput(io::Stdio::Stream stream, absl::string_view bytes) {
+  if (streams_.on_output) return streams_.on_output(stream, bytes);
+  if (stream == io::Stdio::Stream::kErr)
+    return session_.Write(STDERR_FILENO, bytes);
+  streams_.on_copied(bytes.size());
+  const absl::Status written = session_.shell().Write(streams_.output, bytes);
+  if (!written.ok()) End(written);
+}
+
+void TaskSession::OnSignal(int signal) {
+  if (signal == SIGWINCH) {
+    if (client_ && streams_.tty) client_->Resize(TerminalSize());
+  } else if (client_ && !result_) {
+    result_ = kSignalBase + signal;
+  } else {
+    session_.Exit(kSignalBase + signal);
+  }
+}
+
+}  // namespace quorate::prod

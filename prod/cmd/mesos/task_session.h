@@ -1,0 +1,65 @@
+// Runs commands inside tasks, connected to this process's terminal or pipes.
+
+#ifndef QUORATE_PROD_CMD_MESOS_TASK_SESSION_H_
+#define QUORATE_PROD_CMD_MESOS_TASK_SESSION_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/cli/tasks/exec_client.h"
+#include "core/cli/workloads/task_selection.h"
+#include "core/launch_spec/exec_request.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+// A running task of `query`. `container` selects one of a pod, and may be
+// empty.
+cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
+                            const std::string& container);
+
+// Takes over the signals that end a command, so it precedes session.Parse(). A
+// thread may stay blocked on the input, so the process must exit before this
+// object is destroyed.
+class TaskSession {
+ public:
+  struct Streams {
+    int input = -1;  // Needs any earlier input to have been read to its end.
+    int output = 1;
+    bool tty = false;
+    // If set, it gets both output streams, and nothing is written.
+    std::function<void(io::Stdio::Stream, absl::string_view)> on_output;
+    // Gets the size of each piece of the input and of the standard output.
+    std::function<void(size_t)> on_copied = [](size_t) {};
+  };
+
+  explicit TaskSession(Session& session);
+
+  // Returns the exit status as a shell reports it. A signal to this process
+  // ends the command, and counts as a signal to it.
+  absl::StatusOr<int> Run(const cli::TaskSummary& task,
+                          const launch_spec::ExecRequest& request,
+                          Streams streams);
+
+ private:
+  void MakeTerminalRaw();
+  void ReadInput();
+  void OnOutput(io::Stdio::Stream stream, absl::string_view bytes);
+  void OnSignal(int signal);
+  void End(const absl::StatusOr<int>& wait_status);
+
+  Session& session_;
+  Streams streams_;
+  std::optional<cli::ExecClient> client_;
+  std::optional<absl::StatusOr<int>> result_;
+  std::unique_ptr<io::WorkQueue> work_queue_;
+  bool reading_ = false;
+  absl::StatusOr<std::string> input_;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_TASK_SESSION_H_
