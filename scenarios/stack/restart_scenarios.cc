@@ -2,15 +2,18 @@
 
 #include <algorithm>
 #include <csignal>
+#include <set>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
+#include "sim/containers/containers.h"
 #include "sim/containers/script.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
+#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -18,18 +21,20 @@ namespace {
 using sim::stack::Instance;
 using sim::stack::Kiosk;
 
-// There is one agent. Scripts test for files in its root directory.
+// Scripts test for files in the root directory of the first agent.
 struct KioskSite {
-  explicit KioskSite(sim::World& world) : stack(world, plan) {
+  explicit KioskSite(sim::World& world, int agents = 1)
+      : plan(CalmPlan(agents)), stack(world, plan) {
     stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
   }
 
-  static sim::Plan CalmPlan() {
+  static sim::Plan CalmPlan(int agents) {
     const sim::Plan drawn = sim::stack::DrawStackPlan(0);
     sim::Plan plan;
     for (sim::Plan::Knob knob : drawn.knobs()) {
       const std::string name = knob.name;
-      if (name == "agents" || name == "init-settings") knob.tame = 1;
+      if (name == "agents") knob.tame = agents;
+      if (name == "init-settings") knob.tame = 1;
       knob.value = knob.tame;
       plan.Add(knob);
     }
@@ -60,7 +65,7 @@ struct KioskSite {
     agent().Restart();
   }
 
-  const sim::Plan plan = CalmPlan();
+  const sim::Plan plan;
   sim::stack::Stack stack;
   Kiosk kiosk{stack};
 };
@@ -158,6 +163,77 @@ SCENARIO(Restarts, KeepTheNameAndTheFilesWhileTheDefinitionStays) {
           "a new service has new files");
 }
 
+SCENARIO(Restarts, EachInstanceReturnsToTheHostWithItsFiles) {
+  KioskSite s(world, /*agents=*/4);
+  const auto identities = [&] {
+    std::set<std::string> all;
+    for (const Instance* each : s.stack.instances.Running("/kiosk/web"))
+      all.insert(s.kiosk.IdentityOf(*each));
+    return all;
+  };
+  for (const char* keys :
+       {"ports: ['8001:80']", "deploy: {replicas: 3}",
+        "deploy: {replicas: 3, update_config: {order: start-first}}"}) {
+    if (!s.Deploys(keys)) return;
+    const std::set<std::string> before = identities();
+    for (const char* line : {"restart kiosk/web", "stop kiosk", "start kiosk"})
+      s.Holds(s.kiosk.Run(line).status.ok(), line);
+    if (!s.Holds(!before.empty() && identities() == before,
+                 "all have their names and files"))
+      return;
+  }
+}
+
+SCENARIO(Restarts, WithoutAPolicyACrashOrADeployedWorkerComesBack) {
+  KioskSite s(world);
+  if (!s.Deploys("")) return;
+  Kiosk::Crash(s.latest());
+  s.Holds(s.kiosk.ComesBack(s.latest(), 1s), "a crash is restarted");
+  // The first definition is what 3.1 made of the second file.
+  if (!s.Deploys("restart: always", "sleep 60") ||
+      !s.Deploys("deploy: {replicas: 1}", "sleep 60"))
+    return;
+  s.Holds(s.kiosk.ComesBack(s.latest(), 70s), "an exit with 0 still is");
+}
+
+SCENARIO(Restarts, WaitForThePauseOfABackup) {
+  KioskSite s(world);
+  sim::AddVolumeTasks({&s.agent()});
+  const std::string file =
+      Kiosk::Service(
+          "web", Kiosk::kForever,
+          "volumes: ['data:/data'], deploy: {restart_policy: {delay: 60s}}") +
+      "\nvolumes: {data: {}}";
+  if (!s.Holds(s.kiosk.Deploy(file).status.ok(), "it is deployed")) return;
+  const Instance& web = s.latest();
+  const auto back_up = [&] {
+    s.stack.mesos.login = sim::stack::LoginOf("admin");
+    const auto answer = s.stack.mesos.Marathon(
+        {.method = "POST",
+         .target = "/v2/quorate/transfers/kiosk/data",
+         .headers = {{"Content-Type", "application/json"}},
+         .body = R"({"kind": "backup", "settings": )"
+                 R"({"repository": "s3:backups", "passwordFile": "/key"}})"});
+    s.Holds(answer.ok(), "the backup begins");
+  };
+  // The first backup takes longer, because it creates the repository.
+  back_up();
+  world.RunFor(2min);
+  const io::Instant began = world.now();
+  back_up();
+  const auto is_frozen = [&] {
+    return web.host->containers().IsFrozen(web.spec.id);
+  };
+  if (!s.Holds(world.RunUntil(is_frozen, 50s), "it is frozen")) return;
+  const io::Duration until_pause = world.now() - began;
+  world.RunFor(2min);
+  Kiosk::Crash(web);
+  world.RunFor(59s - until_pause);
+  back_up();
+  s.Holds(!s.kiosk.ComesBack(web, until_pause + 2s), "the restart waits");
+  s.Holds(s.kiosk.ComesBack(web, 15s), "it follows the pause");
+}
+
 SCENARIO(Restarts, AnUnhealthyServiceIsRestartedButMayRecoverInPeace) {
   KioskSite s(world);
   if (!s.Deploys("volumes: [/data], healthcheck: {test: 'test -e /ill && exit "
@@ -250,11 +326,13 @@ SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {
   const Instance& web = s.latest();
   s.Holds(s.Has("/ready") && s.IsServed() && s.starts() == 1,
           "only the hook is repeated");
-  s.Holds(s.kiosk.Deploy(Kiosk::Service("web", Kiosk::kForever,
-                                        "ports: ['8001:80'], post_start: "
-                                        "[{command: /bin/sh -c false}]"))
-                  .code == 3,
-          "a failed hook fails an upgrade");
+  const auto exit = s.kiosk.Deploy(
+      Kiosk::Service("web", Kiosk::kForever,
+                     "ports: ['8001:80'], post_start: [{command: /bin/sh -c "
+                     "'echo no table; false'}]"));
+  s.Holds(
+      exit.code == 3 && absl::StrContains(exit.output, "status 1: no table"),
+      "a failed hook fails an upgrade, which shows its output");
   s.Holds(!s.Has("/stopped") && s.kiosk.Run("stop kiosk").status.ok(),
           "it stops");
   s.Holds(s.Has("/stopped") && web.wait_status == SIGTERM,

@@ -70,7 +70,9 @@ class CheckProbe final : public executor::Probe {
     console_->Start(
         {.on_output =
              [this](io::Stdio::Stream stream, absl::string_view bytes) {
-               if (stream != io::Stdio::Stream::kOut) return;
+               // Output that is needed gets parsed. Any other explains a
+               // failure.
+               if (needs_output_ && stream != io::Stdio::Stream::kOut) return;
                absl::StrAppend(&output_, bytes.substr(0, kMaxProbeOutputBytes -
                                                              output_.size()));
              },

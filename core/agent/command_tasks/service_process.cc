@@ -6,6 +6,8 @@
 #include <csignal>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
 namespace quorate::agent {
@@ -21,10 +23,13 @@ constexpr io::Duration kUptimeThatResetsFailures = std::chrono::minutes(10);
 
 std::string HookFailure(const char* kind, int index,
                         const executor::ProbeResult& result) {
+  const std::string output =
+      absl::CHexEscape(absl::StripAsciiWhitespace(result.output));
   return absl::StrCat("The ", kind, " hook ", index + 1,
                       result.code
                           ? absl::StrCat(" exited with status ", *result.code)
-                          : " failed: " + result.error);
+                          : " failed: " + result.error,
+                      output.empty() ? "" : ": ", output);
 }
 
 }  // namespace

@@ -80,9 +80,13 @@ void Snapshots::Serve(const std::string& framework_id,
   }
   const int seconds = question.snapshot().excuse_seconds();
   const bool excuses = std::exchange(lease.excuses, seconds > 0) || seconds > 0;
+  io::Containers& containers = context_.environment.containers();
   for (const Executor* user : UsersOf(question)) {
-    answer.add_freezers(
-        context_.environment.containers().FreezerOf(user->run->container_id));
+    // A service that has crashed has nothing to freeze, but its restart must
+    // wait for the end of the pause.
+    const std::string& id = user->run->container_id;
+    if (!absl::IsNotFound(containers.Usage(id).status()))
+      answer.add_freezers(containers.FreezerOf(id));
     // An executor with a process of its own is frozen together with its checks.
     if (excuses && user->command_task &&
         user->run->framework_id == framework_id) {
@@ -128,10 +132,7 @@ std::vector<const Executor*> Snapshots::UsersOf(
   }
   std::vector<const Executor*> users = AllExecutors();
   std::erase_if(users, [&](const Executor* each) {
-    const std::string& id = each->run->container_id;
-    return !containers.contains(id) ||
-           absl::IsNotFound(
-               context_.environment.containers().Usage(id).status());
+    return !containers.contains(each->run->container_id);
   });
   return users;
 }

@@ -141,7 +141,22 @@ bool HasSlots(const App& app) {
   return app.task.indexed || app.labels.contains(marathon::kIndexedLabel);
 }
 
-void TranslateRestarts(const Field& service, App& app) {
+// True if a service without a restart policy is restarted after an exit with 0.
+bool IsServer(const Context& context, const Field& service, const App& app) {
+  if (!app.routes.empty() || service["healthcheck"].present()) return true;
+  // For 3.1, any `deploy` was enough, and a worker may rely on that.
+  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  if (service["deploy"].present() && deployed != nullptr &&
+      !deployed->labels.contains(marathon::kRestartLabel))
+    return true;
+  // Swarm restarts after any exit. Compose has these two keys as well.
+  return std::ranges::any_of(
+      service.node()["deploy"].members, [](const auto& each) {
+        return !IsOneOf(each.first, {"replicas", "resources"});
+      });
+}
+
+void TranslateRestarts(const Context& context, const Field& service, App& app) {
   const Field policy = service["deploy"]["restart_policy"];
   const Field restart = policy["condition"].Or(service["restart"]);
   const auto [condition, count] = Cut(restart.Text(), ":");
@@ -159,15 +174,8 @@ void TranslateRestarts(const Field& service, App& app) {
     retries = 9;
   if (retries > 0)
     app.restart.max_failures = std::min(retries, INT32_MAX - 1) + 1;
-  // Swarm restarts after any exit. Compose has these two keys as well.
-  const bool is_for_swarm = std::ranges::any_of(
-      service.node()["deploy"].members, [](const auto& each) {
-        return !IsOneOf(each.first, {"replicas", "resources"});
-      });
-  const bool is_server =
-      !app.routes.empty() || service["healthcheck"].present() || is_for_swarm;
   if (app.mode == ServiceMode::kOnce ||
-      (condition.empty() ? is_server : !may_end))
+      (condition.empty() ? IsServer(context, service, app) : !may_end))
     return;
   if (app.mode == ServiceMode::kReplicated && !HasSlots(app) &&
       !app.labels.contains(marathon::kCanaryInstancesLabel)) {
@@ -279,7 +287,7 @@ void TranslateScheduling(const Context& context, const Field& service,
 }
 
 void TranslatePolicies(const Context& context, const Field& service, App& app) {
-  TranslateRestarts(service, app);
+  TranslateRestarts(context, service, app);
   TranslateUpdates(service["deploy"]["update_config"],
                    app.instances == 1 && MayRunTwice(service.node(), app) &&
                        TakesRequests(context.project, service, app),

@@ -8,6 +8,7 @@
 #include "core/marathon/engine/deployments/start_order.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/growth.h"
 #include "core/marathon/state/suspects.h"
@@ -70,6 +71,7 @@ void Supervisor::StopSurplus(Workload& workload) {
   if (!UnstartedDependency(context_.state, workload).empty()) victims.clear();
   RejectGrowthWithoutRoom(context_, workload, victims);
   if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
+  RememberHomes(context_, workload, victims);
   for (Instance* victim : victims) tracker_.Decommission(*victim);
 }
 

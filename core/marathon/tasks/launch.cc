@@ -1,12 +1,16 @@
 #include "core/marathon/tasks/launch.h"
 
+#include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/encoding.h"
@@ -15,6 +19,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/tasks/checks.h"
 #include "core/marathon/tasks/containers.h"
@@ -47,15 +52,55 @@ void SetProgram(const std::string& shell, const std::vector<std::string>& argv,
   for (const std::string& argument : argv) command->add_arguments(argument);
 }
 
+// Adds each NAME that `text` reads as $NAME or ${NAME} without a default.
+void AddNeededVariables(absl::string_view text, std::set<std::string>& names) {
+  for (size_t at = text.find('$'); at != text.npos; at = text.find('$')) {
+    text.remove_prefix(at + 1);
+    const bool has_braces = absl::ConsumePrefix(&text, "{");
+    std::string name(text.begin(), std::ranges::find_if(text, [](char c) {
+                       return !absl::ascii_isalnum(c) && c != '_';
+                     }));
+    text = absl::StripPrefix(text.substr(name.size()), ":");
+    if (!has_braces || text.substr(0, 1).find_first_of("-=+") == text.npos)
+      names.insert(std::move(name));
+  }
+}
+
+// The variables that a service's own commands need, and that its image lacks.
+std::set<std::string> VariablesNeededBy(const RunSpec& spec) {
+  const App& app = *spec.app();
+  std::set<std::string> names;
+  AddNeededVariables(app.cmd, names);
+  for (const std::string& word : app.args) AddNeededVariables(word, names);
+  for (const HealthCheckSpec& check : app.health_checks) {
+    AddNeededVariables(check.command, names);
+    for (const std::string& word : check.argv) AddNeededVariables(word, names);
+  }
+  if (const std::optional<ResolvedImage> image = ResolvedImageOf(spec)) {
+    for (const std::string& name : image->variables) names.erase(name);
+  }
+  return names;
+}
+
+// Images give HOST and PORT meanings of their own, so a Compose service gets
+// them only if its file reads them. One that 3.1 has created keeps them all.
+Env VariablesOfLaunch(const Launch& launch, size_t task) {
+  const auto with_prefix = [&](absl::string_view prefix) {
+    return TaskEnvironment(launch.instance, task, launch.ports, prefix,
+                           launch.settings.enforce_role);
+  };
+  Env plain = with_prefix(launch.settings.env_vars_prefix);
+  if (!launch.settings.created_at || !FollowsDocker(launch.spec)) return plain;
+  Env env = with_prefix("QUORATE_");
+  for (const std::string& name : VariablesNeededBy(launch.spec)) {
+    if (const auto found = plain.find(name); found != plain.end())
+      env.insert(*found);
+  }
+  return env;
+}
+
 void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
-  // HOST and PORT would hide the image's own. A service that 3.1 has created
-  // may rely on them.
-  const bool is_prefixed =
-      launch.settings.created_at && FollowsDocker(launch.spec);
-  Env env = TaskEnvironment(
-      launch.instance, task, launch.ports,
-      is_prefixed ? "QUORATE_" : launch.settings.env_vars_prefix,
-      launch.settings.enforce_role);
+  Env env = VariablesOfLaunch(launch, task);
   for (auto& [name, value] : env) {
     auto& variable = *command->mutable_environment()->add_variables();
     variable.set_name(name);

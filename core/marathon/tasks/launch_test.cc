@@ -97,7 +97,10 @@ class LaunchTest : public testing::Test {
     Offer::Operation operation;
     BuildLaunch(NewInstance(spec(), offer.agent(), allocation,
                             InstanceId(spec()->id, kUuid), {}),
-                allocation, {.framework_id = "F", .bridge_name = "bridge0"},
+                allocation,
+                {.framework_id = "F",
+                 .bridge_name = "bridge0",
+                 .created_at = Version()},
                 &operation);
     EXPECT_TRUE(operation.IsInitialized());
     return operation;
@@ -404,6 +407,31 @@ TEST_F(ResidentTest, AResizeEqualsANewReservationOnEachKindOfDisk) {
     EXPECT_EQ(Text(Apply(before, operations).offer()->resources()),
               Text(reserve_anew().offer()->resources()));
   }
+}
+
+TEST_F(LaunchTest, AServiceGetsThePlainVariablesThatItsFileNeeds) {
+  const auto variables = [&](const char* fields, const char* in_image = "") {
+    Define(absl::StrCat(
+        fields,
+        ", 'networks': [{'mode': 'container/bridge'}], 'container': "
+        "{'docker': {'image': 'db'}, 'portMappings': [{'containerPort': 80}]}, "
+        "'labels': {'QUORATE_COMPOSE_SERVICE': 'db', 'QUORATE_IMAGE': 'name=db",
+        in_image, "'}"));
+    std::string found;
+    for (const auto& [name, value] : Variables(LaunchTask())) {
+      if (name.starts_with("PORT") || name == "HOST")
+        absl::StrAppend(&found, name, "=", value, " ");
+    }
+    return found;
+  };
+  EXPECT_EQ(variables("'args': ['$HOSTNAME ${HOST:-::} ${PORT=1} ${ $']"), "");
+  EXPECT_EQ(variables("'args': ['$HOST:${PORT0}']"), "HOST=h1 PORT0=31000 ");
+  EXPECT_EQ(variables("'healthChecks': [{'protocol': 'COMMAND', "
+                      "'command': {'value': 'ask ${PORT:?}'}}]"),
+            "PORT=31000 ");
+  EXPECT_EQ(
+      variables("'args': ['$HOST:$PORT'], 'env': {'PORT': '1'}", " env=HOST"),
+      "PORT=1 ");
 }
 
 }  // namespace

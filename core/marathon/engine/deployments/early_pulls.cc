@@ -8,10 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
+#include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/resolved_image.h"
 #include "core/volume_protocol/inquiry/channel.h"
 
@@ -236,8 +238,10 @@ bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
     case Pull::Phase::kSkipped:
       return false;
     case Pull::Phase::kPulled:
-      // The replacement prefers the agent that has the image.
+      // The replacement prefers the agent that has the image. In a restart,
+      // RememberHomes adds it.
       if (can_move && !victim.evacuating &&
+          (!ReturnsHome(workload) || NeedsNewInstances(*victim.spec, spec)) &&
           spec.constraints == victim.spec->constraints)
         AddDestination(context_, workload, victim.agent->id);
       return false;

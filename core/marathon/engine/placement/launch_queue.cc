@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launcher.h"
 
 namespace quorate::marathon {
@@ -50,6 +51,7 @@ void LaunchQueue::TouchAfter(const Workload& workload, io::Duration delay) {
 
 void LaunchQueue::ForgetUnusedDestinations(Workload& workload) {
   if (workload.destinations.empty() || workload.queue ||
+      ReturnsHome(workload) ||
       std::ranges::any_of(workload.instances.all(), [](const auto& entry) {
         return entry.second.move_requested;
       })) {

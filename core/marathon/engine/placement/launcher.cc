@@ -9,6 +9,7 @@
 
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/modes/modes.h"
+#include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
@@ -51,8 +52,8 @@ bool Has(const Rejections& reasons, Rejection reason) {
 }
 
 bool IsSecondChoice(const Workload& workload, const Matcher& matcher,
+                    const std::vector<std::string>& preferred,
                     const OpenOffer& offer) {
-  const std::vector<std::string>& preferred = workload.destinations;
   if (!preferred.empty())
     return std::ranges::count(preferred, offer.agent()->id) == 0;
   return matcher.spec() == workload.active &&
@@ -281,11 +282,12 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
   const RunSpec& spec = *matcher.spec();
   const bool resident = HasPersistentVolumes(spec);
   SharersByIndex sharers(context_.state, spec);
+  std::vector<std::string> preferred = PreferredAgents(*candidate.workload);
   const auto fits = [&](const OfferSlot& slot) {
     if (CheckNew(candidate, slot.offer).any()) return false;
     const bool waits =
         !may_share && !resident &&
-        (IsSecondChoice(*candidate.workload, matcher, slot.offer) ||
+        (IsSecondChoice(*candidate.workload, matcher, preferred, slot.offer) ||
          !sharers.For(slot.offer)
               .Prefer(slot.offer, {context_.clock.WallNow(), home_region_}));
     candidate.could_share |= waits;
@@ -297,6 +299,7 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
     if (resident)
       BuildReserve(spec, id, SettingsFor(spec), allocation, slot.operations());
     Launch(candidate, slot, id, std::move(allocation));
+    preferred = PreferredAgents(*candidate.workload);
   };
   const LatestOffers* latest = MayHold(candidate) ? &latest_ : nullptr;
   Spreader::Result all;
@@ -315,6 +318,7 @@ Spreader::Result Launcher::LaunchNew(Candidate& candidate, OfferPool& pool,
 
 bool Launcher::RecordUnused(Candidate& candidate, OfferPool& pool) {
   Workload& workload = *candidate.workload;
+  const std::vector<std::string> preferred = PreferredAgents(workload);
   bool any_fits = false;
   for (auto next = pool.slots().begin(); next != pool.slots().end();) {
     OfferSlot& slot = **next++;
@@ -322,7 +326,8 @@ bool Launcher::RecordUnused(Candidate& candidate, OfferPool& pool) {
     Rejections reasons = CheckNew(candidate, slot.offer);
     if (reasons.none()) {
       any_fits = true;
-      if (!IsSecondChoice(workload, candidate.matcher, slot.offer)) continue;
+      if (!IsSecondChoice(workload, candidate.matcher, preferred, slot.offer))
+        continue;
       reasons = Only(Rejection::kUnfulfilledConstraint);
     }
     for (const auto& [id, resources] : slot.offer.reserved()) {
@@ -420,12 +425,7 @@ void Launcher::Launch(Candidate& candidate, OfferSlot& slot, std::string id,
   }
   FillVacancy(workload, agent->id);
   instance.awaits_readiness = AwaitsReadiness(workload, *spec);
-  std::vector<std::string>& destinations = workload.destinations;
-  if (const auto reached = std::ranges::find(destinations, agent->id);
-      reached != destinations.end()) {
-    destinations.erase(reached);
-    context_.Save(workload);
-  }
+  UseDestination(context_, workload, agent->id);
   VLOG(1) << "launching " << instance.id << " on " << agent->hostname;
   mesos::v1::Offer::Operation& launch = *slot.operations()->Add();
   BuildLaunch(tracker_.Add(std::move(instance)), std::move(allocation),

@@ -1,0 +1,82 @@
+#include "core/marathon/engine/placement/homes.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "core/marathon/engine/instances/failures.h"
+#include "core/marathon/engine/placement/launch_queue.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/replacement.h"
+
+namespace quorate::marathon {
+namespace {
+
+// The instances that a stop or a restart ends, and that have no successor yet.
+std::vector<const Instance*> InstancesToSucceed(const Workload& workload) {
+  const RunSpec& spec = *workload.active;
+  std::set<int> taken = {0};
+  std::vector<const Instance*> found;
+  for (const auto& [id, each] : workload.instances.all()) {
+    if (each.decommissioned || each.inactive || each.evacuating) continue;
+    if (spec.instances > 0 && workload.instances.IsCurrent(each)) {
+      taken.insert(each.slot);
+    } else {
+      found.push_back(&each);
+    }
+  }
+  std::map<Version, bool> differs;  // Each comparison copies the definitions.
+  std::erase_if(found, [&](const Instance* each) {
+    const auto [known, is_new] = differs.try_emplace(each->spec->version);
+    if (is_new) known->second = NeedsNewInstances(*each->spec, spec);
+    return known->second || taken.contains(each->slot);
+  });
+  return found;
+}
+
+}  // namespace
+
+bool ReturnsHome(const Workload& workload) {
+  const RunSpecPtr& spec = workload.active;
+  return spec && (workload.deploying || spec->instances == 0) &&
+         FollowsDocker(*spec) && IsReplicated(*spec) && !HasLocalData(*spec);
+}
+
+void RememberHomes(Context& context, Workload& workload,
+                   std::vector<Instance*> victims) {
+  if (victims.empty() || !ReturnsHome(workload)) return;
+  const std::vector<const Instance*> returning = InstancesToSucceed(workload);
+  std::ranges::stable_sort(victims, {}, &Instance::slot);
+  for (const Instance* victim : victims) {
+    if (std::ranges::count(returning, victim) > 0)
+      AddDestination(context, workload, victim->agent->id);
+  }
+}
+
+std::vector<std::string> PreferredAgents(const Workload& workload) {
+  if (!ReturnsHome(workload)) return workload.destinations;
+  // A new instance gets the lowest free slot.
+  if (!workload.destinations.empty()) return {workload.destinations.front()};
+  std::vector<std::string> homes;
+  if (!workload.replacing) return homes;
+  const TaskFailure* failure = ExcusedFailure(workload);
+  for (const Instance* each : InstancesToSucceed(workload)) {
+    if (failure == nullptr || failure->agent_id != each->agent->id)
+      homes.push_back(each->agent->id);
+  }
+  return homes;
+}
+
+void UseDestination(Context& context, Workload& workload,
+                    const std::string& agent_id) {
+  std::vector<std::string>& all = workload.destinations;
+  const auto used =
+      ReturnsHome(workload) ? all.begin() : std::ranges::find(all, agent_id);
+  if (used == all.end()) return;
+  all.erase(used);
+  context.Save(workload);
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,32 @@
+// The home of a Compose service's instance is the agent that has the files of
+// its predecessor. After a restart or a stop, the launch prefers that agent.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_HOMES_H_
+#define QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_HOMES_H_
+
+#include <string>
+#include <vector>
+
+#include "core/marathon/engine/context.h"
+
+namespace quorate::marathon {
+
+// Adds the agents of the `victims` that will return to the destinations, in the
+// order of their slots.
+void RememberHomes(Context& context, Workload& workload,
+                   std::vector<Instance*> victims);
+
+// True if the destinations are homes. They are used in order, and are kept
+// while no launch is pending.
+bool ReturnsHome(const Workload& workload);
+
+// The ids of the agents that the next launch prefers. May be empty.
+std::vector<std::string> PreferredAgents(const Workload& workload);
+
+// Removes the destination that a launch on this agent has used up.
+void UseDestination(Context& context, Workload& workload,
+                    const std::string& agent_id);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_HOMES_H_
