@@ -1,13 +1,62 @@
 #include "core/haproxy/health.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/haproxy/syntax.h"
 
 namespace quorate::haproxy {
+namespace {
+
+// A peer that only reads slowly causes window probes, but no retransmissions.
+std::set<std::string> SilentServerNames(absl::string_view sockets) {
+  enum Column { kAddress = 3, kPort = 4, kState = 5, kRetransmissions = 10 };
+  constexpr char kEstablished[] = "01";
+  constexpr uint32_t kRetransmissionsToGiveUp = 7;
+  std::set<std::string> names;
+  for (const absl::string_view line : absl::StrSplit(sockets, '\n')) {
+    const std::vector<absl::string_view> words =
+        absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
+    uint32_t count = 0;
+    uint32_t address = 0;
+    uint32_t port = 0;
+    if (words.size() <= kRetransmissions || words[kState] != kEstablished ||
+        !absl::SimpleHexAtoi(words[kRetransmissions], &count) ||
+        count < kRetransmissionsToGiveUp ||
+        !absl::SimpleHexAtoi(words[kAddress], &address) ||
+        !absl::SimpleHexAtoi(words[kPort], &port))
+      continue;
+    const auto bytes = std::bit_cast<std::array<uint8_t, 4>>(address);
+    names.insert(
+        ServerName({absl::StrJoin(bytes, "."), static_cast<uint16_t>(port)}));
+  }
+  return names;
+}
+
+}  // namespace
+
+std::vector<std::string> DeadServers(absl::string_view servers,
+                                     absl::string_view sockets) {
+  enum Column { kBackend = 1, kName = 3, kOperationalState = 5 };
+  const std::set<std::string> silent = SilentServerNames(sockets);
+  std::vector<std::string> dead;
+  for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
+    const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+    if (words.size() > kOperationalState && words[kOperationalState] == "0" &&
+        silent.contains(std::string(words[kName])))
+      dead.push_back(absl::StrCat(words[kBackend], "/", words[kName]));
+  }
+  return dead;
+}
 
 bool CanServe(absl::string_view servers, bool follows_marathon) {
   enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };

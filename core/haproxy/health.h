@@ -1,7 +1,11 @@
-// Decides whether clients should be sent to this load balancer.
+// Decides whether clients should be sent to this load balancer, and which of
+// its servers are dead.
 
 #ifndef QUORATE_CORE_HAPROXY_HEALTH_H_
 #define QUORATE_CORE_HAPROXY_HEALTH_H_
+
+#include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -20,6 +24,15 @@ inline constexpr char kProbedVariable[] = "proc.probed";
 // or seems cut off: it has lost Marathon, most of its servers, and all of one
 // port.
 bool CanServe(absl::string_view servers, bool follows_marathon);
+
+// Returns BACKEND/SERVER for each server that is down or retired, and whose
+// host has acknowledged nothing on a connection for about 25 s. `sockets` is
+// the text of /proc/net/tcp.
+//
+// Keep-alives do not cover a connection with unacknowledged data, and
+// HAProxy 2.6 refuses `tcp-ut` for a server that is added at run time.
+std::vector<std::string> DeadServers(absl::string_view servers,
+                                     absl::string_view sockets);
 
 }  // namespace quorate::haproxy
 

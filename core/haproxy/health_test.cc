@@ -34,6 +34,21 @@ TEST(BalancerHealth, FailsOnlyIfAnotherBalancerMayDoBetter) {
   EXPECT_TRUE(serves("ummm", "d", false));
 }
 
+TEST(BalancerHealth, AServerIsDeadOnlyIfItIsDownAndAcknowledgesNothing) {
+  const auto dead = [](int server_state, const char* socket_state,
+                       int retransmissions) {
+    return DeadServers(
+        absl::StrCat("3 web 1 10.0.0.200_80 10.0.0.200 ", server_state, " 0\n"),
+        absl::StrCat("  sl  local_address\n   0: 0100000A:9C40 C800000A:0050 ",
+                     socket_state, " 00000001:00000000 01:00000A00 0000000",
+                     retransmissions, "  0\n"));
+  };
+  EXPECT_EQ(dead(0, "01", 7), std::vector<std::string>{"web/10.0.0.200_80"});
+  EXPECT_TRUE(dead(2, "01", 7).empty());
+  EXPECT_TRUE(dead(0, "01", 6).empty());
+  EXPECT_TRUE(dead(0, "04", 7).empty());
+}
+
 TEST(Primary, ItsSuccessorEndsItsSessions) {
   Config running = {{"db", {.servers = {{"10.0.0.1", 1}}}}};
   Config wanted = {{"db", {.has_primary = true}}};

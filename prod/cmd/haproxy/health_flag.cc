@@ -3,6 +3,8 @@
 #include <glog/logging.h>
 
 #include <chrono>
+#include <fstream>
+#include <sstream>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -15,6 +17,9 @@ constexpr io::Duration kHealthPause = std::chrono::milliseconds(500);
 // This limits the listing of servers to 200 kB a second.
 constexpr io::Duration kHealthPausePerByte = std::chrono::microseconds(5);
 constexpr io::Duration kTimeToNotice = std::chrono::seconds(10);
+constexpr io::Duration kSweepPause = std::chrono::seconds(10);
+// Further servers wait for the next sweep.
+constexpr size_t kSweepCommandBytes = 8 << 10;
 
 }  // namespace
 
@@ -39,8 +44,31 @@ void HealthFlag::Poll() {
           LOG(INFO) << haproxy::kHealthPath << " answers "
                     << (fit_ ? 200 : 503);
         }
+        EndDeadSessions(output);
         poll_ = loop_->RunAfter(pause, [this] { Poll(); });
       });
+}
+
+void HealthFlag::EndDeadSessions(const std::string& servers) {
+  if (servers.empty() || loop_->Now() < next_sweep_) return;
+  next_sweep_ = loop_->Now() + kSweepPause;
+  std::ostringstream sockets;
+  sockets << std::ifstream("/proc/self/net/tcp").rdbuf();
+  LOG_IF(WARNING, !sockets) << "cannot read /proc/self/net/tcp, so requests to "
+                               "dead hosts wait for their timeout";
+  std::string commands;
+  for (const auto& server : haproxy::DeadServers(servers, sockets.str())) {
+    if (commands.size() > kSweepCommandBytes) break;
+    LOG(WARNING) << "ending the sessions of " << server
+                 << ", whose host does not answer";
+    absl::StrAppend(&commands, commands.empty() ? "" : ";",
+                    "@1 shutdown sessions server ", server);
+  }
+  if (commands.empty()) return;
+  sweep_ = CallMasterCli(loop_, socket_, commands, [](const auto& result) {
+    LOG_IF(WARNING, !result.ok())
+        << "cannot end those sessions yet: " << result.status();
+  });
 }
 
 void HealthFlag::Withdraw(const std::function<void()>& done) {

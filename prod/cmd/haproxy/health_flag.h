@@ -1,4 +1,5 @@
-// Keeps the answer of HAProxy's health URL up to date (core/haproxy/health.h).
+// Keeps the answer of HAProxy's health URL up to date, and ends the sessions of
+// dead servers (core/haproxy/health.h).
 
 #ifndef QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 #define QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
@@ -29,6 +30,7 @@ class HealthFlag {
 
  private:
   void Poll();
+  void EndDeadSessions(const std::string& servers);
 
   EventLoop* const loop_;
   const std::string socket_;
@@ -39,6 +41,8 @@ class HealthFlag {
   std::unique_ptr<io::Job> call_;
   io::Timer poll_;
   io::Timer notice_;
+  io::Instant next_sweep_ = io::Instant::min();
+  std::unique_ptr<io::Job> sweep_;
 };
 
 }  // namespace quorate::prod
