@@ -162,15 +162,20 @@ Address Leases::NextAddress() {
 absl::Status Leases::PutService(const std::string& key, Service service) {
   service.DiscardUnknownFields();
   service.clear_contested_names();
-  for (const Service::UdpPort& port : service.udp_ports()) {
+  // A bad port stays closed. The service must still follow its instances.
+  absl::Status ports;
+  for (const Service::UdpPort& port :
+       std::exchange(*service.mutable_udp_ports(), {})) {
     const uint32_t tunnel = table_.settings().port();
     if (!IsPort(port.published()) || !IsPort(port.target()) ||
         port.published() == tunnel || port.published() == tunnel + 1) {
-      return absl::InvalidArgumentError(absl::StrCat(
+      ports = absl::InvalidArgumentError(absl::StrCat(
           "its UDP port ", port.published(),
           " is not valid, or carries the cluster network; publish another"));
+      continue;
     }
     service.add_names(absl::StrCat(kUdpPortPrefix, port.published()));
+    *service.add_udp_ports() = port;
   }
   if (service.id().size() > kMaxServiceIdBytes ||
       std::cmp_greater(
@@ -189,7 +194,7 @@ absl::Status Leases::PutService(const std::string& key, Service service) {
   }
   RETURN_IF_ERROR(AddMembership(MembershipOf(service.networks())));
   Grant(key, std::move(service));
-  return absl::OkStatus();
+  return ports;
 }
 
 void Leases::Grant(const std::string& key, Service service) {

@@ -104,6 +104,24 @@ TEST_F(LeasesTest, TextThatCouldChangeAConfigurationIsRefused) {
   EXPECT_FALSE(leases_.PutHost("host a", host).ok());
 }
 
+TEST_F(LeasesTest, AServiceThatWantsTheTunnelsPortKeepsAllElse) {
+  Settings settings = leases_.table().settings();
+  settings.set_port(4799);
+  ASSERT_TRUE(leases_.Configure(settings).ok());
+  Service service = AddService("db", "db", "10.8.1.2");
+  service.set_backends(0, 7);
+  for (const int number : {4800, 4801}) {
+    Service::UdpPort& port = *service.add_udp_ports();
+    port.set_published(number);
+    port.set_target(number);
+  }
+  EXPECT_FALSE(leases_.PutService("service db", service).ok());
+  const Service& stored = leases_.table()["service db"].service();
+  EXPECT_THAT(stored.backends(), ElementsAre(7));
+  EXPECT_THAT(stored.names(), ElementsAre("db", "udp-4801"));
+  EXPECT_EQ(stored.udp_ports_size(), 1);
+}
+
 TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
   AddService("db", "db", "10.8.1.2");
   AddServices(200);

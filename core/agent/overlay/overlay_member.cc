@@ -194,10 +194,11 @@ overlay::Report OverlayMember::Describe() const {
     if (keys.insert(KeyOf(membership)).second)
       *report.add_memberships() = membership;
   }
-  peers_.AddTo(report);
   if (!firewall_.obstacle().empty()) report.set_problem(firewall_.obstacle());
-  if (encryption_obstacle_)
-    report.set_encryption_obstacle(*encryption_obstacle_);
+  peers_.AddTo(report);
+  // The master takes a report without an obstacle for consent.
+  report.set_encryption_obstacle(
+      encryption_obstacle_.value_or("it has not tried WireGuard yet"));
   for (const auto& [id, task] : plan_.tasks()) {
     const overlay::Address subnet = overlay::SubnetOf(task.address);
     if (report.subnet() == 0) report.set_subnet(subnet);

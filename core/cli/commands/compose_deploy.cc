@@ -1,6 +1,7 @@
 #include "core/cli/commands/compose_deploy.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,24 @@
 #include "core/volume_protocol/import.h"
 
 namespace quorate::cli::commands {
+namespace {
+
+// A script goes on, since every upgrade of 3.1 dropped these files too.
+void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
+                         bool dry_run) {
+  for (const std::string& path : paths) {
+    session.Progress(Printable(
+        absl::StrCat("warning: ", path,
+                     " becomes a volume, without the files that the running "
+                     "instance has there; save them first with 'mesos cp ",
+                     path, " DIRECTORY'")));
+  }
+  if (!paths.empty() && !dry_run &&
+      !session.shell().Confirm("Go on without those files?").value_or(true))
+    session.Fail("nothing was changed");
+}
+
+}  // namespace
 
 const char ComposeDeploy::kUsage[] = R"(
 Compose files are merged in their order. A directory with a compose.yaml stands
@@ -249,6 +268,11 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     LookUpImages(session_, group, translation_, dry_run_, options_);
     translate();
   }
+  if (!print_ && report_.ok() &&
+      !CanPublishUdp(session_, group, translation_)) {
+    options_.cluster.publishes_udp = false;
+    translate();
+  }
   if (const size_t named = options_.imported.size();
       !print_ && report_.ok() && ChooseImports()) {
     translate();
@@ -296,6 +320,7 @@ std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
 
 DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
                                       const DeployOptions& options) {
+  ConfirmEmptiedPaths(session_, translation_.emptied_paths, options.dry_run);
   DefinitionFile file;
   translation_.apps.clear();
   for (Definition& service : services) {

@@ -6,9 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/projects.h"
+#include "core/client/refusal.h"
 #include "core/json/copy.h"
+#include "core/marathon/spec/networking.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -120,6 +124,41 @@ void LookUpHostPaths(Session& session, const std::string& group,
                                           ": ", each.message)));
     options.path_holders[each.name] = each.agent_ids;
   }
+}
+
+// The deployment itself reports any other error of these requests.
+bool CanPublishUdp(Session& session, const std::string& group,
+                   const compose::Translation& draft) {
+  const auto app =
+      std::ranges::find_if(draft.apps, [](const json::Value& each) {
+        return std::ranges::any_of(
+            each["container"]["portMappings"].items(),
+            [](const json::Value& port) {
+              return !port["labels"][marathon::kPublishedUdpLabel]
+                          .AsString()
+                          .empty();
+            });
+      });
+  if (app == draft.apps.end()) return true;
+  const auto fall_back = [&](const char* remedy) {
+    session.Note(
+        absl::StrCat("UDP ports are open only where their service runs; to "
+                     "open them on every host, ",
+                     remedy));
+    return false;
+  };
+  if (absl::IsNotFound(
+          session.Marathon({.target = client::ProjectList::kPath + group})
+              .status()))
+    return fall_back("upgrade the cluster first");
+  const auto trial =
+      session.Marathon({.method = "PUT",
+                        .target = "/v2/apps?partialUpdate=false&dryRun=true",
+                        .body = absl::StrCat("[", json::ToText(*app), "]")});
+  if (client::IsDenied(trial.status()) &&
+      absl::StrContains(trial.status().message(), "'udp_ports'"))
+    return fall_back("your team needs the privilege udp_ports");
+  return true;
 }
 
 }  // namespace quorate::cli::commands

@@ -19,6 +19,11 @@ void LookUpHostPaths(Session& session, const std::string& group,
                      const compose::Translation& draft,
                      compose::TranslateOptions& options);
 
+// False if `draft` opens a UDP port on every host, and Marathon would ignore or
+// forbid that.
+bool CanPublishUdp(Session& session, const std::string& group,
+                   const compose::Translation& draft);
+
 }  // namespace quorate::cli::commands
 
 #endif  // QUORATE_CORE_CLI_COMMANDS_COMPOSE_LOOKUPS_H_

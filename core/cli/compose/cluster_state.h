@@ -52,7 +52,8 @@ struct ClusterState {
   std::optional<std::set<std::string>> volumes;
   std::optional<std::set<std::string>> secrets;
   std::map<std::string, std::string>
-      volume_agents;  // By the name of the volume.
+      volume_agents;          // By the name of the volume.
+  bool publishes_udp = true;  // Otherwise each UDP port is a host port.
 };
 
 }  // namespace quorate::cli::compose

@@ -109,7 +109,8 @@ PublishedPort ReadPublishedPort(const Field& field) {
 
 // Opening such a port on every host would take it from other tasks.
 bool BelongsToAgents(const Context& context, const App& app, int port) {
-  if (port == 0 || (port >= kFirstAgentPort && port <= kLastAgentPort))
+  if (!context.options.cluster.publishes_udp || port == 0 ||
+      (port >= kFirstAgentPort && port <= kLastAgentPort))
     return true;
   const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
   return deployed != nullptr &&

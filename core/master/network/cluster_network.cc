@@ -158,17 +158,17 @@ void ClusterNetwork::OnPublication(const Framework& framework,
 }
 
 // Hosts with and without encryption cannot reach each other, so the change
-// waits for every agent that may be using the network.
+// waits for every agent that may be using the network. An agent of 3.1 makes no
+// trial, and so reports no obstacle: it encrypts, or leaves the network.
 absl::Status ClusterNetwork::CheckCanEncrypt() const {
   for (const auto* host : leases_->table().WithPrefix(overlay::kHostPrefix)) {
     const std::string id = AgentIdOf(host->key());
     if (!context_.registry->state().admitted().contains(id)) continue;
-    std::string obstacle = "its agent must be running, and newer than 3.1";
-    if (const auto member = condition_.agents.find(id);
-        member != condition_.agents.end() &&
-        member->second.report.has_encryption_obstacle()) {
-      obstacle = member->second.report.encryption_obstacle();
-    }
+    const auto member = condition_.agents.find(id);
+    const std::string obstacle =
+        member == condition_.agents.end()
+            ? "its agent is not connected; start it"
+            : member->second.report.encryption_obstacle();
     if (obstacle.empty()) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "traffic is not encrypted yet, because of the host ",
@@ -183,6 +183,7 @@ absl::Status ClusterNetwork::Configure() {
   if (settings.encrypted() && !leases_->table().settings().encrypted())
     status = CheckCanEncrypt();
   if (!status.ok()) {
+    LOG_IF(WARNING, status != condition_.settings) << status.message();
     settings.set_encrypted(false);
     settings.set_encryption_pending(true);
   }

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/json/writer.h"
 #include "core/overlay/names.h"
@@ -23,6 +24,11 @@ std::string DescribeBadPath(const Agent& from, const Agent& to, uint32_t mtu,
       settings.port() + (settings.encrypted() ? 1 : 0), " in both directions");
 }
 
+// An agent with such a problem still carries all traffic.
+bool IsWarning(absl::string_view problem) {
+  return absl::StartsWith(problem, "warning: ");
+}
+
 // Agents that are down are reported elsewhere, and so are not blamed here.
 void WriteAgentProblems(const Cluster& cluster,
                         const overlay::Settings& settings,
@@ -36,7 +42,7 @@ void WriteAgentProblems(const Cluster& cluster,
       continue;
     const absl::string_view problem =
         member.lease.ok() ? member.report.problem() : member.lease.message();
-    if (problem.empty()) {
+    if (problem.empty() || IsWarning(problem)) {
       working[id] = agent;
     } else {
       out.String(absl::StrCat(agent->info.hostname(), ": ", problem));
@@ -61,7 +67,20 @@ void WriteLeases(const overlay::Leases& leases, json::JsonWriter& out) {
     out.Key(AgentIdOf(entry->key()))
         .String(overlay::AddressText(entry->host().subnet()) + "/24");
   }
-  out.EndObject().Key("warnings").StartArray();
+  out.EndObject();
+}
+
+void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
+                          const NetworkCondition& condition,
+                          json::JsonWriter& out) {
+  const overlay::Table& table = leases.table();
+  out.Key("warnings").StartArray();
+  for (const auto& [id, member] : condition.agents) {
+    const Agent* agent = cluster.FindAgent(id);
+    if (agent == nullptr || !IsWarning(member.report.problem())) continue;
+    out.String(
+        absl::StrCat(agent->info.hostname(), ": ", member.report.problem()));
+  }
   for (const std::string& key : leases.waiting()) {
     for (const std::string& name : table[key].service().contested_names()) {
       out.String(absl::StrCat(table[key].service().id(), " does not get ", name,
@@ -79,7 +98,10 @@ std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
   std::string text;
   json::JsonWriter out(&text);
   out.StartObject();
-  if (leases != nullptr) WriteLeases(*leases, out);
+  if (leases != nullptr) {
+    WriteLeases(*leases, out);
+    WriteNetworkWarnings(cluster, *leases, condition, out);
+  }
   out.Key("problems").StartArray();
   if (!condition.settings.ok()) out.String(condition.settings.message());
   if (leases != nullptr) {

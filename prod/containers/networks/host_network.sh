@@ -79,7 +79,7 @@ remove() {
   nft "add table ip $table; delete table ip $table"
   stop guard
   close_iptables
-  rm -f firewall.passed firewall.obstacle
+  rm -f reset.passed firewall.passed firewall.obstacle
   rm settings
 }
 
@@ -343,6 +343,17 @@ remedy_for() {
   esac
 }
 
+# `ss -K` also succeeds where the kernel cannot abort sockets. This tries it on
+# one that is connected to itself, and prints that socket if it survives.
+try_reset() {
+  unshare --net bash -ec '
+    ip link set lo up
+    echo 40000 40000 >/proc/sys/net/ipv4/ip_local_port_range
+    exec 3<>/dev/tcp/127.0.0.1/40000
+    ss -KHnt >/dev/null
+    ss -Hnt state established'
+}
+
 # `mesos init` and `mesos join` read the file firewall.obstacle.
 firewall() {
   range=$1 bridge=$2 blocked=
@@ -354,8 +365,15 @@ firewall() {
     blocked=$(try_forwarding)
     [ -n "$blocked" ] || printf %s "$* $opened" >firewall.passed
   fi
+  if [ ! -e reset.passed ]; then
+    survivor=$(try_reset)
+    [ -n "$survivor" ] || : >reset.passed
+  fi
   if [ -n "$blocked" ]; then
     printf %s "the firewall blocks $blocked, which tasks need; $(remedy_for "$rules")"
+  elif [ ! -e reset.passed ]; then
+    printf %s "warning: connections to lost instances are not reset; boot a" \
+      " kernel with CONFIG_INET_DIAG_DESTROY"
   fi | tee firewall.new
   mv firewall.new firewall.obstacle
 }

@@ -231,6 +231,17 @@ class NamesTest(unittest.TestCase):
 
 
 class UpgradeTest(unittest.TestCase):
+    def test_agents_of_3_1_do_not_keep_the_traffic_plain(self):
+        with mock.patch.object(cluster_on_hosts, "BINARIES",
+                               released.programs(released.VERSION_3_1)):
+            net = NetworkCluster(self.addCleanup)
+        net.deploy(net.app("/shop/web", 0, "/shop"),
+                   net.app("/shop/db", 1, "/shop"))
+        web, address = net.shell("/shop/web"), net.addresses("/shop/db")
+        net.master.restart(cluster_network_encryption="true")
+        await_true("it is encrypted", lambda: "/16, encrypted" in net.status())
+        await_true("it answers", lambda: address in web.ask("db"))
+
     def test_a_task_of_3_1_resolves_throughout_two_upgrades(self):
         with mock.patch.object(cluster_on_hosts, "BINARIES",
                                released.programs(released.VERSION_3_1)):

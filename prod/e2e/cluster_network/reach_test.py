@@ -13,7 +13,7 @@ import sys
 import time
 import unittest
 
-from prod.e2e.cluster_network.fixture import NetworkCluster
+from prod.e2e.cluster_network.fixture import ECHO, NetworkCluster
 from prod.e2e.harness import hosts
 from prod.e2e.harness.harness import await_true
 from prod.e2e.images.single_agent import isolate
@@ -202,6 +202,40 @@ class ReachTest(unittest.TestCase):
                   / "run/cluster-network/firewall.obstacle")
         await_true("the result stays for 8 s", lambda: result.exists()
                    and time.time() - result.stat().st_mtime > 8)
+
+    def test_a_kernel_that_resets_nothing_is_named(self):
+        # Such a kernel makes `ss` ignore -K.
+        tool, stub = shutil.which("ss"), self.net.folder / "stub"
+        stub.write_text("#!/bin/sh\ncase $1 in -K*) exit ;; esac\n"
+                        f'exec {shutil.copy(tool, self.net.folder)} "$@"\n')
+        stub.chmod(0o755)
+        passed = self.net.agents[0].folder / "run/cluster-network/reset.passed"
+        await_true("this kernel passes", passed.exists)
+        subprocess.run(["mount", "--bind", stub, tool], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", tool], check=True)
+        passed.unlink()
+        self.await_status(self.net.ip + ": warning: connections to lost")
+        self.await_status("network healthy")
+
+    def test_a_request_to_a_host_port_of_a_dead_host_ends(self):
+        net = self.net
+        net.deploy(net.app(
+            "/plain", 1, cmd=ECHO.replace(", 7)", ", 31007)").replace(
+                "socket.gethostbyname(socket.gethostname())", '"plain"'),
+            requirePorts=True, portDefinitions=[{"port": 31007}],
+            healthChecks=[{"protocol": "MESOS_TCP", "intervalSeconds": 2,
+                           "timeoutSeconds": 1, "delaySeconds": 0}],
+            labels={"HAPROXY_GROUP": "external"}))
+        self.start_balancer()
+        client = self.enterContext(
+            socket.create_connection((net.ip, 31007), 120))
+        client.send(b"?")
+        self.assertIn(b"plain", client.recv(99))
+        self.stop_masters()
+        net.cluster.cut(net.agents[:1], net.agents[1:])
+        client.send(b"?")
+        with contextlib.suppress(ConnectionResetError):
+            self.assertEqual(client.recv(99), b"")
 
     def test_encryption_waits_for_every_agent(self):
         # The agents share this test's own mount namespace.

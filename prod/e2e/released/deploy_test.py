@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from prod.e2e.formats import released
-from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.marathon.fixture import ERROR, OK, MarathonTest
 
 SERVICE = "{image: 127.0.0.1:1/unused, scale: 0, network_mode: host%s}"
@@ -71,6 +71,14 @@ class OlderMarathonTest(MarathonTest):
             self.assertIn("--replace-volumes", deploy(mount, status=ERROR))
         deploy("'row:/data'", "--replace-volumes")
         deploy("'row:/data:ro'")
+        # That Marathon would accept a port for every host, and leave it closed.
+        pathlib.Path(folder, "compose.yaml").write_text(
+            "name: tftp\nservices:\n  server: {image: 127.0.0.1:1/unused, "
+            "scale: 0, ports: ['6969:69/udp']}")
+        self.assertIn("upgrade the cluster first", subprocess.run(
+            [RUNFILES / "prod/mesos", "deploy", "--dry-run", folder,
+             f"--marathon={HOST}:{self.port}"],
+            capture_output=True, text=True, timeout=90).stderr)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 import urllib.parse
 
-from prod.e2e.harness.harness import HOST, RUNFILES, await_true
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.teams.shared_cluster import (
     JOBS, PAY, SHOP, TEAMS, SharedClusterTest, edit_json)
 from prod.local import http_client, processes
@@ -242,23 +242,35 @@ class TeamsTest(SharedClusterTest):
             for name in "", "host:" + HOST:
                 self.assertNotIn(other, read(name).check().text)
 
+    def as_alice(self, *words):
+        return subprocess.run(
+            [RUNFILES / "prod/mesos", *words], capture_output=True,
+            text=True, timeout=120, env={
+                "MESOS_MASTER": f"https://{HOST}:{self.master}",
+                "MESOS_MARATHON": f"https://{HOST}:{self.marathon}",
+                "MESOS_CHRONOS": f"https://{HOST}:{self.chronos}",
+                "LIBPROCESS_SSL_CA_FILE": self.files / "admin/ca.pem",
+                "MESOS_CREDENTIAL": json.dumps(
+                    {"principal": "alice", "secret": "secret of alice"})})
+
     def test_the_command_line_reads_logs_through_the_frameworks(self):
         def logs(name):
-            return subprocess.run(
-                [RUNFILES / "prod/mesos", "logs", name], capture_output=True,
-                text=True, timeout=120, env={
-                    "MESOS_MASTER": f"https://{HOST}:{self.master}",
-                    "MESOS_MARATHON": f"https://{HOST}:{self.marathon}",
-                    "MESOS_CHRONOS": f"https://{HOST}:{self.chronos}",
-                    "LIBPROCESS_SSL_CA_FILE": self.files / "admin/ca.pem",
-                    "MESOS_CREDENTIAL": json.dumps(
-                        {"principal": "alice", "secret": "secret of alice"})})
+            return self.as_alice("logs", name)
         for name in SHOP.app, SHOP.app + "-pod", SHOP.job:
             await_true("the output of " + name,
                        lambda: SHOP.private in logs(name).stdout)
         for name in PAY.app, PAY.job:
             done = logs(name)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
+
+    def test_a_udp_port_is_a_host_port_for_a_team_without_the_privilege(self):
+        file = self.folder / "compose.yaml"
+        file.write_text(
+            f"name: shop\nservices:\n  tftp: {{user: {SHOP.user}, image: "
+            f"'{HOST}:{free_base_port(1)}/unused', ports: ['6969:69/udp']}}")
+        errors = self.as_alice("deploy", "--dry-run", file).stderr
+        self.assertIn("open only where their service runs", errors)
+        self.assertNotIn("'udp_ports'", errors)
 
     def test_only_an_administrator_chooses_where_backups_go(self):
         path = "/v2/quorate/transfers" + SHOP.app
