@@ -112,6 +112,10 @@ restart_services() {
   systemctl daemon-reload
   # shellcheck disable=SC2086 # one word for each unit
   systemctl try-restart $RESTARTED
+  # Unlike a restart, a reload does not start the units that are newly wanted.
+  if systemctl --quiet is-active marathon-haproxy; then
+    systemctl start marathon-floating-address.path
+  fi
   for unit in $RELOADED; do
     if systemctl --quiet is-active "$unit"; then systemctl reload "$unit"; fi
   done
@@ -157,7 +161,16 @@ install_quorate() {
 uninstall_quorate() {
   [ -e "$MANIFEST" ] || die "Quorate is not installed in $ROOT/usr/local"
   # shellcheck disable=SC2086 # one word for each unit
-  if has_systemd; then systemctl disable --now $RESTARTED $RELOADED; fi
+  if has_systemd; then
+    systemctl disable --now $RESTARTED $RELOADED
+    # The installed version may be older than this script.
+    for unit in mesos-backup.timer marathon-floating-address.path \
+      marathon-floating-address.service; do
+      if grep -q "/$unit\$" "$MANIFEST"; then
+        systemctl disable --now --quiet "$unit"
+      fi
+    done
+  fi
   remove_files <"$MANIFEST"
   rm -f "$MANIFEST.new"
   echo "${MANIFEST#"$ROOT"/}" | remove_files

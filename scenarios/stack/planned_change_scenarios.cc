@@ -83,11 +83,38 @@ SCENARIO(Readiness, ClosedPortOutlastsFailover) {
   Stall::Sockets(old).listening = {80, 40000};
   const auto& next = s.Deploy("ports: ['8001:80']");
   s.stack.product.marathon.Leader()->LosePower();
-  s.Require(!s.Ends(old, 6min), "the old instance stays");
+  s.Require(!s.Ends(old, 4min), "the old instance stays");
   s.Require(s.Says("/v2/quorate/apps/stall/web", "listening on port 80"),
             "the wait is explained");
   Stall::Sockets(next).listening = {80, 40001};
   s.Require(s.Ends(old, 10s), "the new instance takes over");
+}
+
+SCENARIO(Readiness, ClosedPortFailsTheUpgrade) {
+  Stall s(world);
+  for (const char* keys : {"deploy: {update_config: {order: start-first}}",
+                           "ports: ['8001:80']"}) {
+    const auto& old = s.Deploy(keys);
+    Stall::Sockets(old).listening = {80};
+    world.RunFor(20s);
+    const auto& next = s.Deploy(keys);
+    s.Require(!s.Ends(next, 4min), "a slow start is allowed");
+    s.Require(s.Ends(next, 2min) && !s.Ends(old, 20s),
+              "the upgrade is rolled back");
+    s.Require(s.Says("/quorate/history", "after 5 minutes"),
+              "an event says why");
+  }
+}
+
+SCENARIO(Readiness, ConversionOfDataIsNotInterrupted) {
+  Stall s(world);
+  const std::string keys = "ports: ['8001:80'], volumes: ['data:/a']";
+  const std::string volumes = "\nvolumes: {data: {}}";
+  Stall::Sockets(s.Deploy(keys, volumes)).listening = {80};
+  s.Require(!s.Ends(s.Deploy(keys, volumes), 7min), "the new instance stays");
+  s.Require(
+      s.Says("/v2/quorate/apps/stall/web", "not yet listening on port 80"),
+      "the upgrade waits");
 }
 
 SCENARIO(Readiness, PortsMayChange) {
@@ -99,6 +126,8 @@ SCENARIO(Readiness, PortsMayChange) {
   s.Require(!s.Ends(first, 25s), "an undeclared port is awaited");
   s.Require(s.Ends(first, 20s), "it is given up");
   s.Require(s.Says("/quorate/history", "port 9100"), "an event says so");
+  s.Require(s.Says("/v2/quorate/apps", "without listening on port 9100"),
+            "the warnings, which the command prints, say so");
   world.RunFor(10s);
   const auto& third = s.Deploy("ports: ['8001:8080']");
   s.Require(!s.Ends(second, 1min), "a renumbered port is awaited");
@@ -178,6 +207,17 @@ SCENARIO(FloatingAddress, OutlastsFailoverAndNeedsAnAdministrator) {
   const auto list = s.stack.mesos.Marathon({.target = "/v2/quorate/services"});
   s.Require(list.ok() && (*list)["floatingAddress"].AsString() == "192.0.2.7",
             "the next leader publishes it");
+  const auto becomes_peer = [&](const char* user) {
+    s.stack.mesos.login = sim::stack::LoginOf(user);
+    const auto answer = s.stack.mesos.Marathon(
+        {.method = "PUT",
+         .target = "/v2/quorate/balancers/b",
+         .body = R"({"problems":[],"address":"192.0.2.8"})"});
+    s.Require(answer.ok(), "the report is accepted");
+    return s.Says("/v2/quorate/services", "192.0.2.8");
+  };
+  s.Require(!becomes_peer("prometheus") && becomes_peer("bridge"),
+            "only a load balancer becomes a peer");
 }
 
 }  // namespace

@@ -22,7 +22,8 @@ namespace {
 
 constexpr uint64_t kAgentDiskBytes = 32 << 20;
 constexpr char kRights[] = R"({
-  "administer": ["admin"], "fetch_keys": ["bridge"], "teams": {
+  "administer": ["admin"], "fetch_keys": ["bridge"],
+  "monitor": ["prometheus"], "teams": {
     "shop": {"groups": ["/shop"], "jobs": ["shop-"], "administer": ["alice"],
              "users": ["shop"], "roles": ["*", "shop"], "secrets": ["shop"],
              "privileges": ["unsized_volumes"],
@@ -85,7 +86,7 @@ std::shared_ptr<auth::Config> SecurityOf(const std::string& principal,
   auto config = std::make_shared<auth::Config>(switches);
   config->credentials = auth::Source{
       "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nMarathon pw\n"
-      "Chronos pw\n"};
+      "Chronos pw\nprometheus pw\n"};
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
   return config;
 }

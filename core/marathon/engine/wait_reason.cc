@@ -172,7 +172,7 @@ std::string ProblemOf(const Instance& instance) {
   const RunSpec& spec = *instance.spec;
   if (HasHealthChecks(spec) && !instance.healthy().has_value())
     return "not yet healthy";
-  if (instance.closed_port != 0)
+  if (instance.awaits_ports && instance.closed_port != 0)
     return StrCat("not yet listening on port ", instance.closed_port);
   if (!instance.PassesChecks()) return "not yet ready";
   return StrCat("not yet up for ", WholeSeconds(MinUptimeOf(spec)), " s");

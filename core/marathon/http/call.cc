@@ -89,6 +89,22 @@ WarningsById ForCaller(const Call& call, WarningsById warnings) {
   return warnings;
 }
 
+// Warns of a recent instance that became ready without an expected port.
+void NoteClosedPort(const Call& call, const std::string& id,
+                    WarningsById& warnings) {
+  for (const auto& [key, each] :
+       call.state().FindWorkload(id)->instances.all()) {
+    if (each.closed_port == 0 || each.awaits_ports || each.decommissioned ||
+        call.clock.WallNow() - each.staged_at > std::chrono::hours(1))
+      continue;
+    return warnings[id].notes.push_back(absl::StrCat(
+        "A new instance counted as ready without listening on port ",
+        each.closed_port,
+        ", as its predecessor did. If callers need that port, roll back and "
+        "add a healthcheck."));
+  }
+}
+
 // The warnings of admission come first, because only this answer has them.
 WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
   for (const auto& [id, sentences] : of_admission) {
@@ -285,6 +301,7 @@ WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
   for (const std::string& id : ids) {
     const RunSpecPtr spec = call.catalog().FindSpec(id);
     if (!spec) continue;
+    NoteClosedPort(call, id, warnings);
     if (!call.balancers.empty())
       call.balancers.AddNotes(id, warnings[id].notes);
     if (call.issuer != nullptr && !CertifiedNamesOf(*spec).empty()) {

@@ -191,8 +191,15 @@ http::Response RetireBalancer(const Call& call) {
   return status.ok() ? EmptyResponse(204) : ErrorResponse(status);
 }
 
+// The others yield the floating address to any host that is listed as a peer,
+// so the right to monitor is not enough to become one.
 http::Response PutBalancer(const Call& call) {
-  const absl::Status status = call.balancers.Put(call.name, call.body);
+  json::Value::Object report = call.body.members();
+  if (!call.caller.CheckFetchKeys().ok() && report.erase("address") > 0)
+    report["floating"] = json::Value(
+        std::string("cannot take part without the right fetch_keys"));
+  const absl::Status status =
+      call.balancers.Put(call.name, json::Value(std::move(report)));
   if (absl::IsResourceExhausted(status))
     return MessageResponse(429, status.message());
   return status.ok() ? EmptyResponse(204) : ErrorResponse(status);

@@ -37,6 +37,13 @@ SOURCE = """
 echo 'deb [signed-by=/srv/quorate.gpg] file:/srv ./' > /etc/apt/sources.list
 apt-get update
 """
+# A host of 3.1 runs neither of these units, so an upgrade has to start them.
+LATER_UNITS = "mesos-shutdown.service marathon-floating-address.path"
+STOP_LATER_UNITS = f"""
+cd /run/systemd/system; mkdir mesos-shutdown.service.d
+printf '[Unit]\\nRefuseManualStop=no\\n' > mesos-shutdown.service.d/stop.conf
+systemctl daemon-reload; systemctl stop {LATER_UNITS}
+"""
 LAYERS = {}
 
 
@@ -142,7 +149,10 @@ class HostTest(unittest.TestCase):
         settings, tasks = self.host.run(SETTINGS), self.tasks()
         self.assertEqual(len(tasks), 3)
         with support.Load(WEB) as load:
+            self.host.run(STOP_LATER_UNITS)
             self.upgrade(NEW)
+            for unit in LATER_UNITS.split():
+                eventually(lambda: self.host.run("systemctl is-active " + unit))
             eventually(lambda: self.assert_reports_commit(2))
             eventually(lambda: self.assertEqual(3, get_json(
                 "http://%s:8080/v2/apps/web" % IP)["app"]["tasksHealthy"]))
@@ -263,7 +273,10 @@ class TarballTest(HostTest):
     upgrade = install
 
     def remove(self):
+        self.host.run("systemctl enable --now mesos-backup.timer")
         self.host.run("/usr/local/share/quorate/install.sh --uninstall")
+        self.host.run("test ! -L /etc/systemd/system/timers.target.wants/"
+                      "mesos-backup.timer")
 
     def purge(self):
         """The operator's files stay."""

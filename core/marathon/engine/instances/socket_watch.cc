@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/history/event.h"
+#include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
@@ -75,6 +76,25 @@ io::Duration ConnectionWaitOf(const RunSpec& spec) {
   if (!policy.deadline_seconds) return wait;
   return std::min(wait, FromSeconds(*policy.deadline_seconds) / 4 /
                             std::max(spec.instances, 1));
+}
+
+// A service with a volume may be converting its data before it listens, which a
+// rollback must not interrupt.
+bool FailsUpgradeIfClosed(const Workload& workload, const Instance& instance) {
+  return workload.verifying && workload.deploying && workload.replacing &&
+         workload.instances.IsCurrent(instance) &&
+         !WritesToVolume(*instance.spec);
+}
+
+std::string ClosedPortRejection(const Instance& instance) {
+  return absl::StrCat("after 5 minutes, the new task ",
+                      instance.tasks.front().id, " on ",
+                      instance.agent->hostname, " does not listen on port ",
+                      instance.closed_port,
+                      " as its predecessor did (loopback does not count); if "
+                      "that is intended, add a healthcheck or use --no-verify, "
+                      "and if it needs longer, set the label ",
+                      kDeployDeadlineLabel);
 }
 
 }  // namespace
@@ -223,22 +243,37 @@ SocketWatch::Ports SocketWatch::ExpectedPorts(const RunSpec& spec) const {
 
 void SocketWatch::JudgeStart(Instance& instance, Start& start,
                              const Ports& open) {
+  Workload& workload = context_.state.WorkloadOf(instance);
   ++start.answers;
   if (!start.has_model && start.answers < kModelPatience &&
-      MayHaveAvailable(context_.state.WorkloadOf(instance)))
+      MayHaveAvailable(workload))
     return;
   if (!open.empty() && *open.begin() < kFirstEphemeralPort)
     ++start.answers_with_ports;
   Ports closed = ExpectedPorts(*instance.spec);
   std::erase_if(closed, [&](int port) { return open.contains(port); });
+  // A port that is given up stays here, and becomes a warning about the app.
+  instance.closed_port = 0;
   if (!closed.empty()) {
     const Ports declared = DeclaredTcpPorts(*instance.spec);
     const auto needed = std::ranges::find_first_of(closed, declared);
     instance.closed_port = needed == closed.end() ? *closed.begin() : *needed;
-    // An instance that serves none of its routes never replaces one that does.
-    if (instance.awaits_readiness && needed != closed.end() &&
-        std::ranges::find_first_of(open, declared) == open.end())
+    const bool serves_no_route =
+        needed != closed.end() &&
+        std::ranges::find_first_of(open, declared) == open.end();
+    // A definition that has changed its ports may mean to give them up.
+    const bool has_no_port =
+        open.empty() &&
+        declared == DeclaredTcpPorts(*models_.at(workload.id).spec);
+    if ((serves_no_route || has_no_port) &&
+        FailsUpgradeIfClosed(workload, instance)) {
+      if (start.answers >= kFirstPortPatience &&
+          !UpgradePolicyOf(*instance.spec).deadline_seconds)
+        RejectDefinition(context_, workload, ClosedPortRejection(instance));
       return;
+    }
+    // An instance that serves none of its routes never replaces one that does.
+    if (serves_no_route && instance.awaits_readiness) return;
     if (start.answers < kFirstPortPatience &&
         start.answers_with_ports < kFurtherPortPatience)
       return;

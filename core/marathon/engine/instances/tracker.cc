@@ -156,7 +156,6 @@ void Tracker::Decommission(Instance& instance) {
 
 void Tracker::OnPortsOpen(Instance& instance) {
   Update(instance, [&] { instance.awaits_ports = false; });
-  instance.closed_port = 0;
   context_.journal.Save(instance);
   context_.Emit({.type = Type::kInstanceChanged}, instance);
   Follow(instance);
