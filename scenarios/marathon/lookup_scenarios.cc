@@ -1,6 +1,7 @@
 // What `mesos deploy` finds out before it changes a Compose project: its
 // images, the agents with its host paths, and the room for its uploads.
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -179,6 +180,82 @@ SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {
   world.RunFor(12min);
   s.Expect("deploy /shop --project=other", 1, "--max_file_bytes");
   s.Expect("scale shop/b 3");
+  s.Write(user("b") + user("c") + user("d"));
+  s.Expect("deploy /shop");
+}
+
+// A leader of 3.1 finds no other copy.
+SCENARIO(Lookups, EachAppHasItsOwnUploadWhileThereIsRoom) {
+  marathon::MarathonOptions options;
+  options.engine.max_file_bytes = 500'000;
+  LookupSetup s(world, options);
+  s.mesos.files["/shop/big"] = std::string(100'000, 'a');
+  const auto user = [](const std::string& name) {
+    return LookupSetup::Service(name, "volumes: ['./big:/big:ro']");
+  };
+  s.Write(user("a") + user("b"));
+  s.Expect("deploy /shop");
+  s.Write(user("a") + user("b") + user("c"));
+  s.Expect("deploy /shop");
+  s.Expect("deploy /shop --project=other --dry-run", 1, "--max_file_bytes");
+}
+
+SCENARIO(Lookups, AnEditedImageLeavesTheDigestAndLosesNoDataUntold) {
+  LookupSetup s(world);
+  const auto edit = [&](const std::string& tag) {
+    return s.c
+        .Call("PUT", "/v2/apps/shop/web?force=true",
+              "{'container': {'type': 'DOCKER', 'docker': {'parameters': "
+              "[{'key': 'network', 'value': 'none'}], 'image': "
+              "'registry.test/app:" +
+                  tag + "'}}}")
+        .status;
+  };
+  s.Push("two", "2");
+  s.Push("three", "3").volumes = {"/data"};
+  s.Write(LookupSetup::Service("web", ""));
+  s.Expect("deploy /shop");
+  const auto first = s.Layers();
+  REQUIRE_NOW(edit("2") == 200);
+  world.RunFor(1min);
+  const auto second = s.Layers();
+  EXPECT_NOW(second.size() == 1 && second != first);
+  s.Write(LookupSetup::Service("web", "scale: 2", ":3"));
+  s.Expect("deploy /shop --dry-run", 1, "VOLUME /data end with each instance");
+  s.Write(LookupSetup::Service("web", "", ":3"));
+  s.Expect("deploy /shop --dry-run", 0, "mesos cp /shop/web:/data");
+  REQUIRE_NOW(edit("3") == 200);
+  world.RunFor(1min);
+  EXPECT_NOW(s.c.Starts("/shop/web").size() == 2);
+}
+
+SCENARIO(Lookups, ServicesWithoutResourcesSpreadWithTheirVolumes) {
+  LookupSetup s(world);
+  s.Push("one").volumes = {"/data"};
+  s.Write(LookupSetup::Service("db", ""));
+  std::map<const sim::AgentNode*, int> load;
+  for (int i = 0; i < 6; ++i) {
+    s.Expect(absl::StrCat("deploy /shop --project=p", i));
+    for (const RunningCommand* each : s.c.Running(absl::StrCat("/p", i, "/db")))
+      ++load[each->agent];
+  }
+  EXPECT_NOW(s.c.state().volume_copies.size() == 6);
+  for (const sim::AgentNode* agent : s.c.cluster.agents())
+    EXPECT_NOW(load[agent] == 2);
+}
+
+SCENARIO(Lookups, TheUsersOfNestedDirectoriesShareAnAgent) {
+  LookupSetup s(world);
+  s.Write(LookupSetup::Service("a", "volumes: ['./d/a:/a']") +
+          LookupSetup::Service("b", "volumes: ['./d/b:/b']") +
+          LookupSetup::Service(
+              "c", "volumes: ['./d:/d', './d/a:/a'], depends_on: [a, b]"));
+  s.Expect("deploy /shop");
+  for (const char* id : {"/shop/c", "/shop/a", "/shop/b"}) {
+    REQUIRE_NOW(s.c.Count(id) == 1);
+    EXPECT_NOW(s.c.Running(id)[0]->agent == s.c.Running("/shop/c")[0]->agent);
+  }
+  s.Expect("deploy /shop", 0, "nothing to change");
 }
 
 }  // namespace

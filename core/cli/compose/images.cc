@@ -9,12 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/compose/builds.h"
 #include "core/cli/compose/names.h"
-#include "core/marathon/spec/policy.h"
 
 namespace quorate::cli::compose {
 namespace {
 
-using marathon::kImageVolumesLabel;
 using marathon::ResolvedImage;
 
 // The record may be for an earlier name.
@@ -22,11 +20,6 @@ std::optional<ResolvedImage> RecordOf(const DeployedApp* app) {
   if (app == nullptr || !app->labels.contains(marathon::kImageLabel))
     return std::nullopt;
   return marathon::DecodeResolvedImage(app->labels.at(marathon::kImageLabel));
-}
-
-bool RequiresMounts(const DeployedApp& app) {
-  const auto label = app.labels.find(kImageVolumesLabel);
-  return label != app.labels.end() && label->second == "require-mount";
 }
 
 // Resolving an image that 3.1 has deployed would replace its instances unasked.
@@ -95,11 +88,7 @@ void ResolveImage(const Context& context, const Field& owner, App& app) {
   }
   // Without an answer, the service keeps the volumes of its earlier image.
   if (!resolved) resolved = RecordOf(deployed);
-  if (!resolved) {
-    if (deployed != nullptr && RequiresMounts(*deployed))
-      app.image_volumes = marathon::ImageVolumes::kRequireMount;
-    return;
-  }
+  if (!resolved) return;
   if (resolved->name != name) resolved->digest.clear();
   resolved->name = name;
   if (!resolved->digest.empty()) app.image().force_pull = false;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/cli/compose/images.h"
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
@@ -50,6 +52,51 @@ bool MayHaveSeveralInstances(const App& app) {
          HasLabelValue(app, marathon::kLostHostLabel, "replace");
 }
 
+// 3.1 ran these services with an unmounted VOLUME, so none of them may be
+// refused for one. They still get a volume wherever any other service does.
+bool WasUnguardedIn31(const Field& service, const App& app) {
+  if (app.mode != ServiceMode::kReplicated) return true;
+  std::vector<std::string> settings = service["command"].Words();
+  const std::string program =
+      Cut(BaseName(Cut(service["image"].Text(), "@").first), ":").first;
+  if (IsOneOf(program, {"redis", "valkey", "keydb", "dragonfly"}) &&
+      !absl::StrContains(absl::StrJoin(settings, " "), "appendonly yes"))
+    return true;
+  for (const Node& mount : service.node()["volumes"].items) {
+    if (app.instances > 1 && mount["type"].text == "volume" &&
+        mount["source"].text.empty())
+      return true;
+  }
+  for (const auto& [name, value] : app.task.env) settings.push_back(value.text);
+  const std::string text = absl::StrJoin(settings, "\n");
+  return std::ranges::any_of(app.mounts, [&](const Mount& mount) {
+    const auto* host = mount.As<Mount::HostPath>();
+    return !mount.read_only && !mount.is_files() &&
+           (host == nullptr || !marathon::IsSystemPath(host->path)) &&
+           absl::StrContains(text, mount.target);
+  });
+}
+
+// As on the agent, this shows that the user has chosen which files to keep.
+bool WritesToAnyOf(const std::set<std::string>& paths, const App& app) {
+  for (const Mount& mount : app.mounts) {
+    if (mount.read_only) continue;
+    const std::string target = AbsolutePath("/", mount.target);
+    for (const std::string& path : paths) {
+      if (marathon::IsWithin(path, target) || marathon::IsWithin(target, path))
+        return true;
+    }
+  }
+  return false;
+}
+
+bool RunsWithoutMountAt(const DeployedApp* app, const std::string& path) {
+  return app != nullptr && app->instances > 0 &&
+         std::ranges::none_of(app->mounts, [&](const DeployedMount& mount) {
+           return marathon::IsWithin(path, AbsolutePath("/", mount.target));
+         });
+}
+
 }  // namespace
 
 std::string AnonymousVolumeName(const App& app, const std::string& target) {
@@ -60,6 +107,8 @@ std::string AnonymousVolumeName(const App& app, const std::string& target) {
 }
 
 void AddImageVolumes(const Context& context, const Field& service, App& app) {
+  const bool is_guarded = !WasUnguardedIn31(service, app);
+  if (is_guarded) app.image_volumes = marathon::ImageVolumes::kRequireMount;
   if (!app.task.resolved_image ||
       HasLabelValue(app, marathon::kImageVolumesLabel, "discard") ||
       (app.mode == ServiceMode::kOnce &&
@@ -72,18 +121,21 @@ void AddImageVolumes(const Context& context, const Field& service, App& app) {
     return service["image"].Refuse(
         "has more than 100 VOLUMEs; set the label "
         "QUORATE_IMAGE_VOLUMES=discard");
+  std::erase_if(paths, launch_spec::IsScratchPath);
   for (const std::string& path : paths) {
-    if (launch_spec::IsScratchPath(path) ||
-        IsCovered(path, service.node(), app))
-      continue;
+    if (IsCovered(path, service.node(), app)) continue;
     if (MayHaveSeveralInstances(app) && !app.has_replica_volumes) {
-      service["image"].Warn(
+      const std::string text =
           absl::StrCat("the files in its VOLUME ", path,
-                       " end with each instance, because there are several; "
+                       " end with each instance, because there may be several; "
                        "mount a volume whose name has {{.Task.Slot}}, "
-                       "or set the label QUORATE_IMAGE_VOLUMES=discard"));
+                       "or set the label QUORATE_IMAGE_VOLUMES=discard");
+      is_guarded && !WritesToAnyOf(paths, app) ? service["image"].Refuse(text)
+                                               : service["image"].Warn(text);
       continue;
     }
+    if (RunsWithoutMountAt(context.options.cluster.project.Find(app.id), path))
+      context.result.emptied_paths.insert(absl::StrCat(app.id, ":", path));
     app.has_exclusive_volume = true;
     app.upgrade.capacity = {0, 0};
     // It precedes the mounts that lie inside it.

@@ -14,6 +14,7 @@ namespace quorate::cli::compose {
 std::string AnonymousVolumeName(const App& app, const std::string& target);
 
 // Gives each VOLUME of the image that nothing mounts an anonymous volume.
+// The agent guards those of an image that is not resolved, or is edited later.
 void AddImageVolumes(const Context& context, const Field& service, App& app);
 
 // The mounts of the service that `item` of `volumes_from` names.

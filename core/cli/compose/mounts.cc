@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -292,15 +293,83 @@ class MountTranslator {
            context_.project.root["services"][other]["volumes"].items) {
         const std::string& parent = outer["source"].text;
         if (parent == path || !IsWithin(path, parent) || !IsLocal(outer) ||
-            !BecomesVolume(outer))
+            !BecomesVolume(outer) || CanNest(other, outer, mount.node()))
           continue;
         return mount.Refuse(
             absl::StrCat(shown, " lies in a directory that ", other,
-                         " mounts, and two volumes cannot share files; use "
+                         " mounts read-only or already has as a volume, and "
+                         "two volumes cannot share files; use "
                          "absolute paths of an agent for both"));
       }
     }
     AddNamed(mount, name);
+    AddInnerVolumes(mount.node());
+  }
+
+  static std::string NestedTarget(const Node& outer, const Node& inner) {
+    return AbsolutePath(
+        AbsolutePath("/", outer["target"].text),
+        RelativePath(outer["source"].text, inner["source"].text));
+  }
+
+  // Whether a mount at `target` hides that part of `outer` which is `inner`.
+  static bool Hides(const std::string& target, const Node& outer,
+                    const Node& inner) {
+    const std::string path = AbsolutePath("/", target);
+    return IsWithin(NestedTarget(outer, inner), path) &&
+           !IsWithin(AbsolutePath("/", outer["target"].text), path);
+  }
+
+  // Whether `service` can mount the volume of `inner` inside its mount `outer`.
+  // That needs a mount point, and must hide no data.
+  bool CanNest(const std::string& service, const Node& outer,
+               const Node& inner) const {
+    if (IsOneOf(absl::AsciiStrToLower(outer["read_only"].text),
+                {"true", "yes", "y", "on"}))
+      return false;
+    const std::string volume = VolumeFor(outer);
+    if (!Exists(volume)) return true;
+    const DeployedApp* app = context_.options.cluster.project.Find(
+        AppId(context_.project.name, service));
+    if (app == nullptr ||
+        std::ranges::count(app->mounts, volume, &DeployedMount::source) == 0)
+      return Exists(VolumeFor(inner));
+    return std::ranges::any_of(app->mounts, [&](const DeployedMount& each) {
+      return each.source == VolumeFor(inner) ||
+             Hides(each.target, outer, inner);
+    });
+  }
+
+  // Follows the mount of `outer` with those of its subdirectories that are
+  // volumes of their own, so that all services see the same files.
+  void AddInnerVolumes(const Node& outer) {
+    const std::string& parent = outer["source"].text;
+    std::map<std::string, std::string> volumes;  // By target.
+    for (const auto& [name, service] :
+         context_.project.root["services"].members) {
+      for (const Node& inner : service["volumes"].items) {
+        const std::string& path = inner["source"].text;
+        if (path != parent && IsWithin(path, parent) && IsLocal(inner) &&
+            BecomesVolume(inner) &&
+            (context_.project.selected.contains(name) ||
+             Exists(VolumeFor(inner))) &&
+            CanNest(service_.key(), outer, inner) &&
+            std::ranges::none_of(by_target_, [&](const auto& own) {
+              return Hides(own.first, outer, inner);
+            }))
+          volumes[NestedTarget(outer, inner)] = VolumeFor(inner);
+      }
+    }
+    if (!volumes.empty() && app_.mounts.size() + volumes.size() > kMaxMounts)
+      return service_["volumes"].Refuse(
+          "has more than 100 mounts with the subdirectories that are mounted "
+          "too; mount whole directories");
+    for (const auto& [target, volume] : volumes) {
+      Mount mount = app_.mounts.back();
+      mount.target = target;
+      std::get<Mount::NamedVolume>(mount.source).name = volume;
+      app_.mounts.push_back(mount);
+    }
   }
 
   // Leaving such a file out could start the service with other settings.

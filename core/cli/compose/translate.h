@@ -80,6 +80,8 @@ struct Translation {
   std::map<std::string, std::string> placed_volumes;
   // The mounts of the services that a `volumes_from` names.
   std::map<std::string, std::vector<marathon::Mount>> donated;
+  // The VOLUMEs of running services that get a new volume, as "APP:PATH".
+  std::set<std::string> emptied_paths;
 };
 
 // The result must not be used unless `report` is ok.

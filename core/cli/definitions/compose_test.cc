@@ -420,7 +420,8 @@ TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
     EXPECT_EQ(At(first), "/shop/web/d-4823e769") << keys;
   }
   for (const char* keys :
-       {"tmpfs: /d", "labels: [QUORATE_IMAGE_VOLUMES=discard]", "scale: 2"}) {
+       {"tmpfs: /d", "labels: [QUORATE_IMAGE_VOLUMES=discard]",
+        "deploy: {mode: global}"}) {
     ASSERT_EQ(Web(keys), "");
     EXPECT_EQ(At(first), "null") << keys;
   }
@@ -430,6 +431,45 @@ TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
             "/shop/db/d-4823e769RO");
   ASSERT_EQ(Web("volumes: ['/usr/src/app/data:/d']"), "");
   EXPECT_HAS(At("web.container.volumes"), "host.anchor");
+}
+
+TEST_F(ComposeTest, RefusesTheVolumesThatRelease31Refused) {
+  const auto guards = [&](const std::string& keys) {
+    const std::string file = "services: {db: {scale: 2, " + keys + "}}";
+    options_.images.clear();
+    EXPECT_EQ(Read(file), "");
+    const bool on_agent =
+        At("db.labels.QUORATE_IMAGE_VOLUMES") == "require-mount";
+    for (const char* name : {"i", "redis"})
+      options_.images[name].image = {.name = name, .volumes = {"/d", "/e"}};
+    EXPECT_EQ(Read(file).empty(), !on_agent) << keys;
+    return on_agent;
+  };
+  EXPECT_TRUE(guards("image: i"));
+  EXPECT_TRUE(guards("image: i, volumes: ['./b:/backups']"));
+  EXPECT_TRUE(guards("image: redis, command: redis-server --appendonly yes"));
+  EXPECT_FALSE(guards("image: redis"));
+  EXPECT_FALSE(guards("image: i, labels: [QUORATE_IMAGE_VOLUMES=discard]"));
+  EXPECT_FALSE(guards("image: i, volumes: [/d]"));
+  EXPECT_FALSE(guards("image: i, volumes: ['./d:/pg'], environment: [A=/pg]"));
+  EXPECT_EQ(Web("scale: 2, volumes: ['./d:/d']"), "");
+  EXPECT_HAS(warnings_, "VOLUME /e end with each instance");
+}
+
+TEST_F(ComposeTest, ANestedDirectoryIsMountedInsideItsParent) {
+  const std::string outer = "volumes: ['./d:/all']";
+  const std::string inner = "  db: {image: i, volumes: ['./d/x:/x']}";
+  EXPECT_HAS(Web("volumes: ['./d:/all:ro']", inner), "cannot share files");
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(Web(outer, inner), "");
+    EXPECT_EQ(At("web.container.volumes.1.containerPath"), "/all/x");
+    EXPECT_EQ(At("web.container.volumes.1.external.name"),
+              At("db.container.volumes.0.external.name"));
+    Deploy();
+  }
+  ASSERT_EQ(Web(outer), "");
+  Deploy();
+  EXPECT_HAS(Web(outer, inner), "cannot share files");
 }
 
 TEST_F(ComposeTest, AServiceOfRelease31IsResolvedOnlyByAPull) {
@@ -561,7 +601,7 @@ constexpr char kFileOfRelease31[] = R"(services:
 
 // Any difference would change a running stack at its next deployment.
 TEST_F(ComposeTest, WritesTheDefinitionsThatRelease31Wrote) {
-  ASSERT_EQ(Web("labels: [QUORATE_IMAGE_VOLUMES=require-mount]"), "");
+  ASSERT_EQ(Web(""), "");
   Deploy();
   ASSERT_EQ(Read(kFileOfRelease31), "");
   const json::Value released = *json::Parse(R"(
@@ -651,7 +691,7 @@ TEST_F(ComposeTest, OnlyAChangeOfTheContainerNeedsNewInstances) {
   EXPECT_FALSE(
       replaces("volumes: ['./d:/d']", "volumes: ['./d:/d'], scale: 2"));
   EXPECT_TRUE(replaces("volumes: ['./d:/d'], scale: 2", "volumes: ['./d:/d']"));
-  EXPECT_TRUE(replaces("", "labels: [QUORATE_IMAGE_VOLUMES=require-mount]"));
+  EXPECT_TRUE(replaces("labels: [QUORATE_IMAGE_VOLUMES=discard]", ""));
 }
 
 TEST_F(ComposeTest, OnlyAServiceWithoutDataIsReplacedOnSuspicion) {

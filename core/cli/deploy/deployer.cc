@@ -103,26 +103,49 @@ bool ChangesInstances(const client::Change& change) {
 }
 
 struct FileRoom {
-  std::optional<uint64_t>
-      bytes;  // A Marathon that says this also shares uploads.
+  struct Item {
+    client::MissingFiles files;
+    bool in_group = false;
 
-  void Read(const client::Field& in) { in.Optional("fileRoomBytes", bytes); }
+    void Read(const client::Field& in) {
+      files.Read(in);
+      in.Optional("inGroup", in_group);
+    }
+  };
+
+  // A Marathon that says this also shares uploads.
+  std::optional<uint64_t> bytes;
+  std::vector<Item> missing;
+
+  void Read(const client::Field& in) {
+    in.Optional("fileRoomBytes", bytes);
+    in.Optional("missingFiles", missing);
+  }
 };
 
-// Keeps one of the uploads that apps share, and checks the room for the rest.
+std::string GroupAndDigest(const client::MissingFiles& files) {
+  return absl::StrCat(marathon::ParentId(files.app_id), files.digest);
+}
+
+// Each app gets its own copy, which a leader of 3.1 needs. If those do not fit,
+// this keeps one of the uploads that apps can share, and checks the room again.
 absl::Status FitUploads(const DeployOptions& options, const Value& dry_run,
                         std::vector<client::MissingFiles>& uploads) {
   constexpr size_t kOverheadBytes = 1024;  // As Marathon counts it.
-  const std::optional<uint64_t> room = client::As<FileRoom>(dry_run).bytes;
-  if (!room) return absl::OkStatus();
+  const auto [room, missing] = client::As<FileRoom>(dry_run);
+  size_t unshared = 0;
+  for (const client::MissingFiles& each : uploads)
+    unshared += options.uploads->at(each.digest).size() + kOverheadBytes;
+  if (!room || unshared <= *room) return absl::OkStatus();
   std::set<std::string> shared;
+  for (const FileRoom::Item& each : missing) {
+    if (each.in_group) shared.insert(GroupAndDigest(each.files));
+  }
   size_t total = 0;
   for (const client::MissingFiles& each : std::exchange(uploads, {})) {
     const size_t bytes = options.uploads->at(each.digest).size();
     if (marathon::IsSharedUpload(each.app_id, bytes) &&
-        !shared
-             .insert(absl::StrCat(marathon::ParentId(each.app_id), each.digest))
-             .second)
+        !shared.insert(GroupAndDigest(each)).second)
       continue;
     total += bytes + kOverheadBytes;
     uploads.push_back(each);

@@ -37,6 +37,8 @@ void CheckUploads(Review& review) {
   if (review.intent.dry_run && !review.intent.is_rollback) return;
   for (const MissingUpload& missing :
        FindMissingUploads(review.engine, review.change)) {
+    if (review.engine.files().Has(UploadName(missing.app_id, missing.digest)))
+      continue;
     review.Refuse(InvalidField(
         "/container/volumes",
         absl::StrCat("Marathon does not have the files for '", missing.path,
@@ -132,6 +134,7 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
     CheckPersistentVolumes,   // It destroys no persistent volume.
     CheckLocks,               // No deployment holds its apps, unless forced.
     CheckConstraints,         // Its services have agents to run on.
+    CheckFullDisks,           // What it stops has the space to start again.
     CheckOneShots,            // It skips no migration.
     CheckIndexes,             // It stops no index that is still needed.
     CheckDeploymentShare,     // The team may start another deployment,
@@ -203,7 +206,7 @@ std::vector<MissingUpload> FindMissingUploads(Engine& engine,
   for (const auto& [id, entry] : change.specs) {
     if (!entry.after) continue;
     for (const auto& [digest, path] : UploadsOf(*entry.after)) {
-      if (!engine.files().Has(UploadName(id, digest)) &&
+      if (!engine.files().uploads().contains(UploadName(id, digest)) &&
           !(entry.before && UploadsOf(*entry.before).contains(digest))) {
         missing.push_back({id, digest, path});
       }

@@ -97,9 +97,11 @@ void WriteMissingFiles(const Call& call, const Change& change,
   if (all.empty()) return;
   out.PutEach(
       "missingFiles", all,
-      [](const MissingUpload& missing, ObjectWriter& item) {
+      [&call](const MissingUpload& missing, ObjectWriter& item) {
         item.Put("appId", missing.app_id).Put("containerPath", missing.path);
         item.Put("digest", missing.digest);
+        if (call.engine.files().Has(UploadName(missing.app_id, missing.digest)))
+          item.Put("inGroup", true);
       });
   const std::string& first = all.front().app_id;
   if (std::ranges::all_of(all, [&](const MissingUpload& each) {
@@ -115,13 +117,17 @@ http::Response handlers::PostFiles(const Call& call) {
   if (!archive.ok()) return ErrorResponse(archive.status());
   std::string text = volumes::EncodeArchive(*archive);
   const std::string digest = volumes::DigestOfArchive(text);
-  const std::string name = UploadName(call.id, digest);
-  if (!call.engine.files().Has(name)) {
+  FileStore& files = call.engine.files();
+  std::string name = UploadName(call.id, digest);
+  // A leader of 3.1 finds only an app's own copy. The group's copy therefore
+  // serves only where that release would have refused the upload.
+  if (!files.uploads().contains(name)) {
     const absl::Status room =
         UploadRoom(call, call.id).Make(text.size() + FileStore::kOverheadBytes);
-    if (!room.ok()) return ErrorResponse(room);
+    if (!room.ok() && !files.Has(name)) return ErrorResponse(room);
+    if (!room.ok()) name = files.StoredName(name);
   }
-  call.engine.files().Put(name, std::move(text));
+  files.Put(name, std::move(text));
   return ObjectResponse([&](ObjectWriter& out) { out.Put("digest", digest); });
 }
 

@@ -15,6 +15,8 @@ from prod.e2e.manual import examples
 from prod.local import cluster as local
 
 PROGRAMS = RUNFILES / "prod"
+# An agent would look such an image up outside this machine.
+NAMED_REGISTRY = re.compile(r"""(\bimage: *["']?)[\w-]+[.:][\w.:-]+/""")
 REQUIRED_FLAGS = {
     "mesos-master": [],
     "mesos-agent": ["--master=127.0.0.1:5050"],
@@ -116,7 +118,7 @@ class DryRunTest(unittest.TestCase):
             folder.mkdir()
             for name, content in files.items():
                 (folder / name).parent.mkdir(parents=True, exist_ok=True)
-                (folder / name).write_text(content)
+                (folder / name).write_text(NAMED_REGISTRY.sub(r"\1", content))
             for command in deploys:
                 with self.subTest(example.place):
                     flags = {"--dry-run", "--strict"} - set(command)

@@ -15,7 +15,7 @@ import unittest
 from xml.etree import ElementTree
 
 from prod.e2e.formats import released
-from prod.e2e.harness.harness import RUNFILES
+from prod.e2e.harness.harness import HOST, RUNFILES
 from prod.e2e.released import corrected
 
 SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
@@ -69,12 +69,15 @@ def with_only_the_guides(source):
 def run(source, command):
     scratch = tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR"))
     os.chmod(scratch, 0o755)
+    # The manual names public images, which a dry run looks up.
+    registry = ({"MESOS_DOCKER_REGISTRY": HOST + ":1"}
+                if source.name == "manual" else {})
     # A pipe would stay open as long as a process that the test has left.
     with tempfile.TemporaryFile("w+", errors="replace") as output:
         status = subprocess.call(
             command, cwd=source, stdout=output, stderr=output, timeout=3600,
             env={**os.environ, "TEST_TMPDIR": scratch, "HOME": scratch,
-                 "TEST_SRCDIR": str(source.parent)})
+                 "TEST_SRCDIR": str(source.parent), **registry})
         output.seek(0)
         return status, output.read()
 

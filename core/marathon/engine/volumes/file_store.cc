@@ -90,8 +90,8 @@ const std::string* FileStore::Find(const std::string& name) const {
 }
 
 void FileStore::Put(const std::string& name, std::string archive) {
-  const bool is_new = !Has(name);
-  Index(StoredName(name), archive.size());
+  const bool is_new = !uploads_.contains(name);
+  Index(name, archive.size());
   if (is_new)
     context_.journal.Put(absl::StrCat(keys::kFiles, name), std::move(archive));
 }
