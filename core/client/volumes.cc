@@ -3,6 +3,7 @@
 namespace quorate::client {
 
 void VolumeRecord::Read(const Field& in) {
+  in.Optional("replica", replica);
   in.Optional("hostSilent", host_silent);
   in.Optional("laterWrites", later_writes);
   in.Optional("fillsDiskPercent", fills_disk_percent);

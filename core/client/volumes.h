@@ -39,6 +39,7 @@ struct VolumeRecord {
   bool later_writes = false;  // It is a former copy that never expires.
   // How full its disk is, if that is nearly full and it has much of it.
   int64_t fills_disk_percent = 0;
+  std::string replica;  // Set if it belongs to one of several replicas.
 
   void Read(const Field& in);
 };

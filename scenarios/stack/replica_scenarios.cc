@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "core/json/value.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/ledger.h"
@@ -175,6 +176,9 @@ SCENARIO(Replicas, OneCommandReplacesALostMember) {
     world.RunFor(2min);
     EXPECT_NOW(
         Says(db.Run("replicas ledger/db"), "mesos replace /ledger/db-2"));
+    const Exit status = db.Run("status");
+    EXPECT_NOW(Says(status, "mesos replace /ledger/db-2") &&
+               !Says(status, "--backup"));
   } else {
     // The next master takes ten minutes to report the host as unreachable.
     site.stack.outages.PowerOff(*site.stack.product.cluster.Leader(), 1h);
@@ -190,6 +194,39 @@ SCENARIO(Replicas, OneCommandReplacesALostMember) {
   EXPECT_NOW(db.IsWhole() && !successor->ended && site.fewest_ready == 2);
   EXPECT_NOW(db.Resolve(site.HostOf(1), "db-2") == address &&
              db.Leads(site.HostOf(1), "db-2", successor));
+}
+
+SCENARIO(Replicas, OneIsSetBackOnlyByForceAndWithAllItsVolumes) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  site.stack.product.remote.images["registry.test/queue:1"].command =
+      "sleep 1000000";
+  site.stack.mesos.files["/pair/compose.yaml"] = R"(
+services:
+  queue:
+    image: registry.test/queue:1
+    volumes: ['rows:/rows', 'log:/log']
+    deploy: {replicas: 2}
+volumes:
+  rows: {name: 'pair_rows-{{.Task.Slot}}'}
+  log: {name: 'pair_log-{{.Task.Slot}}'}
+)";
+  const auto copy_of = [&](const std::string& name) {
+    const auto list = json::Parse(db.Run("volume list --json " + name).output);
+    return list.ok()
+               ? std::string(
+                     (*list)["volumes"].items().at(0)["copyId"].AsString())
+               : "";
+  };
+  REQUIRE_NOW(site.Does("deploy /pair"));
+  const std::string rows = copy_of("/pair/rows-2");
+  const std::string log = copy_of("/pair/log-2");
+  REQUIRE_NOW(site.Does("replace pair/queue-2") &&
+              copy_of("/pair/log-2") != log);
+  const std::string undo = "volume restore /pair/rows-2 --copy=" + rows;
+  EXPECT_NOW(Says(db.Run(undo), "the others may rely on"));
+  EXPECT_NOW(site.Does(undo + " --force"));
+  EXPECT_NOW(copy_of("/pair/rows-2") == rows && copy_of("/pair/log-2") == log);
 }
 
 }  // namespace

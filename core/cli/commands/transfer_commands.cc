@@ -366,6 +366,16 @@ std::string ProblemOfVolume(const client::VolumeRecord& volume) {
   const bool named = volume.kind == "named";
   const std::string& id = named ? volume.name : volume.app_id;
   const std::string& copy = named ? volume.copy_id : volume.instance_id;
+  if (volume.state == "deleted") {
+    if (volume.fills_disk_percent == 0 || volume.host_silent) return "";
+    // Without --copy, a new volume of that name would be destroyed too.
+    return absl::StrCat("the disk of ", volume.host, " is ",
+                        volume.fills_disk_percent,
+                        " % full, and the deleted volume ", id, " has ",
+                        volume.used_bytes.value_or(0) >> 20,
+                        " MiB of it; 'mesos volume delete ", id,
+                        " --copy=", copy, " --purge' frees that");
+  }
   if (volume.later_writes) {
     return absl::StrCat(
         "a copy of ", id, " on ", volume.host,
@@ -377,12 +387,12 @@ std::string ProblemOfVolume(const client::VolumeRecord& volume) {
                              ? !volume.apps.empty()
                              : volume.state != "kept" && volume.state != "idle";
   if (volume.host_silent && is_needed && !IsFormerCopy(volume)) {
-    return absl::StrCat("the volume ", volume.name, " of ",
-                        named ? absl::StrJoin(volume.apps, ", ") : id,
-                        " is on ", volume.host,
-                        ", which does not answer; start it, or run "
-                        "'mesos volume restore ",
-                        id, " --backup=latest'");
+    return absl::StrCat(
+        "the volume ", volume.name, " of ",
+        named ? absl::StrJoin(volume.apps, ", ") : id, " is on ", volume.host,
+        ", which does not answer; start it, or run 'mesos ",
+        volume.replica.empty() ? "volume restore " + id + " --backup=latest'"
+                               : "replace " + volume.replica + "'");
   }
   if (volume.fills_disk_percent == 0) return "";
   return absl::StrCat(
@@ -493,7 +503,7 @@ void MoveVolumesOff(Session& session, const std::string& agent_id,
 void AddVolumesPart(Session& session, Session::Client& marathon,
                     std::vector<Part>& parts) {
   const auto list = client::Decode<client::VolumeList>(
-      session.Send(marathon, {.target = "/v2/quorate/volumes"}));
+      session.Send(marathon, {.target = "/v2/quorate/volumes?deleted=true"}));
   if (absl::IsNotFound(list.status()) || client::IsDenied(list.status()))
     return;
   if (!list.ok())

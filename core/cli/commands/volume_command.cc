@@ -243,7 +243,8 @@ std::vector<std::string> DeletionLines(const client::VolumeList& list,
         volume.restorable
             ? absl::StrCat(dry_run ? "would delete " : "deleted ", place,
                            "; 'mesos volume restore ", volume.name,
-                           "' brings it back, and --purge frees its space")
+                           "' brings it back, and --purge --copy=",
+                           volume.copy_id, " frees its space")
             : absl::StrCat(dry_run ? "would destroy " : "destroying ", place)));
   }
   return lines;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/engine/volumes/volume_survey.h"
 #include "core/marathon/http/handlers.h"
@@ -182,6 +183,9 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
   std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
   out.Put("apps", apps);
+  if (const RunSpecPtr app = ReplicatedUserOf(call.state(), copy.name);
+      app && call.Reads(app->id))
+    out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",
                copy.deleted_at

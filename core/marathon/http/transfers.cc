@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/secret_name.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
@@ -171,10 +172,14 @@ absl::Status ReadBackupSettings(const Call& call, const Field& in,
   ReadRepositorySettings(in, settings);
   record.set_single(backs_up && known.every_seconds() > 0 &&
                     !in["everySeconds"].present());
-  if (record.single() && settings.repository() != known.repository())
+  ReadMethodSettings(in, settings);
+  // A backup of another kind is no replacement for those of the schedule.
+  if (record.single() &&
+      (settings.repository() != known.repository() ||
+       settings.live() != known.live() || settings.only() != known.only() ||
+       settings.before() != known.before()))
     settings.clear_keep();
   ReadScheduleSettings(in, settings);
-  ReadMethodSettings(in, settings);
   return absl::OkStatus();
 }
 
@@ -240,6 +245,18 @@ absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
   return absl::OkStatus();
 }
 
+absl::Status CheckNoReplicaIsSetBack(const Call& call,
+                                     const TransferRecord& record) {
+  if ((record.kind() != record.RESTORE && record.kind() != record.REVERT) ||
+      record.force() || !ReplicatedUserOf(call.state(), call.id))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(call.id,
+                   " belongs to one of several replicas, and the others may "
+                   "rely on what it has acknowledged since; use 'mesos "
+                   "replace', restore it with --as=NAME, or add --force"));
+}
+
 absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
   const AgentTable& agents = call.state().agents;
   const std::string& to = record.to();
@@ -251,7 +268,7 @@ absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
     return absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
                                             "'; see 'mesos agents'"));
   }
-  if (!record.has_new_name()) return absl::OkStatus();
+  if (!record.has_new_name()) return CheckNoReplicaIsSetBack(call, record);
   const std::string& name = record.new_name();
   RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
   if (SeriesOf(call.state(), name).empty()) return absl::OkStatus();

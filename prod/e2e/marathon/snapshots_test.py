@@ -19,6 +19,18 @@ COUNTER = """
     printf + >> data/log; touch wal/rows data/rows
     echo $(($(wc -c < wal/rows) - $(wc -c < data/rows))) > data/ahead
     while sleep 0.01; do printf x >> wal/rows; printf x >> data/rows; done"""
+# It counts in two mapped pages, which changes the time of neither file.
+MAPPER = """exec python3 -c '
+import itertools, mmap, time
+pages = []
+for name in "wal/count", "data/count":
+    with open(name, "a+b") as file:
+        file.truncate(12)
+        pages.append(mmap.mmap(file.fileno(), 12))
+for count in itertools.count():
+    for page in pages:
+        page[:] = b"%12d" % count
+    time.sleep(0.01)'"""
 root_only = unittest.skipUnless(os.geteuid() == 0, "only root can freeze")
 
 
@@ -89,6 +101,68 @@ class SnapshotsTest(ToolsTest):
         self.await_log("+")
 
 
+@root_only
+class LateUserTest(ToolsTest):
+    def test_a_user_that_starts_before_the_pause_is_frozen_too(self):
+        app = {**writer(data=NAMED, wal=WAL), "cpus": 0.5, "mem": 64}
+        self.deploy("PUT", "/v2/apps/db/store", app)
+        self.await_log("+")
+        # Only the task that pauses runs sync after the volumes were copied.
+        calls, go = self.folder / "calls", self.folder / "go"
+        calls.touch()
+        self.enterContext(self.tool("sync", f"""printf x >> {calls}
+            while grep -q xxx {calls} && ! test -e {go}; do sleep 0.1; done
+            exec /usr/bin/sync "$@" """))
+        self.enterContext(self.tool("tar", 'sleep 0.3; exec /usr/bin/tar "$@"'))
+        self.mesos("volume", "backup", "db/rows", *self.flags, "--detach")
+        await_true("that task runs", lambda: calls.read_text() == "xxx")
+        self.deploy("PUT", "/v2/apps/db/store", {**app, "cmd": MAPPER})
+        await_true("it counts", (self.directory() / "count").exists)
+        go.touch()
+        self.assertEqual(self.await_transfer()["error"], "")
+        self.mesos("volume", "restore", "db/rows", "--backup=latest", "--as=t")
+        wal, rows = (int((self.named(name) / "count").read_text())
+                     for name in ("/t/wal", "/t/rows"))
+        self.assertIn(wal - rows, (0, 1))
+
+
+@root_only
+class RetentionTest(BackupTest):
+    def test_no_lesser_backup_replaces_the_last_whole_one(self):
+        self.deploy("PUT", "/v2/apps/db/store",
+                    {**writer(data=NAMED, wal=WAL), "cmd": COUNTER})
+        self.await_log("+")
+        backup = "volume", "backup", "db/rows"
+        self.mesos(*backup, *self.flags, "--every=1days", "--keep=1")
+        (whole,) = self.backups()["ids"]
+        self.mesos(*backup, "--live", "--only")
+        self.assertIn(whole, self.backups()["ids"])
+        self.assertIn("may be corrupt", self.mesos(
+            "volume", "restore", "db/rows", "--backup=latest"))
+        self.deploy("DELETE", "/v2/apps/db/store")
+        self.assertIn("(with /db/wal)", self.mesos(*backup))
+        self.assertEqual(len(self.backups()["ids"]), 1)
+
+
+@root_only
+class TornBackupTest(BackupTest):
+    def test_a_new_cluster_starts_no_app_on_torn_files_of_3_1(self):
+        self.start(data=NAMED)
+        (self.folder / "data").mkdir()
+        (self.folder / "data/log").write_text("torn")
+        tags = ("--tag=series=/db/rows,backup=20250101T000000Z-1,"
+                "volume=%2Fdb%2Frows,complete")
+        for words in ["init"], ["backup", "--host=live", tags, "./data"]:
+            subprocess.run(
+                ["restic", "--no-cache", "-q", "-p", "right", "-r",
+                 "repository/db_rows", *words], cwd=self.folder, check=True)
+        restore = "volume", "restore", "db/rows", "--backup=latest", *self.flags
+        self.assertIn("add --force", self.mesos(*restore, status=FAILED))
+        self.await_log("+")
+        self.mesos(*restore, "--force")
+        self.await_log("torn+")
+
+
 def kill_members(cgroups):
     """Kills the processes of one task, so that none of them can clean up."""
     assert cgroups != pathlib.Path("/proc/self/cgroup").read_text()
@@ -115,10 +189,6 @@ class CgroupV1Test(SnapshotsTest):
 
 @root_only
 class FilesTest(BackupTest):
-    def named(self, name):
-        (copy,) = self.get("/v2/quorate/volumes" + name)["volumes"]
-        return self.directory(copy)
-
     def test_odd_files_survive_a_trial_and_a_move(self):
         self.start(data=PERSISTENT)
         source = self.directory()
@@ -240,10 +310,23 @@ class FullDiskTest(BackupTest):
             file.write(b"x" * (8 << 20))
         await_true("it is full", lambda: "MB free" in self.command(
             "status", status=FAILED))
+        await_true("Marathon knows",
+                   lambda: self.current().get("fillsDiskPercent") == 100)
+        self.assertIn("could not start again",
+                      self.mesos("restart", "/db/store", status=ERROR))
         self.mesos(*backup, "--live")
         self.mesos("volume", "move", "db/rows")
         self.assertEqual((self.directory() / "big").read_bytes(),
                          big.read_bytes())
+
+        self.mesos("delete", "/db/store")
+        await_true("it is idle", lambda: self.current()["state"] == "idle")
+        self.mesos("volume", "delete", "db/rows")
+        status = self.command("status", status=FAILED)
+        self.assertIn("the deleted volume /db/rows", status)
+        advice = status.partition("'mesos volume delete")[2].partition("'")[0]
+        self.mesos("volume", "delete", *advice.split())
+        await_true("the space is free", lambda: not big.exists())
 
 
 if __name__ == "__main__":

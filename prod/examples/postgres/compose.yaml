@@ -18,6 +18,8 @@ services:
         export PATRONI_REPLICATION_PASSWORD="$$password"
         export PATRONI_RESTAPI_USERNAME=postgres
         export PATRONI_RESTAPI_PASSWORD="$$password"
+        python3 /await_peers.py /var/lib/postgresql/data \
+          $$PATRONI_NAME:8008 postgres-1:8008 postgres-2:8008 postgres-3:8008
         exec patroni /etc/patroni.yaml
     user: postgres
     init: true
@@ -31,6 +33,7 @@ services:
     volumes:
       - postgres:/var/lib/postgresql
       - ./patroni.yaml:/etc/patroni.yaml:ro
+      - ./await_peers.py:/await_peers.py:ro
     secrets: [postgres_password]
     networks: [default, etcd]
     depends_on:

@@ -211,14 +211,14 @@ std::map<std::string, std::string> ReplacedTogetherWith(
     return found;
   for (const std::string& name : CompanionsOf(state, kept->second.name)) {
     int64_t nearest = kSameTurnMs;
-    for (const VolumeCopy* other : state.CopiesOf(name)) {
-      const int64_t distance =
-          std::abs(other->revision - kept->second.revision);
-      if (other->goal != VolumeCopy::Goal::kSpare || distance > nearest ||
-          other->agent->id != kept->second.agent->id)
+    // The copies that `mesos replace` has deleted count too.
+    for (const auto& [id, other] : state.volume_copies) {
+      const int64_t distance = std::abs(other.revision - kept->second.revision);
+      if (other.name != name || other.goal != VolumeCopy::Goal::kSpare ||
+          distance > nearest || other.agent->id != kept->second.agent->id)
         continue;
       nearest = distance;
-      found[name] = other->id;
+      found[name] = id;
     }
   }
   return found;

@@ -74,6 +74,14 @@ bool IsReplicaVolume(const State& state, const std::string& volume) {
   });
 }
 
+RunSpecPtr ReplicatedUserOf(const State& state, const std::string& volume) {
+  for (const auto& [id, workload] : state.workloads) {
+    if (WantedReplicaOf(workload, volume) > 0 && workload.active->instances > 1)
+      return workload.active;
+  }
+  return nullptr;
+}
+
 bool ReplicaServes(const Workload& workload, const std::string& volume) {
   const int index = WantedReplicaOf(workload, volume);
   if (index == 0) return true;
