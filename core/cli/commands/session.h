@@ -72,7 +72,8 @@ class Session {
   template <typename T>
   void AddFlag(T* value, const std::string& name) {
     flags_.Add(value, name, "");
-    if (!std::is_same_v<T, bool>) with_value_.insert(name);
+    if (!std::is_same_v<T, bool> && !std::is_same_v<T, std::optional<bool>>)
+      with_value_.insert(name);
   }
   // Declares a flag that may be repeated.
   void AddListFlag(std::vector<std::string>* values, const std::string& name);

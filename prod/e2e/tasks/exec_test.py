@@ -55,6 +55,12 @@ class CommandTest(TaskTest):
         self.assertTrue(
             self.mesos("exec", "-i", "web", "cat", stdin=data).stdout == data)
         self.mesos("exec", "-i", "web", "true", stdin=data)
+        for flags, output in (("--interactive", b"a"), ("--no-tty -i", b"a"),
+                              ("--interactive=false", b""), ("-T", b"a")):
+            self.assertEqual(self.mesos("exec", *flags.split(), "web", "cat",
+                                        stdin=b"a").stdout, output)
+        for flags in ("--tty", "--tty=true", "-ti", "-t -i"):
+            self.mesos("exec", *flags.split(), "web", "test", "-t", "1")
         # The end of the input also reaches a command with a terminal.
         self.mesos("exec", "-it", "web", "cat", stdin=b"line\n")
         self.mesos("exec", "-it", "web", "cat", stdin=b"no line end")
