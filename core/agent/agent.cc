@@ -649,7 +649,9 @@ void Agent::Core::OnOperationDone(bool failed) {
 void Agent::Core::DescribeDisk(volumes::Report& report) const {
   constexpr int kNearlyFullPercent = 90;
   const DiskSupply& bytes = disk_.space().bytes;
-  const int percent = static_cast<int>(100 * bytes.ShareUsed());
+  // To Marathon, 100 means that no task can start.
+  const int percent =
+      disk_.full() ? 100 : static_cast<int>(100 * bytes.ShareUsed());
   if (percent < kNearlyFullPercent) return;
   report.set_disk_bytes(bytes.total);
   report.set_disk_percent_used(percent);

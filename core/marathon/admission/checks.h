@@ -10,6 +10,9 @@ namespace quorate::marathon {
 // constraints.cc
 void CheckConstraints(Review& review);
 
+// disks.cc
+void CheckFullDisks(Review& review);
+
 // mounts.cc
 void CheckReplacedVolumes(Review& review);
 void CheckRemovedMounts(Review& review);

@@ -308,6 +308,7 @@ void Offers::OfferToVolumeReader(const std::string& framework_id,
   // An agent that is still draining would kill the task.
   if (!started_ || !framework.connected() || agent == nullptr ||
       !agent->connected() || agent->suspected || !IsWhitelisted(*agent) ||
+      withheld_.contains(agent_id) || IsPaused(role) ||
       (!agent->deactivated && !agent->full_disk) ||
       (agent->drain_info &&
        agent->drain_info->state() == mesos::v1::DRAINING) ||
@@ -316,6 +317,19 @@ void Offers::OfferToVolumeReader(const std::string& framework_id,
         return id.ends_with(volumes::kReaderOfferSuffix);
       }))
     return;
+  // No role's guarantee counts on such an agent, so only the limits apply.
+  allocator::Scalars most = {{"cpus", 100}, {"mem", 64'000}};
+  const std::string top(allocator::TopLevel(role));
+  const auto& quotas = context_.registry->state().quotas();
+  if (const auto quota = quotas.find(top); quota != quotas.end()) {
+    allocator::Scalars used = CurrentAllocator().Consumption(top);
+    for (const auto& limit : quota->second.limits()) {
+      const std::string& name = limit.resource();
+      if (!most.contains(name)) continue;
+      most[name] = std::min(most[name], limit.thousandths() - used[name]);
+      if (most[name] <= 0) return;
+    }
+  }
   allocator::Grant grant;
   grant.framework_id = framework_id;
   grant.agent_id = agent_id;
@@ -326,7 +340,7 @@ void Offers::OfferToVolumeReader(const std::string& framework_id,
                           return each.name() == "cpus" ||
                                  each.name() == "mem" || each.name() == "ports";
                         })
-                        .AtMost({{"cpus", 100}, {"mem", 64'000}});
+                        .AtMost(most);
   if (!grant.resources.empty())
     Send(framework, {&Make(std::move(grant), volumes::kReaderOfferSuffix)});
 }

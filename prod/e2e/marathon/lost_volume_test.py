@@ -46,6 +46,8 @@ class LostAgentTest(BackupTest):
         self.mesos("volume", "restore", self.NAME, "--backup=latest")
         self.assertNotEqual(self.current()["agentId"], agent)
         self.await_log("++")
+        # The copies on the lost disks are no reason for an alarm.
+        self.command("status")
 
 
 @unittest.skipUnless(ROOT, "only root can mount a volume")

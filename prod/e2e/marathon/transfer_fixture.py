@@ -89,6 +89,10 @@ class TransferTest(fixture.MarathonTest):
             else "named/%s/data" % copy["copyId"]))
         return found
 
+    def named(self, name: str) -> pathlib.Path:
+        (copy,) = self.get("/v2/quorate/volumes" + name)["volumes"]
+        return self.directory(copy)
+
     def agent(self) -> processes.Process:
         """The one that has the current copy."""
         parents = self.directory().parents
@@ -135,7 +139,8 @@ class ToolsTest(BackupTest):
     def setUpClass(cls) -> None:
         cls.tools = pathlib.Path(
             cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.AGENT_FLAGS = ("--executor_environment_variables=" + json.dumps(
+        cls.addClassCleanup(setattr, cls, "AGENT_FLAGS", cls.AGENT_FLAGS)
+        cls.AGENT_FLAGS += ("--executor_environment_variables=" + json.dumps(
             {"PATH": f"{cls.tools}:/usr/bin", **cls.VARIABLES}),)
         super().setUpClass()
 

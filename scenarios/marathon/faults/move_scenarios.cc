@@ -348,6 +348,18 @@ SCENARIO(VolumeMoves, AVolumeLeavesADrainedHost) {
       absl::StrCat(R"({"type": "DRAIN_AGENT", "drain_agent": {"agent_id": )",
                    R"({"value": ")", s.home->id(), "\"}}}"));
   EXPECT_SOON(s.writers.empty(), 1min);
+  const auto limit_cpus = [&](int cpus) {
+    return s.client
+        .Call(s.cluster.AwaitLeader(60s).address(), "POST", "/api/v1",
+              absl::StrCat(
+                  R"({"type":"UPDATE_QUOTA","update_quota":{"force":true,)",
+                  R"("quota_configs":[{"role":"db","limits":{"cpus":{"value":)",
+                  cpus, "}}}]}}"))
+        .status;
+  };
+  EXPECT_NOW(limit_cpus(0) == 200);
+  EXPECT_NOW(absl::StrContains(s.Complete(kBackupRequest), "quota"));
+  EXPECT_NOW(limit_cpus(10) == 200);
   EXPECT_NOW(s.Complete(kBackupRequest).empty() && s.writers.empty());
   EXPECT_NOW(s.Complete(R"({"kind": "move"})").empty());
   s.AwaitEnd();

@@ -130,7 +130,8 @@ void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
     history.set_same_disk(backup.same_disk());
     if (!backup.single())
       history.set_stopped_users(backup.has_stopped_seconds());
-    *history.mutable_companions() = backup.companions();
+    if (!backup.single() || !backup.settings().only())
+      *history.mutable_companions() = backup.companions();
     *history.mutable_warnings() = backup.warnings();
   } else {
     history.set_last_failure(backup.finished_at());

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "io/status_macros.h"
 
@@ -23,6 +24,7 @@ constexpr int kMaxLockPolls = kAbandonedLockSeconds / 20 + 3;
 constexpr io::Duration kWaitBeforePause = std::chrono::minutes(5);
 // A probe that the pause has delayed may fail a little later.
 constexpr int kExcusedAfterPauseSeconds = 3;
+constexpr int kMaxPauses = 3;
 constexpr int64_t kMaxListedBackups = 100;
 // The next backup forgets the rest. A variable's length is limited.
 constexpr size_t kMaxForgottenAtOnce = 1000;
@@ -50,6 +52,15 @@ std::string WithPipefail(const std::string& command) {
       "elif command -v bash >/dev/null; then "
       "exec bash --posix -o pipefail -O xpg_echo -c '",
       absl::StrReplaceAll(command, {{"'", R"('\'')"}}), "'; fi\n", command);
+}
+
+// Such a user may write to a mapped page, which the task cannot notice.
+bool HasUnfrozenUser(const volumes::Answer& answer, const VolumeTask& task) {
+  const std::set<std::string> frozen =
+      absl::StrSplit(task.plan().variables.at("VOLUME_FREEZERS"), '\n');
+  return !std::ranges::all_of(answer.freezers(), [&](const std::string& each) {
+    return frozen.contains(each);
+  });
 }
 
 }  // namespace
@@ -229,9 +240,19 @@ Transfer::Done Transfer::AnnouncePause() {
 
 Transfer::Done Transfer::TakeSnapshot() {
   Done done = RunSnapshotTask();
+  if (done.ok() && !*done) return false;
+  if (!done.ok() && !task_->Said("error"))
+    return DoWithoutSnapshot(done.status());
+  SetPaused(false);  // The agent answers with the users that it has now.
+  if (snapshot_->answer() == nullptr) return false;
+  if (HasUnfrozenUser(*snapshot_->answer(), *task_)) {
+    if (task_->plan().repetition + 1 < kMaxPauses)
+      return Then({steps_[step_ - 1], steps_[step_]});
+    return absl::AbortedError(
+        "a task began to use the volume during each pause; try again, or add "
+        "--stop");
+  }
   if (!done.ok()) return DoWithoutSnapshot(done.status());
-  if (!*done) return false;
-  SetPaused(false);
   if (double micros = 0;
       absl::SimpleAtod(task_->Said("paused").value_or(""), &micros))
     record_.set_paused_seconds(micros / std::micro::den);
@@ -296,7 +317,9 @@ Transfer::Done Transfer::Seal() {
   Done done = RunTask(
       source_,
       {{"VOLUME_CHECK", CheckedPart(record_.check_number(), volume_bytes_)},
-       {"VOLUME_TAGS", unchanged_ ? "complete,unchanged" : "complete"}});
+       {"VOLUME_TAGS",
+        absl::StrCat("complete", unchanged_ ? ",unchanged" : "",
+                     record_.settings().live() ? ",live" : "")}});
   if (!done.ok() || !*done) return done;
   const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
   RETURN_IF_ERROR(found.status());

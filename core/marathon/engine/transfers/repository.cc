@@ -77,6 +77,7 @@ absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
     backup.series = tags["series"];
     backup.snapshots[tags["volume"]] = words[1];
     backup.torn |= words[2] == "live" && !tags.contains("unchanged");
+    backup.live = tags.contains("live");
     if (size_t size = 0; absl::SimpleAtoi(tags["volumes"], &size))
       sizes[backup.id] = size;
   }

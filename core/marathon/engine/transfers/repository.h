@@ -30,6 +30,8 @@ struct StoredBackup {
   std::string series;
   std::map<std::string, std::string> snapshots;  // By encoded volume name.
   bool torn = false;  // Its files changed while they were read.
+  bool live =
+      false;  // It was made with --live. Release 3.1 did not record that.
 };
 
 struct RepositoryLock {

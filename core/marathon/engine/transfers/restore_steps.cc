@@ -97,7 +97,9 @@ Transfer::Done Transfer::FindBackup() {
         absl::StrCat("the backup ", backup_.id,
                      " was read while its app ran, so a database's own files "
                      "may be corrupt");
-    if (record_.refuses_torn() && !record_.force() && !record_.has_new_name()) {
+    const bool asked_for =
+        !record_.refuses_torn() && (backup_.live || record_.settings().live());
+    if (!asked_for && !record_.force() && !record_.has_new_name()) {
       return absl::FailedPreconditionError(
           torn +
           "; get its dump with --as=NAME, or add --force to start the "

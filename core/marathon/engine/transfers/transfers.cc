@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/scheduler/call_queue.h"
 
 namespace quorate::marathon {
@@ -23,6 +24,19 @@ constexpr io::Duration kBackupScheduleTick = std::chrono::seconds(5);
 
 bool IsUnfinished(const records::Transfer& record) {
   return record.state() <= records::Transfer::RUNNING;
+}
+
+// A volume without apps keeps the companions of its last backup. Retention
+// would otherwise remove every backup that has them.
+std::set<std::string> BackedUpWith(const State& state, const BackupPlans& plans,
+                                   const std::string& name) {
+  if (!VolumeSharers(state, {name}).specs().empty())
+    return UsedTogetherWith(state, name);
+  std::set<std::string> names;
+  for (const std::string& other : plans.HistoryOf(name, name).companions()) {
+    if (state.FindVolume(other) != nullptr) names.insert(other);
+  }
+  return names;
 }
 
 // An error may name the repository, which only administrators see.
@@ -97,8 +111,9 @@ const records::Transfer& Transfers::Add(records::Transfer request,
   if (IsNamedSeries(series.id) && (moves || (record.kind() == record.BACKUP &&
                                              !record.settings().only()))) {
     const State& state = context_.engine.state;
-    for (const std::string& name : moves ? CompanionsOf(state, series.id)
-                                         : UsedTogetherWith(state, series.id)) {
+    for (const std::string& name :
+         moves ? CompanionsOf(state, series.id)
+               : BackedUpWith(state, plans_, series.id)) {
       if (state.FindVolume(name)->agent->id == series.agent->id)
         record.add_companions(name);
     }

@@ -237,7 +237,7 @@ absl::StatusOr<bool> VolumeTask::Poll() {
     return absl::UnavailableError(absl::StrCat(
         plan_.agent->hostname,
         " offers no room for the task that copies; it needs some free CPU and "
-        "memory (see 'mesos status')"));
+        "memory, within the role's quota (see 'mesos status')"));
   }
   const bool succeeded = end_.state() == mesos::v1::TASK_FINISHED;
   if (ended_ && !succeeded &&

@@ -270,12 +270,14 @@ fail_if_full() {
 
 # A file that has just changed could change again within the same tick of the
 # clock, so it is left for the pause. After the sync, a write to a mapped page
-# changes its file's time too. Files may vanish, so errors count only later.
+# changes its file's time too, except on tmpfs. Files may vanish, so errors count
+# only later.
 copy_beside_app() {
   local i errors
   for i in "${!directories[@]}"; do
     confine ro "${directories[i]}"
     confine rw "${copies[i]}"
+    [[ $(stat -fc %T "${directories[i]}") != tmpfs ]] || continue
     entries "${directories[i]}" ! -newerct '2 seconds ago' \
       >"${copies[i]}/wanted" || true
     sync -f "${directories[i]}"
@@ -351,6 +353,7 @@ action_copy_frozen() {
   trap - ERR
   until are_frozen; do sleep 0.002; done
   for i in "${!directories[@]}"; do
+    : >"${copies[i]}/paused"
     entries "${directories[i]}" >"${copies[i]}/wanted"
     update_copy "${directories[i]}" "${copies[i]}"
     env -C "${directories[i]}" find . -type d -print0 |
@@ -383,10 +386,23 @@ complete_snapshot() {
     archive "$2/data" >"$2/links.tar"
 }
 
+# A pause copies without a sync, so its files may have changed unnoticed since.
+forget_earlier_pause() {
+  local i copy
+  for i in "${!copies[@]}"; do
+    copy=${copies[i]}
+    [[ -e $copy/paused ]] || continue
+    confine rw "$copy"
+    sed -z '/^-/d' "$copy/new" | comm -z -23 "$copy/copied" - >"$copy/wanted"
+    update_copy "${directories[i]}" "$copy"
+  done
+}
+
 # The agent thaws the users if this task is killed or hangs.
 action_snapshot() {
   local i began status=0
   require_snapshots
+  forget_earlier_pause
   copy_beside_app
   trap 'set_freezers 0 THAWED' EXIT
   began=${EPOCHREALTIME/./}
@@ -629,10 +645,15 @@ action_import_copy() {
   umask 022 # For the directories that the stream only implies.
   last=$(gzip -dcf | {
     volume_tar --extract --preserve-permissions --verbose --block-number
-    cat >/dev/null
+    (($(tr -d '\0' | wc -c) == 0)) || echo more
   } | tail -n 1)
-  [[ $last == *': ** Block of NULs **' ]] && return
-  echo 'the tar stream is incomplete' >&2
+  case $last in
+    # This is also what tar writes if it finds none of its files.
+    'block 0: ** Block of NULs **') echo 'the tar stream has no files' ;;
+    *': ** Block of NULs **') return ;;
+    more) echo 'data follows the end of the tar stream; send one archive' ;;
+    *) echo 'the tar stream is incomplete' ;;
+  esac >&2
   exit 1
 }
 

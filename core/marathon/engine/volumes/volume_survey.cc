@@ -169,4 +169,9 @@ VolumeSurvey::Usage VolumeSurvey::UsageOf(const std::string& agent_id,
   return usage;
 }
 
+bool VolumeSurvey::HasFullDisk(const std::string& agent_id) const {
+  const auto it = measurements_.find(agent_id);
+  return it != measurements_.end() && it->second.disk_percent_used == 100;
+}
+
 }  // namespace quorate::marathon

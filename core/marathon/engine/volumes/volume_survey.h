@@ -41,6 +41,8 @@ class VolumeSurvey {
   void Measure(const std::string& agent_id);
   // `id` is a copy's id or a persistence id.
   Usage UsageOf(const std::string& agent_id, const std::string& id) const;
+  // True if the agent had no space for launches when it last reported.
+  bool HasFullDisk(const std::string& agent_id) const;
 
   // Stops waiting for the agents that have not answered since the restore.
   void EndSearch();
