@@ -199,7 +199,9 @@ void ComposeDeploy::InspectCluster() {
       {.target = "/v2/quorate/volumes"}));
   cluster.volumes.emplace();
   for (const client::VolumeRecord& volume : volumes.volumes) {
-    if (volume.reason == volumes::kAwaitsImport) continue;
+    // An import that has not ended has these two copies, and no data.
+    if (volume.reason == volumes::kAwaitsImport || volume.state == "incomplete")
+      continue;
     cluster.volumes->insert(volume.name);
     if (volume.expires_at.empty())
       cluster.volume_agents[volume.name] = volume.agent_id;

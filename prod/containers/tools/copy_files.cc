@@ -140,12 +140,28 @@ absl::Status CheckEntryType(archive_entry* entry) {
       path + " exists, and a directory and a file cannot replace each other");
 }
 
+// As EnterParent, for a destination that is no directory. A copy is renamed
+// into place, which must replace neither a link nor a device such as /dev/null.
+absl::StatusOr<std::string> EnterDestination(const std::string& path) {
+  struct stat info;
+  if (stat(path.c_str(), &info) != 0) return EnterParent(path);
+  if (!S_ISREG(info.st_mode))
+    return absl::FailedPreconditionError(
+        path +
+        " is neither a regular file nor an accessible directory; name "
+        "one, or '-' for a tar stream");
+  std::error_code error;
+  const fs::path file = fs::canonical(path, error);
+  if (error) return ErrnoStatus(error.value(), path);
+  return EnterParent(file);
+}
+
 absl::Status UnpackPath(const std::string& path, const std::string& name,
                         bool with_owners) {
   const bool is_directory = chdir(path.c_str()) == 0;
   if (!is_directory && name == "-") return ErrnoStatus(errno, path);
   const absl::StatusOr<std::string> top =
-      is_directory ? (name == "-" ? "." : name) : EnterParent(path);
+      is_directory ? (name == "-" ? "." : name) : EnterDestination(path);
   if (!top.ok()) return top.status();
   auto reader = ArchiveReader::Open(STDIN_FILENO, ArchiveReader::Format::kTar);
   if (!reader.ok()) return reader.status();

@@ -96,7 +96,7 @@ class MoveTest(Case):
         self.assertIn("nothing to change", self.sh("mesos deploy ."))
         self.gives("curl -sS localhost:8088/{a,b}", "oldnew")
 
-        self.sh(re.search("data=.*\n", move)[0] + go_back)
+        self.sh(go_back)
         support.eventually(
             lambda: self.gives("docker compose " + count, "1000"))
         self.gives("curl -sS localhost:8088/b", "new")
@@ -132,6 +132,10 @@ class VolumeTest(Case):
                        "mesos volume import /v/cut -", 3, "is unchanged")
             self.assertRegex(self.sh("mesos volume list"), "/v/cut .* closed")
         self.sh("mesos volume import /v/cut - < whole.tar")
+        for source, text in (("tar -c missing", "has no files"),
+                             ("cat whole.tar whole.tar", "one archive")):
+            self.fails(source + " | mesos volume import --replace /v/cut -",
+                       3, text)
         self.gives("mesos volume export /v/cut - | tar -xO ./a", "a")
 
     def test_an_upload_becomes_a_volume(self):
@@ -143,6 +147,14 @@ class VolumeTest(Case):
         self.assertIn("--import=up", self.sh("mesos deploy ."))
         self.sh("mesos exec web rm /large/large")
         self.fails("mesos deploy . --import=typo", 1, "no service mounts")
+        self.sh("mkfifo idle; mesos volume import /pics/local.d/up - "
+                "<> idle &> import.log &")
+        support.eventually(lambda: self.assertRegex(
+            self.sh("mesos volume list"), "local.d/up .* incomplete"))
+        self.assertIn("up is copied into",
+                      self.sh("mesos deploy --dry-run . --import=up 2>&1 || :"))
+        self.sh("mesos volume cancel /pics/local.d/up")
+        support.eventually(lambda: self.sh("grep unchanged import.log"))
         self.sh("mesos deploy . --import=up; mesos exec web mv /up/a /up/b")
         self.assertIn("nothing to", self.sh("mesos deploy . --import=up"))
         self.gives("mesos exec web ls /up", "b")

@@ -1,5 +1,6 @@
 """mesos-execute, `mesos exec` and `mesos logs` with images from a registry on
 loopback, and a work directory on a small file system."""
+import os
 import subprocess
 import unittest
 
@@ -65,6 +66,21 @@ class ImageTest(TaskTest):
                    stdin=b"hi\n")
         self.assertEqual(self.mesos("exec", "box", "cat", "/tmp/input").stdout,
                          b"hi\n")
+
+    def test_cp_replaces_only_regular_files(self):
+        self.start(task("files", "sleep 100", container=docker(self.image)))
+        file, link, fifo = (self.folder / name
+                            for name in ("file", "link", "fifo"))
+        file.touch()
+        link.symlink_to("file")
+        os.mkfifo(fifo)
+        self.mesos("cp", "files:/marker", str(link))
+        self.assertEqual(file.read_text(), "inside\n")
+        refused = self.mesos("cp", "files:/marker", str(fifo), status=1)
+        self.assertIn(b"neither a regular file", refused.stderr)
+        self.assertTrue(link.is_symlink() and fifo.is_fifo())
+        self.mesos("cp", str(file), "files:/dev/null", status=1)
+        self.mesos("exec", "files", "test", "-c", "/dev/null")
 
     def test_a_pod_with_images_and_a_failing_health_check(self):
         run = self.start(
