@@ -312,6 +312,58 @@ SCENARIO(Restarts, AnExitCountsBeforeASlowCleanup) {
   s.Holds(world.now() - exit.began > 20s, "the cleanup was slow");
 }
 
+SCENARIO(Restarts, APlainAppsExitCountsBeforeASlowCleanup) {
+  KioskSite s(world);
+  s.stack.product.remote.cni_delete.delay = 20s;
+  s.stack.mesos.files["/plain.json"] =
+      R"({"id": "/kiosk/plain", "cmd": "sleep 1; exit 1", "cpus": 0.01,)"
+      R"("mem": 8, "container": {"type": "MESOS", "portMappings": []},)"
+      R"("networks": [{"name": "/kiosk/default"}]})";
+  const auto exit = s.kiosk.Run("deploy /plain.json");
+  s.Holds(exit.code == 3, "it does not pass its minimum uptime meanwhile");
+  s.Holds(world.now() - exit.began > 20s, "the cleanup was slow");
+}
+
+void DrainSidecarPair(sim::World& world, bool sidecar_has_volume) {
+  KioskSite s(world, /*agents=*/2);
+  const auto& agents = s.stack.product.cluster.agents();
+  sim::AddVolumeTasks({agents.begin(), agents.end()});
+  const char* volume = "volumes: ['data:/data']";
+  const std::string file =
+      Kiosk::Service("vpn", Kiosk::kForever, sidecar_has_volume ? "" : volume) +
+      Kiosk::Service("web", Kiosk::kForever,
+                     absl::StrCat("network_mode: 'service:vpn', ",
+                                  sidecar_has_volume ? volume : "")) +
+      "\nvolumes: {data: {}}";
+  if (!s.Holds(s.kiosk.Deploy(file).status.ok(), "it is deployed")) return;
+  const auto common_host = [&] {
+    const Instance* vpn = s.kiosk.Only("vpn");
+    const Instance* web = s.kiosk.Only("web");
+    return vpn && web && vpn->host == web->host ? vpn->host->ip()
+                                                : std::string();
+  };
+  const std::string first = common_host();
+  const auto drain = [&](const char* flags) {
+    s.Holds(s.kiosk.Run(absl::StrCat("drain ", flags, " ", first)).status.ok(),
+            "the drain command succeeds");
+    world.RunFor(1min);
+  };
+  drain("--wait=2mins");
+  drain("--reactivate");
+  if (!s.Holds(common_host() == first, "both return to the volume")) return;
+  drain("--move_volumes --wait=5mins");
+  s.Holds(!common_host().empty() && common_host() != first,
+          "both follow the volume");
+}
+
+SCENARIO(Restarts, ADrainKeepsAServiceWithItsSidecarsVolume) {
+  DrainSidecarPair(world, /*sidecar_has_volume=*/true);
+}
+
+SCENARIO(Restarts, ADrainKeepsASidecarWithItsServicesVolume) {
+  DrainSidecarPair(world, /*sidecar_has_volume=*/false);
+}
+
 SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {
   KioskSite s(world);
   world.After(20s, "the hook can pass", [&] {

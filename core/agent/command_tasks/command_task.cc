@@ -16,6 +16,7 @@
 #include "core/base/mutation.h"
 #include "core/launch_spec/exec_request.h"
 #include "core/launch_spec/image_health.h"
+#include "core/launch_spec/service.h"
 
 namespace quorate::agent {
 namespace {
@@ -63,6 +64,12 @@ TaskRecord::Surroundings SurroundingsOf(const Launch& launch) {
     surroundings.set_bounding_capabilities(capabilities->bounding);
   }
   return surroundings;
+}
+
+bool BelongsToMarathon(const TaskInfo& task) {
+  return std::ranges::any_of(
+      task.command().environment().variables(),
+      [](const auto& each) { return each.name() == "MARATHON_APP_ID"; });
 }
 
 }  // namespace
@@ -186,6 +193,15 @@ void CommandTask::PrepareStandIn() {
 // Services
 
 bool CommandTask::OnProcessExited(const Termination& termination) {
+  // Any other task gets this call during a slow cleanup, which Marathon must
+  // not count as uptime. Other frameworks expect only the terminal update.
+  if (!service_) {
+    if (owner_.state == Executor::State::kRunning && !restored_ &&
+        !runner().ended() && !runner().killing() &&
+        BelongsToMarathon(task().info))
+      runner().SetDown(executor::ExitText(termination.wait_status));
+    return false;
+  }
   if (listener() == nullptr || runner().killing()) {
     service_->Cancel();
     return false;
@@ -358,7 +374,14 @@ absl::StatusOr<ContainerConfig> CommandTask::SessionConfig(CommandInfo command,
 void CommandTask::SendUpdate(TaskStatus status) {
   status.set_uuid(context_.environment.random().UuidBytes());
   status.set_source(TaskStatus::SOURCE_EXECUTOR);
-  if (service_) service_->OnUpdate(status, record().task().has_health_check());
+  if (service_) {
+    service_->OnUpdate(status, record().task().has_health_check());
+  } else if (runner().progress().down() && !runner().ended()) {
+    launch_spec::ProcessReport report;
+    report.set_state(launch_spec::ProcessReport::DOWN);
+    report.set_message(status.message());
+    launch_spec::SetProcessReport(report, status);
+  }
   // The containerizer has forgotten the addresses of a container that has
   // ended.
   if (runner().ended() && !task().statuses.empty()) {

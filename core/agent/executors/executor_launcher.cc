@@ -2,12 +2,34 @@
 
 #include <glog/logging.h>
 
+#include <chrono>
+#include <memory>
+
 #include "absl/strings/str_cat.h"
 #include "core/agent/executors/launching.h"
 #include "core/agent/executors/volume_reader.h"
 #include "core/base/logging.h"
 
 namespace quorate::agent {
+namespace {
+
+constexpr io::Duration kSlowCleanup = std::chrono::seconds(1);
+
+// Tells a task of its exit if the cleanup is slow. The container owns this
+// callback, so its end cancels the timer.
+struct SlowCleanupWatch {
+  bool operator()(const Termination& end) {
+    timer = std::make_shared<io::Timer>(clock->RunAfter(
+        kSlowCleanup, [exited = task, end] { exited->OnProcessExited(end); }));
+    return false;
+  }
+
+  io::Clock* clock;
+  CommandTask* task;
+  std::shared_ptr<io::Timer> timer = nullptr;
+};
+
+}  // namespace
 
 using mesos::v1::ExecutorInfo;
 using mesos::v1::FrameworkInfo;
@@ -77,6 +99,9 @@ ContainerConfig ExecutorLauncher::Describe(const Executor& executor) const {
       config.stays_after_exit = [task](const Termination& end) {
         return task->OnProcessExited(end);
       };
+    } else if (!config.service) {
+      config.stays_after_exit =
+          SlowCleanupWatch{&context_.environment.clock(), task};
     }
   }
   return config;

@@ -259,7 +259,8 @@ void RuntimeStep::Run(Launch& launch, Done done) {
         }
         const std::string call = EncodeCall(launch);
         runtime_->RunBundle(bundle, &launch.spec, &launch.isolation);
-        if (!launch.config.stays_after_exit) return done(absl::OkStatus());
+        if (!launch.config.service || !launch.config.stays_after_exit)
+          return done(absl::OkStatus());
         queue_.Run(
             [=](io::Disk& disk) {
               return WriteFile(disk, bundle + kCallFile, call);

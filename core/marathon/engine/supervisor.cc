@@ -11,12 +11,31 @@
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/growth.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/state/suspects.h"
 
 namespace quorate::marathon {
 namespace {
 
 constexpr io::Duration kStartPollInterval = std::chrono::milliseconds(250);
+
+// The instance of a sidecar's owner that a move of the sidecar's volume has
+// left behind, or null.
+Instance* OwnerLeftBehind(State& state, const Workload& sidecar) {
+  if (!sidecar.active || sidecar.Wanted() == 0 ||
+      !sidecar.deployment_id.empty())
+    return nullptr;
+  Workload* owner = state.FindWorkload(NetworkOwnerOf(*sidecar.active));
+  if (owner == nullptr || !owner->active || HasLocalData(*owner->active))
+    return nullptr;
+  for (const auto& [id, each] : owner->instances.all()) {
+    if (!each.decommissioned &&
+        !KeepsSidecarsTogether(state, *owner->active, *each.agent))
+      return owner->instances.Find(id);
+  }
+  return nullptr;
+}
 
 }  // namespace
 
@@ -62,6 +81,8 @@ void Supervisor::Evaluate(Workload& workload) {
 void Supervisor::StopSurplus(Workload& workload) {
   for (const Workload* sidecar : SidecarsOf(context_.state, workload.id))
     context_.Touch(*sidecar);
+  if (Instance* owner = OwnerLeftBehind(context_.state, workload))
+    tracker_.Decommission(*owner);
   for (const std::string& id : StrandedSidecars(context_.state, workload))
     tracker_.Decommission(*workload.instances.Find(id));
   for (Instance* replaced :

@@ -7,6 +7,7 @@
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/tasks/service_settings.h"
 
 namespace quorate::marathon {
@@ -27,11 +28,16 @@ const char* KindOfExit(ProcessReport::Exit exit) {
 
 bool ApplyProcessReport(const mesos::v1::TaskStatus& status, Instance& instance,
                         io::WallTime now) {
-  if (instance.slot == 0) return false;
+  const auto report = launch_spec::ProcessReportOf(status);
+  // A plain app has a report only between its exit and the end of a slow
+  // cleanup. For one that runs once, the exit is no failure.
+  if (instance.slot == 0 &&
+      (!report || !instance.spec->app() || RunsOnce(*instance.spec)))
+    return false;
   Task& task = instance.tasks.front();
   TaskProcess& process = task.process;
   const TaskProcess before = process;
-  if (const auto report = launch_spec::ProcessReportOf(status)) {
+  if (report) {
     process.state = static_cast<TaskProcess::State>(report->state());
     process.restarts = static_cast<int>(report->restarts());
     process.failures = static_cast<int>(report->failures());

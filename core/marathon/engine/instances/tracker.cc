@@ -305,7 +305,6 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
 // A process that has been restarted has to prove itself like a new instance.
 void Tracker::OnProcessReport(const TaskStatus& status, Instance& instance,
                               const TaskProcess& before) {
-  if (instance.slot == 0) return;
   if (calls_) SendRestartRule(*calls_, instance);
   const TaskProcess& process = instance.tasks.front().process;
   if (process.state == before.state && process.restarts == before.restarts)

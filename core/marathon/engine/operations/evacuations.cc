@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/marathon/engine/agents/maintenance.h"
 #include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/wait_reason.h"
@@ -14,6 +15,7 @@
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/state/replicas.h"
@@ -60,12 +62,27 @@ std::string WhyNeeded(const State& state, const Instance& instance) {
       AvailableElsewhere(workload, instance), "; --now stops it anyway");
 }
 
+// True if `spec` shares one network namespace with a service that has a volume.
+bool StaysWithPartner(const State& state, const RunSpec& spec) {
+  const std::string name = NetworkOwnerOf(spec);
+  const Workload* owner = state.FindWorkload(name.empty() ? spec.id : name);
+  if (HasLocalData(spec) || owner == nullptr || !owner->active ||
+      owner->active->instances != 1 || RunsOnEveryAgent(*owner->active))
+    return false;
+  return (!name.empty() && HasLocalData(*owner->active)) ||
+         std::ranges::any_of(SidecarsOf(state, owner->id),
+                             [](const Workload* each) {
+                               return !NamedVolumesOf(*each->active).empty();
+                             });
+}
+
 absl::string_view DrainStateOf(const State& state, const Instance& instance) {
   const Availability availability = instance.availability();
   if (availability == Availability::kStopping) return "stopping";
   if (RunsOnce(*instance.spec)) return "finishing";
   if (HasLocalData(*instance.spec))
     return ResidentDrainStateOf(state, instance);
+  if (StaysWithPartner(state, *instance.spec)) return "resident";
   if (availability == Availability::kFailing ||
       availability == Availability::kInactive) {
     return "failing";
@@ -160,17 +177,18 @@ bool HasInstanceOn(const Workload& workload,
   });
 }
 
-bool IsMovable(const Workload& workload) {
+bool IsMovable(const State& state, const Workload& workload) {
   return workload.active && IsReplicated(*workload.active) &&
-         !HasLocalData(*workload.active);
+         !HasLocalData(*workload.active) &&
+         !StaysWithPartner(state, *workload.active);
 }
 
 // An app that fails anyway must not keep a host from its maintenance.
 void ReportApps(const Context& context, const wire::EvacuationRequest& request,
                 wire::EvacuationReport& report) {
   for (const auto& [id, workload] : context.state.workloads) {
-    if (HasInstanceOn(workload, request) && IsMovable(workload) &&
-        !IsFailing(context, workload))
+    if (HasInstanceOn(workload, request) &&
+        IsMovable(context.state, workload) && !IsFailing(context, workload))
       report.add_apps(id);
   }
 }
@@ -183,7 +201,7 @@ void AwaitReplacements(const Context& context,
   const io::Instant now = context.clock.Now();
   for (const std::string& id : request.apps()) {
     const Workload* workload = context.state.FindWorkload(id);
-    if (workload == nullptr || !IsMovable(*workload) ||
+    if (workload == nullptr || !IsMovable(context.state, *workload) ||
         HasInstanceOn(*workload, request))
       continue;
     const int64_t proven = CountProven(*workload, context.clock.WallNow());
@@ -254,7 +272,8 @@ std::vector<DrainingInstance> Evacuations::InstancesOn(
 
 void Evacuations::SetDraining(const std::string& agent_id, bool draining) {
   for (const auto& [instance, state, reason] : InstancesOn(agent_id)) {
-    if (draining && HasLocalData(*instance->spec) && state != "staying")
+    if (draining && (state == "resident" ||
+                     (HasLocalData(*instance->spec) && state != "staying")))
       continue;
     maintenance_.SetMoveRequested(
         *context_.state.WorkloadOf(*instance).instances.Find(instance->id),
@@ -316,9 +335,12 @@ void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
       ++apps[id].first;
       apps[id].second = reason;
     } else if (report.notes_size() < wire::kMaxEvacuationLines) {
-      report.add_notes(absl::StrCat(
-          id, ": cannot move, because its persistent volume is on the agent; ",
-          instance->id, " is stopped last"));
+      report.add_notes(
+          absl::StrCat(id, ": cannot move, because ",
+                       HasLocalData(*instance->spec)
+                           ? "its persistent volume is"
+                           : "it shares the network of a service with a volume",
+                       " on the agent; ", instance->id, " is stopped last"));
       if (AvailableElsewhere(context_.state.WorkloadOf(*instance), *instance) ==
           0) {
         report.add_notes(
