@@ -4,18 +4,27 @@
 #include <set>
 
 namespace quorate::overlay {
+namespace {
+
+// The value of Peer::unanswered before the first answer. A firewall may drop
+// all pings of such a host, so its silence is not counted, and its instances
+// are at worst kSilent.
+constexpr int kNeverAnswered = -1;
+
+}  // namespace
 
 void Reachability::Watch(Address address) {
   if (address == SubnetOf(address)) return;
-  peers_[SubnetOf(address)].targets[address].age = 0;
+  const auto [peer, is_new] = peers_.try_emplace(SubnetOf(address));
+  if (is_new) peer->second.unanswered = kNeverAnswered;
+  peer->second.targets[address].age = 0;
 }
 
 void Reachability::OnAnswer(const io::ProbeAnswer& answer) {
-  const auto peer = peers_.find(SubnetOf(answer.address));
-  if (peer == peers_.end()) return;
-  peer->second.unanswered = 0;
-  const auto found = peer->second.targets.find(answer.address);
-  if (found == peer->second.targets.end()) return;
+  Peer& peer = peers_[SubnetOf(answer.address)];
+  peer.unanswered = 0;
+  const auto found = peer.targets.find(answer.address);
+  if (found == peer.targets.end()) return;
   Target& target = found->second;
   target.repeats = target.state == answer.state
                        ? std::min(target.repeats + 1, kRoundsToAvoid)
@@ -32,10 +41,12 @@ std::vector<Address> Reachability::NextRound(
     std::erase_if(peer.targets, [](const auto& each) {
       return each.second.age >= kRoundsToForget;
     });
-    if (!peer.targets.empty()) AddProbes(subnet, peer, probes);
+    if (!peer.targets.empty()) {
+      AddProbes(subnet, peer, probes);
+    } else if (peer.unanswered != kNeverAnswered) {
+      peer.unanswered = 0;  // The entry remains as proof that pings can pass.
+    }
   }
-  std::erase_if(peers_,
-                [](const auto& each) { return each.second.targets.empty(); });
   return probes;
 }
 
@@ -57,7 +68,8 @@ void Reachability::AddProbes(Address subnet, Peer& peer,
     if (target.misses > 0) chosen.insert(address);
     if (chosen.contains(address)) ++target.unanswered;
   }
-  peer.unanswered = std::min(peer.unanswered, kRoundsToGiveUp) + 1;
+  if (peer.unanswered != kNeverAnswered)
+    peer.unanswered = std::min(peer.unanswered, kRoundsToGiveUp) + 1;
   probes.insert(probes.end(), chosen.begin(), chosen.end());
 }
 

@@ -7,6 +7,18 @@
 #include "core/overlay/names.h"
 
 namespace quorate::agent {
+namespace {
+
+constexpr uint64_t kNetAdminBit = uint64_t{1} << 12;
+
+// A container that can change its routes may have a VPN, which the host's
+// queries would bypass.
+bool AsksItsServersItself(const DockerParameters& given) {
+  return !given.dns_servers.empty() &&
+         (given.privileged || (given.added_capabilities & kNetAdminBit) != 0);
+}
+
+}  // namespace
 
 absl::StatusOr<overlay::LocalTask> LocalTaskOf(
     const NetworkPlan& plan, const NetworkRecord& record,
@@ -36,6 +48,9 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(
       .networks = plan.cluster_networks,
       .servers = given.dns_servers,
       .search = given.dns_search.empty() ? defaults.search : given.dns_search};
+  // The resolver forwards nothing for a task with a server on loopback.
+  if (AsksItsServersItself(given))
+    task.names.servers = {overlay::kResolverAddress};
   for (const auto& label : plan.networks.front().labels().labels()) {
     if (label.key() == overlay::kOwnNamesLabel)
       task.names.own_names = absl::StrSplit(label.value(), ',');
@@ -45,7 +60,8 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(
 
 void UseOwnResolver(const overlay::HostConfig& config, NameSources& sources) {
   std::vector<std::string>& servers = sources.cluster_servers;
-  if (!CanForwardTo(sources.parameters.dns_servers, config))
+  if (AsksItsServersItself(sources.parameters) ||
+      !CanForwardTo(sources.parameters.dns_servers, config))
     servers = sources.parameters.dns_servers;
   servers.insert(servers.begin(), overlay::kResolverAddress);
 }

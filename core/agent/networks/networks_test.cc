@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/agent/networks/cluster_attachment.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/networks/name_files.h"
@@ -56,6 +57,32 @@ TEST(NetworkPlan, AnAliasNeedsANamedNetwork) {
               HasSubstr("default bridge"));
   config.container.mutable_network_infos(0)->set_name("blue");
   EXPECT_TRUE(PlanNetworks(config).ok());
+}
+
+TEST(OwnResolver, AContainerThatMayHaveAVpnAsksItsServersItself) {
+  const overlay::HostConfig host{.range = "10.8.0.0/22"};
+  NetworkRecord record;
+  record.add_attachments()->set_result(
+      R"({"interfaces": [{"name": "veth"}],)"
+      R"("ips": [{"address": "10.8.1.2/24"}]})");
+  for (const std::string power : {"NET_RAW", "NET_ADMIN", "privileged"}) {
+    SCOPED_TRACE(power);
+    ContainerConfig config = Bridged("tcp");
+    auto& docker = *config.container.mutable_docker();
+    docker.set_privileged(power == "privileged");
+    auto& added = *docker.add_parameters();
+    added.set_key("cap-add");
+    added.set_value(docker.privileged() ? "NET_RAW" : power);
+    NetworkPlan plan = PlanNetworks(config).value();
+    plan.parameters.dns_servers = {"192.0.2.1"};
+    NameSources sources{.parameters = plan.parameters};
+    UseOwnResolver(host, sources);
+    const bool is_forwarded = power == "NET_RAW";
+    EXPECT_EQ(sources.cluster_servers.back(),
+              is_forwarded ? "127.0.0.11" : "192.0.2.1");
+    const auto task = LocalTaskOf(plan, record, "", {}).value();
+    EXPECT_EQ(CanForwardTo(task.names.servers, host), is_forwarded);
+  }
 }
 
 TEST(Cni, AppendsPortmapUnlessAPluginMapsPorts) {

@@ -27,7 +27,7 @@ class RoutingTest : public testing::Test {
       reachability_.Watch(each);
     }
     plan_.Apply(update);
-    Run(1);
+    Run(2);
   }
 
   void Run(int rounds) {
@@ -91,6 +91,24 @@ TEST_F(RoutingTest, AnInstanceThatIgnoresPingsKeepsItsConnections) {
   EXPECT_THAT(Chosen(), ElementsAre(kNear));
   EXPECT_THAT(inputs_["rules"], Not(HasSubstr("refused")));
   EXPECT_EQ(inputs_["reset"], "");
+}
+
+TEST_F(RoutingTest, AHostThatHasNeverAnsweredKeepsItsConnections) {
+  silent_ = {SubnetOf(kFar)};
+  Publish({kNear, kFar});
+  Run(100);
+  EXPECT_THAT(Chosen(), ElementsAre(kNear));
+  EXPECT_THAT(inputs_["rules"], Not(HasSubstr("refused")));
+  EXPECT_EQ(inputs_["reset"], "");
+}
+
+TEST_F(RoutingTest, AnAnswerCountsLongBeforeTheFirstCall) {
+  probes_ = {SubnetOf(kFar) + kGatewayOffset};
+  Run(2 * Reachability::kRoundsToForget);
+  silent_ = {SubnetOf(kFar)};
+  Publish({kFar});
+  Run(Reachability::kRoundsToGiveUp);
+  EXPECT_EQ(inputs_["reset"], "peer 10.8.3.0\n");
 }
 
 TEST_F(RoutingTest, AWithdrawnInstanceIsTheLastResortAndIsNotReset) {

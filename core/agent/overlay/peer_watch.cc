@@ -42,7 +42,7 @@ absl::Status PeerWatch::RunRound() {
   const auto called = host_.Called(updater_.config().table());
   // The updater restores a table that has gone.
   if (!absl::IsNotFound(called.status())) RETURN_IF_ERROR(called.status());
-  const auto answers = host_.TakeAnswers();
+  auto answers = host_.TakeAnswers();
   RETURN_IF_ERROR(answers.status());
   if (called.ok()) {
     for (const overlay::Address address : *called) Watch(address);
@@ -55,6 +55,10 @@ absl::Status PeerWatch::RunRound() {
     Watch(paths_.awaited());
     paths_.NextTurn();
   }
+  // Every host that answers is remembered, so strangers are left out.
+  std::erase_if(*answers, [this](const io::ProbeAnswer& answer) {
+    return !plan_.IsLeased(overlay::SubnetOf(answer.address));
+  });
   for (const overlay::Address address : reachability_.NextRound(*answers)) {
     host_.SendProbe(address, io::kSmallProbeBytes);
   }

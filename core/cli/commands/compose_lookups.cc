@@ -85,6 +85,25 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
   return results;
 }
 
+// A user may deploy without access to the masters, and then gets no warning.
+void WarnOfClosedUdpPorts(Session& session) {
+  if (!session.HasMaster()) return;
+  const auto network = session.MasterJson({.target = "/network"});
+  if (!network.ok() || (*network)["range"].AsString().empty()) return;
+  const json::Value& hosts = (*network)["hosts_without_udp_ports"];
+  if (!hosts.is_array()) {
+    session.Note(
+        "warning: published UDP ports stay closed until the masters and the "
+        "agents are upgraded");
+  } else if (const size_t count = hosts.items().size(); count > 0) {
+    session.Note(
+        absl::StrCat("warning: published UDP ports stay closed on ",
+                     Printable(hosts.items().front().AsString()),
+                     count > 1 ? absl::StrCat(" and ", count - 1, " more") : "",
+                     " until the agents are upgraded"));
+  }
+}
+
 }  // namespace
 
 void LookUpImages(Session& session, const std::string& group,
@@ -158,6 +177,7 @@ bool CanPublishUdp(Session& session, const std::string& group,
   if (client::IsDenied(trial.status()) &&
       absl::StrContains(trial.status().message(), "'udp_ports'"))
     return fall_back("your team needs the privilege udp_ports");
+  WarnOfClosedUdpPorts(session);
   return true;
 }
 

@@ -1,5 +1,6 @@
 #include "core/master/network/network_view.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -70,11 +71,36 @@ void WriteLeases(const overlay::Leases& leases, json::JsonWriter& out) {
   out.EndObject();
 }
 
+// These run 3.1, whose reports never have an encryption_obstacle.
+std::vector<std::string> HostsWithoutUdpPorts(
+    const Cluster& cluster, const NetworkCondition& condition) {
+  std::vector<std::string> hosts;
+  for (const auto& [id, member] : condition.agents) {
+    const Agent* agent = cluster.FindAgent(id);
+    if (agent != nullptr && !member.report.has_encryption_obstacle())
+      hosts.push_back(agent->info.hostname());
+  }
+  return hosts;
+}
+
 void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
                           const NetworkCondition& condition,
                           json::JsonWriter& out) {
   const overlay::Table& table = leases.table();
+  const auto older = HostsWithoutUdpPorts(cluster, condition);
+  out.Key("hosts_without_udp_ports").StartArray();
+  for (const std::string& host : older) out.String(host);
+  out.EndArray();
   out.Key("warnings").StartArray();
+  if (std::ranges::any_of(table.WithPrefix(overlay::kServicePrefix),
+                          [](const overlay::Entry* each) {
+                            return each->service().udp_ports_size() > 0;
+                          })) {
+    for (const std::string& host : older)
+      out.String(host +
+                 ": warning: published UDP ports are closed on this host; "
+                 "upgrade its agent");
+  }
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
     if (agent == nullptr || !IsWarning(member.report.problem())) continue;

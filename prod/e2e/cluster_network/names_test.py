@@ -242,6 +242,26 @@ class UpgradeTest(unittest.TestCase):
         await_true("it is encrypted", lambda: "/16, encrypted" in net.status())
         await_true("it answers", lambda: address in web.ask("db"))
 
+    def test_a_deployment_says_where_3_1_leaves_a_udp_port_closed(self):
+        with mock.patch.object(cluster_on_hosts, "BINARIES",
+                               released.programs(released.VERSION_3_1)):
+            net = NetworkCluster(self.addCleanup)
+        net.marathon.stop(5)
+        net.start_framework("marathon", 8080, "/v2/apps")
+        file = net.folder / "compose.yaml"
+        file.write_text(
+            "name: tftp\nservices:\n  server: {image: 127.0.0.1:1/unused, "
+            "scale: 0, ports: ['6969:69/udp']}")
+
+        def deploy():
+            return net.agents[0].host.run(net.mesos("deploy", str(file))).stderr
+
+        self.assertIn("stay closed until the masters", deploy())
+        net.master.restart()
+        await_true("the status names both agents",
+                   lambda: net.status().count("UDP ports are closed") == 2)
+        self.assertIn("and 1 more until the agents are upgraded", deploy())
+
     def test_a_task_of_3_1_resolves_throughout_two_upgrades(self):
         with mock.patch.object(cluster_on_hosts, "BINARIES",
                                released.programs(released.VERSION_3_1)):

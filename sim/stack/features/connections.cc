@@ -4,7 +4,8 @@
 //
 // * After 2 s, an unreachable instance gets no connection that another can
 // take.
-// * After 12 s, connections to it have been reset.
+// * After 12 s, connections to it have been reset, if that agent has had the
+//   time to see that its host answers pings.
 // * No connection to a reachable instance is reset, even while that drains.
 
 #include <algorithm>
@@ -62,6 +63,8 @@ class IdleConnections final : public Feature {
     io::Instant since;  // When `reachable` last changed.
     bool reachable = false;
     bool open = false;
+    // The agent's latest process that has probed the open connection's server.
+    const Process* prober = nullptr;
   };
 
   KernelNetwork& KernelOf(const Instance& instance) const {
@@ -87,6 +90,7 @@ class IdleConnections final : public Feature {
     const bool works = agent.running() && !agent.paused() &&
                        agent.disk_stall() == 0s && kernel.has_rules() &&
                        !may_lack_table_.contains(agent.name());
+    if (works) processes_[agent.name()] = agent.process();
     io::Instant& since = working_since_[agent.name()];
     since = std::max(since, (works ? agent.last_trouble() : now()) + 1s);
   }
@@ -96,17 +100,21 @@ class IdleConnections final : public Feature {
            KernelOf(*pair.caller).TunnelTo(pair.to) == pair.server->host->ip();
   }
 
-  bool IsReachable(const Pair& pair) const {
+  bool HostAnswers(const Pair& pair) const {
     const Network& network = stack_.product.cluster.network();
     const std::string& here = pair.caller->host->ip();
     const Host& there = *pair.server->host;
+    return there.up() && KernelOf(*pair.server).HasSubnetOf(pair.to) &&
+           HasRoute(pair) && network.Reaches(here, there.ip()) &&
+           network.Reaches(there.ip(), here);
+  }
+
+  bool IsReachable(const Pair& pair) const {
     const KernelNetwork& kernel = KernelOf(*pair.server);
     // The namespace of a task that has ended answers until it is removed.
     const bool removed = pair.server->ended && kernel.has_rules() &&
                          kernel.Find("marks", pair.to) == nullptr;
-    return there.up() && kernel.HasSubnetOf(pair.to) && !removed &&
-           HasRoute(pair) && network.Reaches(here, there.ip()) &&
-           network.Reaches(there.ip(), here);
+    return !removed && HostAnswers(pair);
   }
 
   // For how long the caller's agent has been able to see the current state.
@@ -130,12 +138,16 @@ class IdleConnections final : public Feature {
     } else if (!pair.open && reachable && AgeOf(pair) > 1s) {
       pair.open = true;
       kernel.Open(pair.from, pair.to);
+    } else if (pair.open && reachable && AgeOf(pair) > 3s) {
+      pair.prober = processes_.at(pair.caller->host->name());
     }
   }
 
   void Check(const Pair& pair) {
     if (pair.reachable || !pair.open) return;
-    if (AgeOf(pair) > 12s) {
+    if (AgeOf(pair) > 12s &&
+        (HostAnswers(pair) ||
+         pair.prober == processes_.at(pair.caller->host->name()))) {
       Fail("a dead connection is not reset: from ", pair.caller->ToString(),
            " to ", pair.server->ToString());
     }
@@ -154,6 +166,7 @@ class IdleConnections final : public Feature {
 
   std::list<Pair> pairs_;
   std::map<std::string, io::Instant> working_since_;  // By host name.
+  std::map<std::string, const Process*> processes_;   // By host name.
   std::set<std::string> may_lack_table_;
 };
 
