@@ -10,6 +10,7 @@ import shutil
 import ssl
 import subprocess
 import sys
+import tempfile
 import time
 from typing import Any
 
@@ -17,7 +18,7 @@ from prod.e2e.chaos import clients
 from prod.e2e.chaos.database import Database
 from prod.e2e.harness import hosts
 from prod.e2e.marathon_haproxy.acme import Pebble
-from prod.e2e.packages import founded
+from prod.e2e.packages import founded, postgres
 from prod.e2e.packages.machine import Machine
 from prod.e2e.packages.support import eventually
 from prod.local import http_client
@@ -25,7 +26,9 @@ from prod.local import http_client
 IMAGE_PACKAGES = "busybox", "nginx", "postgresql", "python3"
 REPLICAS = {"front": 3, "api": 3, "plain": 2}
 PLAIN_PORT = 8001
-_IMAGE = founded.REGISTRY + "/shop"
+REPOSITORY = "/srv/backups"
+_FLOATING = "10.0.0.100"
+IMAGE = founded.REGISTRY + "/shop"
 _STARTED = time.monotonic()
 
 
@@ -38,18 +41,23 @@ class Cluster:
     """Three masters and one agent."""
 
     def __init__(self, site: founded.Site, packages: list[pathlib.Path],
-                 image: bytes) -> None:
+                 image: bytes, patroni: bytes) -> None:
         self.site = site
-        site.registry.push("shop", [image])
+        site.registry.push("shop", [postgres.slim(image)])
+        postgres.push(site.registry, patroni)
+        # A repository must not be on the disk of its volume.
+        site.shared[REPOSITORY] = pathlib.Path(site.enter_context(
+            tempfile.TemporaryDirectory(dir="/dev/shm")))
         self.masters = site.found(packages, masters=3)
         agent = site.boot(4, packages)
-        agent.run(re.findall(r"mesos join \S+", self.masters[0].run(
-            "mesos hosts token agent"))[0])
+        agent.run(
+            "mesos join " + self.masters[0].run("mesos hosts token agent"))
         self.hosts = [*self.masters, agent]
         # These hosts are off, or cut off from all others.
         self.away: set[Machine] = set()
-        self.versions = dict.fromkeys(REPLICAS, "1")
-        self.databases = [Database("database", 5433)]
+        self.versions = dict.fromkeys([*REPLICAS, "postgres"], "1")
+        self.databases = [Database("single database", 5433),
+                          Database("replicated database", 5432)]
         self._pebble = Pebble(site.callback, site.directory / "pebble",
                               ("10.0.0.1", 80), ip=hosts.OPERATOR_IP)
         self.trust: ssl.SSLContext = self._pebble.trust
@@ -62,11 +70,15 @@ class Cluster:
     def set_up(self) -> None:
         for host in self.masters:
             host.upload([self._pebble.ca_file])
-            host.run("cat server.pem >> /etc/ssl/certs/ca-certificates.crt")
+            host.run("cat server.pem >> /etc/ssl/certs/ca-certificates.crt\n"
+                     f"echo 10.0.0.1 {clients.SITE} >> /etc/hosts")
         shutil.copytree(pathlib.Path(__file__).with_name("shop"),
                         self.masters[0].root / "root/shop")
         self.expect(f"mesos https enable --server={self._pebble.url} "
                     f"--email=ops@{clients.SITE}")
+        self.expect("mesos balancer --floating_address=" + _FLOATING)
+        self.expect("printf restic | mesos secret set backups/password")
+        founded.write(self.masters[0], postgres.files("shop"))
         self.expect(self.deployment())
         for database in self.databases:
             self.site.callback(database.close)
@@ -78,6 +90,8 @@ class Cluster:
                            ("HTTPS, no health check", "/plain")):
             traffic.add(name, functools.partial(
                 clients.get_https, self.trust, path), self.balancers)
+        traffic.add("HTTPS, floating address", functools.partial(
+            clients.get_https, self.trust, "/api"), lambda: [_FLOATING])
         traffic.add("published port", functools.partial(
             clients.get_port, PLAIN_PORT), self.balancers)
         traffic.add("WebSocket", clients.WebSockets(self.trust), self.balancers,
@@ -92,7 +106,7 @@ class Cluster:
 
     def deployment(self, **changes: str) -> str:
         """The command that deploys the shop with these versions."""
-        variables = {"image": _IMAGE, **self.versions, **changes}
+        variables = {"image": IMAGE, **self.versions, **changes}
         return " ".join(f"{name.upper()}={value}" for name, value
                         in variables.items()) + " mesos deploy shop"
 
@@ -119,6 +133,13 @@ class Cluster:
             found["front"] += text.count("nginx: master")
         return +found
 
+    def primary(self) -> Machine:
+        """The host of the replicated database's primary."""
+        found = [host for host in self.hosts
+                 if host.run("ps -eo args").count("walsender") == 2]
+        assert len(found) == 1, f"these have a primary with standbys: {found}"
+        return found[0]
+
     def check_answers(self) -> None:
         """Every balancer must serve the deployed versions, and no others."""
         for ip in 5 * self.balancers():
@@ -130,9 +151,11 @@ class Cluster:
     def await_sound(self) -> None:
         """Waits until all is well again. No instance and no row is missing."""
         def check() -> None:
+            time.sleep(1.5)  # The checks must not disturb the measurement.
             self.expect("mesos status")
             found = self.running(*self.hosts)
             assert found == REPLICAS, f"these instances run: {dict(found)}"
+            self.primary()
             self.check_answers()
 
         eventually(check, 300)

@@ -6,9 +6,9 @@ import select
 import subprocess
 
 from prod.e2e.chaos.clients import TIMEOUT
+from prod.e2e.packages.postgres import PASSWORD
 
 PROGRAMS = "/usr/lib/postgresql/15/bin/"
-PASSWORD = "sesame"
 # This is pgbench's transaction. The number in `filler` identifies it.
 _TRANSFER = """
 with a as (update pgbench_accounts set abalance = abalance + {delta}

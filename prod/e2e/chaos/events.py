@@ -9,7 +9,9 @@ import time
 from collections.abc import Callable, Iterator
 
 from prod.e2e.chaos import clients, report
-from prod.e2e.chaos.cluster import REPLICAS, Cluster, say
+from prod.e2e.chaos.cluster import IMAGE, REPLICAS, REPOSITORY, Cluster, say
+from prod.e2e.chaos.database import Database
+from prod.e2e.packages import postgres
 from prod.e2e.packages.machine import Machine
 from prod.e2e.packages.support import eventually
 
@@ -62,9 +64,50 @@ def deploy_broken(run: Run, draw: random.Random) -> None:
         cluster.await_sound()
 
 
+def upgrade_database(run: Run, _: random.Random) -> None:
+    cluster = run.cluster
+    with run.phase("deployment of the database"):
+        cluster.versions["postgres"] = f"v{len(run.events)}"
+        cluster.expect(cluster.deployment())
+        cluster.await_sound()
+
+
+def _check_restored(cluster: Cluster, image: str, rows: set[str]) -> None:
+    cluster.expect(f"IMAGE={image} mesos deploy shop/trial.yaml")
+    trial, ip = Database("restored backup", 5434), cluster.balancers()[0]
+    damage = eventually(lambda: trial.damage(ip, rows))
+    assert not damage, damage
+    trial.run(ip, "pg_amcheck", "--install-missing", "--heapallindexed")
+    cluster.expect("mesos delete --group /trial")
+    eventually(lambda: cluster.expect("mesos volume delete /trial/rows"))
+
+
+def back_up(run: Run, draw: random.Random) -> None:
+    """Backs both databases up, and tries the backups under another name."""
+    cluster = run.cluster
+    volumes = "/shop/rows", f"/shop/postgres-{draw.randint(1, 3)}"
+    for database, volume, image in zip(cluster.databases, volumes,
+                                       (IMAGE, postgres.IMAGE)):
+        with run.phase("backup", volume):
+            rows = set(database.acknowledged)
+            cluster.expect(f"""mesos volume backup {volume} \\
+                --repository={REPOSITORY} --secret=backups/password
+                mesos volume restore {volume} --backup=latest --as=/trial/rows
+                """)
+            _check_restored(cluster, image, rows)
+    cluster.await_sound()
+
+
+def _draw_host(cluster: Cluster, draw: random.Random) -> Machine:
+    """Half of the draws aim at the database's primary."""
+    primary = eventually(cluster.primary)
+    say(f"the primary is on {primary}")
+    return draw.choice([primary, draw.choice(cluster.hosts)])
+
+
 def drain(run: Run, draw: random.Random) -> None:
     cluster = run.cluster
-    host = draw.choice(cluster.hosts)
+    host = _draw_host(cluster, draw)
     command = "mesos drain " + cluster.site.ip(host)
     with run.phase("drain", host):
         cluster.expect(command + draw.choice(["", " --move_volumes"]))
@@ -107,7 +150,7 @@ def _take_back(cluster: Cluster, host: Machine) -> None:
 
 def shut_down(run: Run, draw: random.Random) -> None:
     cluster = run.cluster
-    host = draw.choice(cluster.hosts)
+    host = _draw_host(cluster, draw)
     with run.phase("shutdown", host):
         cluster.away.add(host)
         cluster.site.shut_down(host)
@@ -118,7 +161,7 @@ def shut_down(run: Run, draw: random.Random) -> None:
 
 def cut_power(run: Run, draw: random.Random) -> None:
     cluster = run.cluster
-    host = draw.choice(cluster.hosts)
+    host = _draw_host(cluster, draw)
     had_instances = bool(cluster.running(host))
     with run.phase("power cut", host):
         began = time.monotonic()
@@ -146,7 +189,7 @@ def break_link(run: Run, draw: random.Random) -> None:
 def partition(run: Run, draw: random.Random) -> None:
     cluster = run.cluster
     network = cluster.site.network
-    host = draw.choice(cluster.hosts)
+    host = _draw_host(cluster, draw)
     with run.phase("partition", host):
         cluster.away.add(host)
         network.isolate(network.hosts[host.name])
@@ -174,5 +217,5 @@ def crash_without_masters(run: Run, draw: random.Random) -> None:
 
 EVENTS: dict[str, Callable[[Run, random.Random], None]] = {
     event.__name__: event for event in (
-        deploy, deploy_broken, drain, shut_down, cut_power, break_link,
-        partition, crash_without_masters)}
+        deploy, deploy_broken, upgrade_database, back_up, drain, shut_down,
+        cut_power, break_link, partition, crash_without_masters)}

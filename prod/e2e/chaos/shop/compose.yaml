@@ -1,6 +1,9 @@
 # Nothing here is tuned: the services have Compose's default settings.
 name: shop
 
+include:
+  - path: [postgres/compose.yaml, postgres.override.yaml]
+
 x-service: &service
   image: ${IMAGE:?}
   restart: always

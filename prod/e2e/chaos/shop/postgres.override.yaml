@@ -1,0 +1,4 @@
+services:
+  postgres:
+    ports: ["5432:5432"]
+    environment: {VERSION: "${POSTGRES:?}"}
