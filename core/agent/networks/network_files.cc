@@ -112,7 +112,7 @@ absl::StatusOr<std::vector<io::Mount>> NetworkFiles::WriteNameFiles(
   std::vector<io::Mount> mounts;
   for (const auto& [name, content] : files) {
     const io::Mount mount{absl::StrCat(Directory(id), "/", name),
-                          "/etc/" + name};
+                          "/etc/" + name, sources.parameters.read_only};
     if (!has_image && absl::IsNotFound(disk.RealPath(mount.target).status()))
       continue;
     status.Update(backend_.WritePublicFile(mount.source, content));

@@ -48,6 +48,12 @@ class Case:
                 del service["restart"]
         return self._named(project)
 
+    def names(self) -> list[str]:
+        """What a pattern of the manual may call this case."""
+        starts_first = self.service.keys() & {"ports", "expose", "deploy"}
+        overlaps = bool(starts_first or self.top.get("services"))
+        return [self.name, *self.parts] + ["overlapping"] * overlaps
+
     def further_files(self) -> dict[str, str]:
         return self._named(self.files)
 
@@ -101,40 +107,43 @@ def _entries(kind: str, use: str, base: Tree, **keys: Any) -> Iterator[Case]:
 
 
 _LABELS = {"com.example.note": "x"}
-_NOTE = "echo %s >> /state/@.hook"
 
 CASES = [
     _case("plain", NAMES=f"self @ {PROJECT}-@-1 @.{PROJECT}_default"),
+    # Keys that cannot hide each other's effects share a service.
+    _case("passive", annotations=_LABELS, attach=False, cgroup="private",
+          cpu_count=1, cpu_percent=50, expose=[8000], isolation="default",
+          develop={"watch": [{"path": ".", "action": "rebuild"}]},
+          labels=_LABELS, platform="linux/amd64", profiles=["on"],
+          logging={"driver": "local", "options": {"max-size": "1m"}},
+          pull_policy="always", stdin_open=True, userns_mode="host"),
+    _case("tuning", cpu_shares=512, cpuset="0", mem_swappiness=10,
+          oom_score_adj=500),
+    _case("limits", pids_limit=100, shm_size="8m", mem_limit="100m", cpus=0.5,
+          mem_reservation="80m", sysctls={"net.core.somaxconn": 99},
+          ulimits={"nofile": {"soft": 500, "hard": 600}, "core": 4096}),
+    _case("rights", cap_add=["NET_ADMIN"], cap_drop=["CHOWN", "NET_RAW"],
+          devices=["/dev/zero:/dev/nothing:r"], group_add=["staff", "77"],
+          security_opt=["no-new-privileges:true", "seccomp:unconfined"]),
+    _case("names", dns_opt=["attempts:1"], dns_search=["example.test"],
+          domainname="example.test", extra_hosts=["other.test:192.0.2.1"],
+          hostname="@-host"),
     *_each(
-        "mixes", annotations=_LABELS, attach=False, cap_add=["NET_ADMIN"],
-        cap_drop=["CHOWN", "NET_RAW"], command="/probe 'a b' $$c",
-        cpu_count=1, cpu_percent=50, cpu_shares=512, cpuset="0",
-        develop={"watch": [{"path": ".", "action": "rebuild"}]},
-        devices=["/dev/zero:/dev/nothing:r"], dns_opt=["attempts:1"],
-        dns_search=["example.test"], domainname="example.test",
-        entrypoint=["/probe", "first"], expose=[8000],
+        "mixes", command="/probe 'a b' $$c", entrypoint=["/probe", "first"],
         environment={"A": "x y", "EMPTY": "", "NUMBER": 1.5, "UNSET": None,
                      "OUTER": "${OUTER:-none}", "PORT": "7"},
-        extra_hosts=["other.test:192.0.2.1"], group_add=["staff", "77"],
-        healthcheck={"test": "true", "interval": "10s"}, hostname="@-host",
-        init=True, isolation="default", labels=_LABELS,
-        logging={"driver": "local", "options": {"max-size": "1m"}},
-        mem_swappiness=10, oom_score_adj=500, pids_limit=100,
-        platform="linux/amd64", profiles=["on"], pull_policy="always",
-        read_only=True, shm_size="8m", stdin_open=True,
-        security_opt=["no-new-privileges:true", "seccomp:unconfined"],
-        stop_signal="SIGUSR1", sysctls={"net.core.somaxconn": 99}, tty=True,
-        ulimits={"nofile": {"soft": 500, "hard": 600}, "core": 4096},
-        user="app", userns_mode="host", working_dir="/made/here",
-        cgroup="private", mem_limit="100m", cpus=0.5),
-    *_each("alone", mem_reservation="80m", scale=2, ipc="host",
+        healthcheck={"test": "true", "interval": "10s"}, init=True,
+        read_only=True, stop_signal="SIGUSR1", tty=True, user="app",
+        working_dir="/made/here"),
+    *_each("alone", scale=2, ipc="host",
            mac_address="02:00:00:00:00:01", uts="host"),
     *_each(
-        "read", blkio_config={"weight": 300}, build=".", cgroup_parent="own",
+        "read", blkio_config={"weight": 300}, cgroup_parent="own",
         cpu_rt_period=1000, cpu_rt_runtime=100, credential_spec={"file": "x"},
         device_cgroup_rules=["c 1:3 r"], external_links=["elsewhere"],
         gpus="all", oom_kill_disable=True, pid="host", privileged=True,
         runtime="runc", storage_opt={"size": "1G"}),
+    _case(build=".", image=founded.BUSYBOX, use="read"),
     _case("user-number", user="4321:50"),
     _case(cpu_quota=50000, cpu_period=100000, use="alone"),
     _case(memswap_limit="200m", mem_limit="100m", use="read"),
@@ -158,10 +167,9 @@ CASES = [
     _case("network-service", network_mode="service:@-peer", top=_peer(),
           LISTEN="8001", NAMES="localhost", use="alone"),
     _case(ports=["7001:8000", "127.0.0.1:7002:8000"], use="alone"),
-    _case(post_start=[{"command": ["sh", "-c", _NOTE % "$$(id -u)"],
-                       "user": "app"}], FILES="/state/@.hook", use="alone"),
-    _case(pre_stop=[{"command": ["sh", "-c", _NOTE % "stop"]}],
-          FILES="/state/@.hook", use="alone"),
+    # Debian's Compose accepts hooks, but does not run them.
+    *_each("read", post_start=[{"command": "true"}],
+           pre_stop=[{"command": "true"}]),
     _case("restart-absent", restart=None, use="alone"),
     _case("restart-no", restart="no", use="alone"),
     _case("restart-on-failure", restart="on-failure", use="alone"),
@@ -181,22 +189,24 @@ CASES = [
           image=IMAGE + "-volume", KEEP="/seeded", FILES="/seeded/a"),
     _case(volumes_from=["@-peer"], KEEP="/seeded", use="alone",
           top=_peer(volumes=["@:/seeded"]) | {"volumes": {"@": {}}}),
-    *(_case("deploy-" + key, deploy={key: value}, use="alone")
-      for key, value in {
-          "mode": "global", "endpoint_mode": "vip", "replicas": 2,
-          "labels": _LABELS, "rollback_config": {"order": "stop-first"},
-          "update_config": {"order": "start-first"},
-          "resources": {"limits": {"cpus": "0.5", "memory": "90m", "pids": 90}},
-          "restart_policy": {"condition": "any"},
-          "placement": {"constraints": ["node.platform.os == linux"]}}.items()),
-    *_entries("network", "alone", {}, name="@-net", driver="bridge",
-              driver_opts={"com.docker.network.driver.mtu": "1400"},
-              ipam={"config": [{"subnet": "172.29.0.0/24"}]}, internal=True,
-              attachable=True, labels=_LABELS),
+    _case("deploy-global", deploy={"mode": "global"}, use="alone"),
+    _case(use="alone", deploy={
+        "endpoint_mode": "vip", "replicas": 2, "labels": _LABELS,
+        "rollback_config": {"order": "stop-first"},
+        "update_config": {"order": "start-first"},
+        "resources": {"limits": {"cpus": "0.5", "memory": "90m", "pids": 90}},
+        "restart_policy": {"condition": "any"},
+        "placement": {"constraints": ["node.platform.os == linux"]}}),
+    *_entries("network", "alone", {
+        "driver": "bridge", "attachable": True, "labels": _LABELS,
+        "driver_opts": {"com.docker.network.driver.mtu": "1400"},
+        "ipam": {"config": [{"subnet": "172.29.0.0/24"}]}}, name="@-net"),
+    *_entries("network", "alone", {}, internal=True),
     *_entries("network", "read", {}, external=True, enable_ipv4=True,
               enable_ipv6=True),
-    *_entries("volume", "mixes", {}, name="@-data", driver="local",
-              labels=_LABELS, external=False),
+    *_entries("volume", "mixes", {
+        "driver": "local", "labels": _LABELS, "external": False},
+        name="@-data"),
     *_entries("volume", "alone", {},
               driver_opts={"type": "tmpfs", "device": "tmpfs"}),
     *_entries("config", "alone", {}, content="a ${OUTER}"),

@@ -22,7 +22,7 @@ class Allowed:
     def covers(self, case: cases.Case, fact: str, phase: str) -> bool:
         matching = {
             pattern for pattern in self._patterns
-            for name in case.parts or [case.name]
+            for name in case.names()
             if fnmatch.fnmatchcase(
                 (name + ":") * (":" in pattern) + fact
                 + ("@" + phase) * ("@" in pattern), pattern)}

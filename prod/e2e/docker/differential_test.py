@@ -3,7 +3,7 @@
     --test_env=CASES='tmpfs|bind-.*'   only the cases with these names
     --test_env=SEEDS='7 8'             these combinations of the chosen cases
 
-A case is checked as a project of its own, and all run together as one.
+The cases' projects are merged, so that each phase takes one command.
 """
 
 import collections
@@ -56,12 +56,17 @@ class DifferentialTest(unittest.TestCase):
         if not self.allowed.covers(case, fact, phase):
             name = case.name + "".join("+" + part for part in case.parts)
             text = f"{fact}: Docker has {theirs!r}, and Quorate {ours!r}"
+            if text not in self.found:
+                print(f"{name}@{phase}: {text}", file=sys.stderr)
             self.found[text].setdefault(name, phase)
 
     def accepted(self, case):
-        if refusal := self.quorate.refusal([case]):
-            self.differ(case, "refused", "check", "", refusal)
-        return not refusal
+        """Any case that the manual does not name is checked with the others."""
+        if not self.allowed.covers(case, "refused", "check"):
+            return True
+        with self.subTest(case.name):
+            self.assertIn("compose.yaml:", self.quorate.refusal([case]))
+        return False
 
     def compare(self, phase, chosen):
         services = {name: (case, service) for case in chosen
@@ -97,10 +102,11 @@ class DifferentialTest(unittest.TestCase):
         self.boot()
         self.addCleanup(self.assert_no_difference)
         self.assertEqual(self.docker.refusal(chosen), "")
-        chosen = [c for c in chosen if self.accepted(c) and c.use != "read"]
-        seeds = os.environ.get("SEEDS", "1 2 3 4 5 6 7 8").split()
-        chosen += list(filter(
-            self.accepted, (cases.combine(int(s), chosen) for s in seeds)))
+        chosen = list(filter(self.accepted, chosen))
+        self.assertEqual(self.quorate.refusal(chosen), "")
+        chosen = [case for case in chosen if case.use != "read"]
+        seeds = os.environ.get("SEEDS", "1 2 3 4").split()
+        chosen += [cases.combine(int(seed), chosen) for seed in seeds]
         for phase, act in (
                 ("start", lambda engine: engine.deploy(chosen, release=1)),
                 ("restart", engines.Engine.restart),

@@ -144,6 +144,9 @@ class Engine:
         for name, own in facts.items():
             own["running"] = str(list(probes.values()).count(name))
             self._hide_generated_name(name, own)
+            # Only the test's daemon.json names this server.
+            if own.get("resolver.nameserver") == "127.0.0.1":
+                del own["resolver.nameserver"]
         if "ports" in facts:
             facts["ports"] |= self._ask_ports()
         return facts
@@ -152,10 +155,10 @@ class Engine:
         name = facts["hostname"]
         facts["hostname_kept"] = str(self._last_names.get(service) == name)
         self._last_names[service] = name
-        generated = rf"\b([0-9a-f]{{12}}|{cases.PROJECT}-\S+-\d|host\d)\b"
+        generated = rf"\b([0-9a-f-]{{12,13}}|{cases.PROJECT}-\S+-\d|host\d)\b"
         for fact in ("hostname", "env.HOSTNAME"):
             facts[fact] = re.sub(generated, "generated", facts.get(fact, ""))
-        facts.pop("hosts." + self._host.name, None)
+        facts.pop("hosts." + name, None)
 
     def _ask_ports(self) -> dict[str, str]:
         address = self._site.ip(self._host)
