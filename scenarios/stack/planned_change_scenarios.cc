@@ -1,5 +1,7 @@
 // Compose services without health checks, in upgrades and shutdowns.
 
+#include <glog/logging.h>
+
 #include <string>
 
 #include "absl/strings/match.h"

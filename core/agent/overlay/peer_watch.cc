@@ -55,7 +55,7 @@ absl::Status PeerWatch::RunRound() {
     Watch(paths_.awaited());
     paths_.NextTurn();
   }
-  // Every host that answers is remembered, so strangers are left out.
+  // Every host that answers is remembered, so unknown ones are skipped.
   std::erase_if(*answers, [this](const io::ProbeAnswer& answer) {
     return !plan_.IsLeased(overlay::SubnetOf(answer.address));
   });

@@ -15,7 +15,7 @@ from prod.local import http_client
 
 SITE = "shop.test"
 TIMEOUT = 5
-_PAUSE = 0.1
+_PAUSE = 0.2
 
 # Sends one request to an address, and raises OSError if it fails.
 Request = Callable[[str], object]
@@ -74,7 +74,7 @@ class WebSockets:
 
 
 class Traffic(contextlib.ExitStack):
-    """Runs clients at ten requests a second each, and records the results."""
+    """Runs clients at five requests a second each, and records them."""
 
     def __init__(self) -> None:
         super().__init__()
