@@ -188,7 +188,7 @@ SCENARIO(Admission, AProjectTakesNoPublishedPort) {
 
 SCENARIO(Admission, ThePlainDryRunOfAProjectMeetsALock) {
   AdmissionCluster c(world);
-  c.ExpectOfApps(ComposeApp("web", kNoSuchRack), {"ok"});
+  c.ExpectOfApps(ComposeApp("web", kNoSuchRack), {"ok", "exclude every agent"});
   EXPECT_NOW(c.Call("PUT", StrCat(kProjectRoute, "dryRun=true"),
                     "{'services': [" + ComposeApp("web") + "]}")
                  .status == 409);

@@ -45,7 +45,8 @@ for a week.
                     that were found
   import, export    copy a directory or a tar stream into or out of a named
                     volume; see 'mesos volume import --help'
-  move, backup, restore --backup, transfers, backups, cancel, unschedule
+  restore APP|NAME --backup=ID [--as=NAME] [--host_is_off]
+  move, backup, transfers, backups, cancel, unschedule
                     see 'mesos volume move --help'
 
 delete takes the first four flags, --dry-run and --force. On a terminal, it asks

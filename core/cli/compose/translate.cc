@@ -194,7 +194,7 @@ class Translator {
     }
     if (!project.stack_file.empty() &&
         (old != nullptr || project.is_named_after_directory))
-      app.labels[kComposeFileLabel] = project.stack_file;
+      app.compose.file = project.stack_file;
   }
 
   // Returns whether the service is left out because it works with Docker

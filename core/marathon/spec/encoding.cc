@@ -11,6 +11,7 @@
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/one_off.h"
 #include "core/overlay/names.h"
 #include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/name.h"
@@ -103,6 +104,8 @@ Labels EncodeLabels(const Service& service) {
   text(kComposeServiceLabel, service.compose.service);
   text(kComposeOriginLabel, service.compose.origin);
   text(kComposeStepsLabel, service.compose.steps);
+  text(kComposeFileLabel, service.compose.file);
+  choice(kOneOffLabel, service.compose.one_off);
   text(kHooksLabel, service.task.hooks);
   // The user's labels override those that follow.
   labels.insert(service.labels.begin(), service.labels.end());
@@ -223,7 +226,9 @@ ImageVolumes ImageVolumesOf(const RunSpec& spec) {
 ComposeSource ComposeSourceOf(const RunSpec& spec) {
   return {TextIn(spec.labels, kComposeServiceLabel),
           TextIn(spec.labels, kComposeOriginLabel),
-          TextIn(spec.labels, kComposeStepsLabel)};
+          TextIn(spec.labels, kComposeStepsLabel),
+          TextIn(spec.labels, kComposeFileLabel),
+          ChoiceIn<bool>(spec, kOneOffLabel)};
 }
 
 std::vector<std::string> StartOnlyDependenciesOf(const RunSpec& spec) {

@@ -41,8 +41,8 @@ Service OneOffOf(const Service& service, const std::string& suffix) {
                   .task = service.task,
                   .mounts = service.mounts,
                   .image_volumes = ImageVolumes::kDiscard,
-                  .compose = service.compose,
-                  .labels = {{kOneOffLabel, "true"}}};
+                  .compose = service.compose};
+  copy.compose.one_off = true;
   if (!copy.compose.service.empty()) copy.compose.service += suffix;
   MakeIdle(copy.task);
   // As in Docker, an anonymous volume belongs to the service's own container.

@@ -155,6 +155,8 @@ struct ComposeSource {
   // The host and the directory from which the project was first deployed.
   std::string origin;
   std::string steps = {};  // A checksum of its pre_start steps.
+  std::string file = {};   // Its file, if that lacks one of the default names.
+  bool one_off = false;  // The app is a copy of the service, from `mesos run`.
 };
 
 struct Service {

@@ -65,6 +65,8 @@ TEST(Encoding, EachLabelBecomesAField) {
                                        ? std::string(rule.choices[1])
                                        : absl::StrCat(spec.labels.size()));
   spec.labels.erase("QUORATE_RESTARTED_AT");
+  spec.labels["QUORATE_IMAGE"] = "digest=sha256:1 name=redis";
+  std::get<App>(spec.body).container.emplace().image.emplace().name = "redis";
   EXPECT_EQ(DecodeService(spec).labels, Labels());
   EXPECT_EQ(EncodeService(DecodeService(spec)), spec);
 }

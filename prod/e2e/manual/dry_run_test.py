@@ -114,6 +114,9 @@ class DryRunTest(unittest.TestCase):
             if example.kind in (["yaml"], ["json"]):
                 files = {"example." + example.kind[0]: example.text}
                 deploys = [["mesos", "deploy", *files]]
+            if "./uploads:" in example.text:  # The reader has this directory.
+                files["uploads/picture"] = "x"
+                deploys[0].append("--import=uploads")
             folder = self.new_folder() / "shop"
             folder.mkdir()
             for name, content in files.items():
