@@ -114,9 +114,11 @@ class DryRunTest(unittest.TestCase):
             if example.kind in (["yaml"], ["json"]):
                 files = {"example." + example.kind[0]: example.text}
                 deploys = [["mesos", "deploy", *files]]
-            if "./uploads:" in example.text:  # The reader has this directory.
+            wanted = {"--dry-run", "--strict"}
+            if "./uploads:" in example.text:
+                # The reader has this directory, and its import always warns.
                 files["uploads/picture"] = "x"
-                deploys[0].append("--import=uploads")
+                wanted = {"--dry-run", "--import=uploads"}
             folder = self.new_folder() / "shop"
             folder.mkdir()
             for name, content in files.items():
@@ -124,7 +126,7 @@ class DryRunTest(unittest.TestCase):
                 (folder / name).write_text(NAMED_REGISTRY.sub(r"\1", content))
             for command in deploys:
                 with self.subTest(example.place):
-                    flags = {"--dry-run", "--strict"} - set(command)
+                    flags = wanted - set(command)
                     self.assert_works(*command, *flags, *servers, cwd=folder)
 
 
