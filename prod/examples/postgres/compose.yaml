@@ -68,7 +68,7 @@ services:
     environment:
       ETCD_NAME: etcd-{{.Task.Slot}}
       ETCD_DATA_DIR: /var/lib/etcd/data
-      ETCD_AUTO_COMPACTION_RETENTION: 1h
+      ETCD_ENABLE_V2: "true"  # patroni.yaml says why.
       # A member that returns from a partition does not depose the leader.
       ETCD_PRE_VOTE: "true"
     volumes:

@@ -1,7 +1,10 @@
 # compose.yaml adds each member's name, its addresses and the passwords.
 scope: postgres
 
-etcd3:
+# Do not change this to `etcd3` with Debian 12's Patroni (3.0.2). There, a primary
+# that returns from a partition overwrites the leader key without comparing it,
+# and its successor's commits are rewound.
+etcd:
   hosts: etcd-1:2379,etcd-2:2379,etcd-3:2379
 
 restapi:
