@@ -189,19 +189,22 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   if (!status.ok()) return responder.Send(ErrorResponse(status));
   std::string answer = "{}";
   const auto& secrets = context_.registry->state().secrets();
-  if (const auto old = secrets.find(name);
-      old != secrets.end() &&
-      context_.keyring->Open(old->second).value_or("") != value) {
+  const Keyring::Secret* old =
+      secrets.contains(name) ? &secrets.at(name) : nullptr;
+  if (latest_pending_.contains(name)) old = &latest_pending_.at(name);
+  if (old != nullptr && context_.keyring->Open(*old).value_or("") != value) {
     // The registry writes in order, and nothing after a write that has failed.
-    const auto kept = Keep(old->second, request, [](const absl::Status&) {});
+    const auto kept = Keep(*old, request, [](const absl::Status&) {});
     if (!kept.ok()) return responder.Send(ErrorResponse(kept.status()));
     answer = absl::StrCat("{\"replaced\":", *kept, "}");
   }
+  latest_pending_[name] = secret;
   const auto pending = pending_.emplace(pending_.end(), name, value.size());
   ApplyAndRespond(context_, std::move(operation), std::move(responder),
-                  [this, pending, answer](const absl::Status& outcome) {
-                    watchers_.OnChanged(pending->first);
+                  [this, name, pending, answer](const absl::Status& outcome) {
+                    watchers_.OnChanged(name);
                     pending_.erase(pending);
+                    if (!IsPending(name)) latest_pending_.erase(name);
                     return outcome.ok() ? Response::Json(answer)
                                         : ErrorResponse(outcome);
                   });

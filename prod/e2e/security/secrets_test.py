@@ -1,5 +1,6 @@
 """Access tokens and stored secrets, used as the manual describes."""
 import base64
+import concurrent.futures
 import json
 import signal
 
@@ -165,6 +166,17 @@ class SecretsTest(SecuredClusterTest):
         self.mesos("secret", "delete", name, "--force")
         self.mesos("secret", "delete", name, "--purge")
         self.assertIn("No deleted secret", self.mesos(*restore, status=1))
+
+    def test_each_of_several_concurrent_values_is_kept(self):
+        def put(value):
+            return self.ask(self.master, "/secrets/race/key", self.admin,
+                            "PUT", value).check().text
+
+        self.addCleanup(self.mesos, "secret", "delete", "race/key", "--purge")
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            answers = list(pool.map(put, "abcdefgh"))
+        self.assertCountEqual(
+            [json.loads(each).get("replaced", 0) for each in answers], range(8))
 
     def test_an_app_warns_as_soon_as_its_secret_is_deleted(self):
         def change(method, warns, body=None, query=""):
