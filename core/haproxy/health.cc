@@ -42,6 +42,16 @@ std::set<std::string> SilentServerNames(absl::string_view sockets) {
   return names;
 }
 
+bool AwaitsFirstCheck(const std::vector<absl::string_view>& server) {
+  enum Column { kCheckStatus = 10, kCheckState = 13 };
+  constexpr char kInitializing[] = "1";
+  constexpr int kEnabled = 4;
+  int state = 0;
+  return server.size() > kCheckState && server[kCheckStatus] == kInitializing &&
+         absl::SimpleAtoi(server[kCheckState], &state) &&
+         (state & kEnabled) != 0;
+}
+
 }  // namespace
 
 std::vector<std::string> DeadServers(absl::string_view servers,
@@ -58,7 +68,7 @@ std::vector<std::string> DeadServers(absl::string_view servers,
   return dead;
 }
 
-bool CanServe(absl::string_view servers, bool follows_marathon) {
+bool CanServe(absl::string_view servers, bool follows_marathon, bool was_fit) {
   enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };
   constexpr int kInMaintenance = 1;
   std::map<absl::string_view, bool> reached;  // By backend.
@@ -71,7 +81,8 @@ bool CanServe(absl::string_view servers, bool follows_marathon) {
         !absl::SimpleAtoi(words[kAdminState], &admin) ||
         (admin & kInMaintenance) != 0)
       continue;
-    const bool is_up = words[kOperationalState] != "0";
+    const bool is_up = words[kOperationalState] != "0" &&
+                       (was_fit || !AwaitsFirstCheck(words));
     ++listed;
     up += is_up ? 1 : 0;
     reached[words[kBackend]] |= is_up;

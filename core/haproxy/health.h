@@ -16,14 +16,19 @@ namespace quorate::haproxy {
 inline constexpr char kHealthPath[] = "/_quorate/health";
 inline constexpr char kUnfitVariable[] = "proc.unfit";
 inline constexpr char kProbedVariable[] = "proc.probed";
+// A reload clears those. Without the first, the path answers 503 until the Unix
+// time in this environment variable, and 200 afterwards.
+inline constexpr char kStartingUntil[] = "QUORATE_STARTING_UNTIL";
 
 // `servers` is the output of HAProxy's `show servers state`.
 //
 // One broken app, or the loss of the masters, must not take all balancers out
 // of use. A balancer is therefore unfit only if it reaches none of its servers,
 // or seems cut off: it has lost Marathon, most of its servers, and all of one
-// port.
-bool CanServe(absl::string_view servers, bool follows_marathon);
+// port. HAProxy calls a server up before its first check, which counts only if
+// the balancer `was_fit`.
+bool CanServe(absl::string_view servers, bool follows_marathon,
+              bool was_fit = true);
 
 // Returns BACKEND/SERVER for each server that is down or retired, and whose
 // host has acknowledged nothing on a connection for about 25 s. `sockets` is

@@ -206,6 +206,9 @@ void RenderHealth(std::string& text) {
       "http-request return content-type text/plain hdr Connection close ";
   Line(text, kAnswer, "status 503 string unfit if health { var(",
        kUnfitVariable, ") -m int 1 }");
+  Line(text, kAnswer, "status 503 string starting if health !{ var(",
+       kUnfitVariable, ") -m found } { date lt \"${", kStartingUntil,
+       "-0}\" }");
   Line(text, kAnswer, "status 200 string ok if health");
 }
 

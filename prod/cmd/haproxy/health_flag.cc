@@ -27,22 +27,26 @@ constexpr size_t kSweepCommandBytes = 8 << 10;
 // one. A call that crosses a reload fails, and changes nothing.
 void HealthFlag::Poll() {
   poll_.Cancel();
+  const std::string verdict =
+      !fit_.has_value() && !withdrawn_
+          ? ""
+          : absl::StrCat("@1 set var ", haproxy::kUnfitVariable, " int(",
+                         fit_ == true && !withdrawn_ ? 0 : 1, ");");
   call_ = CallMasterCli(
       loop_, socket_,
-      absl::StrCat("experimental-mode on;@1 set var ", haproxy::kUnfitVariable,
-                   " int(", fit_ && !withdrawn_ ? 0 : 1, ");@1 get var ",
+      absl::StrCat("experimental-mode on;", verdict, "@1 get var ",
                    haproxy::kProbedVariable, ";@1 show servers state"),
       [this](const absl::StatusOr<std::string>& result) {
         const std::string output = result.value_or("");
         io::Duration pause =
             kHealthPause + kHealthPausePerByte * std::ssize(output);
         probed_ |= absl::StrContains(output, "value=<1>");
-        if (absl::StrContains(output, "# be_id") &&
-            haproxy::CanServe(output, follows_marathon_()) != fit_) {
-          fit_ = !fit_;
+        const bool fit = haproxy::CanServe(output, follows_marathon_(),
+                                           fit_.value_or(false));
+        if (absl::StrContains(output, "# be_id") && fit != fit_) {
+          fit_ = fit;
           pause = io::Duration::zero();
-          LOG(INFO) << haproxy::kHealthPath << " answers "
-                    << (fit_ ? 200 : 503);
+          LOG(INFO) << haproxy::kHealthPath << " answers " << (fit ? 200 : 503);
         }
         EndDeadSessions(output);
         poll_ = loop_->RunAfter(pause, [this] { Poll(); });

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,7 +36,7 @@ class HealthFlag {
   EventLoop* const loop_;
   const std::string socket_;
   const std::function<bool()> follows_marathon_;
-  bool fit_ = true;
+  std::optional<bool> fit_;
   bool probed_ = false;
   bool withdrawn_ = false;
   std::unique_ptr<io::Job> call_;

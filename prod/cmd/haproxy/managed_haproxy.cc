@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/health.h"
 #include "prod/cmd/haproxy/ipv6_binds.h"
 
 namespace quorate::prod {
@@ -142,10 +143,16 @@ void ManagedHaproxy::SpawnWith(std::string config) {
 }
 
 void ManagedHaproxy::Spawn() {
-  auto spawned = MasterProcess::Spawn(
-      loop_, environment_.disk(), pid_path_, work_dir_,
-      {program_, "-W", "-S", "unix@master.sock,mode,600", "-f", config_path_},
-      [this] { OnExit(); });
+  constexpr std::chrono::seconds kFirstVerdict(10);
+  const std::string starting =
+      absl::StrCat(haproxy::kStartingUntil, "=",
+                   (loop_->WallNow() + kFirstVerdict).time_since_epoch() /
+                       std::chrono::seconds(1));
+  auto spawned =
+      MasterProcess::Spawn(loop_, environment_.disk(), pid_path_, work_dir_,
+                           {"/usr/bin/env", starting, program_, "-W", "-S",
+                            "unix@master.sock,mode,600", "-f", config_path_},
+                           [this] { OnExit(); });
   if (!spawned.ok()) return Fail(spawned.status());
   master_ = *std::move(spawned);
   LOG(INFO) << "started HAProxy, pid " << master_->pid();

@@ -6,6 +6,7 @@ import queue
 import signal
 import ssl
 import sys
+import time
 import unittest
 
 import grpc
@@ -84,6 +85,13 @@ class StreamsTest(BridgeTest):
             "portDefinitions": [{"port": self.ports[1]}],
             "labels": {"HAPROXY_GROUP": "external"}})
         await_health(503)
+        self.bridge.signal(signal.SIGTERM)
+        await_true("the bridge has ended", lambda: not self.bridge.running())
+        self.bridge.launch()
+        seen, end = set(), time.monotonic() + 3
+        while time.monotonic() < end or 503 not in seen:
+            seen.add(fetch(self.bridge.http_port, "/_quorate/health").status)
+            self.assertNotIn(200, seen)
         self.put("web", self.ports[0])
         self.await_service(self.ports[0])
         await_health(200)
