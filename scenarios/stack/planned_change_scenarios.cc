@@ -106,6 +106,14 @@ SCENARIO(Readiness, ClosedPortFailsTheUpgrade) {
     s.Require(s.Says("/quorate/history", "after 5 minutes"),
               "an event says why");
   }
+  const std::string two = "ports: ['8001:80', '8002:81']";
+  const auto& old = s.Deploy(two);
+  Stall::Sockets(old).listening = {80, 81};
+  world.RunFor(20s);
+  const auto& next = s.Deploy(two);
+  Stall::Sockets(next).listening = {80};
+  s.Require(s.Ends(next, 6min) && !s.Ends(old, 20s),
+            "one closed port of two is enough");
 }
 
 SCENARIO(Readiness, ConversionOfDataIsNotInterrupted) {

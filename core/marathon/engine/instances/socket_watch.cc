@@ -258,22 +258,22 @@ void SocketWatch::JudgeStart(Instance& instance, Start& start,
     const Ports declared = DeclaredTcpPorts(*instance.spec);
     const auto needed = std::ranges::find_first_of(closed, declared);
     instance.closed_port = needed == closed.end() ? *closed.begin() : *needed;
-    const bool serves_no_route =
+    const Ports before = DeclaredTcpPorts(*models_.at(workload.id).spec);
+    const bool breaks_route =
         needed != closed.end() &&
-        std::ranges::find_first_of(open, declared) == open.end();
+        (before.contains(*needed) ||
+         std::ranges::find_first_of(open, declared) == open.end());
     // A definition that has changed its ports may mean to give them up.
-    const bool has_no_port =
-        open.empty() &&
-        declared == DeclaredTcpPorts(*models_.at(workload.id).spec);
-    if ((serves_no_route || has_no_port) &&
+    const bool has_no_port = open.empty() && declared == before;
+    if ((breaks_route || has_no_port) &&
         FailsUpgradeIfClosed(workload, instance)) {
       if (start.answers >= kFirstPortPatience &&
           !UpgradePolicyOf(*instance.spec).deadline_seconds)
         RejectDefinition(context_, workload, ClosedPortRejection(instance));
       return;
     }
-    // An instance that serves none of its routes never replaces one that does.
-    if (serves_no_route && instance.awaits_readiness) return;
+    // An instance that breaks a route never replaces one that serves it.
+    if (breaks_route && instance.awaits_readiness) return;
     if (start.answers < kFirstPortPatience &&
         start.answers_with_ports < kFurtherPortPatience)
       return;
