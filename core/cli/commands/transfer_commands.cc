@@ -366,7 +366,7 @@ std::string ProblemOfVolume(const client::VolumeRecord& volume) {
   const bool named = volume.kind == "named";
   const std::string& id = named ? volume.name : volume.app_id;
   const std::string& copy = named ? volume.copy_id : volume.instance_id;
-  if (volume.state == "deleted") {
+  if (volume.state == "deleted" && !volume.later_writes) {
     if (volume.fills_disk_percent == 0 || volume.host_silent) return "";
     // Without --copy, a new volume of that name would be destroyed too.
     return absl::StrCat("the disk of ", volume.host, " is ",

@@ -188,7 +188,7 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",
-               copy.deleted_at
+               copy.deleted_at && !copy.has_later_writes
                    ? *copy.deleted_at + call.engine.options().volume_retention
                    : copy.expires_at);
   PutVolumeUsage(call, *copy.agent, copy.id, out);

@@ -49,12 +49,13 @@ struct MoveSetup {
     std::string directory;
   };
 
-  explicit MoveSetup(sim::World& world)
+  explicit MoveSetup(sim::World& world,
+                     const marathon::MarathonOptions& options = {})
       : world(world),
         cluster(world, {.agents = 2, .frameworks = 0}),
         group(world, cluster,
               {.name = "Marathon", .store = sim::AnyStore(world)},
-              marathon::NewFactory({})),
+              marathon::NewFactory(options)),
         client(world, cluster.network()) {
     for (sim::AgentNode* agent : cluster.agents()) Prepare(*agent);
     sim::AddVolumeTasks({cluster.agents().begin(), cluster.agents().end()});
@@ -298,7 +299,7 @@ SCENARIO(VolumeBackups, SomethingCrashesAtEveryStep) {
 }
 
 SCENARIO(VolumeBackups, ARestoreNeedsToKnowThatASilentHostIsOff) {
-  MoveSetup s(world);
+  MoveSetup s(world, {.engine = {.volume_retention = 1min}});
   const size_t backed_up = s.rows;
   REQUIRE_NOW(s.Complete(kBackupRequest).empty());
   sim::AgentNode& first = *s.home;
@@ -318,6 +319,13 @@ SCENARIO(VolumeBackups, ARestoreNeedsToKnowThatASilentHostIsOff) {
   first.Restart();
   s.AwaitEnd();
   EXPECT_NOW(s.Lists("laterWrites") && !s.Lists("expiresAt"));
+  if (!s.named) return;
+  s.Ask("DELETE", "/v2/apps/db/store");
+  world.RunFor(1min);
+  const std::string path = "/v2/quorate/named-volumes/db/rows";
+  EXPECT_NOW(s.Ask("DELETE", path + "?keep=true") == 200);
+  world.RunFor(5min);
+  EXPECT_NOW(s.Ask("DELETE", path + "?dryRun=true") == 200);  // It is kept.
 }
 
 // It fails after a restore for half of the seeds, and otherwise after a move.

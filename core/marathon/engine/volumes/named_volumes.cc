@@ -163,6 +163,7 @@ void NamedVolumes::Destroy(const std::string& copy_id) {
 }
 
 bool NamedVolumes::IsKeptByDelete(const VolumeCopy& copy) const {
+  if (copy.has_later_writes) return true;
   return context_.options.volume_retention > io::Duration::zero() &&
          copy.created && WasCurrent(copy) && !AwaitsImport(copy);
 }
@@ -189,6 +190,7 @@ void NamedVolumes::Delete(const std::string& name) {
   std::multimap<io::WallTime, std::string> deleted;
   for (const auto& [id, copy] : context_.state.volume_copies) {
     if (copy.deleted_at && copy.goal == CopyGoal::kSpare &&
+        !copy.has_later_writes &&
         TopLevelGroup(copy.name) == TopLevelGroup(name))
       deleted.emplace(*copy.deleted_at, id);
   }
@@ -324,8 +326,9 @@ void NamedVolumes::Poll() {
                     Mutated(NamedBug("marathon.named_volume_recreated"))))
         Destroy(id);
     } else if (copy.deleted_at) {
-      if (may_expire && context_.clock.WallNow() - *copy.deleted_at >=
-                            context_.options.volume_retention)
+      if (may_expire && !copy.has_later_writes &&
+          context_.clock.WallNow() - *copy.deleted_at >=
+              context_.options.volume_retention)
         Destroy(id);
     } else if (may_expire && copy.expires_at &&
                *copy.expires_at <= context_.clock.WallNow()) {
