@@ -42,6 +42,16 @@ absl::Status DeleteSnapshot(io::Disk& disk, const std::string& path) {
   return RemoveIfPresent(disk, path);
 }
 
+int64_t LastDepartureMicros(const CopyTable& copies,
+                            const volumes::Question& question) {
+  io::WallTime last;
+  for (const std::string& id : question.copy_ids()) {
+    if (copies.entries().contains(id))
+      last = std::max(last, copies.entries().at(id).last_departure);
+  }
+  return last.time_since_epoch() / std::chrono::microseconds(1);
+}
+
 }  // namespace
 
 void Snapshots::OnRecovered() {
@@ -78,6 +88,8 @@ void Snapshots::Serve(const std::string& framework_id,
     answer.mutable_volumes(i)->set_snapshot_directory(
         absl::StrCat(parent, "/", lease.name, ".", i));
   }
+  answer.set_last_departure_micros(
+      LastDepartureMicros(context_.copies, question));
   const int seconds = question.snapshot().excuse_seconds();
   const bool excuses = std::exchange(lease.excuses, seconds > 0) || seconds > 0;
   io::Containers& containers = context_.environment.containers();

@@ -24,7 +24,8 @@ bool IsOwner(const Copy& order, const Copy& copy) {
 }
 
 CopyTable::CopyTable(io::Environment& environment, std::string work_dir)
-    : work_dir_(std::move(work_dir)),
+    : clock_(environment.clock()),
+      work_dir_(std::move(work_dir)),
       queue_(environment, "named-volumes"),
       removal_queue_(environment, "named-removal") {}
 
@@ -187,6 +188,13 @@ void CopyTable::AddUser(const std::string& container,
 }
 
 void CopyTable::RemoveUser(const std::string& container) {
+  for (auto [mount, end] = mounts_.equal_range(container); mount != end;
+       ++mount) {
+    for (auto& [id, entry] : entries_) {
+      if (entry.copy.name() == mount->second.name)
+        entry.last_departure = clock_.WallNow();
+    }
+  }
   if (mounts_.erase(container) > 0) Notify();
 }
 

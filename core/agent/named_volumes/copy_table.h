@@ -30,6 +30,7 @@ class CopyTable {
     bool writing = false;
     bool removing = false;
     std::optional<volumes::Copy> next;  // The order that waits for the write.
+    io::WallTime last_departure;        // When a user of its name last ended.
   };
 
   CopyTable(io::Environment& environment, std::string work_dir);
@@ -65,6 +66,7 @@ class CopyTable {
   void RemoveIfUnused(Entry& entry);
   void Notify();
 
+  io::Clock& clock_;
   const std::string work_dir_;
   std::vector<std::function<void()>> observers_;
   std::map<std::string, Entry> entries_;  // By id.

@@ -1,11 +1,18 @@
 """Backups that pause their app, and moves and restores that go wrong."""
 
 import contextlib
+import ctypes
+import fcntl
+import mmap
 import os
 import pathlib
+import platform
 import re
 import signal
+import struct
 import subprocess
+import threading
+import time
 import unittest
 
 from prod.e2e.harness.harness import await_true
@@ -124,6 +131,64 @@ class LateUserTest(ToolsTest):
         wal, rows = (int((self.named(name) / "count").read_text())
                      for name in ("/t/wal", "/t/rows"))
         self.assertIn(wal - rows, (0, 1))
+
+
+@contextlib.contextmanager
+def stalled_write(path):
+    """Zeroes a page of a file, in one write() that lasts until the exit."""
+    libc, size = ctypes.CDLL(None), mmap.PAGESIZE
+    userfaultfd = {"x86_64": 323, "aarch64": 282}[platform.machine()]
+    uffdio_api, uffdio_register = 0xC018AA3F, 0xC020AA00
+    faults = libc.syscall(userfaultfd, os.O_CLOEXEC)
+    if faults < 0:
+        raise unittest.SkipTest("this kernel has no userfaultfd")
+    page = mmap.mmap(-1, size, mmap.MAP_PRIVATE)
+    address = ctypes.addressof(ctypes.c_char.from_buffer(page))
+    fcntl.ioctl(faults, uffdio_api, struct.pack("3Q", 0xAA, 0, 0))
+    fcntl.ioctl(faults, uffdio_register, struct.pack("4Q", address, size, 1, 0))
+    with open(path, "r+b", buffering=0) as file:
+        thread = threading.Thread(target=file.write, args=[page])
+        thread.start()
+        try:
+            yield
+        finally:
+            os.close(faults)
+            thread.join()
+
+
+@root_only
+class UnnoticedWritesTest(ToolsTest):
+    def test_a_long_write_is_not_copied_before_its_end(self):
+        self.start(data=NAMED)
+        slow = self.directory() / "slow"
+        slow.write_bytes(b"x" * mmap.PAGESIZE)
+        self.enterContext(self.tool("sync", "true"))
+        with stalled_write(slow):
+            time.sleep(2)  # A younger file is left for the pause.
+            self.mesos("volume", "backup", "db/rows", *self.flags, "--detach")
+            await_true("the copy begins", lambda: any(self.cluster.folder.glob(
+                "agent*/work/volumes/snapshots/*/wanted")))
+            time.sleep(1)
+        self.assertEqual(self.await_transfer()["error"], "")
+        self.mesos("volume", "restore", "db/rows", "--backup=latest", "--as=t")
+        self.assertEqual(set((self.named("/t") / "slow").read_bytes()), {0})
+
+    def test_a_user_that_comes_and_goes_repeats_the_pause(self):
+        self.start(data=NAMED)
+        pauses, go = self.folder / "pauses", self.folder / "go"
+        self.enterContext(self.tool("tar", f"""
+            case "$*" in -x*) printf x >> {pauses} ;; esac
+            until test ! -e {pauses} -o -e {go}; do sleep 0.1; done
+            exec /usr/bin/tar "$@" """))
+        self.mesos("volume", "backup", "db/rows", *self.flags, "--detach")
+        await_true("the first pause has been", pauses.exists)
+        shared = {"external": {"name": "rows", "shared": True}}
+        self.deploy("PUT", "/v2/apps/db/visitor",
+                    {**writer(data=shared), "id": "/db/visitor"})
+        self.deploy("DELETE", "/v2/apps/db/visitor")
+        go.touch()
+        self.assertEqual(self.await_transfer()["error"], "")
+        self.assertEqual(pauses.read_text(), "xx")
 
 
 @root_only

@@ -54,8 +54,13 @@ std::string WithPipefail(const std::string& command) {
       absl::StrReplaceAll(command, {{"'", R"('\'')"}}), "'; fi\n", command);
 }
 
-// Such a user may write to a mapped page, which the task cannot notice.
+// Such a user may write to a mapped page, which the task cannot notice. One
+// that has ended since the pause began may have been such a user.
 bool HasUnfrozenUser(const volumes::Answer& answer, const VolumeTask& task) {
+  if (int64_t began = 0;
+      absl::SimpleAtoi(task.Said("began").value_or(""), &began) &&
+      answer.last_departure_micros() >= began)
+    return true;
   const std::set<std::string> frozen =
       absl::StrSplit(task.plan().variables.at("VOLUME_FREEZERS"), '\n');
   return !std::ranges::all_of(answer.freezers(), [&](const std::string& each) {
@@ -249,7 +254,8 @@ Transfer::Done Transfer::TakeSnapshot() {
     if (task_->plan().repetition + 1 < kMaxPauses)
       return Then({steps_[step_ - 1], steps_[step_]});
     return absl::AbortedError(
-        "a task began to use the volume during each pause; try again, or add "
+        "a user of the volume started or ended during each pause; try again, "
+        "or add "
         "--stop");
   }
   if (!done.ok()) return DoWithoutSnapshot(done.status());

@@ -10,6 +10,7 @@
 #   listing, listed TEXT    enclose the next two; TEXT has restic's warnings
 #   snapshot ID HOST TAGS
 #   lock SECONDS HOST
+#   began MICROSECONDS      the pause's start, since 1970
 #   paused MICROSECONDS
 #   bytes TOTAL             ends an upload, after any of the next three
 #   unreadable PATH
@@ -71,6 +72,15 @@ needs $((($2 + SPARE_BYTES) >> 20)); free some space, or choose another agent"
 bytes_in() { { du -sxB1 "$1" || true; } | cut -f 1; }
 
 sorted() { sort -z -S 16M; }
+
+# Ends the changes in these directories that would leave a file's time as it is.
+# A write sets the time when it begins, and holds the lock that SEEK_DATA (3)
+# waits for. A mapped page sets the time again only after a sync.
+settle() {
+  { find "$@" -type f -ctime -1 -print0 || true; } | perl -MFcntl -0 -lne \
+    'sysopen(F, $_, O_RDONLY | O_NONBLOCK | O_NOFOLLOW) and sysseek(F, 0, 3)'
+  sync -f "$@"
+}
 
 # Lists the files that have holes. Small ones may have no blocks of their own.
 sparse_files() {
@@ -153,7 +163,7 @@ action_survey_live() {
   list_changes "$@"
   mv next-mark "mark$1"
   sleep 0.02
-  sync -f "$2"
+  settle "$2"
   bytes_in "$2" >survey/bytes
 }
 
@@ -280,7 +290,7 @@ copy_beside_app() {
     [[ $(stat -fc %T "${directories[i]}") != tmpfs ]] || continue
     entries "${directories[i]}" ! -newerct '2 seconds ago' \
       >"${copies[i]}/wanted" || true
-    sync -f "${directories[i]}"
+    settle "${directories[i]}"
     errors=$(update_copy "${directories[i]}" "${copies[i]}" 2>&1 || true)
     fail_if_full "$errors"
   done
@@ -411,6 +421,7 @@ action_snapshot() {
     status=$?
   set_freezers 0 THAWED
   trap - EXIT
+  say "began $began"
   say "paused $((${EPOCHREALTIME/./} - began))"
   ((status != 137)) || fail_as exceeded "the last changes took longer than \
 --max_pause, which is $VOLUME_MAX_PAUSE s"
@@ -532,7 +543,7 @@ action_warm_up() {
   for i in "${!directories[@]}"; do
     mapfile -t parent < <(jq -r --arg tag "volume=${names[i]}" \
       'map(select(any(.tags[]; . == $tag)))[-1:][] | "--parent=" + .id' listing)
-    sync -f "${directories[i]}"
+    settle "${directories[i]}"
     upload warm-up "$i" "${directories[i]}" "${parent[@]}"
   done
 }
@@ -543,7 +554,7 @@ action_upload_live() {
   sleep 0.02
   touch began
   sleep 0.02
-  sync -f "${directories[@]}"
+  settle "${directories[@]}"
   for i in "${!directories[@]}"; do upload live "$i" "${directories[i]}"; done
   [[ -n $(find "${directories[@]}" -cnewer began -print -quit 2>&1 || true) ]] ||
     say files unchanged
