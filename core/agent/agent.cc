@@ -48,6 +48,7 @@
 #include "core/monitoring/monitoring.h"
 #include "core/resources/attributes.h"
 #include "core/resources/domain/domain.h"
+#include "core/rights/accounts/account_view.h"
 #include "core/v0/agent_id.h"
 #include "core/volume_protocol/files/file_options.h"
 #include "core/wire/port.h"
@@ -193,6 +194,7 @@ class Agent::Core final : private Registration::Listener,
   }
   void DescribeCondition(wire::Pong* pong) const override {
     if (disk_.full()) *pong->mutable_full_disk() = *disk_.full();
+    *pong->mutable_condition() = disk_.Condition();
   }
   void OnRegistered(const std::string& agent_id) override;
   void OnDisconnected() override;
@@ -206,6 +208,7 @@ class Agent::Core final : private Registration::Listener,
   AgentInfo info_;  // Has an id once the agent is registered.
 
   auth::Security security_;
+  rights::AccountView accounts_{environment_, security_};
   auth::TokenTable tokens_;
   TicketGuard tickets_{environment_, security_.settings()};
   Store store_;
@@ -387,6 +390,7 @@ absl::Status Agent::Core::Start(std::function<void()> on_restored) {
   on_restored_ = std::move(on_restored);
   absl::Status status = ParseOptions();
   if (status.ok()) status = security_.Start();
+  if (status.ok()) accounts_.Start(options_.work_dir);
   security_.guard().AcceptTokens(tokens_);
   gate_.AcceptTickets(tickets_);
   if (options_.security) registration_.SetAuthenticator(security_.links());
@@ -628,6 +632,8 @@ void Agent::Core::OnMessage(wire::AgentMessage message) {
       steps_.overlay->OnUpdate(message.network_update().update());
     return;
   }
+  if (message.token_update().has_accounts())
+    accounts_.Set(message.token_update().accounts());
   if (message.has_token_update()) return tokens_.Apply(message.token_update());
   if (volumes_.OnMessage(message.framework_message()))
     return disk_.WantBallast();

@@ -23,6 +23,12 @@ namespace quorate::auth {
 inline constexpr io::Duration kTokenLease = std::chrono::seconds(60);
 inline constexpr io::Duration kTokenRenewal = std::chrono::seconds(10);
 
+// A session of the web UI is a token, which a POST to this path creates. It is
+// no cookie, since a browser would also send that to the apps on other ports of
+// a master's host, and along with the requests of their pages.
+inline constexpr char kSessionPath[] = "/ui/session";
+inline constexpr char kSessionDescription[] = "web session";
+
 // `random` is Environment::random() itself, since a stream that is split from
 // it is predictable.
 std::string NewAccessToken(io::Random& random);

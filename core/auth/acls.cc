@@ -205,7 +205,11 @@ bool MatchesRole(const Entity& entity, Name role) {
 bool MatchesScope(const Entity& entity, Name scope) {
   return Matches(entity, scope) ||
          (scope && std::ranges::any_of(entity.values, [&](const auto& value) {
-            return ScopeIncludes(value, *scope);
+            // Only the rights of teams have entries such as "shop-*".
+            absl::string_view prefix = value;
+            return absl::ConsumeSuffix(&prefix, "*")
+                       ? absl::StartsWith(*scope, prefix)
+                       : ScopeIncludes(value, *scope);
           }));
 }
 
@@ -262,6 +266,39 @@ void Acls::Prepend(Action action, const std::vector<Rule>& rules) {
     }
   }
   fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+}
+
+void Acls::AddAdministrators(const std::set<std::string>& principals) {
+  if (principals.empty()) return;
+  const Rule rule = {{.values = {principals.begin(), principals.end()}},
+                     {.type = Entity::Type::kAny}};
+  for (size_t i = 0; i < kActions; ++i) {
+    if (static_cast<Action>(i) != Action::kRegisterAgent)
+      rules_[i].push_back(rule);
+  }
+  fingerprint_ = absl::BytesToHexString(
+      Sha256(fingerprint_ + absl::StrJoin(principals, "\n")).substr(0, 16));
+}
+
+void Acls::AddTaskReaders(const Entity& principals,
+                          const std::vector<std::string>& prefixes) {
+  task_readers_.push_back(
+      {principals, {.values = {prefixes.begin(), prefixes.end()}}});
+  const std::string text =
+      absl::StrCat(fingerprint_, absl::StrJoin(principals.values, "\n"), "\t",
+                   absl::StrJoin(prefixes, "\n"));
+  fingerprint_ = absl::BytesToHexString(Sha256(text).substr(0, 16));
+}
+
+bool Acls::ShowsTasksOf(absl::string_view owner, Name principal) const {
+  for (const Rule& rule : task_readers_) {
+    if (!Matches(rule.principals, principal)) continue;
+    const std::string path = absl::StrCat(owner, "/");
+    for (const std::string& prefix : rule.objects.values) {
+      if (path.starts_with(prefix)) return true;
+    }
+  }
+  return false;
 }
 
 bool Acls::Allows(Action action, Name principal, Name object) const {

@@ -113,13 +113,24 @@ class Acls {
   // Puts `rules` before the action's others.
   void Prepend(Action action, const std::vector<Rule>& rules);
 
-  // Equal for equal texts with equal prepended rules.
+  // Allows these principals all that no rule denies them, except to register
+  // agents.
+  void AddAdministrators(const std::set<std::string>& principals);
+
+  // Shows `principals` the tasks of the apps and jobs whose ids, followed by a
+  // slash, have one of the prefixes, whatever view_tasks says of their users.
+  void AddTaskReaders(const Entity& principals,
+                      const std::vector<std::string>& prefixes);
+  bool ShowsTasksOf(absl::string_view owner, Name principal) const;
+
+  // Equal for equal texts with equal added rules.
   const std::string& fingerprint() const { return fingerprint_; }
 
  private:
   bool permissive_ = true;
   std::array<std::vector<Rule>, kActions> rules_;
   std::string fingerprint_;
+  std::vector<Rule> task_readers_;
 };
 
 // The ACLs as they apply to one caller.

@@ -197,6 +197,37 @@ absl::StatusOr<CredentialStore> CredentialStore::Parse(absl::string_view text) {
   return store;
 }
 
+std::vector<std::string> CredentialStore::Names() const {
+  std::vector<std::string> names;
+  names.reserve(secrets_.size());
+  for (const auto& [principal, secrets] : secrets_) names.push_back(principal);
+  return names;
+}
+
+void CredentialStore::Set(const std::string& principal,
+                          const std::vector<Verifier>& verifiers) {
+  std::vector<Secret>& secrets = secrets_[principal];
+  secrets.clear();
+  for (const Verifier& verifier : verifiers) {
+    secrets.emplace_back().verifier = verifier;
+    if (!decoy_) decoy_ = verifier;
+  }
+}
+
+void CredentialStore::KeepVerified(const CredentialStore& earlier) {
+  for (auto& [principal, secrets] : secrets_) {
+    const auto found = earlier.secrets_.find(principal);
+    if (found == earlier.secrets_.end()) continue;
+    for (Secret& secret : secrets) {
+      for (const Secret& old : found->second) {
+        if (secret.verifier && old.verifier &&
+            VerifierText(*secret.verifier) == VerifierText(*old.verifier))
+          secret.digest = old.digest;
+      }
+    }
+  }
+}
+
 bool CredentialStore::AcceptsQuickly(const Credential& credential) const {
   const std::string digest = Sha256(credential.secret);
   const auto found = secrets_.find(credential.principal);

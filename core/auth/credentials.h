@@ -70,6 +70,14 @@ class CredentialStore {
   // For CRAM-MD5: the principal's secrets that are not stored as hashes.
   std::vector<std::string> ClearSecrets(absl::string_view principal) const;
 
+  std::vector<std::string> Names() const;
+  // Replaces the principal's secrets. Without any, only its tokens are valid.
+  void Set(const std::string& principal,
+           const std::vector<Verifier>& verifiers);
+  void Remove(const std::string& principal) { secrets_.erase(principal); }
+  // Accepts quickly what `earlier` has verified, where the hash is the same.
+  void KeepVerified(const CredentialStore& earlier);
+
  private:
   struct Secret {
     // Sha256 of the secret, once it is known. Its fixed length keeps the length

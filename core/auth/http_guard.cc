@@ -25,6 +25,13 @@ std::optional<Credential> CredentialOf(const Request& request) {
   return header ? ParseBasicAuthorization(*header) : std::nullopt;
 }
 
+// A browser would answer a Basic challenge with a dialog of its own, in front
+// of the web UI's login page.
+const char* ChallengeFor(const Request& request) {
+  return request.headers.Get("X-Requested-With") == "quorate" ? "Bearer"
+                                                              : "Basic";
+}
+
 class AuditSink final : public http::Responder::Sink {
  public:
   AuditSink(std::weak_ptr<AuditLog> audit, AuditRecord record,
@@ -128,7 +135,9 @@ absl::Status HttpGuard::Verify(const Credential& credential) {
     budget_since_ = clock_.Now();
     spent_iterations_ = 0;
   }
-  if (spent_iterations_ >= kIterationsPerSecond) {
+  // A few wrong tries of a person's slow hash must leave time for the daemons.
+  const bool is_slow = store.SlowCost(credential.principal) >= kMaxIterations;
+  if (spent_iterations_ >= kIterationsPerSecond / (is_slow ? 2 : 1)) {
     return absl::ResourceExhaustedError(
         "The server is receiving too many wrong passwords; try again later");
   }
@@ -196,11 +205,12 @@ Refusal HttpGuard::Authenticate(Realm realm, Request& request) {
       const bool known = settings_.credentials().Has(credential->principal);
       return Refuse(request,
                     known ? std::optional(credential->principal) : std::nullopt,
-                    Unauthorized("Basic", verified.message()));
+                    Unauthorized(ChallengeFor(request), verified.message()));
     }
   } else if (Requires(realm)) {
     return Unauthorized(
-        "Basic", "This request needs a principal and its secret (HTTP Basic)");
+        ChallengeFor(request),
+        "This request needs a principal and its secret (HTTP Basic)");
   }
   if (config.authenticates() && request.query.contains("jsonp")) {
     return Deny(request, "JSONP is disabled while authentication is on");

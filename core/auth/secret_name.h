@@ -20,6 +20,11 @@ inline constexpr size_t kMaxStoredSecretBytes = 512 << 10;
 // counts. Without one, the scope is the task's role.
 inline constexpr char kSecretScopeLabel[] = "QUORATE_SECRET_SCOPE";
 
+// The stored secret "registry:TEAM/HOST" is a registry login; TEAM is empty for
+// the cluster's. The name is not valid, so no task or route of secrets can ask
+// for it. An agent gets a task's logins under the prefix alone.
+inline constexpr char kRegistryLoginPrefix[] = "registry:";
+
 // Whether `scope` is one or more components, joined by '/'.
 bool IsSecretScope(absl::string_view scope);
 // InvalidArgument, with the rule, unless `name` is a scope, '/' and a

@@ -53,8 +53,23 @@ absl::Status Settings::Load() {
 absl::Status Settings::SetCredentials(absl::string_view text) {
   absl::StatusOr<CredentialStore> store = CredentialStore::Parse(text);
   if (!store.ok()) return store.status();
-  credentials_ = *std::move(store);
+  credentials_of_file_ = *std::move(store);
+  ExtendCredentials(extend_credentials_);
   return absl::OkStatus();
+}
+
+void Settings::ExtendCredentials(std::function<void(CredentialStore&)> extend) {
+  extend_credentials_ = std::move(extend);
+  CredentialStore store = credentials_of_file_;
+  if (extend_credentials_) extend_credentials_(store);
+  store.KeepVerified(credentials_);
+  credentials_ = std::move(store);
+}
+
+void Settings::SetAdministrators(std::set<std::string> principals) {
+  if (principals == administrators_) return;
+  administrators_ = std::move(principals);
+  ExtendAcls(extend_acls_);
 }
 
 absl::Status Settings::SetAcls(absl::string_view text) {
@@ -70,6 +85,7 @@ void Settings::ExtendAcls(std::function<void(Acls&)> extend) {
   if (!acls_of_file_) return;
   Acls acls = *acls_of_file_;
   if (extend_acls_) extend_acls_(acls);
+  acls.AddAdministrators(administrators_);
   acls_ = std::make_shared<const Acls>(std::move(acls));
 }
 

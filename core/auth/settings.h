@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,10 @@ class Settings {
   // Applies `extend` to the ACLs of the file, now and after each reload. It
   // replaces the function of an earlier call.
   void ExtendAcls(std::function<void(Acls&)> extend);
+  // Does the same for the credentials.
+  void ExtendCredentials(std::function<void(CredentialStore&)> extend);
+  // See Acls::AddAdministrators.
+  void SetAdministrators(std::set<std::string> principals);
 
   // Parses the texts in the configuration. The error names the setting.
   absl::Status Load();
@@ -49,6 +54,9 @@ class Settings {
 
   const Config& config() const { return config_; }
   CredentialStore& credentials() { return credentials_; }
+  const CredentialStore& credentials_of_file() const {
+    return credentials_of_file_;
+  }
   // Null if there are none.
   const std::shared_ptr<const Acls>& acls() const { return acls_; }
   const std::optional<Credential>& credential() const { return credential_; }
@@ -79,6 +87,9 @@ class Settings {
   const Config& config_;
   std::vector<File> files_;
   CredentialStore credentials_;
+  CredentialStore credentials_of_file_;
+  std::function<void(CredentialStore&)> extend_credentials_;
+  std::set<std::string> administrators_;
   std::shared_ptr<const Acls> acls_;
   std::optional<Acls> acls_of_file_;
   std::function<void(Acls&)> extend_acls_;

@@ -22,13 +22,16 @@
 #include "core/framework_host/isolation_watch.h"
 #include "core/framework_host/replica_report.h"
 #include "core/framework_host/request_audit.h"
+#include "core/framework_host/session_relay.h"
 #include "core/framework_host/task_proxy.h"
 #include "core/json/writer.h"
 #include "core/log/log_node.h"
 #include "core/monitoring/certificate_expiry.h"
+#include "core/rights/accounts/account_view.h"
 #include "core/rights/rules.h"
 #include "core/store/backup_file.h"
 #include "core/store/candidate.h"
+#include "core/web/site.h"
 #include "core/wire/port.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
@@ -123,10 +126,11 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   absl::Status Start(FrameworkHost& host,
                      const FrameworkFactory& new_framework) {
     if (options_.rights) {
-      security_.settings().Add("the rights", *options_.rights,
-                               std::bind_front(&Core::SetRules, this));
+      accounts_.AddRights(*options_.rights,
+                          std::bind_front(&Core::SetRules, this));
     }
     RETURN_IF_ERROR(security_.Start());
+    accounts_.Start(options_.store.work_dir);
     AddLocalRoute(
         "GET", kRightsPath,
         [this](const http::Request& request, http::Responder responder) {
@@ -170,7 +174,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         security_.config().credentials &&
         (master.zookeeper || !master.masters.empty() ||
          !master.names.empty())) {
-      tokens_.emplace(environment_, security_, master);
+      FollowMasters();
     }
     WarnWhileLeaderless();
     return absl::OkStatus();
@@ -216,6 +220,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   const std::string& address() const { return address_; }
   const auth::Security& security() const { return security_; }
   Framework* framework() const { return framework_.get(); }
+  std::string DescribeReplicas() {
+    return ReplicasJson(address_, candidate_.log());
+  }
   Leader* leader() const { return leader_.get(); }
   const Term* term() const { return term_ ? &*term_ : nullptr; }
 
@@ -243,6 +250,20 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     http::Handler handler;
     rights::Need need;
   };
+
+  // The masters keep the tokens, the sessions, the users and the teams.
+  void FollowMasters() {
+    tokens_.emplace(environment_, security_, options_.master);
+    tokens_->OnAccounts(std::bind_front(&rights::AccountView::Set, &accounts_));
+    for (const char* method : {"POST", "DELETE"}) {
+      AddLocalRoute(
+          method, auth::kSessionPath,
+          [this](const http::Request& request, http::Responder responder) {
+            sessions_.Forward(tokens_->leader(), request, std::move(responder));
+          },
+          rights::kAnyone);
+    }
+  }
 
   std::string ViaHeader() const {
     return absl::StrCat("X-", options_.name, "-Via");
@@ -300,7 +321,18 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         reads ? auth::Realm::kReadOnly : auth::Realm::kReadWrite;
     if (reads && request.path == kBackupPath) realm = auth::Realm::kBackup;
     if (reads && request.path == "/ping") realm = auth::Realm::kPublic;
+    // The login page must load without a login.
+    if (reads && web::IsSitePath(request.path) &&
+        local_routes_.contains(RouteKey("GET", request.path)))
+      realm = auth::Realm::kPublic;
     auth::HttpGuard& guard = security_.guard();
+    if (request.headers.Has(web::kGuardedHeader) &&
+        !security_.config().credentials) {
+      return http::Response::Text(
+          501, options_.name +
+                   " has no logins, so it takes no requests through a master "
+                   "that has them. Give it logins, or open its own address.");
+    }
     if (auto refusal = guard.Authenticate(realm, request)) return refusal;
     if (realm == auth::Realm::kReadOnly) guard.WatchStream(request, responder);
     if (!reads) {
@@ -387,8 +419,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     }
     if (!Allows(request, rights::kMonitorSome, responder)) return;
     if (reads && request.path == kReplicasPath) {
-      return responder.Send(
-          http::Response::Json(ReplicasJson(address_, candidate_.log())));
+      return responder.Send(http::Response::Json(DescribeReplicas()));
     }
     if (reads && absl::StartsWith(request.path, TaskProxy::kPrefix)) {
       return ServeTask(request, std::move(responder));
@@ -527,8 +558,10 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   auth::RequestShares task_reads_{"reads of logs and usage",
                                   TaskProxy::kMaxRequests};
   auth::Security security_;
+  rights::AccountView accounts_{environment_, security_};
   std::optional<auth::TokenSubscriber> tokens_;
   http::Server server_;
+  SessionRelay sessions_{environment_};
   store::Candidate candidate_;
   Dispatcher dispatcher_;
   std::unique_ptr<wire::Port> port_;
@@ -586,6 +619,9 @@ const FrameworkHostOptions& FrameworkHost::options() const {
 const std::string& FrameworkHost::address() const { return core_->address(); }
 Framework* FrameworkHost::framework() const { return core_->framework(); }
 Leader* FrameworkHost::leader() const { return core_->leader(); }
+std::string FrameworkHost::DescribeReplicas() const {
+  return core_->DescribeReplicas();
+}
 const Term* FrameworkHost::term() const { return core_->term(); }
 
 std::optional<std::string> FrameworkHost::leader_address() const {

@@ -18,15 +18,18 @@
 #include "core/election/announcer.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
+#include "core/master/accounts/account_routes.h"
 #include "core/master/agents/agent_suspicion.h"
 #include "core/master/agents/agents.h"
 #include "core/master/agents/registration_queue.h"
 #include "core/master/auth/master_gate.h"
 #include "core/master/backup/backup_route.h"
+#include "core/master/changes/change_log.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/host_operations/operation_routes.h"
 #include "core/master/hosts/host_routes.h"
 #include "core/master/hosts/join_routes.h"
+#include "core/master/hosts/key_rotation.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/master_metrics.h"
 #include "core/master/http/operator_api.h"
@@ -41,11 +44,13 @@
 #include "core/master/offers/offers.h"
 #include "core/master/operations/operation_api.h"
 #include "core/master/operations/operations.h"
+#include "core/master/problems/problem_routes.h"
 #include "core/master/reach/handover.h"
 #include "core/master/roles/role_settings.h"
 #include "core/master/room/room_keeper.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/secret_routes.h"
+#include "core/master/settings/setting_routes.h"
 #include "core/master/state/context.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
@@ -56,6 +61,7 @@
 #include "core/master/ui/backend.h"
 #include "core/master/why/why.h"
 #include "core/monitoring/certificate_expiry.h"
+#include "core/problems/report.h"
 #include "core/v0/scheduler_gateway.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/port.h"
@@ -154,10 +160,16 @@ struct MasterComponents {
             {context, agents, maintenance.drains(), hosts, authority}),
         host_routes(context, endpoints, authority, hosts),
         join_routes(context, endpoints, authority, hosts),
+        settings(context, authority, hosts, join_routes),
+        problem_watch(context,
+                      [this, &leadership, &authority](ProblemList& out) {
+                        FindProblems(leadership, authority, out);
+                      }),
         ui(context,
            [this, &leadership] { return QuorumJson(Report(leadership)); }) {
     AddOperationApi(endpoints, context, operations);
     AddBackupRoute(endpoints, leadership);
+    AddChangeRoute(endpoints, context);
     AddWhyRoute(endpoints, context, offers);
     AddHostOperationRoutes(endpoints, maintenance, context, host_operations);
     scheduler_api.AddMessage(
@@ -172,6 +184,7 @@ struct MasterComponents {
     scheduler_api.AddMessage(wire::kRoom,
                              std::bind_front(&RoomKeeper::OnReport, &room));
     ui.AddRoutes(UiRoutes(Scope::kLocal), UiRoutes(Scope::kLeader));
+    ui.AddFrameworkRoutes(endpoints);
     context.url_scheme = std::string(
         absl::StripSuffix(io::UrlPrefix(environment.network()), "://"));
     context.registry = &registrar;
@@ -186,6 +199,7 @@ struct MasterComponents {
       });
     }
     AddQueueMetrics(leadership);
+    AddProblemApi(leadership);
     monitoring::AddExpiryGauge(environment.network(), context.metrics);
   }
 
@@ -203,6 +217,31 @@ struct MasterComponents {
         });
   }
 
+  void AddProblemApi(Leadership& leadership) {
+    AddProblemRoutes(endpoints, context, problem_watch);
+    AddTargetRoutes(
+        endpoints, context, problem_watch,
+        [this, &leadership] { return Report(leadership); },
+        std::bind_front(&Endpoints::Route, &endpoints));
+    scheduler_api.AddMessage(
+        problems::kChannel,
+        std::bind_front(&ProblemWatch::OnReport, &problem_watch));
+  }
+
+  void FindProblems(Leadership& leadership, const HostAuthority& authority,
+                    ProblemList& out) {
+    AddQuorumProblems(context, Report(leadership), out);
+    AddCertificateProblems(context, authority, out);
+    AddNetworkProblems(network.ReportJson(), out);
+    AddKeyProblems(context, out);
+    for (const auto& each : settings.Differences()) {
+      if (!each.failed) continue;
+      out.push_back({"settings_failed", "host:" + each.host,
+                     problems::Severity::kWarning, each.message,
+                     "see 'mesos settings'"});
+    }
+  }
+
   QuorumReport Report(Leadership& leadership) const {
     QuorumReport report = MakeQuorumReport(
         leadership.log().status(), leadership.leadership_state(), context.info);
@@ -213,6 +252,7 @@ struct MasterComponents {
     AddUnreadableSecrets(secret_routes.CountUnreadable(), report);
     AddCertificateExpiry(io::FirstExpiryOf(context.environment.network()),
                          context.environment.clock().WallNow(), report);
+    if (context.options.joining) AdviseJoinedHosts(report);
     return report;
   }
 
@@ -250,7 +290,12 @@ struct MasterComponents {
   HostOperations host_operations;
   HostRoutes host_routes;
   JoinRoutes join_routes;
+  ClusterSettings settings;
+  SettingRoutes setting_routes{context, endpoints, settings, offers,
+                               scheduler_api.agent_listener()};
+  ProblemWatch problem_watch;
   ui::Backend ui;
+  std::optional<AccountRoutes> account_routes;
   std::optional<v0::SchedulerGateway> v0_gateway;
 };
 
@@ -272,6 +317,7 @@ class Master::Core final : public Leadership::Listener {
                 std::bind_front(&Core::Serve, this)) {
     server_.CheckHeads([this](const http::Request& head) {
       if (v0::IsMessage(head)) return components_->v0_gateway->CheckHead(head);
+      registry_accounts_.Refresh();
       return components_->gate.CheckHead(components_->endpoints.router(), head);
     });
     if (!options_.log_file.empty()) {
@@ -284,6 +330,7 @@ class Master::Core final : public Leadership::Listener {
     if (!ip.ok()) return ip.status();
     ip_ = *ip;
     RETURN_IF_ERROR(security_.Start());
+    registry_accounts_.Start(options_.work_dir);
     leadership_.log().SetAuthenticator(Authenticator());
     leadership_.log().WatchMembers(
         std::bind_front(&auth::AuditLog::WriteMembers, &security_.audit()));
@@ -356,6 +403,9 @@ class Master::Core final : public Leadership::Listener {
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);
     components_->context.keyring = &keyring_;
+    components_->context.accounts = &accounts_;
+    components_->account_routes.emplace(
+        components_->context, components_->endpoints, registry_accounts_);
     components_->endpoints.SetGate(&components_->gate);
     components_->endpoints.SetUiProxy(&proxy_);
     components_->v0_gateway.emplace(environment_, options_.v0,
@@ -395,6 +445,9 @@ class Master::Core final : public Leadership::Listener {
       return components_->v0_gateway->Receive(std::move(request),
                                               std::move(responder));
     }
+    registry_accounts_.Refresh();
+    if (auto refusal = authority_.RefuseFormerMaster(request))
+      return responder.Send(*std::move(refusal));
     components_->endpoints.Route(std::move(request), std::move(responder));
   }
 
@@ -462,11 +515,15 @@ class Master::Core final : public Leadership::Listener {
     components_->agents.Start();
     components_->suspicion.Start();
     components_->handover.Start();
+    components_->account_routes->Start();
     components_->tokens.Start();
     components_->secret_routes.Start();
     components_->network.Start();
     components_->hosts.Start();
+    components_->settings.Start();
+    components_->join_routes.keys().Start();
     components_->host_operations.Start();
+    components_->problem_watch.Start();
     components_->ui.OnLeading();
     // This comes last, because it starts the offers.
     components_->roles.Start();
@@ -518,10 +575,13 @@ class Master::Core final : public Leadership::Listener {
   uint32_t ip_ = 0;
   io::WallTime start_time_;
   auth::Security security_;
-  TeamAccess teams_{security_.settings()};
+  rights::AccountView accounts_{environment_, security_};
+  TeamAccess teams_{accounts_};
   Keyring keyring_;
   Leadership leadership_;
   RegistryTokens tokens_;
+  RegistryAccounts registry_accounts_{environment_, accounts_,
+                                      leadership_.registrar(), tokens_};
   HostAuthority authority_;
   election::Announcer announcer_;
   LeaderProxy proxy_;

@@ -13,6 +13,7 @@
 #include "core/hosts/endpoints.h"
 #include "core/hosts/settings.h"
 #include "core/marathon/marathon.h"
+#include "core/rights/default_team.h"
 #include "sim/auth/hash_cipher.h"
 #include "sim/haproxy/https_model.h"
 #include "sim/provisioning/steps.h"
@@ -31,7 +32,13 @@ constexpr char kRights[] = R"({
     "lab": {"groups": ["/lab"], "deploy": ["greg"], "users": ["lab"],
             "roles": ["*"]},
     "pay": {"groups": ["/pay"], "jobs": ["pay-"], "deploy": ["bob"],
-            "users": ["pay"], "roles": ["*"]}}})";
+            "users": ["pay"], "roles": ["*"]},
+    "blog": {"deploy": ["bea"], )";
+
+// The team blog has only what `mesos team add` grants.
+std::string RightsText() {
+  return absl::StrCat(kRights, rights::DefaultTeamJson("blog").substr(1), "}}");
+}
 
 // What the flags of `mesos init` say for one program.
 struct Settings {
@@ -85,22 +92,24 @@ std::shared_ptr<auth::Config> SecurityOf(const std::string& principal,
                                          const auth::Config& switches) {
   auto config = std::make_shared<auth::Config>(switches);
   config->credentials = auth::Source{
-      "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nMarathon pw\n"
-      "Chronos pw\nprometheus pw\n"};
+      "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nmarathon pw\n"
+      "Chronos pw\nprometheus pw\ndana pw\nbea pw\n"};
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
   return config;
 }
 
 void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
   flags.security =
-      SecurityOf(flags.name, {.http_readonly = true, .http_readwrite = true});
-  flags.rights = {kRights, ""};
+      SecurityOf(flags.name == "Marathon" ? "marathon" : flags.name,
+                 {.http_readonly = true, .http_readwrite = true});
+  flags.rights = {RightsText(), ""};
 }
 
 void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   const auto security = SecurityOf("", settings.security);
   flags.network.range = settings.cluster_network;
   security->secrets_key = auth::Source{std::string(64, '1')};
+  security->rights = auth::Source{RightsText()};
   security->cipher = std::make_shared<HashCipher>();
   flags.security = security;
 }
@@ -135,7 +144,7 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   }
   options.new_acme_backend = std::bind_front(&AcmeServer::NewBackend, &acme);
   options.engine.max_file_bytes = kSmallFileBytes;
-  options.engine.principal = "Marathon";
+  options.engine.principal = "marathon";
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;
 }
@@ -170,6 +179,9 @@ Product::Product(World& world, const Plan& plan)
   const Settings masters = SettingsOf("master", plan);
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(std::bind_front(ConfigureMaster, masters));
+    master->ChangeFlags([this](master::MasterOptions& flags) {
+      flags.webhook_sender = webhook.NewSender();
+    });
     nodes.push_back(master);
   }
   for (AgentNode* agent : cluster.agents()) {

@@ -17,7 +17,8 @@ constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
     NewGreedyTeam,     NewBatchWork,   NewNetwork,  NewConnections,
     NewMoves,          NewImports,     NewEvents,   NewHttps,
     NewAppModes,       NewReleases,    NewProjects, NewReplicas,
-    NewPlannedChanges, NewDockerNames, NewRestarts};
+    NewPlannedChanges, NewDockerNames, NewRestarts, NewAccounts,
+    NewWebPages,       NewProblems};
 
 class StackSwarm {
  public:

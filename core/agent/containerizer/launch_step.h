@@ -128,6 +128,12 @@ struct Launch {
   // A list of the image's VOLUMEs that nothing mounts. It is not restored after
   // an agent restart.
   std::string unmounted_volumes;
+  // The registry logins that the masters store for the task, as a Docker
+  // configuration. It is not restored after an agent restart.
+  std::string stored_logins;
+  // An earlier step that sets this waits for the network step, which calls it
+  // with the path of the container's network namespace once that is connected.
+  std::function<void(const std::string&)> on_connected;
 };
 
 // Requests that only a step can fulfil. A container that uses a feature which

@@ -105,6 +105,16 @@ std::string CredentialsForRegistry(absl::string_view config,
   return found ? result : "";
 }
 
+std::string StoredOrOwnCredentials(absl::string_view stored,
+                                   const std::string& own,
+                                   absl::string_view registry) {
+  // An older master passes on what a framework sends, so helpers are removed.
+  const std::string login = CredentialsForRegistry(
+      ParseDockerConfig(stored, CredentialSource::kTask).value_or(""),
+      registry);
+  return login.empty() ? own : login;
+}
+
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
                             absl::string_view password) {
   std::string result;

@@ -26,6 +26,12 @@ absl::StatusOr<std::string> ParseDockerConfig(absl::string_view text,
 std::string CredentialsForRegistry(absl::string_view config,
                                    absl::string_view registry);
 
+// The login for `registry` among those that the masters have `stored`, or
+// otherwise the agent's `own` configuration.
+std::string StoredOrOwnCredentials(absl::string_view stored,
+                                   const std::string& own,
+                                   absl::string_view registry);
+
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
                             absl::string_view password);
 

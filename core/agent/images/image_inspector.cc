@@ -36,6 +36,9 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
     return facts;
   ++running_;
   Lookup& lookup = lookups_[id] = {id, *reference, !image.force_pull(), facts};
+  lookup.credentials = StoredOrOwnCredentials(
+      image.has_pull_config() ? image.pull_config() : image.stored_logins(),
+      options_.docker_config, reference->registry);
   lookup.timer = clock_.RunAfter(kTimeout, [this, &lookup] {
     OnError(lookup,
             absl::DeadlineExceededError(
@@ -51,7 +54,7 @@ void ImageInspector::Request(Lookup& lookup, ImageDocument document) {
   if (lookup.facts.has_digest()) reference.digest = lookup.facts.digest();
   lookup.request = backend_.Inspect(
       {.reference = reference.ToString(),
-       .credentials = options_.docker_config,
+       .credentials = lookup.credentials,
        .insecure = IsLoopbackRegistry(reference.registry) ||
                    options_.insecure_registries.contains(reference.registry)},
       document,
@@ -97,7 +100,7 @@ void ImageInspector::OnConfiguration(Lookup& lookup, const std::string& text) {
 void ImageInspector::OnError(Lookup& lookup, const absl::Status& error) {
   const ImageReference& reference = lookup.reference;
   lookup.facts.Clear();
-  if (const StoredImage* copy = store_.FindCopy(reference);
+  if (const StoredImage* copy = store_.FindCopy(reference, lookup.credentials);
       copy != nullptr && lookup.may_use_copy) {
     if (const size_t at = copy->reference().find('@'); at != std::string::npos)
       lookup.facts.set_digest(copy->reference().substr(at + 1));
@@ -107,8 +110,7 @@ void ImageInspector::OnError(Lookup& lookup, const absl::Status& error) {
     return Describe(lookup, *copy);
   }
   const bool has_login =
-      !CredentialsForRegistry(options_.docker_config, reference.registry)
-           .empty();
+      !CredentialsForRegistry(lookup.credentials, reference.registry).empty();
   Finish(
       lookup,
       IsRegistryOutage(error) ? ImageFacts::UNREACHABLE : ImageFacts::REFUSED,

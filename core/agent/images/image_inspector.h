@@ -41,6 +41,7 @@ class ImageInspector {
     volumes::ImageFacts facts;
     std::unique_ptr<io::Job> request;
     io::Timer timer;
+    std::string credentials;
   };
 
   void Request(Lookup& lookup, io::Images::Document document);

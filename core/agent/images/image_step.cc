@@ -235,6 +235,8 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
   auto request = RequestOf(launch.config.container, options_.images);
   if (!request.ok()) return done(request.status());
   request->with_health = launch.config.uses_image_health;
+  request->credentials = StoredOrOwnCredentials(
+      launch.stored_logins, request->credentials, request->reference.registry);
   const auto is_wanted = [this, id] {
     return acquiring_.contains(id) || early_pulls_.contains(id);
   };
@@ -273,10 +275,11 @@ absl::StatusOr<std::string> ImageStep::PullAhead(const std::string& id,
     if (store_.is_open()) {
       acquire(future);
     } else {
-      Open([this, id, acquire,
-            config = future.config](const absl::Status& opened) {
+      Open([this, id, acquire, config = future.config,
+            logins = future.stored_logins](const absl::Status& opened) {
         if (!early_pulls_.contains(id)) return;
-        if (opened.ok()) return acquire(Launch{.config = config});
+        if (opened.ok())
+          return acquire(Launch{.config = config, .stored_logins = logins});
         early_pulls_.at(id).result = opened;
       });
     }

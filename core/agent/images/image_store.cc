@@ -123,8 +123,12 @@ void ImageStore::Release(const std::string& container_id) {
 }
 
 const StoredImage* ImageStore::FindCopy(const ImageReference& reference) const {
+  return FindCopy(reference, options_.docker_config);
+}
+
+const StoredImage* ImageStore::FindCopy(const ImageReference& reference,
+                                        const std::string& all) const {
   const std::string name = reference.ToString();
-  const std::string& all = options_.docker_config;
   const std::string own = CredentialsForRegistry(all, reference.registry);
   const StoredImage* latest = nullptr;
   for (const auto& [file, entry] : images_) {

@@ -70,6 +70,9 @@ class ImageStore {
   // The latest image that was pulled under `reference` with the agent's own
   // credentials, or null.
   const StoredImage* FindCopy(const ImageReference& reference) const;
+  // The same for the Docker configuration `all`.
+  const StoredImage* FindCopy(const ImageReference& reference,
+                              const std::string& all) const;
 
   // A sentence on the pull that the container waits for; empty if there is
   // none.

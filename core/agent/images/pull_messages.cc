@@ -10,6 +10,7 @@ namespace quorate::agent {
 namespace {
 
 constexpr char kWhereCredentialsGo[] =
+    "the cluster's logins (`mesos registry login`), "
     "the agent's --docker_config, or the task's own Docker configuration";
 
 std::string AdviceFor(absl::string_view error, const ImageReference& image,

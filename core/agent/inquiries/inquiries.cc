@@ -79,6 +79,7 @@ Launch SuccessorOf(const Launch& running,
                    const volumes::Question::Image& image) {
   Launch next{.config = running.config, .parent = running.parent};
   next.config.uses_image_health = image.uses_health();
+  next.stored_logins = image.stored_logins();
   mesos::v1::ContainerInfo& container = next.config.container;
   if (IsDockerType(container)) {
     container.mutable_docker()->set_image(image.name());
@@ -88,6 +89,12 @@ Launch SuccessorOf(const Launch& running,
     wanted.set_type(mesos::v1::Image::DOCKER);
     wanted.mutable_docker()->set_name(image.name());
     wanted.set_cached(!image.force_pull());
+    if (image.has_owner() && !image.has_pull_secret())
+      wanted.mutable_docker()->clear_config();
+    if (image.has_pull_config()) {
+      wanted.mutable_docker()->mutable_config()->mutable_value()->set_data(
+          image.pull_config());
+    }
   }
   return next;
 }
@@ -222,10 +229,16 @@ Answer Inquiries::Pull(const std::string& framework_id,
     const Launch* running = context_.containerizer.Find(ContainerOfTask(
         context_.workload.FindTask(framework_id, image.task_id())));
     if (running == nullptr && image.has_task_id()) return answer;
+    const Launch next = SuccessorOf(running ? *running : Launch(), image);
     const absl::StatusOr<std::string> progress = context_.images->PullAhead(
-        absl::StrCat(framework_id, "/", question.id(), "/", i),
-        SuccessorOf(running ? *running : Launch(), image));
-    if (!progress.ok()) return ErrorAnswer(progress.status().message());
+        absl::StrCat(framework_id, "/", question.id(), "/", i), next);
+    if (!progress.ok()) {
+      answer = ErrorAnswer(progress.status().message());
+      answer.set_used_own_logins(
+          image.has_owner() && !IsDockerType(next.config.container) &&
+          image.has_pull_secret() == image.has_pull_config());
+      return answer;
+    }
     if (!progress->empty()) answer.set_output(*progress);
   }
   answer.set_pulled(!answer.has_output());

@@ -8,6 +8,7 @@
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/secrets/secrets.h"
+#include "core/auth/secret_name.h"
 #include "core/base/mutation.h"
 #include "io/status_macros.h"
 
@@ -122,6 +123,9 @@ void SecretsStep::Prepare(Launch& launch, Done done) {
   const ContainerConfig& executor = ExecutorOf(launch).config;
   const bool has_memory = !options_.held_secrets_dir.empty();
   const bool saves = Take(executor) && has_memory;
+  if (const auto held = held_.find(executor.id);
+      held != held_.end() && held->second.contains(auth::kRegistryLoginPrefix))
+    launch.stored_logins = held->second.at(auth::kRegistryLoginPrefix).value();
   const auto work = std::make_shared<Resolution>(launch.config);
   if (work->references.empty() && !saves) {
     work->SetVariables(launch.spec);

@@ -61,7 +61,9 @@ void TokenSubscriber::OnData(absl::string_view bytes) {
     wire::TokenUpdate update;
     valid = valid && update.ParseFromArray(record.data(),
                                            static_cast<int>(record.size()));
-    if (valid) table_.Apply(update);
+    if (!valid) return;
+    table_.Apply(update);
+    if (update.has_accounts() && on_accounts_) on_accounts_(update.accounts());
   });
   if (!fed.ok() || !valid) return Retry("the master sent a malformed list");
   backoff_.Reset();

@@ -5,9 +5,11 @@
 #ifndef QUORATE_CORE_AUTH_TOKENS_TOKEN_SUBSCRIBER_H_
 #define QUORATE_CORE_AUTH_TOKENS_TOKEN_SUBSCRIBER_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/auth/security.h"
 #include "core/auth/tokens/token_table.h"
@@ -26,6 +28,13 @@ class TokenSubscriber {
   TokenSubscriber(io::Environment& environment, Security& security,
                   const election::MasterLocation& master);
 
+  // `take` gets the serialized users and teams whenever the master sends them.
+  void OnAccounts(std::function<void(const std::string&)> take) {
+    on_accounts_ = std::move(take);
+  }
+  // The master that was last known to lead.
+  const std::optional<io::Endpoint>& leader() const { return leader_; }
+
  private:
   void OnLeader(const std::optional<mesos::v1::MasterInfo>& leader);
   void Connect();
@@ -36,6 +45,7 @@ class TokenSubscriber {
   io::Environment& environment_;
   Security& security_;
   TokenTable table_;
+  std::function<void(const std::string&)> on_accounts_;
   std::optional<io::Endpoint> leader_;
   std::optional<http::ClientConnection> connection_;
   http::RecordDecoder decoder_;

@@ -22,7 +22,9 @@ absl::Status ErrorOfMaster(const client::Origin& from,
   if (text.empty()) text = std::string(http::ReasonPhrase(status));
   if (status == 404) return absl::NotFoundError(text);
   if (status == 401 || status == 403) {
-    text = absl::StrCat(master, " refuses: ", text, "; check MESOS_CREDENTIAL");
+    text = absl::StrCat(
+        master, " refuses: ", text,
+        status == 401 ? "; run 'mesos login', or check MESOS_CREDENTIAL" : "");
   }
   return client::MeansUnavailable(status) ? absl::UnavailableError(text)
                                           : absl::FailedPreconditionError(text);

@@ -117,12 +117,18 @@ Variables JoinedHostVariables(const ReadFile& read) {
       {"MESOS_MASTER", std::string(flags::Trim(*masters))},
       {"LIBPROCESS_SSL_ENABLED", "true"},
       {"LIBPROCESS_SSL_CA_FILE", directory + hosts::kAuthorityFile}};
-  const std::string login = directory + "admin/credential.json";
+  const std::string login = RootLoginPath(read);
   if (read(login)) variables["MESOS_CREDENTIAL"] = login;
   return variables;
 }
 
 }  // namespace
+
+std::string RootLoginPath(const ReadFile& read) {
+  constexpr char kOfMaster[] = "/var/lib/mesos-master/root_login.json";
+  if (!read(kOfMaster).value_or("").empty()) return kOfMaster;
+  return absl::StrCat(hosts::kDefaultDirectory, "/admin/credential.json");
+}
 
 const std::vector<std::string>& ProfileVariables() {
   static const auto& names =

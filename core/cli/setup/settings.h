@@ -50,6 +50,10 @@ absl::StatusOr<std::string> TrustedFrameworkUrl(const json::Value& answer,
                                                 absl::string_view name,
                                                 bool sends_login);
 
+// The file with which root logs in on a master's host from `mesos init`. The
+// master provides one when the password of "admin" has been changed or removed.
+std::string RootLoginPath(const ReadFile& read);
+
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_SETUP_SETTINGS_H_

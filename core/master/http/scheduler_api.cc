@@ -9,6 +9,7 @@
 #include "core/api/media.h"
 #include "core/master/http/calls.h"
 #include "core/master/http/framework_metrics.h"
+#include "core/master/secrets/registry_logins.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
 #include "core/master/state/subscriber.h"
@@ -278,6 +279,7 @@ void SchedulerApi::SendToExecutor(Framework& framework,
   to.mutable_framework_id()->set_value(framework.id);
   *to.mutable_executor_id() = call.executor_id();
   to.set_data(call.data());
+  AttachRegistryLogins(context_, *agent->peer, framework.info, to);
   if (about_volumes) {
     const std::string& principal = framework.info.principal();
     to.set_sender(

@@ -9,6 +9,7 @@
 #include "core/auth/security.h"
 #include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
+#include "core/master/secrets/registry_logins.h"
 
 namespace quorate::master {
 namespace {
@@ -119,6 +120,7 @@ void AttachSecrets(const Context& context, const AgentPeer& agent,
   if (context.keyring == nullptr) return;
   const auto& secrets = context.registry->state().secrets();
   if (secrets.empty() && context.keyring->empty()) return;
+  AttachRegistryLogins(context, agent, run);
   size_t room = kMaxSecretBytesPerTask;
   int absences = 0;
   const absl::string_view scope = ScopeOfTask(run.task(), role);

@@ -399,7 +399,9 @@ void SecretRoutes::List(const Request& request, Responder responder) {
   const bool deleted = HasTrueParameter(request, "deleted");
   writer.StartObject().Key(deleted ? "deleted" : "secrets").StartArray();
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
-    if (IsDeletedSecret(name) != deleted) continue;
+    if (IsDeletedSecret(name) != deleted ||
+        !auth::CheckSecretName(NameBeforeDeletion(name)).ok())
+      continue;
     if (request.approver != nullptr &&
         !request.approver->Allows(auth::Action::kManageSecrets,
                                   auth::ScopeOfSecret(name))) {

@@ -1,6 +1,6 @@
 #include "core/master/secrets/watchers.h"
 
-#include "core/master/secrets/deleted.h"
+#include "core/auth/secret_name.h"
 #include "core/master/secrets/delivery.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/events.h"
@@ -18,7 +18,7 @@ void SecretWatchers::Add(const std::string& framework_id) {
   wire::SecretNames names;
   names.set_complete(true);
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
-    if (!IsDeletedSecret(name) &&
+    if (auth::CheckSecretName(name).ok() &&
         CheckSecretAcl(context_, framework.info, name).ok())
       names.add_stored(name);
   }

@@ -24,6 +24,10 @@ namespace quorate::auth {
 class Security;
 }
 
+namespace quorate::rights {
+class AccountView;
+}
+
 namespace quorate::master {
 
 class Keyring;
@@ -98,6 +102,9 @@ struct Context {
   std::string url_scheme = "http";
 
   wire::LeaderTerm& reign = term;
+
+  // The users and teams that are in force; may be null.
+  rights::AccountView* accounts = nullptr;
 };
 
 }  // namespace quorate::master

@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/client/tasks.h"
+#include "core/auth/view_filter.h"
+#include "core/rights/accounts/account_view.h"
 #include "core/rights/caller.h"
 #include "core/rights/rules.h"
 #include "io/status_macros.h"
@@ -15,6 +16,7 @@ namespace quorate::master {
 namespace {
 
 using auth::Action;
+using auth::OwnerOfTask;
 using rights::Right;
 using Entity = auth::Acls::Entity;
 
@@ -81,15 +83,10 @@ void AddTeamRules(const rights::Rules& rules, auth::Acls& acls) {
     const auto& roles = team.bounds.entries(rights::Resource::kRole);
     allow(by_team[i], OwnUsers(rules, team),
           {.values = {roles.begin(), roles.end()}}, OwnScopes(team));
+    if (team.bounds.Has(rights::Privilege::kContainers))
+      acls.AddTaskReaders(by_team[i].readers, team.Prefixes());
   }
   for (const auto& [action, list] : added) acls.Prepend(action, list);
-}
-
-// Empty unless the id has the form of Marathon's or Chronos'.
-std::string OwnerOfTask(absl::string_view task_id) {
-  const client::TaskId id = client::ParseTaskId(task_id);
-  if (id.is_run()) return std::string(id.name);
-  return id.is_service() ? id.AppId() : "";
 }
 
 // Marathon's bridge has a name that only Marathon knows, so CNI networks are
@@ -107,12 +104,25 @@ void AddNetworkDemands(const mesos::v1::ContainerInfo& container,
   }
 }
 
+bool RunsInOwnImage(const mesos::v1::ContainerInfo& container) {
+  const mesos::v1::LinuxInfo& info = container.linux_info();
+  return (container.has_docker() || container.mesos().has_image()) &&
+         info.ipc_mode() != mesos::v1::LinuxInfo::SHARE_PARENT &&
+         !info.share_pid_namespace() && !info.has_effective_capabilities() &&
+         !info.seccomp().unconfined() && !info.seccomp().has_profile_name();
+}
+
 void AddDemands(const mesos::v1::ContainerInfo& container,
                 rights::Demands& demands) {
   using rights::Privilege;
+  if (RunsInOwnImage(container)) demands.SetInImage();
   if (container.has_docker()) demands.Add(Privilege::kDocker);
   if (container.docker().privileged()) demands.Add(Privilege::kPrivileged);
   for (const auto& parameter : container.docker().parameters()) {
+    // A sidecar has the cluster networks of its owner, and those are checked.
+    if (parameter.key() == "network" &&
+        parameter.value().starts_with("container:"))
+      continue;
     demands.AddDockerParameter(parameter.key(), parameter.value());
   }
   for (const mesos::v1::Volume& volume : container.volumes()) {
@@ -124,11 +134,11 @@ void AddDemands(const mesos::v1::ContainerInfo& container,
 
 }  // namespace
 
-TeamAccess::TeamAccess(auth::Settings& settings) {
+TeamAccess::TeamAccess(rights::AccountView& accounts) {
+  auth::Settings& settings = accounts.settings();
   if (!settings.config().rights) return;
-  settings.Add(
-      "the rights", *settings.config().rights,
-      [this, &settings](absl::string_view text) {
+  accounts.AddRights(
+      *settings.config().rights, [this, &settings](absl::string_view text) {
         absl::StatusOr<rights::Rules> rules = rights::Rules::Parse(text);
         if (!rules.ok()) return rules.status();
         rules_ = std::make_shared<const rights::Rules>(*std::move(rules));

@@ -11,18 +11,18 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/api/mesos.pb.h"
-#include "core/auth/settings.h"
 
 namespace quorate::rights {
+class AccountView;
 struct Rules;
-}
+}  // namespace quorate::rights
 
 namespace quorate::master {
 
 class TeamAccess {
  public:
   // Create it before Settings::Load. The settings keep a reference to it.
-  explicit TeamAccess(auth::Settings& settings);
+  explicit TeamAccess(rights::AccountView& accounts);
 
   // Whether the file gives the principal any right.
   bool Lists(const std::string& principal) const;

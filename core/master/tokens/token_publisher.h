@@ -1,6 +1,7 @@
 // Sends the hashes of the tokens from the leading master to agents, over their
 // links, and to Marathon and Chronos, over HTTP streams. A subscriber gets the
 // whole list, and then each change and a renewal every auth::kTokenRenewal.
+// The stored users and teams travel with them.
 // Nothing is sent unless a quorum has just confirmed the leader.
 
 #ifndef QUORATE_CORE_MASTER_TOKENS_TOKEN_PUBLISHER_H_
@@ -33,6 +34,9 @@ class TokenPublisher {
   // Call this when a quorum has just committed a change or confirmed the
   // leader.
   void Publish();
+  // Returns a responder that gives a change a head start on its success, so
+  // that the caller's next request is not refused by a standby or a framework.
+  http::Responder WithHeadStart(http::Responder responder);
 
   void Subscribe(const Agent& agent);
   void Subscribe(std::string principal, http::Responder responder);
@@ -40,6 +44,7 @@ class TokenPublisher {
   TicketIssuer& tickets() { return tickets_; }
 
  private:
+  class HeadStartSink;
   struct Subscription {
     std::string principal;
     std::unique_ptr<http::Stream> stream;
@@ -48,15 +53,22 @@ class TokenPublisher {
   void Renew();
   // The tokens of the registry that are not in `known`, and the reverse.
   wire::AgentMessage UpdateFrom(const std::set<std::string>& known) const;
-  wire::AgentMessage CompleteList() const;
+  wire::AgentMessage CompleteList(const std::string& accounts) const;
+  // Returns whether they have changed.
+  bool TakeAccounts();
+  const std::string& AccountsFor(const std::string& principal) const;
   void AddStream(const std::string& principal, http::Responder& responder);
 
   Context& context_;
   const std::function<void()> on_confirmed_;
   std::set<std::string> published_;  // Token ids.
+  // Two serialized rights::Accounts, as they were last published.
+  std::string accounts_;
+  std::string agents_accounts_;
   std::set<std::string> agents_;
   std::list<Subscription> streams_;  // Oldest first.
   io::Timer timer_;
+  std::list<io::Timer> head_starts_;
   TicketIssuer tickets_{context_};
 };
 

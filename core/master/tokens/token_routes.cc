@@ -1,6 +1,7 @@
 #include "core/master/tokens/token_routes.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -128,6 +129,11 @@ TokenRoutes::TokenRoutes(Context& context, Dispatch& dispatch,
   add("DELETE", "/tokens/*",
       "Revokes the token with this id, and those that it has created.",
       &TokenRoutes::Revoke);
+  add("POST", auth::kSessionPath,
+      "Begins a session for a password, and returns its access token.",
+      &TokenRoutes::LogIn);
+  add("DELETE", auth::kSessionPath, "Revokes the token of this request.",
+      &TokenRoutes::LogOut);
   dispatch.AddRoute(
       {"GET", "/token-hashes", Scope::kLeader,
        "Streams the hashes of the access tokens to Marathon and Chronos."},
@@ -210,6 +216,8 @@ void TokenRoutes::Create(const Request& request, Responder responder) {
   writer.Key("token").String(text).EndObject();
   const auto pending = pending_.insert(token->principal());
   registry::Operation operation;
+  if (token->description() == auth::kSessionDescription)
+    responder = publisher_.WithHeadStart(std::move(responder));
   *operation.mutable_add_token() = *std::move(token);
   ApplyAndRespond(context_, std::move(operation), std::move(responder),
                   [this, pending, body](const absl::Status& outcome) {
@@ -220,6 +228,42 @@ void TokenRoutes::Create(const Request& request, Responder responder) {
                     response.headers.Set("Cache-Control", "no-store");
                     return response;
                   });
+}
+
+void TokenRoutes::LogIn(const Request& request, Responder responder) {
+  if (auth::AccessTokenOf(request)) {
+    return responder.Send(
+        Response::Text(400, "A session begins with a password, not a token"));
+  }
+  std::multimap<int64_t, std::string> sessions;
+  for (const auto& [id, token] : context_.registry->state().tokens()) {
+    if (token.principal() == request.principal &&
+        token.description() == auth::kSessionDescription)
+      sessions.emplace(token.created().nanoseconds(), id);
+  }
+  while (sessions.size() >= kMaxSessionsPerPrincipal) {
+    registry::Operation operation;
+    operation.set_revoke_token(sessions.extract(sessions.begin()).mapped());
+    // The next login repeats an operation that fails.
+    context_.registry->Apply(std::move(operation), [](const absl::Status&) {});
+  }
+  Request creation = request;
+  creation.body =
+      absl::StrCat(R"({"description": ")", auth::kSessionDescription,
+                   R"(", "lifetime_seconds": )",
+                   std::chrono::seconds(kSessionLifetime).count(), "}");
+  Create(creation, std::move(responder));
+}
+
+void TokenRoutes::LogOut(const Request& request, Responder responder) {
+  const std::optional<std::string> token = auth::AccessTokenOf(request);
+  if (!token) {
+    return responder.Send(
+        Response::Text(400, "Send the token of the session, not a password"));
+  }
+  Request revocation = request;
+  revocation.path = "/tokens/" + auth::TokenIdOf(auth::Sha256(*token));
+  Revoke(revocation, std::move(responder));
 }
 
 void TokenRoutes::List(const Request& request, Responder responder) {

@@ -1,4 +1,5 @@
-// The routes below /tokens, which create, list and revoke access tokens.
+// The routes below /tokens, which create, list and revoke access tokens, and
+// those that begin and end a session of the web UI.
 
 #ifndef QUORATE_CORE_MASTER_TOKENS_TOKEN_ROUTES_H_
 #define QUORATE_CORE_MASTER_TOKENS_TOKEN_ROUTES_H_
@@ -24,6 +25,9 @@ class TokenRoutes {
   static constexpr size_t kMaxDescriptionBytes = 256;
   static constexpr std::chrono::days kDefaultLifetime{30};
   static constexpr std::chrono::days kMaxLifetime{731};
+  static constexpr std::chrono::hours kSessionLifetime{12};
+  // A further session ends the principal's oldest.
+  static constexpr size_t kMaxSessionsPerPrincipal = 20;
 
   // All arguments outlive this object.
   TokenRoutes(Context& context, Dispatch& dispatch, TokenPublisher& publisher);
@@ -34,6 +38,8 @@ class TokenRoutes {
   void Create(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);
   void Revoke(const http::Request& request, http::Responder responder);
+  void LogIn(const http::Request& request, http::Responder responder);
+  void LogOut(const http::Request& request, http::Responder responder);
   // The token that the request asks for, without its id and hash.
   absl::StatusOr<Token> Requested(const http::Request& request) const;
   absl::Status CheckRoom(const std::string& principal) const;

@@ -10,6 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/version.h"
+#include "core/cli/commands/account_commands.h"
+#include "core/cli/commands/alerts_command.h"
 #include "core/cli/commands/balancer_command.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
@@ -23,6 +25,7 @@
 #include "core/cli/commands/rebalance_command.h"
 #include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/secret_command.h"
+#include "core/cli/commands/settings_commands.h"
 #include "core/cli/commands/status_commands.h"
 #include "core/cli/commands/view_commands.h"
 #include "core/flags/flags.h"
@@ -32,7 +35,10 @@
 #include "prod/cmd/mesos/exec_command.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
+#include "prod/cmd/mesos/hosts/keys_command.h"
 #include "prod/cmd/mesos/hosts/leave_command.h"
+#include "prod/cmd/mesos/hosts/readdress_command.h"
+#include "prod/cmd/mesos/hosts/recover_command.h"
 #include "prod/cmd/mesos/hosts/restore_command.h"
 #include "prod/cmd/mesos/hosts_command.h"
 #include "prod/cmd/mesos/https_command.h"
@@ -87,6 +93,9 @@ const Command kCommands[] = {
     {"names", "the names of all apps and jobs, for completion", commands::ListNames},
     {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommandWithStreams},
     {"secret", "sets, lists and deletes the secrets of tasks", commands::RunSecretCommand},
+    {"registry", "stores the logins for private images", commands::RunRegistryCommand},
+    {"user", "lists, adds and removes users, and sets passwords", commands::RunUserCommand},
+    {"team", "lists, adds, changes and removes teams", commands::RunTeamCommand},
     {"https", "the public certificates of apps, and their source", RunHttpsCommand},
     {"balancer", "the load balancers, and their floating address", commands::RunBalancerCommand},
 
@@ -96,8 +105,13 @@ const Command kCommands[] = {
     {"leave", "takes this host, or a dead one, out of the cluster", LeaveCluster},
     {"backup", "saves the masters, Marathon and Chronos in one file", BackUpCluster},
     {"restore", "makes a new first master from that file", RestoreCluster},
+    {"recover", "revives a cluster that has lost a majority of its masters", RecoverCluster},
+    {"keys", "replaces the keys that a removed master knew", ManageKeys},
+    {"recover", "revives a cluster that has lost a majority of its masters", RecoverCluster},
+    {"keys", "replaces the keys that a removed master knew", ManageKeys},
     {"login", "gives this machine a profile for a secured cluster", LogIn},
     {"status", "all servers and their problems on one screen", commands::ShowStatus},
+    {"alerts", "sends problems to a webhook or to Prometheus", commands::RunAlertsCommand},
     {"quorum", "the health of each master, with advice", commands::ShowQuorum},
     {"masters", "the masters that answer, and the leader", commands::ShowMasters},
     {"hosts", "the hosts that have joined, and join tokens", RunHostsCommand},
@@ -105,6 +119,8 @@ const Command kCommands[] = {
     {"tasks", "the running tasks", commands::ShowTasks},
     {"frameworks", "the frameworks", commands::ShowFrameworks},
     {"roles", "each role with its weight, resources and quota", commands::ShowRoles},
+    {"settings", "shows and changes the flags of all hosts", commands::ManageSettings},
+    {"label", "sets the labels and zones of hosts", commands::ManageLabels},
     {"drain", "moves services away and empties an agent", commands::Drain},
     {"maintain", "schedules the downtime of hosts", commands::Maintain},
     {"rebalance", "spreads instances over hosts and zones", commands::Rebalance},
@@ -232,6 +248,7 @@ void RunCommand(const std::string& command,
   }
   for (const Command& row : kCommands) {
     if (row.run == nullptr || command != row.name) continue;
+    if (!has("readdress")) NoteLostAddress(session);
     row.run(session);
     session.Exit(Session::kOk);
   }

@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/event_views.h"
 #include "core/client/refusal.h"
 #include "core/history/event.h"
+#include "core/json/copy.h"
 #include "core/marathon/spec/id.h"
 #include "prod/cmd/mesos/names.h"
 
@@ -20,8 +23,8 @@ constexpr char kEventsUsage[] = R"(usage: mesos events [flags] [NAME]
 
 Shows what has happened, oldest first and in local time: deployments, exits,
 memory kills, failed checks, lost hosts and moves. Repeats share one line. NAME
-is an app, a pod, a group, a job or host:HOST. 'mesos logs --previous NAME TASK'
-shows the output of a task in the list.
+is an app, a pod, a group, a job, host:HOST, or a subject such as user:USER.
+'mesos logs --previous NAME TASK' shows the output of a task in the list.
 
   --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
   --limit=LINES     shows the latest LINES lines (200; at most 10000)
@@ -59,11 +62,31 @@ void AskForHistory(Session& session, Session::Client* framework,
   for (auto& event : list->events) all.events.push_back(std::move(event));
 }
 
+// The frameworks' events are of use without these, above all in an outage.
+void AskForChanges(Session& session, const std::string& name,
+                   const std::string& parameters, MergedHistory& all) {
+  if (!session.HasMaster()) return;
+  auto list = session.AskMaster<client::PastEventList>(
+      {.target = absl::StrCat("/ui/changes?name=", http::PercentEncode(name),
+                              parameters)});
+  if (client::IsDenied(list.status())) return all.denial.Update(list.status());
+  if (absl::IsNotFound(list.status())) return;
+  if (!list.ok()) {
+    return session.Note(
+        absl::StrCat("changes to users and settings are not shown: ",
+                     list.status().message()));
+  }
+  all.omitted += list->omitted;
+  for (auto& event : list->events) all.events.push_back(std::move(event));
+}
+
 MergedHistory FetchHistory(Session& session, const std::string& word,
                            const std::string& parameters) {
   const bool is_general =
-      word.empty() || word.starts_with(history::kHostPrefix);
+      word.empty() || (word.find(':') != std::string::npos &&
+                       !word.starts_with(cli::kJobPrefix));
   MergedHistory all;
+  if (is_general) AskForChanges(session, word, parameters, all);
   if (cli::MayBeApp(word)) {
     AskForHistory(session, session.FindMarathon(),
                   is_general ? word : marathon::ResolveId(word), parameters,
@@ -85,10 +108,46 @@ MergedHistory FetchHistory(Session& session, const std::string& word,
   return all;
 }
 
+// The events of a joined host are stored under the address that it had.
+MergedHistory FetchUnderAllNames(Session& session, const std::string& word,
+                                 const std::string& parameters) {
+  absl::string_view name = word;
+  const client::JoinedHost* host =
+      absl::ConsumePrefix(&name, history::kHostPrefix)
+          ? session.FindHost(std::string(name))
+          : nullptr;
+  if (host == nullptr) return FetchHistory(session, word, parameters);
+  std::set<std::string> names(host->former_ips.begin(), host->former_ips.end());
+  names.insert({host->name, host->ip});
+  MergedHistory all;
+  std::set<std::string> seen;
+  for (const std::string& each : names) {
+    MergedHistory part =
+        FetchHistory(session, history::kHostPrefix + each, parameters);
+    all.error.Update(part.error);
+    all.omitted += part.omitted;
+    for (client::PastEvent& event : part.events) {
+      if (seen.insert(json::ToText(event.source)).second)
+        all.events.push_back(std::move(event));
+    }
+  }
+  std::ranges::stable_sort(all.events, {}, &client::PastEvent::last);
+  return all;
+}
+
+void NameHostsOfEvent(Session& session, client::PastEvent& event) {
+  for (std::string& host : event.hosts) host = session.HostName(host);
+  event.hosts.erase(std::ranges::unique(event.hosts).begin(),
+                    event.hosts.end());
+  if (absl::string_view name = event.name;
+      absl::ConsumePrefix(&name, history::kHostPrefix))
+    event.name = history::kHostPrefix + session.HostName(std::string(name));
+}
+
 // A misspelt name must not look like a quiet night.
 void FailIfUnknown(Session& session, const std::string& name) {
   if (name.empty() || name == "/" ||
-      FetchHistory(session, name, "&limit=0").omitted > 0) {
+      FetchUnderAllNames(session, name, "&limit=0").omitted > 0) {
     return;
   }
   if (name.starts_with(history::kHostPrefix)) {
@@ -124,7 +183,7 @@ void ShowEvents(Session& session) {
     if (!time.ok()) session.FailUsage(time.status().message());
     parameters += "&since=" + http::PercentEncode(absl::FormatTime(*time));
   }
-  MergedHistory all = FetchHistory(session, name, parameters);
+  MergedHistory all = FetchUnderAllNames(session, name, parameters);
   if (!all.error.ok() && (all.events.empty() || session.json()))
     session.Fail(all.error.message());
   if (all.events.empty()) FailIfUnknown(session, name);
@@ -132,6 +191,7 @@ void ShowEvents(Session& session) {
       0, std::ssize(all.events) - static_cast<int64_t>(limit));
   all.events.erase(all.events.begin(), all.events.begin() + excess);
   all.omitted += excess;
+  for (auto& event : all.events) NameHostsOfEvent(session, event);
   json::Value::Array items;
   for (auto& event : all.events) items.push_back(std::move(event.source));
   session.Show(

@@ -201,8 +201,9 @@ class LoginCommand {
         [&](auto done) { leader.Send(request, done); });
     if (client::IsDenied(body.status())) {
       session_.Fail(
-          "the masters refuse this user or password; the login must be in "
-          "their --credentials");
+          "the masters refuse this user or password; an administrator resets "
+          "it "
+          "with 'mesos user passwd', or adds it to their --credentials");
     }
     const auto created =
         session_.Check(client::DecodeText<client::NewToken>(body));

@@ -10,6 +10,7 @@
 namespace quorate::sim::stack {
 
 std::unique_ptr<Feature> NewAccess(Stack& stack);
+std::unique_ptr<Feature> NewAccounts(Stack& stack);
 std::unique_ptr<Feature> NewAppModes(Stack& stack);
 std::unique_ptr<Feature> NewBatchWork(Stack& stack);
 std::unique_ptr<Feature> NewCapacity(Stack& stack);
@@ -27,11 +28,13 @@ std::unique_ptr<Feature> NewConnections(Stack& stack);
 std::unique_ptr<Feature> NewDockerNames(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);
 std::unique_ptr<Feature> NewPlannedChanges(Stack& stack);
+std::unique_ptr<Feature> NewProblems(Stack& stack);
 std::unique_ptr<Feature> NewProjects(Stack& stack);
 std::unique_ptr<Feature> NewReleases(Stack& stack);
 std::unique_ptr<Feature> NewReplicas(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);
 std::unique_ptr<Feature> NewRestarts(Stack& stack);
+std::unique_ptr<Feature> NewWebPages(Stack& stack);
 
 // The directory on its host in which the database has the file "rows".
 std::string DataDirectoryOf(const Instance& db);

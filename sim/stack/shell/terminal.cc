@@ -13,6 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/secret.h"
+#include "core/cli/commands/account_commands.h"
+#include "core/cli/commands/alerts_command.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/deploy_command.h"
@@ -60,7 +62,10 @@ void Dispatch(const std::string& name, Session& session) {
       {"show", commands::ShowWorkload},
       {"start", commands::StartProject},
       {"status", commands::ShowStatus},
+      {"alerts", commands::RunAlertsCommand},
       {"stop", commands::Stop},
+      {"team", commands::RunTeamCommand},
+      {"user", commands::RunUserCommand},
       {"volume", commands::RunVolumeCommand}};
   if (!all.contains(name))
     session.FailUsage("add this command to the terminal");

@@ -40,6 +40,12 @@ std::vector<const ImageSpec*> ImagesOfTasks(const RunSpec& spec) {
   return images;
 }
 
+// The name of the stored secret, or "".
+std::string PullSecretOf(const RunSpec& spec, const ImageSpec& image) {
+  const auto source = spec.secrets.find(image.pull_secret);
+  return source == spec.secrets.end() ? image.pull_secret : source->second;
+}
+
 // Names the images of `spec` that the agent of `old` may lack.
 volumes::Question QuestionForImages(const RunSpec& spec, const Instance& old) {
   const std::vector<const ImageSpec*> wanted = ImagesOfTasks(spec);
@@ -52,6 +58,8 @@ volumes::Question QuestionForImages(const RunSpec& spec, const Instance& old) {
          ImageToLaunch(*old.spec, *present[task]) ==
              ImageToLaunch(spec, *wanted[i]) &&
          !wanted[i]->force_pull &&
+         PullSecretOf(*old.spec, *present[task]) ==
+             PullSecretOf(spec, *wanted[i]) &&
          HasImageCheck(spec) == HasImageCheck(*old.spec))) {
       continue;
     }
@@ -59,16 +67,21 @@ volumes::Question QuestionForImages(const RunSpec& spec, const Instance& old) {
     image.set_name(ImageToLaunch(spec, *wanted[i]));
     image.set_force_pull(wanted[i]->force_pull);
     image.set_uses_health(HasImageCheck(spec));
+    NameLogins(spec, *wanted[i], image);
     image.set_task_id(old.tasks[task].id);
   }
   return question;
 }
 
-bool MayHaveRegistryLogin(const RunSpec& spec) {
+bool MayFetchRegistryLogin(const RunSpec& spec) {
   const App* app = spec.app();
-  return (app && app->container &&
-          app->container->type == AppContainer::Type::kDocker &&
-          !app->fetch.empty()) ||
+  return app && app->container &&
+         app->container->type == AppContainer::Type::kDocker &&
+         !app->fetch.empty();
+}
+
+bool MayHaveRegistryLogin(const RunSpec& spec) {
+  return MayFetchRegistryLogin(spec) ||
          std::ranges::any_of(ImagesOfTasks(spec), [](const ImageSpec* image) {
            return image != nullptr && !image->pull_secret.empty();
          });
@@ -81,13 +94,14 @@ bool RegistryIsUnusable(const std::string& error) {
          absl::StrContains(error, "unexpected HTTP status: 5");
 }
 
-// The pull has used the agent and the credentials of the old instance, which a
-// new one need not have.
+// The pull has used the agent of the old instance, and without `own_logins` its
+// credentials too. A new instance need not have either.
 bool LaunchWouldFailToo(const RunSpec& spec, const RunSpec& old,
-                        const std::string& error) {
+                        const std::string& error, bool own_logins) {
   return absl::StrContains(error, "manifest unknown") ||
          (spec.constraints == old.constraints &&
           (RegistryIsUnusable(error) ||
+           (own_logins && !MayFetchRegistryLogin(spec)) ||
            (!MayHaveRegistryLogin(spec) && !MayHaveRegistryLogin(old))));
 }
 
@@ -108,6 +122,13 @@ bool LeavesTooFew(const Workload& workload,
 
 }  // namespace
 
+void NameLogins(const RunSpec& spec, const ImageSpec& image,
+                volumes::Question::Image& question) {
+  question.set_owner(spec.id);
+  if (!image.pull_secret.empty())
+    question.set_pull_secret(PullSecretOf(spec, image));
+}
+
 volumes::Question QuestionForNewHost(const RunSpec& spec) {
   volumes::Question question;
   for (const ImageSpec* wanted : ImagesOfTasks(spec)) {
@@ -115,13 +136,14 @@ volumes::Question QuestionForNewHost(const RunSpec& spec) {
     volumes::Question::Image& image = *question.add_images();
     image.set_name(ImageToLaunch(spec, *wanted));
     image.set_force_pull(wanted->force_pull);
+    NameLogins(spec, *wanted, image);
     image.set_uses_health(HasImageCheck(spec));
   }
   return question;
 }
 
 bool LaunchWouldFail(const RunSpec& spec, const std::string& error) {
-  return LaunchWouldFailToo(spec, spec, error);
+  return LaunchWouldFailToo(spec, spec, error, /*own_logins=*/false);
 }
 
 void EarlyPulls::HoldBack(Workload& workload, std::vector<Instance*>& victims) {
@@ -214,6 +236,7 @@ void EarlyPulls::OnAnswer(const std::string& agent_id,
       (answer.error() + answer.output()).substr(0, kMaxPullMessageBytes);
   if (answer.has_error()) {
     pull.phase = Pull::Phase::kFailed;
+    pull.used_own_logins = answer.used_own_logins();
   } else if (!answer.has_pulled()) {
     pull.phase = Pull::Phase::kSkipped;
   } else if (answer.pulled()) {
@@ -246,18 +269,19 @@ bool EarlyPulls::MustWait(Workload& workload, const Upgrade& upgrade,
         AddDestination(context_, workload, victim.agent->id);
       return false;
     case Pull::Phase::kFailed:
-      if (!LaunchWouldFailToo(spec, *victim.spec, pull.message) ||
+      if (!LaunchWouldFailToo(spec, *victim.spec, pull.message,
+                              pull.used_own_logins) ||
           (can_move && any_is(Pull::Phase::kPulled)))
         return false;
       if (workload.verifying && !any_is(Pull::Phase::kPulling))
         workload.rejection =
-            absl::StrCat("on ", victim.agent->hostname, ": ", pull.message);
+            absl::StrCat("on ", victim.agent->name(), ": ", pull.message);
       break;
     case Pull::Phase::kPulling:
       break;
   }
   workload.image_wait =
-      absl::StrCat("an old instance runs until ", victim.agent->hostname,
+      absl::StrCat("an old instance runs until ", victim.agent->name(),
                    " has the new image: ", pull.message);
   return true;
 }

@@ -19,7 +19,10 @@
 
 namespace quorate::marathon {
 
-// Has an agent pull the images of `spec`, with the agent's own credentials.
+// Tells the master which registry logins to send along with `question`.
+void NameLogins(const RunSpec& spec, const ImageSpec& image,
+                volumes::Question::Image& question);
+// Has an agent pull the images of `spec`.
 volumes::Question QuestionForNewHost(const RunSpec& spec);
 // Whether a launch there would meet the `error` of that pull too.
 bool LaunchWouldFail(const RunSpec& spec, const std::string& error);
@@ -50,6 +53,7 @@ class EarlyPulls {
     std::string message = "asking the agent";
     // When a silent agent is skipped, or a failed pull is tried again.
     io::Instant deadline;
+    bool used_own_logins = false;  // As in volumes::Answer.
   };
   struct Upgrade {
     Version config;

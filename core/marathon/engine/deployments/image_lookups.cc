@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/call_queue.h"
+#include "core/marathon/engine/deployments/early_pulls.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/placement/constraints.h"
 #include "core/volume_protocol/inquiry/channel.h"
@@ -86,11 +87,11 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   const bool asks_all =
       &best != &sources.front() || now - lookup.began >= kHeadStart;
   for (size_t i = 0; i < (asks_all ? sources.size() : 1); ++i)
-    Ask(id, image, sources[i]);
+    Ask(id, spec, sources[i]);
   return facts;
 }
 
-void ImageLookups::Ask(const std::string& id, const ImageSpec& image,
+void ImageLookups::Ask(const std::string& id, const RunSpec& spec,
                        Source& source) {
   if (source.facts.state() != ImageFacts::PENDING) return;
   if (context_.clock.Now() - source.heard_at >= kPatience) {
@@ -99,7 +100,9 @@ void ImageLookups::Ask(const std::string& id, const ImageSpec& image,
                      "the agent does not answer; see 'mesos status'");
     return;
   }
+  const ImageSpec& image = spec.app()->container.value().image.value();
   volumes::Question question;
+  NameLogins(spec, image, *question.mutable_inspect());
   question.set_id(id);
   question.mutable_inspect()->set_name(image.name);
   question.mutable_inspect()->set_force_pull(image.force_pull);

@@ -51,7 +51,7 @@ class ImageLookups {
   };
 
   std::vector<Source> ChooseSources(const RunSpec& spec) const;
-  void Ask(const std::string& id, const ImageSpec& image, Source& source);
+  void Ask(const std::string& id, const RunSpec& spec, Source& source);
 
   Context& context_;
   CallQueue& calls_;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/client/cluster.h"
 #include "core/client/hosts.h"
+#include "core/overlay/public_address.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
@@ -38,6 +39,7 @@ If it is interrupted, run it again. It never overwrites a cluster.
   --cluster_network=CIDR
                     the addresses of containers, which no host may use for
                     anything else, or 'none' (10.200.0.0/14 if that is free)
+  --encrypt         encrypt the containers' traffic between hosts with WireGuard
   --no-check_kernel go on although tasks cannot have limits or images
 )";
 
@@ -64,9 +66,12 @@ std::optional<LocalMember> EarlierMember(Session& session,
   const hosts::Enrollment& host = member->identity.enrollment;
   if ((!flags.ip.empty() && flags.ip != host.ip) ||
       (!flags.name.empty() && flags.name != host.name)) {
-    session.Fail(absl::StrCat("this host is in a cluster as ", host.name,
-                              " at ", host.ip,
-                              "; to change that, first run 'mesos leave'"));
+    session.Fail(absl::StrCat(
+        "this host is in a cluster as ", host.name, " at ", host.ip,
+        flags.name.empty() || flags.name == host.name
+            ? "; 'mesos hosts readdress' changes its address, and keeps its "
+              "volumes"
+            : "; to change that, first run 'mesos leave'"));
   }
   return member;
 }
@@ -128,10 +133,13 @@ void CreateCluster(Session& session, const NewHostFlags& flags,
   checks.CheckInstalled();
   checks.CheckClock();
   if (flags.check_kernel) checks.CheckKernel();
+  checks.CheckFor(flags.settings);
   checks.HoldPorts(plan.ip);
   checks.FailOnProblems();
   hosts::Files files = make_keys(identity);
   files[kFounderFile] = plan.cluster_network;
+  files[settings::kValuesFile] = settings::ValuesText(
+      settings::ValuesOfHost(flags.settings, identity.enrollment.name, true));
   RequireStep(session, InstallKeys(std::move(files)));
 }
 
@@ -186,11 +194,30 @@ void ShowFounded(Session& session, OwnCluster& cluster,
                                       {"master_token", json::Value(master)},
                                       {"agent_token", json::Value(agent)}}),
       {"The cluster is running. Its web UI is at " + url,
-       "The password of 'admin' is in " + KeyPath(kAdminLoginFile), "",
-       "For high availability, run this on two more hosts within a day:",
+       RootLoginFile() == KeyPath(kAdminLoginFile)
+           ? "The password of 'admin' is in " + KeyPath(kAdminLoginFile)
+           : "'mesos user passwd USER' resets a forgotten password",
+       "", "For high availability, run this on two more hosts within a day:",
        "  mesos join " + master, "To add a host that only runs tasks:",
        "  mesos join " + agent, "To use the cluster from another machine:",
        absl::StrCat("  mesos login ", ip, " --user=admin --ca_hash=", hash)});
+}
+
+void NoteEncryption(Session& session, OwnCluster& cluster,
+                    const std::string& ip) {
+  const json::Value network = session.Check(
+      json::Parse(session.Check(cluster.Ask({.target = "/network"}))));
+  if (network["encrypted"].AsBool())
+    return session.Progress(
+        "WireGuard encrypts the containers' traffic between hosts.");
+  session.Progress(
+      absl::StrCat("The containers' traffic between hosts is not encrypted. To "
+                   "change that:\n  mesos settings set ",
+                   settings::kEncryptionName, "=true"));
+  if (overlay::IsPublicAddress(ip))
+    session.Note(absl::StrCat(
+        "warning: ", ip,
+        " is a public address, so others may read and forge that traffic"));
 }
 
 std::vector<std::string> OtherMasters(const std::vector<io::Endpoint>& masters,
@@ -208,18 +235,21 @@ absl::StatusOr<Joiner::Checked> AskLeaderToCheck(
       [&](auto done) { joiner.Check(ports, done); });
 }
 
-// Returns the cluster's network.
+// Returns the cluster's network, and puts its settings into `flags`.
 std::string CheckJoin(Session& session, Joiner& joiner, const HostPlan& plan,
                       const std::optional<LocalMember>& member,
-                      bool check_kernel) {
+                      NewHostFlags& flags) {
   HostChecks checks(session, plan.role);
+  auto checked = AskLeaderToCheck(session, joiner, {});
+  if (checked.ok()) flags.settings = settings::ParseValues(checked->settings);
+  checks.CheckFor(flags.settings);
   if (!member || member->role != plan.role) {
     checks.CheckUnused(plan, /*has_agent=*/member.has_value());
   }
   checks.CheckInstalled();
-  if (!member && check_kernel) checks.CheckKernel();
-  const auto checked =
-      AskLeaderToCheck(session, joiner, checks.HoldPorts(plan.ip));
+  if (!member && flags.check_kernel) checks.CheckKernel();
+  const std::vector<uint16_t> ports = checks.HoldPorts(plan.ip);
+  if (checked.ok()) checked = AskLeaderToCheck(session, joiner, ports);
   if (!checked.ok()) {
     checks.Add(checked.status().message());
   } else if (checked->address != plan.ip) {
@@ -231,7 +261,8 @@ std::string CheckJoin(Session& session, Joiner& joiner, const HostPlan& plan,
       checks.Add(absl::StrCat(
           "the master ", checked->leader, " cannot connect to TCP port ", port,
           " of this host; open 5051 and 31000-32000 in the firewalls, and on "
-          "master hosts also 4400, 5050 and 8080"));
+          "master hosts also 4400, 5050 and ",
+          settings::MarathonPort(flags.settings)));
     }
     if (!member || member->role != plan.role)
       checks.CheckReaches(checked->leader);
@@ -242,6 +273,22 @@ std::string CheckJoin(Session& session, Joiner& joiner, const HostPlan& plan,
   }
   checks.FailOnProblems();
   return checked->cluster_network;
+}
+
+// Includes those that are joining at the same time.
+std::vector<std::string> OtherMasterHosts(
+    Session& session, const std::vector<io::Endpoint>& masters,
+    const HostPlan& plan) {
+  const auto list = client::DecodeText<client::HostList>(
+      OwnCluster(session, masters).Ask({.target = "/hosts"}));
+  // The host has joined, and only the advice depends on this.
+  if (!list.ok()) return plan.other_masters;
+  std::vector<std::string> others;
+  for (const client::JoinedHost& host : list->hosts) {
+    if (host.role == hosts::RoleName(Role::kMaster) && host.ip != plan.ip)
+      others.push_back(host.ip);
+  }
+  return others;
 }
 
 void ShowJoined(Session& session, const std::string& name,
@@ -293,6 +340,7 @@ void StartFounder(Session& session, const LocalMember& member) {
   RequireStep(session, InstallKeys({{kFormedFile, ""}}));
   RequireStep(session, InstallSettings(plan));
   ShowFounded(session, cluster, member);
+  if (!plan.cluster_network.empty()) NoteEncryption(session, cluster, ip);
   NoteFirewall(session, member.identity.enrollment.name, plan);
 }
 
@@ -301,12 +349,25 @@ void InitCluster(Session& session) {
   std::string network;
   flags.AddTo(session);
   session.AddFlag(&network, "cluster_network");
+  bool encrypt = false;
+  session.AddFlag(&encrypt, "encrypt");
   session.Parse({kInitUsage});
+  if (encrypt && network == "none")
+    session.FailUsage("--encrypt needs a --cluster_network");
+  if (encrypt) flags.settings[settings::kEncryptionName] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
       session, flags, network, [&](const hosts::Identity& identity) {
-        return session.Check(FoundCluster(identity, session.loop().WallNow()));
+        return session.Check(FoundCluster(
+            identity, session.loop().WallNow(), hosts::kDefaultLifetime,
+            {{settings::kFirstValuesFile,
+              settings::ValuesText(flags.settings)}}));
       });
+  if (encrypt &&
+      ReadSmallFile(KeyPath(settings::kFirstValuesFile)).value_or("").empty())
+    session.Fail(absl::StrCat(
+        "this cluster was founded without --encrypt; use 'mesos settings set ",
+        settings::kEncryptionName, "=true'"));
   if (PathExists(KeyPath(kRestoringFile)))
     session.Fail("a restore was interrupted; repeat 'mesos restore'");
   if (!PathExists(KeyPath(kFounderFile))) {
@@ -345,13 +406,18 @@ void JoinCluster(Session& session) {
   TcpNetwork plain(&session.loop());
   Joiner joiner(session.loop(), TlsTrust(session.loop(), plain), token);
   HostPlan plan{.role = token.role, .ip = identity.enrollment.ip};
-  plan.cluster_network =
-      CheckJoin(session, joiner, plan, member, flags.check_kernel);
+  plan.cluster_network = CheckJoin(session, joiner, plan, member, flags);
 
-  const Joiner::Joined joined =
+  Joiner::Joined joined =
       session.Check(session.Await<absl::StatusOr<Joiner::Joined>>(
           [&](auto done) { joiner.Join(identity, done); }));
   plan.other_masters = OtherMasters(joined.masters, plan.ip);
+  // Programs that already run get their settings from mesos-renew.
+  if (!member || member->role != plan.role) {
+    joined.files[settings::kValuesFile] = settings::ValuesText(
+        settings::ValuesOfHost(flags.settings, identity.enrollment.name,
+                               plan.role == Role::kMaster));
+  }
   RequireStep(session, InstallKeys(joined.files));
   StartHost(session, plan);
   // A host gets votes only once it has shown that it works.
@@ -365,6 +431,7 @@ void JoinCluster(Session& session) {
     RequireStep(session,
                 OwnCluster(session, joined.masters)
                     .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
+    plan.other_masters = OtherMasterHosts(session, joined.masters, plan);
   }
   ShowJoined(session, identity.enrollment.name, plan);
   NoteFirewall(session, identity.enrollment.name, plan);

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "core/auth/security.h"
+#include "core/cli/setup/settings.h"
+#include "core/client/refusal.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/security/secret_files.h"
@@ -26,6 +28,12 @@ TlsOptions MasterTls() {
 
 }  // namespace
 
+std::string RootLoginFile() {
+  return cli::RootLoginPath([](const std::string& path) {
+    return ReadSecretFile(path).value_or("");
+  });
+}
+
 absl::Status AwaitAvailable(Session& session,
                             const std::function<absl::Status()>& attempt) {
   const io::Instant deadline = session.loop().Now() + kAvailableWithin;
@@ -41,22 +49,28 @@ absl::Status AwaitAvailable(Session& session,
 OwnCluster::OwnCluster(Session& session, std::vector<io::Endpoint> masters)
     : session_(session),
       masters_(std::move(masters)),
-      environment_(&session.loop(), {.tls = MasterTls()}),
-      leader_(environment_,
-              {{.masters = masters_},
-               session.timeout(),
-               session.Check(ClientAuthorization(KeyPath(kAdminLoginFile)))}) {}
+      environment_(&session.loop(), {.tls = MasterTls()}) {
+  ReloadLogin();
+}
 
-absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
-                                    const std::string& ip) {
-  std::list<auth::Security> credentials;
+bool OwnCluster::ReloadLogin() {
+  const std::string login =
+      session_.Check(ClientAuthorization(RootLoginFile()));
+  if (login == std::exchange(login_, login)) return false;
+  leader_.emplace(environment_,
+                  cli::LeaderClient::Options{
+                      {.masters = masters_}, session_.timeout(), login});
+  return true;
+}
+
+absl::StatusOr<std::vector<log_tool::HostLog>> OwnCluster::Logs() {
   std::vector<log_tool::HostLog> logs;
   for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
     if (service.log.empty()) continue;
     const std::string path = KeyPath(service.keys + "/replica_credential.json");
     const auto text = ReadSecretFile(path);
     RETURN_IF_ERROR(text.status());
-    auth::Security& security = credentials.emplace_back(
+    auth::Security& security = credentials_.emplace_back(
         environment_,
         std::make_shared<auth::Config>(auth::Config{
             .replica_credential = auth::Source{*text, path}, .replicas = true}),
@@ -64,6 +78,13 @@ absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
     RETURN_IF_ERROR(security.Start());
     logs.push_back({service.log, service.port, security.links()});
   }
+  return logs;
+}
+
+absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
+                                    const std::string& ip) {
+  const auto logs = Logs();
+  RETURN_IF_ERROR(logs.status());
   log_tool::ReplicaChange::Options options{.goal = goal, .ip = ip};
   if (goal == log_tool::ReplicaChange::Goal::kCheckRemoval) {
     options.timeout = kCheckTimeout;
@@ -75,14 +96,19 @@ absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
   }
   std::optional<log_tool::HostLogsChange> change;
   return session_.Await<absl::Status>(
-      [&](auto done) { change.emplace(environment_, logs, options, done); });
+      [&](auto done) { change.emplace(environment_, *logs, options, done); });
 }
 
 absl::StatusOr<std::string> OwnCluster::Ask(const http::Request& request) {
   absl::StatusOr<std::string> body;
   RETURN_IF_ERROR(AwaitAvailable(session_, [&] {
     body = session_.Await<absl::StatusOr<std::string>>(
-        [&](auto done) { leader_.Send(request, done); });
+        [&](auto done) { leader_->Send(request, done); });
+    if (client::HttpStatusOf(body.status()) == 401) {
+      // A restored master writes root's login when it has read its log.
+      session_.Sleep(std::chrono::seconds(2));
+      if (ReloadLogin()) return absl::UnavailableError(body.status().message());
+    }
     return body.status();
   }));
   return body;

@@ -5,9 +5,12 @@
 #define QUORATE_PROD_CMD_MESOS_HOSTS_OWN_CLUSTER_H_
 
 #include <functional>
+#include <list>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/auth/security.h"
 #include "core/log/hosts/replica_change.h"
 #include "prod/cmd/mesos/session.h"
 #include "prod/environment.h"
@@ -18,10 +21,16 @@ namespace quorate::prod {
 absl::Status AwaitAvailable(Session& session,
                             const std::function<absl::Status()>& attempt);
 
+// The result of cli::RootLoginPath on this host.
+std::string RootLoginFile();
+
 class OwnCluster {
  public:
   OwnCluster(Session& session, std::vector<io::Endpoint> masters);
 
+  io::Environment& environment() { return environment_; }
+  // Returns the three logs, with credentials that live as long as this object.
+  absl::StatusOr<std::vector<log_tool::HostLog>> Logs();
   // Changes the replicas of the host `ip` in all three logs.
   absl::Status ChangeLogs(log_tool::ReplicaChange::Goal goal,
                           const std::string& ip);
@@ -29,10 +38,15 @@ class OwnCluster {
   absl::StatusOr<std::string> Ask(const http::Request& request);
 
  private:
+  // Returns whether root's login has changed.
+  bool ReloadLogin();
+
   Session& session_;
   const std::vector<io::Endpoint> masters_;
   Environment environment_;
-  cli::LeaderClient leader_;
+  std::list<auth::Security> credentials_;
+  std::string login_;  // The Authorization header that `leader_` sends.
+  std::optional<cli::LeaderClient> leader_;
 };
 
 }  // namespace quorate::prod

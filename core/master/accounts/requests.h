@@ -1,0 +1,39 @@
+// The steps that the routes of users, teams and registry logins share.
+
+#ifndef QUORATE_CORE_MASTER_ACCOUNTS_REQUESTS_H_
+#define QUORATE_CORE_MASTER_ACCOUNTS_REQUESTS_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/http/server.h"
+#include "core/json/value.h"
+#include "core/master/http/dispatch.h"
+#include "core/master/state/context.h"
+
+namespace quorate::master {
+
+struct AccountRequest {
+  const http::Request& http;
+  std::string caller;
+  std::string name;  // What the route's "*" stands for.
+  json::Value body;  // An object.
+  // The handler takes it unless it returns an error.
+  http::Responder& responder;
+
+  std::string Parameter(const std::string& key) const;
+};
+
+// The route needs a login. Unless it is a GET, its outcome is in the audit log.
+void AddAccountRoute(Dispatch& dispatch, Context& context,
+                     const RouteInfo& route,
+                     std::function<absl::Status(AccountRequest&)> handle);
+
+// {"message": ...}, with the password if there is one.
+http::Response ChangeResponse(const std::string& message,
+                              const std::string& password = "");
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_ACCOUNTS_REQUESTS_H_

@@ -1,0 +1,131 @@
+#include "core/master/secrets/registry_logins.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/auth/secret_name.h"
+#include "core/client/tasks.h"
+#include "core/json/copy.h"
+#include "core/master/secrets/delivery.h"
+#include "core/rights/accounts/account_view.h"
+#include "core/rights/rules.h"
+#include "core/volume_protocol/inquiry/channel.h"
+#include "core/volume_protocol/inquiry/inquiry.pb.h"
+
+namespace quorate::master {
+namespace {
+
+// A framework names the owner, so it must be allowed the team's secrets.
+std::string TeamOfOwner(const Context& context,
+                        const mesos::v1::FrameworkInfo& framework,
+                        const std::string& owner) {
+  if (context.accounts == nullptr || context.accounts->rules() == nullptr)
+    return "";
+  for (const rights::Team& team : context.accounts->rules()->teams) {
+    if (team.Owns(owner) &&
+        CheckSecretAcl(context, framework, team.name + "/").ok())
+      return team.name;
+  }
+  return "";
+}
+
+// Returns a Docker configuration, or "" if there is no login.
+std::string LoginsFor(const Context& context,
+                      const mesos::v1::FrameworkInfo& framework,
+                      const std::string& owner) {
+  const registry::RegistryState& state = context.registry->state();
+  auto logins = RegistryLoginsOf(state, TeamOfOwner(context, framework, owner));
+  logins.merge(RegistryLoginsOf(state, ""));
+  json::Value::Object entries;
+  for (const auto& [host, secret] : logins) {
+    const auto login = OpenRegistryLogin(*context.keyring, *secret);
+    LOG_IF(WARNING, !login.ok()) << login.status().message();
+    if (login.ok()) entries[host] = *login;
+  }
+  if (entries.empty()) return "";
+  return json::ToText(json::Value(
+      json::Value::Object{{"auths", json::Value(std::move(entries))}}));
+}
+
+// A secret that is not stored may be in the agent's --secrets_dir.
+void AttachPullConfig(const Context& context,
+                      const mesos::v1::FrameworkInfo& framework,
+                      volumes::Question::Image& image) {
+  const std::string name(absl::StripPrefix(image.pull_secret(), "/"));
+  const auto& secrets = context.registry->state().secrets();
+  if (!auth::CheckSecretName(name).ok() || !secrets.contains(name) ||
+      !auth::ScopeIncludes(auth::ScopeOfSecret(name),
+                           absl::StripPrefix(image.owner(), "/")) ||
+      !CheckSecretAcl(context, framework, name).ok()) {
+    return;
+  }
+  const auto value = context.keyring->Open(secrets.at(name));
+  if (value.ok()) image.set_pull_config(*value);
+}
+
+bool NamesImage(const mesos::v1::ContainerInfo& container) {
+  return container.has_docker() || container.mesos().has_image();
+}
+
+}  // namespace
+
+std::map<std::string, const Keyring::Secret*> RegistryLoginsOf(
+    const registry::RegistryState& state, const std::string& team) {
+  const std::string prefix =
+      absl::StrCat(auth::kRegistryLoginPrefix, team, "/");
+  std::map<std::string, const Keyring::Secret*> logins;
+  for (auto at = state.secrets().lower_bound(prefix);
+       at != state.secrets().end() && at->first.starts_with(prefix); ++at) {
+    logins[at->first.substr(prefix.size())] = &at->second;
+  }
+  return logins;
+}
+
+absl::StatusOr<json::Value> OpenRegistryLogin(const Keyring& keyring,
+                                              const Keyring::Secret& secret) {
+  const absl::StatusOr<std::string> text = keyring.Open(secret);
+  return text.ok() ? json::Parse(*text) : text.status();
+}
+
+void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
+                          wire::RunTask& run) {
+  const mesos::v1::TaskInfo& task = run.task();
+  if (!agent.authenticated() || !(NamesImage(task.container()) ||
+                                  NamesImage(task.executor().container())))
+    return;
+  const client::TaskId id = client::ParseTaskId(task.task_id().value());
+  std::string owner = id.is_run() ? std::string(id.name) : "";
+  if (id.is_service()) owner = id.AppId();
+  std::string logins = LoginsFor(context, run.framework_info(), owner);
+  if (logins.empty()) return;
+  wire::StoredSecret& secret = *run.add_secrets();
+  secret.set_name(auth::kRegistryLoginPrefix);
+  secret.set_value(std::move(logins));
+}
+
+void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
+                          const mesos::v1::FrameworkInfo& framework,
+                          wire::FrameworkMessage& message) {
+  volumes::Question question;
+  if (message.executor_id().value() != volumes::kInquiryChannel ||
+      context.keyring == nullptr || !agent.authenticated() ||
+      context.registry->state().secrets().empty() ||
+      !question.ParseFromString(message.data())) {
+    return;
+  }
+  size_t bytes = 0;
+  const auto attach = [&](volumes::Question::Image& image) {
+    if (bytes > kMaxSecretBytesPerTask) return;
+    image.set_stored_logins(LoginsFor(context, framework, image.owner()));
+    AttachPullConfig(context, framework, image);
+    bytes += image.ByteSizeLong();
+  };
+  if (question.has_inspect()) attach(*question.mutable_inspect());
+  for (auto& image : *question.mutable_images()) attach(image);
+  message.set_data(question.SerializeAsString());
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,224 @@
+"""Stored users, teams and registry logins, and the sessions of the web UI."""
+import json
+import unittest
+
+from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.security.secured_cluster import (
+    GUEST, VIEWER, SecuredClusterTest, basic, edit_json)
+from prod.local import http_client
+from prod.local.cluster import port_is_free
+
+
+def bearer(answer):
+    return {"Authorization": "Bearer " + answer.json["token"]}
+
+
+class AccountsTest(SecuredClusterTest):
+    MASTERS = 3
+    FRAMEWORKS = ("marathon", "chronos")
+
+    def mesos(self, line, status=0, stdin="", login=None, **variables):
+        if login:
+            variables["MESOS_CREDENTIAL"] = json.dumps(
+                dict(zip(("principal", "secret"), login)))
+        done = self.run_client("mesos", *line.split(), stdin=stdin,
+                               MESOS_MASTER=self.layout.url, **variables)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def add(self, name, flags=""):
+        return name, self.mesos(f"user add {name} {flags}").split()[-1]
+
+    def servers(self):
+        return {**{self.layout.master_port(i): "/ui/session" for i in range(3)},
+                self.layout.marathon_port: "/quorate/rights",
+                self.layout.chronos_port: "/quorate/rights"}
+
+    def await_status(self, caller, status, servers=None):
+        for port, path in (servers or self.servers()).items():
+            await_true(f"{port}{path} answers {status}", lambda: self.ask(
+                port, path, caller).status == status, 20)
+
+    def token(self, caller):
+        return bearer(self.ask(self.master, "/tokens", caller, "POST"))
+
+    def test_a_namesake_inherits_nothing(self):
+        self.mesos("team add shop")
+        bob = basic(*self.add("bob", "--team=shop"))
+        token = self.token(bob)
+        self.await_status(token, 200)
+        for port, path in self.servers().items():
+            self.assertIn('"shop"', self.ask(port, path, bob).text)
+        self.assertRegex(self.mesos("user list"), "bob +none +shop:deploy +1")
+        self.mesos("user remove bob")
+        other = basic(*self.add("bob"))
+        self.await_status(other, 200)
+        self.await_status(bob, 401)
+        self.await_status(token, 401)
+        for port, path in self.servers().items():
+            self.assertNotIn("shop", self.ask(port, path, other).text)
+        self.assertRegex(self.mesos("events user:bob"),
+                         "(?s)deploy in the team shop.*removed.*added")
+
+    def test_a_second_administrator_may_do_everything(self):
+        ann = self.add("ann", "--right=administer")
+        self.await_status(basic(*ann), 200,
+                          {**self.servers(), self.agent: "/flags"})
+        self.mesos(f"backup {self.folder}/ann.backup", login=ann)
+        self.assertNotIn("refuses", self.mesos("status", login=ann))
+        self.mesos("user set ann --right=read")
+        self.await_status(basic(*ann), 403, {self.master: "/flags"})
+        self.await_status(basic(*ann), 401, {self.agent: "/flags"})
+
+    def test_users_change_their_own_password(self):
+        old = self.add("cat")
+        token = self.token(basic(*old))["Authorization"].split()[1]
+        session = bearer(
+            self.ask(self.master, "/ui/session", basic(*old), "POST"))
+        for line, stdin in (("passwd cat", ""), ("passwd", "no\nlong enough")):
+            self.assertIn("current password", self.mesos(
+                "user " + line, 1, stdin, MESOS_TOKEN=token))
+        self.mesos("user passwd", stdin=f"{old[1]}\nmy n\u00e9w: one\n",
+                   MESOS_TOKEN=token)
+        new = basic("cat", "my n\u00e9w: one")
+        self.await_status(new, 200)
+        self.await_status(basic(*old), 401)
+        self.await_status(session, 401)
+        for caller, gets_hash in (new, False), (self.admin, True):
+            stream = http_client.send(self.connect(self.master), "GET",
+                                      "/token-hashes", None, caller)
+            update = stream.read(int(stream.readline()))
+            self.assertEqual(b"SCRAM-SHA-256$65536" in update, gets_hash)
+
+    def test_sessions(self):
+        dan = basic(*self.add("dan"))
+        self.await_status(dan, 200)
+        for port, path in self.servers().items():
+            session = bearer(self.ask(port, "/ui/session", dan, "POST"))
+            self.assertEqual(self.ask(port, path, session).status, 200)
+            self.await_status(session, 200)
+            for origin, status in (("https://other.test", 403),
+                                   (f"https://{HOST}:{port}", 200)):
+                self.assertEqual(status, self.ask(
+                    port, "/ui/session", session, "DELETE",
+                    Origin=origin).status)
+            self.await_status(session, 401)
+            wrong = self.ask(port, "/ui/session", basic("dan", "x"), "POST",
+                             X_Requested_With="quorate")
+            self.assertIn("Bearer", wrong.headers["WWW-Authenticate"])
+        first, *_, last = [
+            bearer(self.ask(self.master, "/ui/session", dan, "POST"))
+            for _ in range(21)]
+        self.await_status(first, 401)
+        self.await_status(last, 200)
+
+    def test_mistakes_change_nothing(self):
+        self.mesos("team add lab")
+        eve = self.add("eve", "--team=lab")
+        self.mesos("secret set backups/password", stdin="x")
+        before = self.mesos("user list") + self.mesos("team list")
+        for line, error in {
+                "user remove admin": "last administrator",
+                "user set admin --right=read": "must be administer",
+                "user remove marathon": "own programs",
+                "user add eve": "exists",
+                "user set eve": "nothing to change",
+                "user add A:b": "lower-case",
+                "user passwd nobody": "no user",
+                "user add new --team=typo": "no team",
+                "user add new --team=lab:boss": "one of",
+                "user add new --password_stdin": "8 to",
+                "team add two groups=/lab/two": "includes",
+                "team add backups": "backups/password",
+                "team set lab hostnames=a.test": "host_names",
+                "team set lab roles-=typo": "no entry",
+                "team set lab deploy=eve": "mesos user set",
+                "registry login a.test/app --username=u": "HOST[:PORT]",
+                "registry login a.test --username=u --team=x": "No such team",
+                "registry logout a.test": "No such login"}.items():
+            with self.subTest(line):
+                self.assertIn(error, self.mesos(line, 1, "short"))
+        for line in ("user set eve --right=administer", "user passwd admin",
+                     "team set lab privileges+=privileged", "user add new",
+                     "registry login a.test --username=u"):
+            with self.subTest(line):
+                error = self.mesos(line, 1, "pw", eve)
+                self.assertIn("administrator", error)
+                self.assertNotIn("MESOS_CREDENTIAL", error)
+        self.assertEqual(
+            self.mesos("user list") + self.mesos("team list"), before)
+        self.assertNotIn("admin", self.mesos("user list", login=eve))
+        self.assertNotIn("refuses", self.mesos("status", login=eve))
+
+    def test_a_registry_login_ends_with_its_team(self):
+        self.mesos("team add pay")
+        self.mesos("registry login b.test:5000 --username=robot --team=pay",
+                   stdin="pw", login=self.add("fay", "--team=pay"))
+        self.assertRegex(self.mesos("registry list"), "b.test:5000 +pay +robot")
+        self.assertNotIn("b.test", self.mesos("secret list") + self.ask(
+            self.master, "/ui/registries", VIEWER).text)
+        self.mesos("team remove pay")
+        self.mesos("team add pay")
+        self.assertNotIn("b.test", self.mesos("registry list"))
+        self.assertNotIn("fay", self.mesos("team list"))
+
+    def test_files_are_edited_later(self):
+        leader = {self.master: "/ui/session"}
+        rights, save_rights = edit_json(self.files / "master/rights.json")
+        rights["teams"]["old"] = {"groups": ["/old"], "read": ["gil"]}
+        save_rights()
+        logins, save = edit_json(self.files / "master/credentials.json")
+        entry, gil = {"principal": "gil", "secret": "pw"}, basic("gil", "pw")
+        logins["credentials"].append(entry)
+        save()
+        self.await_status(gil, 200, leader)
+        token = self.token(gil)
+        self.mesos("team set old host_names+=old.test")
+        rights["teams"]["old"]["jobs"] = ["old-"]
+        save_rights()
+        logins["credentials"].remove(entry)
+        save()
+        self.await_status(gil, 401, leader)
+        logins["credentials"].append(entry)
+        save()
+        self.await_status(gil, 200, leader)
+        self.await_status(token, 401)
+        self.assertRegex(self.mesos("team list"),
+                         "(?s)gil:read.*old.test.*jobs: old-")
+
+    def test_root_resets_the_password_of_admin(self):
+        path = self.cluster.masters[0].folder
+        self.mesos("user passwd admin")
+        self.await_status(self.admin, 401,
+                          {**self.servers(), self.agent: "/flags"})
+        await_true("root has a login", lambda: any(path.rglob("root*.json")))
+        [file] = path.rglob("root_login.json")
+        self.assertEqual(file.stat().st_mode & 0o077, 0)
+        root = tuple(json.loads(file.read_text()).values())
+        self.await_status(basic(*root), 200)
+        self.mesos("user passwd admin --password_stdin", 0, "long enough", root)
+        self.mesos("user revert admin", login=("admin", "long enough"))
+        self.await_status(self.admin, 200)
+        self.await_status(basic(*root), 401)
+
+    def test_without_a_leader_a_restart_revives_nobody(self):
+        self.mesos("user remove guest")
+        hal = basic(*self.add("hal", "--right=administer"))
+        alone = {self.layout.master_port(0): "/ui/session",
+                 self.agent: "/flags"}
+        self.await_status(hal, 200, alone)
+        await_true("all have their copy", lambda: all(
+            b"hal" in copy.read_bytes()
+            for copy in self.folder.rglob("accounts")))
+        for process in *self.cluster.masters, *self.cluster.agents:
+            process.stop(0)
+        self.cluster.start_master(0)
+        self.cluster.start_agent(0)
+        for port, path in alone.items():
+            await_true("it listens", lambda: not port_is_free(port))
+            self.assertEqual(self.ask(port, path, GUEST).status, 401)
+            self.await_status(hal, 200, {port: path})
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,159 @@
+// The administrator removes and adds the user dana, who begins in the files,
+// resets her password, and removes and adds her team. She logs in and out.
+//
+// * In a calm cluster, every master, Marathon and Chronos accepts her password
+//   and her session, knows her team, and refuses all logins that have ended.
+// * The last administrator cannot be removed under any fault.
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "core/auth/access_token.h"
+#include "core/auth/secret.h"
+#include "sim/stack/features/features.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+class Accounts final : public Feature {
+ public:
+  using Feature::Feature;
+
+  std::vector<Operation> Operations() override {
+    return {{"accounts", [this](io::Random& random) {
+               Change(random.Next() % 6);
+               Check();
+             }}};
+  }
+
+  void CheckEnd() override {
+    if (stack_.plan.at("accounts") != 0) Check();
+  }
+
+ private:
+  static constexpr int kClientNumber = 7;
+  static constexpr io::Duration kDelivery = 6s;
+
+  Exit Admin(const std::string& line) {
+    Exit exit = stack_.mesos.Run(line, {.user = "admin"});
+    // A command that has failed may still take effect.
+    if (!exit.status.ok()) is_member_.reset();
+    return exit;
+  }
+
+  void Change(uint64_t choice) {
+    if (password_.empty() || choice == 0) return SetPassword();
+    if (choice == 1) {
+      const bool removed = Admin("user remove dana").status.ok();
+      EndLogins(removed);
+      if (removed) is_member_ = false;
+    } else if (choice == 2) {
+      if (stack_.mesos.Run("user remove admin", {.user = "admin"}).status.ok())
+        Fail("the last administrator was removed");
+    } else if (choice == 3) {
+      ChangeTeam();
+    } else {
+      ChangeSession();
+    }
+  }
+
+  void SetPassword() {
+    Exit exit = Admin(password_.empty() ? "user add dana" : "user passwd dana");
+    if (absl::StrContains(exit.output, "exists"))
+      exit = Admin("user passwd dana");
+    ExpectSuccess(exit);
+    EndLogins(exit.status.ok());
+    if (!exit.status.ok()) return;
+    const std::string last = exit.output.substr(exit.output.rfind(' ') + 1);
+    password_ =
+        auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
+  }
+
+  void ChangeTeam() {
+    if (is_member_ == true) {
+      if (Admin("team remove ops").status.ok()) is_member_ = false;
+      return;
+    }
+    Admin("team add ops");  // It may exist.
+    if (Admin("user set dana --team=ops").status.ok()) is_member_ = true;
+  }
+
+  void ChangeSession() {
+    const std::string old = std::exchange(session_, "");
+    const std::string own =
+        std::exchange(stack_.mesos.login, old.empty() ? password_ : old);
+    const io::Instant began = now();
+    const Terminal::Answer answer =
+        stack_.mesos.Marathon({.method = old.empty() ? "POST" : "DELETE",
+                               .target = auth::kSessionPath});
+    stack_.mesos.login = own;
+    if (!answer.ok()) {
+      if (stack_.outages.CalmSince(began - kDelivery))
+        Fail("dana cannot log in or out: ", answer.status().ToString());
+    } else if (old.empty()) {
+      session_ = absl::StrCat("Bearer ", (*answer)["token"].AsString());
+    } else {
+      ended_.push_back(old);
+    }
+  }
+
+  void EndLogins(bool surely) {
+    for (std::string* login : {&password_, &session_}) {
+      if (surely && !login->empty()) ended_.push_back(*login);
+      login->clear();
+    }
+    // The first is kept, since it is usually the password of the files.
+    while (ended_.size() > 3) ended_.erase(ended_.begin() + 1);
+  }
+
+  void Check() {
+    const io::Instant began = now();
+    stack_.world.RunFor(kDelivery);
+    Product& product = stack_.product;
+    if (!client_)
+      client_.emplace(stack_.world, product.cluster.network(), kClientNumber);
+    for (const MasterNode* master : product.cluster.masters())
+      CheckServer(master->address(), auth::kSessionPath, began);
+    for (const auto* group : {&product.marathon, &product.chronos}) {
+      for (const io::Endpoint& server : AddressesOf(*group))
+        CheckServer(server, "/quorate/rights", began);
+    }
+  }
+
+  void CheckServer(const io::Endpoint& server, const std::string& path,
+                   io::Instant since) {
+    const auto expect = [&](const std::string& login, int status) {
+      if (login.empty() || !stack_.outages.CalmSince(since)) return;
+      client_->set_authorization(login);
+      const http::Response answer = client_->Call(server, "GET", path);
+      // A calm cluster may have lost a server for good.
+      if (answer.status == 0 || !stack_.outages.CalmSince(since)) return;
+      if (answer.status != status ||
+          (status == 200 && is_member_ &&
+           *is_member_ != absl::StrContains(answer.body, "\"ops\""))) {
+        Fail(server.ToString(), " answers ",
+             status == 200 ? "a valid" : "an ended", " login of dana with ",
+             answer.status, " ", answer.body);
+      }
+    };
+    expect(password_, 200);
+    expect(session_, 200);
+    for (const std::string& login : ended_) expect(login, 401);
+  }
+
+  // These are Authorization headers, and empty unless they are surely valid.
+  std::string password_ = LoginOf("dana");
+  std::string session_;
+  std::vector<std::string> ended_;
+  std::optional<bool> is_member_ = false;
+  std::optional<ApiClient> client_;
+};
+
+}  // namespace
+
+std::unique_ptr<Feature> NewAccounts(Stack& stack) {
+  return std::make_unique<Accounts>(stack);
+}
+
+}  // namespace quorate::sim::stack
