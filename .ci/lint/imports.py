@@ -12,7 +12,8 @@ CORE_ORDER = (
     "api client files metrics web",
     "discovery hosts launch_spec monitoring overlay resources "
     "volume_protocol wire",
-    "allocator election haproxy log",
+    "problems",
+    "allocator election haproxy log settings",
     "auth dns registry store",
     "backup rights scheduler v0",
     "executor framework_host history",

@@ -13,10 +13,12 @@
 #include "core/chronos/facts.h"
 #include "core/chronos/http/api.h"
 #include "core/chronos/http/views.h"
+#include "core/chronos/problems.h"
 #include "core/client/tasks.h"
 #include "core/framework_host/framework_host.h"
 #include "core/history/view.h"
 #include "core/json/writer.h"
+#include "core/problems/report.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
 
@@ -28,6 +30,8 @@ namespace {
 constexpr Millis kMaxSleep = 10 * kSecond;
 // Due times that are closer together than this share one commit.
 constexpr Millis kMinSleep = 10;
+// A clock that is behind after a boot has been set by this time.
+constexpr io::Duration kTimeToSetClock = std::chrono::minutes(1);
 // Paces the terms of instances that the master keeps refusing.
 constexpr io::Duration kRefusalDelay = std::chrono::seconds(5);
 
@@ -60,6 +64,7 @@ absl::Status Leader::Start() {
   if (process_.notifier != nullptr)
     notifications_.emplace(*process_.notifier, store_);
   ArmWakeTimer();
+  ResumeJobsLater();
   session_.Start();
   return absl::OkStatus();
 }
@@ -137,6 +142,7 @@ Millis Leader::WallNow() const {
 
 Millis Leader::Advance() {
   const Millis now = WallNow();
+  if (now + kMinute < std::exchange(latest_time_, now)) ResumeJobsLater();
   engine_.AdvanceTo(now);
   return now;
 }
@@ -180,6 +186,21 @@ void Leader::ArmWakeTimer() {
         Advance();
         Commit(nullptr);
       });
+}
+
+void Leader::ResumeJobsLater() {
+  resume_timer_ =
+      process_.environment.clock().RunAfter(kTimeToSetClock, [this] {
+        engine_.editor().ResumeAfterWrongClock(Advance());
+        Commit(nullptr);
+      });
+}
+
+std::string Leader::ReportProblems(const std::string& question) {
+  problems::Findings findings =
+      problems::FindingsOfLog("chronos", process_.shell.DescribeReplicas());
+  AddJobProblems(engine_.table(), WallNow(), findings.problems);
+  return problems::EncodeReport(question, std::move(findings));
 }
 
 void Leader::OnRejected(const std::string& message) {

@@ -53,10 +53,12 @@ class Leader final : public framework_host::Leader, private Session::Host {
   void OnReplaced(const std::string& message) override;
   std::string RoleOfJob(const std::string& name,
                         const std::string& usual) override;
+  std::string ReportProblems(const std::string& question) override;
   void AbdicateAfter(io::Duration delay, const std::string& refusal);
 
   Millis WallNow() const;
   void ArmWakeTimer();
+  void ResumeJobsLater();
   std::string InfoJson() const;
   std::string NotificationJson(const Notification& notification) const;
 
@@ -72,6 +74,8 @@ class Leader final : public framework_host::Leader, private Session::Host {
 
   std::optional<Millis> armed_for_;
   io::Timer wake_timer_;
+  Millis latest_time_ = 0;
+  io::Timer resume_timer_;
   io::Timer abdication_timer_;
 };
 

@@ -122,6 +122,8 @@ class FrameworkHost {
 
   // Counters and gauges of the host and the store, such as "store/commits".
   std::map<std::string, double> metrics() const;
+  // The answer to GET /quorate/replicas. Only for the leader.
+  std::string DescribeReplicas() const;
 
  private:
   class Core;

@@ -32,6 +32,10 @@ namespace quorate::web {
 struct Bundle;
 }
 
+namespace quorate::problems {
+class Sender;
+}
+
 namespace quorate::master {
 
 struct JoinSettings;
@@ -146,6 +150,9 @@ struct MasterOptions {
     bool encrypted = false;
   };
   ClusterNetwork network;
+
+  // Calls webhooks. Without it, none can be added.
+  std::shared_ptr<const problems::Sender> webhook_sender;
 };
 
 }  // namespace quorate::master

@@ -4,6 +4,27 @@
 groups:
   - name: quorate-cluster
     rules:
+      - alert: ClusterProblem
+        expr: |
+          max by (severity, kind, subject) (mesos_master_problems)
+        for: 1m
+        annotations:
+          summary: >-
+            {{ $labels.subject }} has the problem {{ $labels.kind }}.
+          description: >-
+            Run `mesos status` for the cause and the remedy.
+
+      - alert: ProblemsUnknown
+        expr: |
+          max(mesos_master_problems_unknown) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A part of the cluster does not report its problems.
+          description: >-
+            Run `mesos status`, which names it.
+
       - alert: ProgramDown
         expr: |
           up{job=~"mesos-(master|agent)|marathon(-dns|-haproxy)?|chronos|haproxy"} == 0

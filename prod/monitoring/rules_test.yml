@@ -21,6 +21,26 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: mesos_master_problems{kind="app_down"}
+        values: _x20 1x60
+    promql_expr_test:
+      - *quiet
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="ClusterProblem"}', value: 1}]
+
+  - interval: 1m
+    input_series:
+      - series: mesos_master_problems_unknown
+        values: _x20 1x60
+    promql_expr_test:
+      - *quiet
+      - expr: *firing
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="ProblemsUnknown"}', value: 1}]
+
+  - interval: 1m
+    input_series:
       - series: up{job="mesos-master"}
         values: 1x80
       - series: mesos_log_leading{job="mesos-master"}

@@ -21,6 +21,7 @@
 #include "absl/strings/str_split.h"
 #include "core/flags/text.h"
 #include "io/status_macros.h"
+#include "prod/security/aes_gcm.h"
 #include "prod/security/secret_files.h"
 
 namespace quorate::prod {
@@ -82,7 +83,9 @@ time_t UnixTime(io::WallTime time) {
 
 hosts::Validity DaysFromNow(int days) {
   const io::WallTime now{std::chrono::seconds(std::time(nullptr))};
-  return {now - hosts::kBackdating, now + std::chrono::days(days)};
+  // Nothing renews these, and this host's clock may be ahead by any amount.
+  const io::WallTime long_ago{std::chrono::years(30)};  // The year 2000.
+  return {std::min(long_ago, now), now + std::chrono::days(days)};
 }
 
 // Without an issuer, the certificate is self-signed.
@@ -176,6 +179,59 @@ io::WallTime WallTimeOf(const ASN1_TIME* time) {
       std::chrono::seconds(std::clamp<time_t>(timegm(&parts), 0, kLatest)));
 }
 
+// Returns `current` with another key, signed by `signer`. A link between two
+// authorities of the same name does not count toward the limit on the length of
+// a path, which is zero (RFC 5280, 4.2.1.9).
+absl::StatusOr<std::string> WithSubjectKey(X509* current, EVP_PKEY* key,
+                                           EVP_PKEY* signer) {
+  const Certificate owned(X509_dup(current));
+  const Owned<BIGNUM, BN_free> serial(BN_new());
+  const Bio text(BIO_new(BIO_s_mem()));
+  X509* const next = owned.get();
+  if (!owned || !serial || !text) return Failure("make an authority");
+  for (const int id :
+       {NID_subject_key_identifier, NID_authority_key_identifier})
+    X509_EXTENSION_free(
+        X509_delete_ext(next, X509_get_ext_by_NID(next, id, -1)));
+  const bool made =
+      BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
+      BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(next)) &&
+      X509_set_pubkey(next, key) &&
+      AddExtensions(next, signer == key ? next : current,
+                    {{NID_subject_key_identifier, "hash"},
+                     {NID_authority_key_identifier, "keyid:always"}}) &&
+      X509_sign(next, signer, EVP_sha256()) > 0 &&
+      PEM_write_bio_X509(text.get(), next);
+  if (!made) return Failure("make an authority");
+  return TextOf(text.get());
+}
+
+// Derives an AES key by ECDH.
+absl::StatusOr<std::string> AgreeOnKey(const std::string& private_key,
+                                       const std::string& peer_request) {
+  char password[] = "";
+  const Key own(PEM_read_bio_PrivateKey(Reader(private_key).get(), nullptr,
+                                        nullptr, password));
+  const SigningRequest peer(PEM_read_bio_X509_REQ(Reader(peer_request).get(),
+                                                  nullptr, nullptr, password));
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(
+      own ? EVP_PKEY_CTX_new(own.get(), nullptr) : nullptr);
+  std::string secret(auth::Cipher::kKeyBytes, '\0');
+  size_t size = secret.size();
+  if (!context || !peer || EVP_PKEY_derive_init(context.get()) <= 0 ||
+      EVP_PKEY_derive_set_peer(context.get(),
+                               X509_REQ_get0_pubkey(peer.get())) <= 0 ||
+      EVP_PKEY_derive(context.get(),
+                      reinterpret_cast<unsigned char*>(secret.data()),
+                      &size) <= 0) {
+    return Failure("use a host's key");
+  }
+  return auth::HmacSha256(secret, "envelope");
+}
+
+// Each envelope has a key of its own, so all may have the same nonce.
+constexpr char kEnvelopeNonce[auth::Cipher::kNonceBytes + 1] = "000000000000";
+
 class X509Pki final : public hosts::Pki {
  public:
   absl::StatusOr<Key> NewKey() const override {
@@ -217,6 +273,50 @@ class X509Pki final : public hosts::Pki {
     if (!certificate) return Failure("read a certificate");
     return hosts::Validity{WallTimeOf(X509_get0_notBefore(certificate.get())),
                            WallTimeOf(X509_get0_notAfter(certificate.get()))};
+  }
+
+  absl::StatusOr<Successor> NewSuccessor(const hosts::Authority& current,
+                                         io::Random&) const override {
+    char password[] = "";
+    const Certificate old(PEM_read_bio_X509(Reader(current.certificate).get(),
+                                            nullptr, nullptr, password));
+    const prod::Key old_key(PEM_read_bio_PrivateKey(
+        Reader(current.key).get(), nullptr, nullptr, password));
+    const prod::Key key(EVP_EC_gen("P-256"));
+    if (!old || !old_key || !key ||
+        X509_check_private_key(old.get(), old_key.get()) != 1) {
+      return Failure("use the authority's certificate and key");
+    }
+    const auto next =
+        WithKey(key.get(), WithSubjectKey(old.get(), key.get(), key.get()));
+    RETURN_IF_ERROR(next.status());
+    const auto link = WithSubjectKey(old.get(), key.get(), old_key.get());
+    RETURN_IF_ERROR(link.status());
+    return Successor{{next->certificate, next->key}, *link};
+  }
+
+  // An envelope has the request of a one-time key, a bar, and the ciphertext.
+  absl::StatusOr<std::string> Seal(const std::string& signing_request,
+                                   const std::string& text) const override {
+    const absl::StatusOr<Key> sender = NewKey();
+    RETURN_IF_ERROR(sender.status());
+    const auto key = AgreeOnKey(sender->private_key, signing_request);
+    RETURN_IF_ERROR(key.status());
+    return absl::StrCat(
+        sender->signing_request, "|",
+        AesGcm().Seal({*key, kEnvelopeNonce, sender->signing_request}, text));
+  }
+
+  absl::StatusOr<std::string> Unseal(const std::string& private_key,
+                                     const std::string& sealed) const override {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(sealed, absl::MaxSplits('|', 1));
+    const auto key = AgreeOnKey(private_key, parts.first);
+    RETURN_IF_ERROR(key.status());
+    const auto text =
+        AesGcm().Open({*key, kEnvelopeNonce, parts.first}, parts.second);
+    if (text) return *text;
+    return absl::DataLossError("this host's key does not decrypt the new keys");
   }
 };
 

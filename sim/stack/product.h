@@ -18,6 +18,7 @@
 #include "sim/provisioning/remote.h"
 #include "sim/stack/acme_server.h"
 #include "sim/stack/shell/terminal.h"
+#include "sim/stack/webhook_server.h"
 #include "sim/swarm/plan.h"
 
 namespace quorate::sim::stack {
@@ -37,6 +38,7 @@ struct Product {
 
   Remote remote;
   AcmeServer acme;
+  WebhookServer webhook;
   Cluster cluster;
   FrameworkHostGroup marathon;
   FrameworkHostGroup chronos;

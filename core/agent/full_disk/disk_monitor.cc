@@ -6,6 +6,7 @@
 
 #include "core/agent/checkpoint/store.h"
 #include "core/agent/sandboxes/sandboxes.h"
+#include "io/transport/transport.h"
 
 namespace quorate::agent {
 namespace {
@@ -16,6 +17,9 @@ constexpr io::Duration kSearchInterval = std::chrono::minutes(1);
 // A task that uses less of the disk is not named.
 constexpr uint64_t kNotablePercent = 5;
 constexpr uint64_t kBallastBytes = 1 << 20;
+// A disk is filling when both its free share and its free amount are small.
+constexpr double kFillingShare = 0.9;
+constexpr uint64_t kAmpleBytes = uint64_t{20} << 30;
 
 }  // namespace
 
@@ -27,6 +31,23 @@ void DiskMonitor::Start() {
   context_.store.OnNoSpace([this] { Measure(); });
   RefillSpares();
   Measure();
+}
+
+wire::HostCondition DiskMonitor::Condition() const {
+  const auto nanoseconds = [](io::WallTime time) {
+    return time.time_since_epoch() / std::chrono::nanoseconds(1);
+  };
+  wire::HostCondition condition;
+  condition.set_wall_time_ns(
+      nanoseconds(context_.environment.clock().WallNow()));
+  if (const auto expiry = io::FirstExpiryOf(context_.environment.network()))
+    condition.set_certificate_end_ns(nanoseconds(expiry->time));
+  for (const DiskSupply* supply : {&space_.inodes, &space_.bytes}) {
+    if (supply->ShareUsed() >= kFillingShare && supply->free < kAmpleBytes)
+      condition.set_filling_disk(
+          supply->Describe(context_.store.paths().work_dir()));
+  }
+  return condition;
 }
 
 void DiskMonitor::RefillSpares() {

@@ -41,6 +41,8 @@ class DiskMonitor {
   // Has a value while the disk is too full for launches.
   const std::optional<wire::FullDisk>& full() const { return full_; }
   const DiskSpace& space() const { return space_; }
+  // What each pong says about the disk, the clock and the certificate.
+  wire::HostCondition Condition() const;
 
   // The ballast is a file that holds room for the tasks that read volumes off a
   // full disk. From now on it is kept while the disk has space.

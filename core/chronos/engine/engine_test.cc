@@ -145,6 +145,20 @@ TEST(ScheduleTest, ClockThatJumpsBackRepeatsNoRun) {
   EXPECT_EQ(e.Outcomes("a"), "succeeded");
 }
 
+TEST(ScheduleTest, ClockThatWasFarBehindRepeatsNoRun) {
+  TestEngine e;
+  e.Post("{'name':'a','cron':'0 0 * * *'}");
+  e.AdvanceBy(24 * kHour);
+  e.Launch();
+  e.Report("a", TASK_FINISHED);
+  e.AdvanceBy(-48 * kHour);
+  const Millis next = e.job("a").state.next_ms();
+  e.ResumeAfterWrongClock();
+  EXPECT_EQ(e.job("a").state.next_ms(), next - 48 * kHour);
+  e.AdvanceBy(48 * kHour);
+  EXPECT_EQ(e.Outcomes("a"), "succeeded");
+}
+
 TEST(ScheduleTest, PostingTheSameJobAgainDoesNotRunItAgain) {
   TestEngine e;
   constexpr char kJob[] = "{'name':'a','schedule':'R/2020-01-31/P1M'}";

@@ -54,6 +54,12 @@ std::optional<Millis> Job::NextWake() const {
   return wake;
 }
 
+bool Job::HasPassedTimeAfter(Millis time) const {
+  const std::optional<Millis> due = cursor().due();
+  return schedule && due && *due > time &&
+         schedule->After(time).value_or(*due) < *due;
+}
+
 int Job::CountRuns(Run::State in_state) const {
   int count = 0;
   for (const auto& [number, run] : open_runs) count += run.state() == in_state;

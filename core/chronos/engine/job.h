@@ -50,6 +50,8 @@ struct Job {
     return state.errors_since_last_success() > 0 &&
            (!definition.disabled() || state.failed_since_posted());
   }
+  // Whether the schedule goes on, and has consumed a time later than `time`.
+  bool HasPassedTimeAfter(Millis time) const;
   int CountRuns(Run::State in_state) const;
   // The oldest queued run, unless it has to wait for a running one; or null.
   const Run* NextToLaunch() const;

@@ -1,5 +1,8 @@
 #include "core/chronos/engine/job_editor.h"
 
+#include <glog/logging.h>
+
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -105,6 +108,26 @@ absl::Status JobEditor::Put(JobDefinition definition, Millis now,
         job, "the job changed between scheduled and dependent", now);
   }
   return absl::OkStatus();
+}
+
+void JobEditor::ResumeAfterWrongClock(Millis now) {
+  constexpr Millis kLargestJump = 3 * kHour;
+  for (const auto& [name, each] : table_.jobs()) {
+    if (each.state.has_remaining() ||
+        !each.HasPassedTimeAfter(now + kLargestJump))
+      continue;
+    LOG(WARNING) << "job " << name << " was next due at "
+                 << FormatTime(each.state.next_ms())
+                 << " because a clock was ahead; it resumes now";
+    // A schedule without a start begins at the time of its posting.
+    JobDefinition definition = each.definition;
+    definition.set_posted_ms(std::min(definition.posted_ms(), now));
+    Job& job = table_.Define(std::move(definition));
+    ScheduleCursor cursor = job.cursor();
+    if (job.schedule) cursor.next = job.schedule->After(now);
+    job.set_cursor(cursor);
+    table_.SaveState(job);
+  }
 }
 
 void JobEditor::Delete(Job& job, Millis now) {

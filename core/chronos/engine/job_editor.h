@@ -33,6 +33,11 @@ class JobEditor {
   // left without a parent takes over the job's schedule and cursor.
   void Delete(Job& job, Millis now);
 
+  // Moves back the endless schedules that have consumed times far in the
+  // future. As in cron, a jump of more than 3 hours counts as the correction of
+  // a clock.
+  void ResumeAfterWrongClock(Millis now);
+
  private:
   absl::Status CheckParents(const JobDefinition& definition) const;
   void Bequeath(const Job& job, Job& child, Millis now);

@@ -28,6 +28,16 @@ std::vector<Run*> SelectOpenRuns(Job& job, Predicate predicate) {
   return selected;
 }
 
+bool WasLaunchedFor(const Job& job, Millis due) {
+  const auto matches = [due](const auto& each) {
+    const Run& run = each.second;
+    return run.due_ms() == due && run.trigger() == Run::SCHEDULE &&
+           !run.attempts().empty();
+  };
+  return std::ranges::any_of(job.history, matches) ||
+         std::ranges::any_of(job.open_runs, matches);
+}
+
 std::string Describe(const Run& run) {
   if (run.range_count() == 0) {
     return absl::StrCat("the run due at ", FormatTime(run.due_ms()));
@@ -57,6 +67,9 @@ void RunLedger::OpenDueRuns(Job& job, Millis now) {
   ScheduleCursor cursor = job.cursor();
   const DueTimes due = job.schedule->TakeDue(now, cursor);
   job.set_cursor(cursor);
+  // An endless schedule that was moved back meets its earlier runs again.
+  if (!cursor.remaining && WasLaunchedFor(job, due.last))
+    return table_.SaveState(job);
   // The dependents are not notified of the runs missed here: the newest run
   // reports to them, and a second report would shift their sets.
   const auto unstarted = [](const Run& run) {

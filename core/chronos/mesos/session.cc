@@ -9,6 +9,7 @@
 #include "core/base/logging.h"
 #include "core/base/mutation.h"
 #include "core/chronos/mesos/matching.h"
+#include "core/problems/report.h"
 #include "core/wire/room/room.h"
 
 namespace quorate::chronos {
@@ -40,6 +41,7 @@ void Describe(const MesosOptions& options, FrameworkInfo& info) {
   // TaskFate::kAbsent relies on agents that keep tasks across their restarts.
   info.set_checkpoint(true);
   info.mutable_labels()->add_labels()->set_key(wire::kBatchFramework);
+  info.mutable_labels()->add_labels()->set_key(problems::kChannel);
   for (const auto type : {FrameworkInfo::Capability::GPU_RESOURCES,
                           FrameworkInfo::Capability::MULTI_ROLE,
                           FrameworkInfo::Capability::PARTITION_AWARE,
@@ -193,6 +195,15 @@ void Session::OnError(const std::string& message) {
 
 void Session::OnEvent(const Event& event) {
   if (event.type() == Event::UPDATE) return OnUpdate(event.update().status());
+  if (const Event::Message& asked = event.message();
+      asked.executor_id().value() == problems::kChannel &&
+      asked.agent_id().value().empty()) {
+    Call call = NewCall(Call::MESSAGE);
+    *call.mutable_message()->mutable_agent_id() = asked.agent_id();
+    *call.mutable_message()->mutable_executor_id() = asked.executor_id();
+    call.mutable_message()->set_data(host_.ReportProblems(asked.data()));
+    return connection_->calls.SendNow(std::move(call));
+  }
   if (connection_->room.OnEvent(event)) return host_.Commit(nullptr);
   if (connection_->volumes.OnEvent(event)) return;
   if (event.type() != Event::OFFERS) return;

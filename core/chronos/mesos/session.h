@@ -44,6 +44,10 @@ class Session final : private scheduler::Scheduler {
                                   const std::string& usual) {
       return usual;
     }
+    // See core/problems/report.h.
+    virtual std::string ReportProblems(const std::string& /*question*/) {
+      return "";
+    }
   };
 
   // All references outlive the session.

@@ -81,6 +81,11 @@ class Schedule {
   // using repetitions. An ISO 8601 schedule that has never been due starts now.
   void Resume(Millis now, ScheduleCursor& cursor) const;
 
+  // The first time of the recurrence that is later than `time`.
+  std::optional<Millis> After(Millis time) const {
+    return recurrence().After(time);
+  }
+
   // The next `limit` due times, or all that remain.
   std::vector<Millis> Preview(ScheduleCursor cursor, int limit) const;
 

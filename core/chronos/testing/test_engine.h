@@ -27,6 +27,10 @@ class TestEngine {
   void AdvanceBy(Millis time);
   // As if the subscription to the master had just been renewed.
   void Resubscribe();
+  void ResumeAfterWrongClock() {
+    engine_->editor().ResumeAfterWrongClock(now_);
+    CommitAndReload();
+  }
 
   // `target` is relative to /v1/scheduler.
   http::Response Call(const std::string& method, const std::string& target,

@@ -33,6 +33,7 @@
 #include "core/cli/survey.h"
 #include "core/client/decode.h"
 #include "core/client/framework_client.h"
+#include "core/client/hosts.h"
 #include "core/flags/flags.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
@@ -86,6 +87,8 @@ class Session {
   const Servers& servers() const { return servers_; }
   const std::optional<std::string>& profile() const { return profile_; }
   bool json() const { return json_; }
+  // Precedes Parse.
+  void set_default_timeout(io::Duration time) { timeout_ = time; }
   // For one request to a master or an agent.
   io::Duration timeout() const {
     return timeout_.value_or(std::chrono::seconds(5));
@@ -143,6 +146,12 @@ class Session {
   const absl::Status& search_error() const { return search_error_; }
   // True if no server is named, so that this host's default ports are tried.
   bool guesses() const { return servers_.empty(); }
+
+  // The joined host with this name, address or former address. Null if there is
+  // none, or if the masters cannot tell. They are asked once.
+  const client::JoinedHost* FindHost(const std::string& word);
+  // For output: the name of that host, or else `address` itself.
+  std::string HostName(const std::string& address);
 
   // ---- The event loop ----
 
@@ -235,6 +244,7 @@ class Session {
   std::optional<bool> has_master_;
   std::optional<LeaderClient> leader_;
   std::optional<json::Value> frameworks_;
+  std::optional<std::vector<client::JoinedHost>> hosts_;
   absl::Status search_error_;
   Framework marathon_{client::kMarathon};
   Framework chronos_{client::kChronos};

@@ -11,10 +11,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/status/full_disks.h"
 #include "core/cli/status/maintenance.h"
 #include "core/cli/status/network.h"
+#include "core/cli/status/problems.h"
 #include "core/cli/status/status_view.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/cluster.h"
@@ -32,8 +34,11 @@ namespace {
 constexpr char kStatusUsage[] = R"(usage: mesos status [flags]
 
 Shows the masters, the agents, Marathon, Chronos and the load balancers, and
-each problem with its remedy. Exits with 3 if a part is degraded, and with 4 if
-one is unavailable. Failing apps and jobs are listed, and do not count.
+each problem with its remedy. Exits with 3 if a part is degraded or unknown or
+an app is down, and with 4 if a part is unavailable. Other problems of apps and
+jobs are listed, and do not count. 'mesos alerts' sends problems to a webhook.
+
+  --ignore_apps   an app that is down does not count either
 )";
 
 constexpr char kMaintainUsage[] = R"(usage: mesos maintain [flags] [HOST...]
@@ -131,14 +136,16 @@ State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
   }
   const auto metrics =
       session.AskMaster<client::MasterMetrics>({.target = "/metrics/snapshot"});
-  parts.push_back(AgentsPart(
-      *state, metrics.value_or(client::Answer<client::MasterMetrics>()),
-      metrics.status()));
+  parts.push_back(
+      AgentsPart(WithHostNames(session, *state),
+                 metrics.value_or(client::Answer<client::MasterMetrics>()),
+                 metrics.status()));
   AddFullDisks(
       session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"}),
       parts.back());
   AddNetwork(session.AskMaster<client::NetworkReport>({.target = "/network"}),
              parts);
+  WarnOfOpenTraffic(*state, parts.back());
   return *std::move(state);
 }
 
@@ -158,6 +165,29 @@ std::optional<T> AskForPart(Session& session, Session::Client& framework,
   parts.back().details.push_back(
       absl::StrCat(subject, " are not shown: ", answer.status().message()));
   return std::nullopt;
+}
+
+// Returns the health of the whole.
+Health ShowWithProblems(Session& session, std::vector<Part> parts,
+                        bool has_leader, bool apps_count) {
+  json::Value::Object answer =
+      session.Check(json::Parse(StatusJson(parts))).members();
+  ProblemSummary summary{
+      .lines = {"problems   unknown      only the leading master lists them"}};
+  if (has_leader) {
+    const auto list = session.AskMaster<client::ProblemList>(
+        {.target = "/ui/problems?fresh=true"});
+    summary =
+        SummarizeProblems(list, session.clock().WallNow(), apps_count, parts);
+    if (list.ok()) answer["problems"] = list->source["problems"];
+    if (list.ok()) answer["unknown"] = list->source["unknown"];
+  }
+  const Health health = std::max(WorstHealth(parts), summary.health);
+  answer["status"] = json::Value(std::string(ToString(health)));
+  Lines lines = StatusLines(parts);
+  lines.insert(lines.end(), summary.lines.begin(), summary.lines.end());
+  session.Show(json::Value(std::move(answer)), lines);
+  return health;
 }
 
 void PostToMaster(Session& session, const char* target,
@@ -181,16 +211,21 @@ void ShowSchedule(Session& session) {
           .source;
   session.Show(json::Value(json::Value::Object{{"schedule", schedule},
                                                {"status", status}}),
-               ScheduleLines(schedule, status));
+               ScheduleLines(WithHostNames(session, schedule),
+                             WithHostNames(session, status)));
 }
 
 }  // namespace
 
 void ShowStatus(Session& session) {
+  bool ignore_apps = false;
+  session.AddFlag(&ignore_apps, "ignore_apps");
   session.Parse({kStatusUsage});
   std::vector<Part> parts;
   const State state =
       session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
+  const bool has_leader =
+      !parts.empty() && WorstHealth(parts) != Health::kUnavailable;
   AddZooKeeper(session, parts);
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
     const auto jobs = AskForPart<client::JobSummaryList>(
@@ -209,8 +244,8 @@ void ShowStatus(Session& session) {
     AddVolumesPart(session, session.marathon(), parts);
     AddBackupsPart(session, session.marathon(), parts);
   }
-  session.Print(session.json() ? Lines{StatusJson(parts)} : StatusLines(parts));
-  const Health health = WorstHealth(parts);
+  const Health health =
+      ShowWithProblems(session, parts, has_leader, !ignore_apps);
   if (health == Health::kDegraded) session.Exit(Session::kFailed);
   if (health == Health::kUnavailable) session.Exit(Session::kDown);
 }
@@ -248,7 +283,8 @@ void Maintain(Session& session) {
                                    .source;
   json::Value::Array machines;
   for (const std::string& host : hosts) {
-    machines.push_back(session.Check(FindMachine(host, schedule, agents)));
+    machines.push_back(session.Check(
+        FindMachine(HostAddress(session, host), schedule, agents)));
     if (!down || force || !IsInUse(machines.back(), agents)) continue;
     session.Fail(host +
                  " still has tasks, which 'mesos tasks' shows; wait until "

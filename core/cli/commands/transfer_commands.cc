@@ -9,11 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/client/transfers.h"
 #include "core/marathon/json/object.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/volumes.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -193,7 +195,9 @@ std::string TransferProgress(const client::Transfer& transfer) {
   return text + " MiB";
 }
 
-std::string TransferOutcome(const client::Transfer& t) {
+std::string TransferOutcome(Session& session, client::Transfer t) {
+  t.from = session.HostName(t.from);
+  t.to = session.HostName(t.to);
   std::string text = t.volume;
   if (!t.companions.empty())
     absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions, ", "), ")");
@@ -277,16 +281,16 @@ TransferAnswer AwaitTransfers(Session& session,
     for (const std::string& each : transfer.warnings)
       session.Note(Printable(each));
     if (!transfer.undone_by.empty()) {
-      failures.push_back(TransferOutcome(transfer));
+      failures.push_back(TransferOutcome(session, transfer));
       transfer.id = transfer.undone_by;
       last = FollowTransfer(session, transfer, deadline);
-      failures.push_back("going back: " + TransferOutcome(transfer));
+      failures.push_back("going back: " + TransferOutcome(session, transfer));
       continue;
     }
     if (transfer.state == "succeeded") {
-      session.Progress(TransferOutcome(transfer));
+      session.Progress(TransferOutcome(session, transfer));
     } else {
-      failures.push_back(TransferOutcome(transfer));
+      failures.push_back(TransferOutcome(session, transfer));
     }
   }
   if (!failures.empty())
@@ -357,49 +361,8 @@ void RunPlainTransferVerb(Session& session, const std::string& verb,
   const auto list =
       session.Check(session.AskMarathon<client::TransferList>(request));
   session.Show(list.source, verb == "cancel" || verb == "transfers"
-                                ? TransferLines(list)
+                                ? TransferLines(WithHostNames(session, list))
                                 : VolumeBackupLines(list));
-}
-
-// Empty if all is well.
-std::string ProblemOfVolume(const client::VolumeRecord& volume) {
-  const bool named = volume.kind == "named";
-  const std::string& id = named ? volume.name : volume.app_id;
-  const std::string& copy = named ? volume.copy_id : volume.instance_id;
-  if (volume.state == "deleted" && !volume.later_writes) {
-    if (volume.fills_disk_percent == 0 || volume.host_silent) return "";
-    // Without --copy, a new volume of that name would be destroyed too.
-    return absl::StrCat("the disk of ", volume.host, " is ",
-                        volume.fills_disk_percent,
-                        " % full, and the deleted volume ", id, " has ",
-                        volume.used_bytes.value_or(0) >> 20,
-                        " MiB of it; 'mesos volume delete ", id,
-                        " --copy=", copy, " --purge' frees that");
-  }
-  if (volume.later_writes) {
-    return absl::StrCat(
-        "a copy of ", id, " on ", volume.host,
-        " may have writes that the volume lacks; 'mesos volume restore ", id,
-        " --copy=", copy, " --as=NAME' gets them, and 'mesos volume delete ",
-        id, named ? " --copy=" : " --instance=", copy, "' gives them up");
-  }
-  const bool is_needed = named
-                             ? !volume.apps.empty()
-                             : volume.state != "kept" && volume.state != "idle";
-  if (volume.host_silent && is_needed && !IsFormerCopy(volume)) {
-    return absl::StrCat(
-        "the volume ", volume.name, " of ",
-        named ? absl::StrJoin(volume.apps, ", ") : id, " is on ", volume.host,
-        ", which does not answer; start it, or run 'mesos ",
-        volume.replica.empty() ? "volume restore " + id + " --backup=latest'"
-                               : "replace " + volume.replica + "'");
-  }
-  if (volume.fills_disk_percent == 0) return "";
-  return absl::StrCat(
-      "the disk of ", volume.host, " is ", volume.fills_disk_percent,
-      " % full, and ", IsFormerCopy(volume) ? "a kept copy of " : "", id,
-      " has ", volume.used_bytes.value_or(0) >> 20,
-      " MiB of it; free some space, or run 'mesos volume move'");
 }
 
 }  // namespace
@@ -448,7 +411,9 @@ void RunTransferCommand(Session& session) {
         "file system, it is lost with that host");
   }
   const TransferAnswer started = StartTransfers(session, id, flags.Body(verb));
-  if (flags.detach) return session.Show(started.source, TransferLines(started));
+  if (flags.detach)
+    return session.Show(started.source,
+                        TransferLines(WithHostNames(session, started)));
   const TransferAnswer last = AwaitTransfers(
       session, started.transfers, TransferDeadline(session, flags.wait));
   if (verb == "backup" && !last.backups.empty() &&
@@ -512,11 +477,10 @@ void AddVolumesPart(Session& session, Session::Client& marathon,
   bool degraded = false;
   std::vector<std::string> details;
   for (const client::VolumeRecord& each : list->volumes) {
-    const std::string problem = ProblemOfVolume(each);
-    if (problem.empty()) continue;
-    // Nothing can be done about a copy whose host has not returned.
-    degraded |= !each.host_silent || !IsFormerCopy(each);
-    details.push_back(Printable(problem));
+    const auto problem = problems::ProblemOfVolume(each);
+    if (!problem) continue;
+    degraded |= problems::NeedsAttention(each);
+    details.push_back(Printable(problem->summary + "; " + problem->remedy));
   }
   if (details.empty()) return;
   parts.push_back({"volumes", degraded ? Health::kDegraded : Health::kHealthy,
@@ -540,19 +504,8 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
     ++scheduled;
     overdue += each.overdue;
     unsafe += each.same_disk;
-    if (each.same_disk) {
-      details.push_back(Printable(absl::StrCat(
-          "the backups of ", each.volume,
-          " are on its own disk, and are lost with it; schedule them with "
-          "another --repository")));
-    }
-    if (!each.overdue && each.last_error.empty()) continue;
-    details.push_back(Printable(absl::StrCat(
-        "the backup of ", each.volume,
-        each.overdue ? " is overdue" : " has failed", " (last: ",
-        each.last_success.empty() ? "never" : each.last_success, "): ",
-        each.last_error.empty() ? "see 'mesos volume transfers'"
-                                : each.last_error)));
+    for (const problems::Problem& problem : problems::ProblemsOfBackups(each))
+      details.push_back(Printable(problem.summary + "; " + problem.remedy));
   }
   if (scheduled == 0) return;
   parts.push_back(

@@ -2,14 +2,34 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/refusal.h"
+#include "core/overlay/public_address.h"
 
 namespace quorate::cli {
+namespace {
+
+constexpr char kNotEncrypted[] = "; not encrypted";
+
+}  // namespace
+
+void WarnOfOpenTraffic(const State& state, Part& network) {
+  const auto& agents = state.get_agents().agents();
+  if (!network.summary.ends_with(kNotEncrypted) || agents.size() < 2) return;
+  for (const auto& agent : agents) {
+    if (!overlay::IsPublicAddress(agent.agent_info().hostname())) continue;
+    return network.details.push_back(
+        absl::StrCat("warning: ", agent.agent_info().hostname(),
+                     " is a public address; run 'mesos settings set "
+                     "master.cluster_network_encryption=true'"));
+  }
+}
 
 void AddNetwork(
     const absl::StatusOr<client::Answer<client::NetworkReport>>& report,
     std::vector<Part>& parts) {
   constexpr size_t kMaxShown = 8;
   if (absl::IsNotFound(report.status())) return;  // An earlier release.
+  if (client::IsDenied(report.status())) return;  // A team's member.
   if (!report.ok()) {
     return parts.back().details.push_back("the network is not shown: " +
                                           Printable(report.status().message()));
@@ -21,7 +41,8 @@ void AddNetwork(
   if (!report->range.empty()) {
     part.summary = absl::StrCat(
         Printable(report->range), report->encrypted ? ", encrypted, " : ", ",
-        "subnets: ", report->subnets.size(), ", apps: ", report->services);
+        "subnets: ", report->subnets.size(), ", apps: ", report->services,
+        report->encrypted ? "" : kNotEncrypted);
   }
   for (const Lines* lines : {&report->problems, &report->warnings}) {
     for (const std::string& line : *lines)

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/cli/table.h"
+#include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "core/json/writer.h"
 
@@ -110,7 +111,7 @@ Part AgentsPart(const State& state, const client::MasterMetrics& metrics,
                      is_missing ? "; check that mesos-agent runs there" : ""));
   }
   if (by_state["active"].empty()) part.health = Health::kDegraded;
-  if (!metrics_error.ok()) {
+  if (!metrics_error.ok() && !client::IsDenied(metrics_error)) {
     part.details.push_back(absl::StrCat("unreachable agents are not counted: ",
                                         metrics_error.message()));
   }

@@ -39,6 +39,7 @@
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/file_sender.h"
+#include "core/marathon/engine/volumes/host_changes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/path_lookups.h"
 #include "core/marathon/engine/volumes/reservations.h"
@@ -151,7 +152,10 @@ class Engine::Core final : public scheduler::Scheduler,
  private:
   void RouteMessages();
   void OnStatus(const mesos::v1::TaskStatus& status);
-  void OnAgentsChanged() override { coverage.OnAgentsChanged(); }
+  void OnAgentsChanged() override {
+    FollowHostChanges(context, tracker, reservations);
+    coverage.OnAgentsChanged();
+  }
   void OnSuspectsChanged(bool any_returned) override {
     tracker.suspicions().ReassessSoon();
     // A new master does not report the tasks of a late agent unless it is
@@ -557,6 +561,16 @@ void Engine::SetFloatingAddress(const std::string& address) {
 }
 
 Projects& Engine::projects() { return core_->projects; }
+
+void Engine::AnswerMaster(
+    const char* channel,
+    std::function<std::string(const std::string&)> answer) {
+  core_->messages.FromMaster<std::string>(
+      channel,
+      [this, channel, answer = std::move(answer)](const std::string& data) {
+        core_->calls.SendNow(PrivateMessage(kToMaster, channel, answer(data)));
+      });
+}
 
 ImageLookups& Engine::image_lookups() { return core_->image_lookups; }
 

@@ -180,6 +180,11 @@ class Engine {
   PathLookups& path_lookups();
   Projects& projects();
 
+  // Answers each of the master's messages on `channel` with the result of
+  // `answer`. It may be called once for each channel.
+  void AnswerMaster(const char* channel,
+                    std::function<std::string(const std::string&)> answer);
+
   // Events are built only while there is an observer. Null removes it.
   void SetObserver(Observer observer);
 

@@ -20,6 +20,7 @@
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/event_stream.h"
+#include "core/marathon/http/problems.h"
 #include "core/marathon/http/request_metrics.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/routes.h"
@@ -28,6 +29,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/problem.h"
 #include "core/marathon/views/events.h"
+#include "core/problems/report.h"
 
 namespace quorate::marathon {
 namespace {
@@ -178,6 +180,8 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
       requests_(std::make_unique<RequestMetrics>(clock)),
       warnings_(std::make_unique<WarningCache>()),
       balancers_(std::make_unique<BalancerReports>(clock)) {
+  engine_.AnswerMaster(problems::kChannel,
+                       std::bind_front(&Api::ReportProblems, this));
   engine_.evacuations().set_hooks(
       {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
        .retire_balancer =
@@ -273,6 +277,27 @@ http::Response Api::Handle(const http::Request& request,
                      .name = std::move(match.name),
                      .body = *std::move(body),
                      .issuer = options_.issuer});
+}
+
+std::string Api::ReportProblems(const std::string& question) {
+  problems::Findings findings =
+      problems::FindingsOfLog("marathon", host_.DescribeReplicas());
+  const http::Request request{.target = "/v2/quorate/volumes?deleted=true"};
+  std::set<std::string> affected;
+  AddProblems({.engine = engine_,
+               .events = *events_,
+               .warnings = *warnings_,
+               .balancers = *balancers_,
+               .shell = host_,
+               .clock = clock_,
+               .rules = options_.rules,
+               .request = request,
+               .affected = affected,
+               .query = Query::Parse(request.target).value(),
+               .id = "/",
+               .issuer = options_.issuer},
+              findings.problems);
+  return problems::EncodeReport(question, std::move(findings));
 }
 
 std::string Api::BackupMetrics() const {

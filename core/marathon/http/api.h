@@ -55,6 +55,7 @@ class Api {
   void Answer(const http::Request& request, const std::string& path,
               http::Responder responder);
   http::Response Handle(const http::Request& request, const std::string& path);
+  std::string ReportProblems(const std::string& question);
 
   Engine& engine_;
   framework_host::FrameworkHost& host_;

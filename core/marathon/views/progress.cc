@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/modes.h"
@@ -42,6 +43,15 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
     return "Canary";
   if (!workload.deployment_id.empty()) return "Deploying";
   if (spec->instances == 0) return "Suspended";
+  const auto runs = [](const auto& each) {
+    const Instance& instance = each.second;
+    return instance.condition() == Condition::kRunning &&
+           instance.suspicion == Suspicion::kNone &&
+           !instance.tasks.front().process.is_failing();
+  };
+  if (workload.Wanted() > 0 &&
+      std::ranges::none_of(workload.instances.all(), runs))
+    return "Waiting";
   return workload.Wanted() == 0 && !RunsOnEveryAgent(*spec) ? "Completed"
                                                             : "Running";
 }
@@ -71,6 +81,13 @@ std::vector<std::string> WarningSentences(const Workload& workload,
         "The data in the image's VOLUME ", paths,
         " is lost with each instance; mount a volume there, or set the label ",
         kImageVolumesLabel, "=discard."));
+  }
+  // The deployment of an app for every agent ends without the full ones.
+  if (workload.agents && !workload.agents->open.empty() &&
+      workload.deployment_id.empty()) {
+    if (const std::string gap = CoverageReason(workload); !gap.empty())
+      sentences.push_back(
+          absl::StrCat("It has ", gap, "; see 'mesos why ", workload.id, "'."));
   }
   const RunSpecPtr& spec = workload.active;
   if (!spec || !workload.deployment_id.empty() || HasLocalData(*spec) ||
@@ -102,7 +119,7 @@ std::string LaunchMessage(const Instances& instances) {
     }
   }
   if (reported == nullptr) return "";
-  return absl::StrCat(reported->message, " (on ", oldest->agent->hostname, ")");
+  return absl::StrCat(reported->message, " (on ", oldest->agent->name(), ")");
 }
 
 // An instance on a silent host is not known to run, or to be healthy.

@@ -31,6 +31,13 @@ void NoteFullDisk(Agent& agent, const wire::Pong& pong, Offers& offers) {
   offers.Reconsider(agent);
 }
 
+void NoteCondition(Agent& agent, const wire::Pong& pong, io::WallTime now) {
+  agent.condition = pong.condition();
+  const io::Duration time(
+      std::max<int64_t>(pong.condition().wall_time_ns(), 0));
+  agent.clock_offset = io::WallTime(time) - now;
+}
+
 // Marathon must forget the notice before it is offered the agent again.
 void RelayPowerOff(Agent& agent, const std::string& notice, Cluster& cluster,
                    Offers& offers) {
@@ -158,6 +165,7 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
   switch (message.kind_case()) {
     case wire::AgentMessage::kPong:
       NoteFullDisk(agent, message.pong(), offers_);
+      NoteCondition(agent, message.pong(), context_.clock().WallNow());
       return health_.OnPong(agent);
     case wire::AgentMessage::kStatusUpdate:
       ++context_.metrics.AddCounter("master/messages_status_update");

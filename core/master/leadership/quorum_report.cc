@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
 #include "core/json/writer.h"
@@ -590,6 +591,24 @@ void AddStaleGeneration(uint32_t accepted, QuorumReport& report) {
            "is refused by agents that have accepted generation ", accepted,
            "; its log has generation ", report.generation),
        .remedy = wire::StaleGenerationRemedy(accepted)});
+}
+
+void AdviseJoinedHosts(QuorumReport& report) {
+  for (Problem& problem : report.problems) {
+    std::string& remedy = problem.remedy;
+    if (problem.kind == "no quorum" ||
+        absl::StrContains(remedy, "mesos-log force")) {
+      remedy =
+          "start the master hosts that are down; if they are lost, run 'mesos "
+          "recover' on one that is left";
+    } else if (absl::StrContains(remedy, kReplace)) {
+      remedy = absl::StrCat(
+          problem.kind == "missing" ? "start it; if its host is lost, " : "",
+          "run 'mesos leave HOST --dead', and 'mesos join' on a new host");
+    } else if (problem.kind == "even number") {
+      remedy = "add one with 'mesos join', or remove one with 'mesos leave'";
+    }
+  }
 }
 
 void AddCertificateExpiry(const std::optional<io::CertificateExpiry>& expiry,

@@ -85,6 +85,10 @@ QuorumReport MakeQuorumReport(const log::LogStatus& log,
 // the newer generation `accepted`.
 void AddStaleGeneration(uint32_t accepted, QuorumReport& report);
 
+// Replaces the remedies that need flags or mesos-log, for the hosts of
+// `mesos init`.
+void AdviseJoinedHosts(QuorumReport& report);
+
 // Adds a note if this master's certificate expires soon, and a warning if it
 // has.
 void AddCertificateExpiry(const std::optional<io::CertificateExpiry>& expiry,

@@ -44,8 +44,7 @@ ClusterNetwork::ClusterNetwork(Context& context, Dispatch& dispatch)
        "The range, the agents' subnets and the problems of the cluster "
        "network."},
       [this](const http::Request&, http::Responder responder) {
-        responder.Send(http::Response::Json(NetworkJson(
-            context_.cluster, leases_ ? &*leases_ : nullptr, condition_)));
+        responder.Send(http::Response::Json(ReportJson()));
       });
 }
 

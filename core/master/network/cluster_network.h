@@ -31,6 +31,12 @@ class ClusterNetwork {
   // This master has begun to lead.
   void Start();
 
+  // The answer to GET /network.
+  std::string ReportJson() const {
+    return NetworkJson(context_.cluster, leases_ ? &*leases_ : nullptr,
+                       condition_);
+  }
+
  private:
   void OnReport(const Agent& agent, const std::string& bytes);
   void OnPublication(const Framework& framework, const std::string& bytes);

@@ -187,6 +187,10 @@ struct Agent {
   std::optional<wire::FullDisk> full_disk;
 
   bool Has(absl::string_view capability) const;
+
+  // What the agent's last pong said, and how far its clock was ahead then.
+  wire::HostCondition condition;
+  io::Duration clock_offset{};
 };
 
 // An agent of the registry that has not registered with this master yet.

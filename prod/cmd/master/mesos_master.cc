@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "core/master/master.h"
+#include "prod/cmd/master/curl_sender.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/disk/disk.h"
 #include "prod/environment.h"
@@ -57,6 +58,7 @@ int main(int argc, char** argv) {
               .tls = tls.Options()});
   options->web_ui = &prod::MasterUi();
   options->system = prod::LinuxSystem();
+  options->webhook_sender = prod::NewCurlSender();
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
     systemd.Stopping();
     environment.Exit(io::kExitOk, "stopping on a signal");

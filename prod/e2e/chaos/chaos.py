@@ -59,6 +59,9 @@ def disturb(cluster: Cluster, flags: argparse.Namespace) -> None:
         if run.replacements:
             print("A dead host's instances ran elsewhere after",
                   ", ".join(f"{each:.1f}" for each in run.replacements), "s.")
+        if run.alerts:
+            print("A power cut reached the webhook after",
+                  ", ".join(f"{each:.1f}" for each in run.alerts), "s.")
     cluster.await_sound()
     for database in cluster.databases:
         assert database.acknowledged, f"the {database.name} took no row"

@@ -21,6 +21,7 @@ from prod.e2e.marathon_haproxy.acme import Pebble
 from prod.e2e.packages import founded, postgres
 from prod.e2e.packages.machine import Machine
 from prod.e2e.packages.support import eventually
+from prod.e2e.packages.webhook import Webhook
 from prod.local import http_client
 
 IMAGE_PACKAGES = "busybox", "nginx", "postgresql", "python3"
@@ -60,7 +61,11 @@ class Cluster:
                           Database("replicated database", 5432)]
         self._pebble = Pebble(site.callback, site.directory / "pebble",
                               ("10.0.0.1", 80), ip=hosts.OPERATOR_IP)
+        self.webhook = Webhook(site.callback, hosts.OPERATOR_IP)
         self.trust: ssl.SSLContext = self._pebble.trust
+        self.read_keys()
+
+    def read_keys(self) -> None:
         keys = self.masters[0].root / "etc/mesos-security"
         self._tls = ssl.create_default_context(cafile=keys / "ca.pem")
         login = json.loads((keys / "admin/credential.json").read_text())
@@ -79,6 +84,7 @@ class Cluster:
         self.expect("mesos balancer --floating_address=" + _FLOATING)
         self.expect("printf restic | mesos secret set backups/password")
         founded.write(self.masters[0], postgres.files("shop"))
+        self.expect(f"mesos alerts add ntfy {self.webhook.url}/ntfy")
         self.expect(self.deployment())
         for database in self.databases:
             self.site.callback(database.close)
@@ -152,7 +158,8 @@ class Cluster:
         """Waits until all is well again. No instance and no row is missing."""
         def check() -> None:
             time.sleep(1.5)  # The checks must not disturb the measurement.
-            self.expect("mesos status")
+            status = self.expect("mesos status")
+            assert "problems   none" in status, status
             found = self.running(*self.hosts)
             assert found == REPLICAS, f"these instances run: {dict(found)}"
             self.primary()

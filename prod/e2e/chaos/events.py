@@ -5,6 +5,7 @@ To add an event, write a function and list it in EVENTS.
 
 import contextlib
 import random
+import re
 import time
 from collections.abc import Callable, Iterator
 
@@ -22,6 +23,8 @@ class Run:
         self.events: list[report.Event] = []
         # The seconds until a dead host's instances ran elsewhere.
         self.replacements: list[float] = []
+        # The seconds from a power cut to its message at the webhook.
+        self.alerts: list[float] = []
         self._traffic = traffic
 
     @contextlib.contextmanager
@@ -98,6 +101,23 @@ def back_up(run: Run, draw: random.Random) -> None:
     cluster.await_sound()
 
 
+def rotate_keys(run: Run, draw: random.Random) -> None:
+    with run.phase("new keys"):
+        run.cluster.expect("mesos keys rotate")
+        run.cluster.read_keys()
+    run.cluster.await_sound()
+
+
+def change_settings(run: Run, draw: random.Random) -> None:
+    number = draw.randint(1000, 9999)
+    with run.phase("new settings"):
+        run.cluster.expect(
+            f"mesos settings set agent.gc_delay={number}mins "
+            f"haproxy.max_connections={number} master.cluster=c{number} "
+            f"marathon.max_running_deployments={number}")
+    run.cluster.await_sound()
+
+
 def _draw_host(cluster: Cluster, draw: random.Random) -> Machine:
     """Half of the draws aim at the database's primary."""
     primary = eventually(cluster.primary)
@@ -127,8 +147,27 @@ def _await_replacements(cluster: Cluster) -> None:
 
 def _stay_away(cluster: Cluster, host: Machine, draw: random.Random) -> None:
     time.sleep(draw.uniform(15, 30))
-    if host in cluster.masters:
-        cluster.expect("mesos status", succeeds=False)
+
+    def check_that_failures_are_listed() -> None:
+        status = cluster.expect("mesos status", succeeds=False)
+        assert f"the agent on {host.name} does not" in status, status
+        try:
+            cluster.databases[0].run(cluster.balancers()[0], "pg_isready")
+        except (AssertionError, OSError):
+            assert "/shop/db is down" in status, status
+
+    eventually(check_that_failures_are_listed, 15)
+
+
+def _await_all_resolved(cluster: Cluster) -> None:
+    """A host that fails again before this gets no new message."""
+    def check() -> None:
+        text = "".join(each.text for each in cluster.webhook.since(0))
+        last = {host: state for state, host
+                in re.findall(r"\[(\w+)\] the agent on (\w+)", text)}
+        assert set(last.values()) <= {"resolved"}, f"the webhook has {last}"
+
+    eventually(check)
 
 
 def _boot(run: Run, host: Machine) -> None:
@@ -162,6 +201,7 @@ def shut_down(run: Run, draw: random.Random) -> None:
 def cut_power(run: Run, draw: random.Random) -> None:
     cluster = run.cluster
     host = _draw_host(cluster, draw)
+    _await_all_resolved(cluster)
     had_instances = bool(cluster.running(host))
     with run.phase("power cut", host):
         began = time.monotonic()
@@ -170,6 +210,8 @@ def cut_power(run: Run, draw: random.Random) -> None:
         _await_replacements(cluster)
         if had_instances:
             run.replacements.append(time.monotonic() - began)
+        run.alerts.append(eventually(lambda: cluster.webhook.first(
+            "[critical] the agent on " + host.name, began)).time - began)
         _stay_away(cluster, host, draw)
     _boot(run, host)
 
@@ -218,4 +260,5 @@ def crash_without_masters(run: Run, draw: random.Random) -> None:
 EVENTS: dict[str, Callable[[Run, random.Random], None]] = {
     event.__name__: event for event in (
         deploy, deploy_broken, upgrade_database, back_up, drain, shut_down,
+        rotate_keys, change_settings,
         cut_power, break_link, partition, crash_without_masters)}

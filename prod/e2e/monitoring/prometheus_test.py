@@ -166,7 +166,9 @@ class PrometheusTest(WithPrometheus, unittest.TestCase):
         self.await_result(
             'ALERTS{alertname="AppFailing", alertstate="firing", app="/crash"}')
         self.assertEqual(self.query(
-            'ALERTS{alertstate="firing", app!="/crash"}'), [])
+            'ALERTS{alertstate="firing", app!="/crash", '
+            'subject!="app:/crash"}'), [])
+        self.await_result('mesos_master_problems{subject="app:/crash"}')
         self.check_formats()
         self.check_rules_use_exported_series()
         self.check_every_panel_has_data()

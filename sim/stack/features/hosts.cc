@@ -40,13 +40,21 @@ class Hosts final : public Feature {
 
   void CheckEnd() override {
     const Exit exit = AsAdmin("status");
-    if (!exit.status.ok())
+    if (!LooksHealthy(exit))
       Fail("the status is not healthy at the end:\n", exit.output);
   }
 
  private:
   Exit AsAdmin(const std::string& line) {
     return stack_.mesos.Run(line, {.user = "admin"});
+  }
+
+  // With "https", some names never get a certificate. problems.cc checks those.
+  bool LooksHealthy(const Exit& exit) const {
+    return exit.status.ok() ||
+           (stack_.plan.at("https") != 0 && exit.code == 3 &&
+            absl::StrContains(exit.output, "the certificate for") &&
+            !absl::StrContains(exit.output, " degraded "));
   }
 
   Node& AnyAgent(io::Random& random) {
@@ -200,7 +208,7 @@ class Hosts final : public Feature {
   void CheckStatus() {
     const io::Instant began = now();
     const Exit exit = AsAdmin("status");
-    if (!exit.status.ok()) return;
+    if (!LooksHealthy(exit)) return;
     for (const Node* node : stack_.product.nodes) {
       // The status does not cover name servers.
       if (node == &stack_.product.dns ||

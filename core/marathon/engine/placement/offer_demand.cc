@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/problems/report.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/pending_end.h"
 #include "core/wire/suspected_agents.h"
@@ -44,6 +45,7 @@ mesos::v1::FrameworkInfo FrameworkInfoOf(const EngineOptions& options,
   }
   info.mutable_labels()->add_labels()->set_key(wire::kEvacuation);
   info.mutable_labels()->add_labels()->set_key(wire::kPendingEnd);
+  info.mutable_labels()->add_labels()->set_key(problems::kChannel);
   std::set<std::string> roles = {options.mesos_role};
   for (const auto& [id, spec] : state.catalog.specs()) roles.insert(spec->role);
   for (const std::string& role : roles) info.add_roles(role);

@@ -73,6 +73,30 @@ StoredSchedule ReadSchedule(Session& session) {
   return session.Check(client::DecodeText<StoredSchedule>(text));
 }
 
+// The masters list a backup that is overdue. An interval of 0 ends that.
+void ReportSchedule(Session& session, const StoredSchedule& schedule) {
+  const std::optional<LocalMember> member = session.Check(ReadLocalMember());
+  if (!member) return;
+  std::string body;
+  json::JsonWriter out(&body);
+  out.StartObject().Key("host").String(member->identity.enrollment.name);
+  out.Key("everySeconds").Int(schedule.every_seconds);
+  out.Key("lastSuccess").Int(schedule.last_success).EndObject();
+  const absl::Status sent =
+      session
+          .Master({.method = "PUT",
+                   .target = "/ui/backup-schedule",
+                   .headers = {{"Content-Type", "application/json"}},
+                   .body = body})
+          .status();
+  // A master of version 3.1 lacks the route.
+  if (sent.ok() || absl::IsNotFound(sent)) return;
+  session.Note(absl::StrCat(
+      "warning: the masters have not learned of this",
+      schedule.every_seconds == 0 ? ", so repeat it later: " : " yet: ",
+      sent.message()));
+}
+
 // Hosts may share a directory, so each removes only its own files.
 void RemoveOldBackups(Session& session, const StoredSchedule& schedule,
                       const std::string& prefix, const std::string& newest) {
@@ -119,6 +143,7 @@ void TakeScheduledBackup(Session& session, StoredSchedule schedule,
   }
   RequireOk(session,
             disk.WriteFileDurably(KeyPath(kScheduleFile), schedule.Text()));
+  ReportSchedule(session, schedule);
   RemoveOldBackups(session, schedule, prefix, file);
 }
 
@@ -164,6 +189,7 @@ void ScheduleBackups(Session& session, const BackupSchedule& schedule,
 
 void BackUpIfDue(Session& session, const BackupWriter& write) {
   const StoredSchedule schedule = ReadSchedule(session);
+  ReportSchedule(session, schedule);
   if (AgeOfBackup(session, schedule) < schedule.every_seconds) return;
   const auto lock = LockHost();
   RequireOk(session, lock.status());
@@ -189,6 +215,7 @@ void ShowBackupSchedule(Session& session) {
 void UnscheduleBackups(Session& session) {
   const auto lock = LockHost();
   RequireOk(session, lock.status());
+  ReportSchedule(session, {});
   const StoredSchedule schedule = ReadSchedule(session);
   session.Check(RunHostTool(
       session, {"systemctl", "disable", "--now", "--quiet", kBackupTimer}));

@@ -1,0 +1,61 @@
+#include "core/chronos/problems.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::chronos {
+namespace {
+
+constexpr Millis kLongWaitForLaunch = 10 * kMinute;
+
+void AddProblemsOfJob(const Job& job, Millis now,
+                      std::vector<problems::Problem>& out) {
+  const auto add = [&](const char* kind, const std::string& text,
+                       const std::string& remedy = "") {
+    out.push_back({.kind = kind,
+                   .subject = "job:" + job.name(),
+                   .summary = absl::StrCat("the job ", job.name(), " ", text),
+                   .remedy = remedy.empty()
+                                 ? "see 'mesos why " + job.name() + "'"
+                                 : remedy,
+                   .owner = job.name()});
+  };
+  const Run& last = job.history.empty() ? Run::default_instance()
+                                        : job.history.rbegin()->second;
+  if (job.IsFailing()) {
+    add("job_failed",
+        absl::StrCat("has failed", last.reason().empty() ? "" : ": ",
+                     last.reason()));
+  }
+  if (job.definition.disabled()) return;
+  const Run* next = job.NextToLaunch();
+  // A dependent job misses its run because of its parent, which is listed.
+  if (last.state() == Run::MISSED && last.trigger() == Run::SCHEDULE &&
+      last.ended_ms() >
+          std::max(job.state.last_success_ms(), job.state.last_error_ms())) {
+    add("job_late", "has missed a run: " + last.reason());
+    out.back().grace = std::chrono::minutes(2);
+  } else if (next != nullptr && next->attempts().empty() &&
+             now - next->due_ms() > kLongWaitForLaunch) {
+    add("job_late",
+        "has waited for an agent since " + FormatTime(next->due_ms()));
+  }
+  if (std::max(last.due_ms(), job.definition.posted_ms()) > now &&
+      job.HasPassedTimeAfter(now + kMinute)) {
+    add("job_clock",
+        "has runs in the future, and pauses until " +
+            FormatTime(job.state.next_ms()),
+        "correct the clocks; another schedule resumes it at once");
+  }
+}
+
+}  // namespace
+
+void AddJobProblems(const JobTable& table, Millis now,
+                    std::vector<problems::Problem>& out) {
+  for (const auto& [name, job] : table.jobs()) AddProblemsOfJob(job, now, out);
+}
+
+}  // namespace quorate::chronos

@@ -1,0 +1,18 @@
+// Chronos' part of the cluster's list of problems.
+
+#ifndef QUORATE_CORE_CHRONOS_PROBLEMS_H_
+#define QUORATE_CORE_CHRONOS_PROBLEMS_H_
+
+#include <vector>
+
+#include "core/chronos/engine/job_table.h"
+#include "core/problems/problem.h"
+
+namespace quorate::chronos {
+
+void AddJobProblems(const JobTable& table, Millis now,
+                    std::vector<problems::Problem>& out);
+
+}  // namespace quorate::chronos
+
+#endif  // QUORATE_CORE_CHRONOS_PROBLEMS_H_

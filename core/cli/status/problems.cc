@@ -1,0 +1,54 @@
+#include "core/cli/status/problems.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/cli/table.h"
+#include "core/client/refusal.h"
+
+namespace quorate::cli {
+
+ProblemSummary SummarizeProblems(
+    const absl::StatusOr<client::Answer<client::ProblemList>>& list,
+    io::WallTime now, bool apps_count, std::vector<Part>& parts) {
+  constexpr size_t kMaxShown = 30;
+  constexpr char kUnknown[] = "problems   unknown      ";
+  if (absl::IsNotFound(list.status()))
+    return {.lines = {absl::StrCat(
+                kUnknown, "the leading master is of an earlier release")}};
+  if (!list.ok()) {
+    return {
+        client::IsDenied(list.status()) ? Health::kHealthy : Health::kDegraded,
+        {kUnknown + Printable(list.status().message())}};
+  }
+  const size_t count = list->problems.size();
+  ProblemSummary summary{
+      list->unknown.size() > list->older ? Health::kDegraded : Health::kHealthy,
+      {"problems   " + (count > 0               ? absl::StrCat(count)
+                        : list->unknown.empty() ? "none"
+                                                : "unknown")}};
+  for (const client::ListedProblem& each : list->problems) {
+    const bool of_user =
+        each.subject.starts_with("app:") || each.subject.starts_with("job:");
+    if (!of_user || (apps_count && each.severity == "critical"))
+      summary.health = Health::kDegraded;
+    if (summary.lines.size() > kMaxShown) continue;
+    const std::string text =
+        Printable(absl::StrCat(each.summary, "; ", each.remedy));
+    for (Part& part : parts) std::erase(part.details, text);
+    const io::Duration age =
+        now - io::WallTime(std::chrono::seconds(each.since));
+    summary.lines.push_back(
+        absl::StrCat("    ", Printable(each.severity), " for ",
+                     TextOf(std::max(age, io::Duration())), ": ", text));
+  }
+  if (count > kMaxShown)
+    summary.lines.push_back("    'mesos status --json' lists all");
+  for (const std::string& each : list->unknown)
+    summary.lines.push_back("    unknown: " + Printable(each));
+  return summary;
+}
+
+}  // namespace quorate::cli

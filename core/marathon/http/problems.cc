@@ -1,0 +1,208 @@
+#include "core/marathon/http/problems.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/marathon/certificates/issuer.h"
+#include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/http/balancer_reports.h"
+#include "core/marathon/http/handlers.h"
+#include "core/marathon/http/transfers.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/state/replicas.h"
+#include "core/marathon/views/services.h"
+#include "core/problems/report.h"
+#include "core/problems/volumes.h"
+
+namespace quorate::marathon {
+namespace {
+
+using Found = std::vector<problems::Problem>;
+
+constexpr io::Duration kRelaunchGrace = std::chrono::seconds(10);
+// A deployment, a move, a replacement or an order usually ends within this
+// time.
+constexpr io::Duration kChangeGrace = std::chrono::minutes(2);
+constexpr io::Duration kFailureMemory = std::chrono::minutes(2);
+constexpr int kRepeatedFailures = 3;
+
+struct ServingCensus {
+  int serving = 0;
+  bool failing = false;     // Something has failed, and is not merely starting.
+  std::string crash;        // The latest of several failures in a row.
+  std::string silent_host;  // That of any one instance.
+};
+
+ServingCensus TakeServingCensus(const Workload& workload, io::WallTime now) {
+  const auto is_recent = [now](io::WallTime time) {
+    return std::chrono::abs(now - time) < kFailureMemory;
+  };
+  ServingCensus census{.failing = workload.suspended};
+  if (const auto& last = workload.last_failure;
+      last && workload.failures > 0 && is_recent(last->time)) {
+    census.failing = true;
+    if (workload.failures >= kRepeatedFailures &&
+        last->condition == Condition::kFailed)
+      census.crash = last->message;
+  }
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (instance.unreachable_since || instance.suspicion != Suspicion::kNone) {
+      census.silent_host = instance.agent->hostname;
+      census.failing = true;
+      continue;
+    }
+    const TaskProcess& process = instance.tasks.front().process;
+    census.serving +=
+        instance.condition() == Condition::kRunning && Serves(instance);
+    census.failing |= process.is_failing() || instance.healthy() == false;
+    if (process.failures >= kRepeatedFailures && process.restarted_at &&
+        is_recent(*process.restarted_at))
+      census.crash = process.message;
+  }
+  return census;
+}
+
+bool IsBeingChanged(const Call& call, const Workload& workload) {
+  return !workload.deployment_id.empty() ||
+         std::ranges::any_of(call.engine.transfers().all(),
+                             [&](const auto& each) {
+                               const std::string& volume = each.second.volume();
+                               return !each.second.has_finished_at() &&
+                                      (volume == workload.id ||
+                                       UsesVolume(*workload.active, volume));
+                             });
+}
+
+void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
+  if (!workload.active || RunsOnce(*workload.active) || workload.Wanted() == 0)
+    return;
+  const ServingCensus census =
+      TakeServingCensus(workload, call.clock.WallNow());
+  const bool lacks_primary = RoutesToPrimary(workload.instances) &&
+                             PrimaryOf(workload.instances) == nullptr;
+  if (census.serving >= workload.Wanted() && census.crash.empty() &&
+      !lacks_primary)
+    return;
+  const std::string& id = workload.id;
+  problems::Problem problem{.subject = "app:" + id,
+                            .remedy = "see 'mesos why " + id + "'",
+                            .owner = id,
+                            .host = census.silent_host};
+  std::string reason = call.engine.WaitReason(workload);
+  if (census.serving == 0 || lacks_primary) {
+    problem.kind = "app_down";
+    problem.severity = problems::Severity::kCritical;
+    problem.summary =
+        id + (census.serving == 0 ? " is down" : " has no primary");
+    if (!census.failing)
+      problem.grace =
+          IsBeingChanged(call, workload) ? kChangeGrace : kRelaunchGrace;
+  } else if (!census.crash.empty()) {
+    problem.kind = "app_failing";
+    problem.summary = id + " keeps failing";
+    reason = census.crash;
+  } else {
+    problem.kind = "app_degraded";
+    problem.summary = absl::StrCat(id, " has ", census.serving, " of ",
+                                   workload.Wanted(), " instances");
+    // A rolling upgrade may lack one instance after another for a long time.
+    problem.grace = census.failing                   ? 2 * kRelaunchGrace
+                    : IsBeingChanged(call, workload) ? 5 * kChangeGrace
+                                                     : kChangeGrace;
+  }
+  if (!reason.empty()) absl::StrAppend(&problem.summary, ": ", reason);
+  out.push_back(std::move(problem));
+}
+
+void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {
+  for (const std::string& name : CertifiedNamesOf(spec)) {
+    const std::string error = call.issuer->ProblemOf(name);
+    const IssuedCertificate held = call.issuer->CertificateOf(name);
+    const bool valid = !held.pem.empty() && call.clock.WallNow() < held.end;
+    if (valid && error.empty()) continue;
+    const std::string state = valid ? " is not being renewed, and ends at " +
+                                          FormatTimestamp(held.end)
+                              : held.pem.empty() ? " has not been issued"
+                                                 : " has expired";
+    out.push_back(
+        {.kind = valid ? "certificate_renewal" : "certificate_invalid",
+         .subject = "certificate:" + name,
+         .severity = valid ? problems::Severity::kWarning
+                           : problems::Severity::kCritical,
+         .summary = absl::StrCat("the certificate for ", name, state,
+                                 error.empty() ? "" : ": ", error),
+         .remedy = "see 'mesos https'",
+         .owner = spec.id,
+         .grace = held.pem.empty() ? kChangeGrace : io::Duration()});
+  }
+}
+
+void AddBalancerProblems(const Call& call, Found& out) {
+  for (const BalancerReports::Balancer& each : call.balancers.List()) {
+    if (each.silence < BalancerReports::kLifetime) continue;
+    const std::string host = problems::WithoutPort(each.name);
+    out.push_back(
+        {.kind = "balancer_silent",
+         .subject = "host:" + host,
+         .summary = "the load balancer " + each.name + " does not report",
+         .remedy = "check that marathon-haproxy runs there",
+         .part = each.name,
+         .host = each.address.empty() ? host : each.address});
+  }
+}
+
+void AddRouteProblem(const Call& call, const std::string& id, Found& out) {
+  std::vector<std::string> notes;
+  call.balancers.AddNotes(id, notes);
+  if (notes.empty()) return;
+  out.push_back({.kind = "app_route",
+                 .subject = "app:" + id,
+                 .summary = absl::StrCat(id, ": ", notes.front()),
+                 .remedy = "see 'mesos apps'",
+                 .owner = id,
+                 .grace = kChangeGrace});
+}
+
+// These are judged as the API shows them, so that `mesos status` can apply the
+// same rules to a Marathon of an earlier release.
+void AddVolumeProblems(const Call& call, Found& out) {
+  const auto volumes =
+      client::DecodeText<client::VolumeList>(handlers::ListVolumes(call).body);
+  const auto transfers = client::DecodeText<client::TransferList>(
+      handlers::ListTransfers(call).body);
+  if (!volumes.ok() || !transfers.ok()) {
+    return out.push_back(
+        {"volumes_unknown", "cluster", problems::Severity::kWarning,
+         std::string(
+             (volumes.ok() ? transfers.status() : volumes.status()).message()),
+         "see 'mesos volume list'"});
+  }
+  for (const client::VolumeRecord& each : volumes->volumes) {
+    const std::optional<problems::Problem> problem =
+        problems::ProblemOfVolume(each);
+    if (problem && problems::NeedsAttention(each)) out.push_back(*problem);
+  }
+  for (const client::VolumeBackups& each : transfers->backups) {
+    for (problems::Problem& problem : problems::ProblemsOfBackups(each))
+      out.push_back(std::move(problem));
+  }
+}
+
+}  // namespace
+
+void AddProblems(const Call& call, Found& out) {
+  for (const auto& [id, spec] : call.catalog().specs()) {
+    AddAppProblem(call, *call.state().FindWorkload(id), out);
+    AddRouteProblem(call, id, out);
+    if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
+  }
+  AddBalancerProblems(call, out);
+  AddVolumeProblems(call, out);
+}
+
+}  // namespace quorate::marathon

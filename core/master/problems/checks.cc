@@ -1,0 +1,269 @@
+#include "core/master/problems/checks.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "core/json/value.h"
+#include "core/master/hosts/host_authority.h"
+#include "core/master/hosts/host_records.h"
+#include "core/problems/report.h"
+#include "core/problems/tracker.h"
+#include "core/registry/records.h"
+
+namespace quorate::master {
+namespace {
+
+using problems::Problem;
+using enum problems::Severity;
+
+// An agent or a master that restarts is back within this time.
+constexpr io::Duration kRestartGrace = std::chrono::seconds(8);
+constexpr io::Duration kMaxClockOffset = std::chrono::seconds(10);
+// A delayed pong looks like a slow clock until the next one arrives.
+constexpr io::Duration kClockGrace = std::chrono::seconds(20);
+constexpr io::Duration kCertificateNotice = std::chrono::days(7);
+constexpr int64_t kBackupSlackSeconds = 1800;
+
+std::string Roughly(io::Duration time) {
+  return absl::FormatDuration(
+      absl::Seconds(std::abs(time / std::chrono::seconds(1))));
+}
+
+Problem AboutHost(const char* kind, const std::string& name,
+                  std::string summary, std::string remedy) {
+  return {.kind = kind,
+          .subject = "host:" + name,
+          .summary = std::move(summary),
+          .remedy = std::move(remedy),
+          .host = name};
+}
+
+std::string NameOfAgent(const Context& context, const Agent& agent) {
+  return HostNameAt(context.registry->state(), agent.info.hostname());
+}
+
+bool Answers(const Agent& agent) {
+  return agent.connected() && !agent.suspected && agent.missed_pings == 0;
+}
+
+// `name` is empty for an unreachable agent that has not joined with a token.
+Problem HostDown(const std::string& agent_id, const std::string& name,
+                 bool joined, io::Duration grace) {
+  const std::string& shown = name.empty() ? agent_id : name;
+  Problem problem = AboutHost(
+      problems::kHostDown, shown,
+      absl::StrCat(name.empty() ? "agent " : "the agent on ", shown,
+                   " does not answer"),
+      absl::StrCat(
+          "start the host and its mesos-agent; if it is lost, run 'mesos ",
+          joined ? "leave " + name + " --dead'"
+                 : "drain " + agent_id + " --mark_gone --now'"));
+  problem.severity = kCritical;
+  problem.grace = grace;
+  if (!joined) problem.part = agent_id;
+  return problem;
+}
+
+void AddDeadHosts(Context& context, const std::vector<problems::Entry>& known,
+                  ProblemList& out) {
+  const registry::RegistryState& state = context.registry->state();
+  std::map<std::string, std::string> joined;  // Names, by agent id.
+  std::set<std::string> alive;
+  for (const auto& [name, ids] : AgentsByHost(state)) {
+    for (const std::string& id : ids) {
+      joined[id] = name;
+      const Agent* agent = context.cluster.FindAgent(id);
+      if (agent != nullptr && Answers(*agent)) alive.insert(name);
+    }
+  }
+  const auto add = [&](const std::string& id, const std::string& hostname,
+                       io::Duration grace) {
+    const auto host = joined.find(id);
+    if (host == joined.end())
+      return out.push_back(HostDown(id, hostname, false, grace));
+    if (!alive.contains(host->second))
+      out.push_back(HostDown(id, host->second, true, grace));
+  };
+  for (const auto& [id, agent] : context.cluster.agents()) {
+    if (Answers(*agent)) continue;
+    add(id, agent->info.hostname(),
+        agent->suspected || agent->connected() ? io::Duration()
+                                               : kRestartGrace);
+  }
+  for (const auto& [id, agent] : context.cluster.recovered_agents())
+    add(id, agent.info.hostname(), kRestartGrace);
+  // The registry forgets the host name of an unreachable agent.
+  std::map<std::string, std::string> names;
+  for (const problems::Entry& each : known) {
+    const std::string id = each.id().substr(each.id().rfind(':') + 1);
+    if (each.kind() == problems::kHostDown && each.host() != id)
+      names[id] = each.host();
+  }
+  for (const auto& [id, agent] : state.unreachable()) add(id, names[id], {});
+}
+
+void AddConditions(Context& context, const Agent& agent, ProblemList& out) {
+  if (agent.full_disk) {
+    const std::string name = NameOfAgent(context, agent);
+    out.push_back(AboutHost(
+        "disk_full", name,
+        absl::StrCat("the disk of ", name,
+                     " is full: ", agent.full_disk->shortage()),
+        "make space; 'mesos agents' names the task that uses the most"));
+    out.back().severity = kCritical;
+  }
+  if (agent.condition.has_filling_disk()) {
+    const std::string name = NameOfAgent(context, agent);
+    out.push_back(
+        AboutHost("disk_filling", name,
+                  absl::StrCat("the disk of ", name,
+                               " is filling: ", agent.condition.filling_disk()),
+                  "make space, or move volumes away with 'mesos volume move'"));
+  }
+}
+
+// The leader's clock may be the wrong one, so the median counts as right.
+void AddClocks(Context& context, ProblemList& out) {
+  std::map<std::string, io::Duration> offsets = {{context.info.hostname(), {}}};
+  for (const auto& [id, agent] : context.cluster.agents()) {
+    if (!agent->condition.has_wall_time_ns() || !Answers(*agent)) continue;
+    offsets[agent->info.hostname()] = agent->clock_offset;
+  }
+  std::vector<std::pair<io::Duration, std::string>> clocks;
+  clocks.reserve(offsets.size() + 1);
+  for (const auto& [host, offset] : offsets) clocks.emplace_back(offset, host);
+  if (std::chrono::abs(offsets.at(context.info.hostname())) > kMaxClockOffset)
+    clocks.emplace_back(io::Duration(), context.info.hostname());
+  std::ranges::sort(clocks);
+  // Of two medians, the one that is closer to the leader's clock is taken.
+  const io::Duration median =
+      std::clamp(io::Duration(), clocks[(clocks.size() - 1) / 2].first,
+                 clocks[clocks.size() / 2].first);
+  for (const auto& [offset, host] : clocks) {
+    if (std::chrono::abs(offset - median) <= kMaxClockOffset) continue;
+    const std::string name = HostNameAt(context.registry->state(), host);
+    out.push_back(AboutHost(
+        "clock", name,
+        absl::StrCat("the clock of ", name, " is ", Roughly(offset - median),
+                     offset > median ? " ahead of" : " behind", " the others"),
+        "run 'timedatectl set-ntp true' on each host"));
+    out.back().grace = kClockGrace;
+  }
+}
+
+void AddOverdueBackups(Context& context, ProblemList& out) {
+  const registry::RegistryState& state = context.registry->state();
+  for (const auto& [name, schedule] :
+       registry::ReadRecords<problems::BackupSchedule>(state,
+                                                       kBackupSchedulePrefix)) {
+    const int64_t age =
+        std::abs(UnixSecondsOf(context) - schedule.last_success());
+    if (age - kBackupSlackSeconds <= schedule.every_seconds()) continue;
+    const bool is_member =
+        state.hosts().contains(name) && !state.hosts().at(name).has_removed();
+    out.push_back(AboutHost(
+        "cluster_backup_overdue", name,
+        absl::StrCat("the cluster's backup on ", name,
+                     " is overdue: the last one is ",
+                     absl::FormatDuration(absl::Seconds(age)), " old"),
+        is_member ? "see 'journalctl -u mesos-backup' and 'mesos backup "
+                    "--schedule' there"
+                  : "that host has left, so run 'mesos backup' with --every or "
+                    "--unschedule on another"));
+  }
+}
+
+}  // namespace
+
+int64_t UnixSecondsOf(Context& context) {
+  return context.clock().WallNow().time_since_epoch() / std::chrono::seconds(1);
+}
+
+void AddHostProblems(Context& context,
+                     const std::vector<problems::Entry>& known,
+                     ProblemList& out) {
+  AddDeadHosts(context, known, out);
+  for (const auto& [id, agent] : context.cluster.agents())
+    AddConditions(context, *agent, out);
+  AddClocks(context, out);
+  AddOverdueBackups(context, out);
+}
+
+void AddCertificateProblems(Context& context, const HostAuthority& authority,
+                            ProblemList& out) {
+  // A host that has joined renews its certificate long before this.
+  const io::Duration notice =
+      authority.enabled()
+          ? std::min(kCertificateNotice, authority.shared().lifetime / 10)
+          : kCertificateNotice;
+  const auto check = [&](const std::string& host, io::WallTime end) {
+    const io::Duration left =
+        std::max(end, io::WallTime()) - context.clock().WallNow();
+    if (left > notice) return;
+    const std::string name = HostNameAt(context.registry->state(), host);
+    out.push_back(AboutHost(
+        "host_certificate", name,
+        absl::StrCat("the TLS certificate of ", name,
+                     left > io::Duration() ? " expires in " + Roughly(left)
+                                           : " has expired"),
+        authority.enabled() ? "see 'journalctl -u mesos-renew' there"
+                            : "replace the file"));
+  };
+  if (const auto own = io::FirstExpiryOf(context.environment.network()))
+    check(context.info.hostname(), own->time);
+  for (const auto& [id, agent] : context.cluster.agents()) {
+    if (!agent->condition.has_certificate_end_ns()) continue;
+    check(agent->info.hostname(),
+          io::WallTime(io::Duration(agent->condition.certificate_end_ns())));
+  }
+}
+
+void AddQuorumProblems(Context& context, const QuorumReport& report,
+                       ProblemList& out) {
+  for (const QuorumReport::Problem& each : report.problems) {
+    if (each.severity == QuorumReport::Severity::kNote ||
+        each.kind == "certificate")
+      continue;
+    const bool critical = each.severity == QuorumReport::Severity::kCritical;
+    const std::string address = problems::WithoutPort(each.master);
+    const std::string name = HostNameAt(context.registry->state(), address);
+    out.push_back(
+        {.kind = critical ? "log_unavailable" : "log_member",
+         .subject = "log:masters",
+         .severity = critical ? kCritical : kWarning,
+         .summary = absl::StrCat(
+             "master ", name == address ? each.master : name, ": ", each.what),
+         .remedy = each.remedy,
+         .part = each.master,
+         .host = name,
+         .grace = kRestartGrace});
+  }
+}
+
+void AddNetworkProblems(const std::string& report, ProblemList& out) {
+  const json::Value parsed = json::Parse(report).value();
+  for (const json::Value& each : parsed["problems"].items()) {
+    const std::pair<std::string, std::string> text =
+        absl::StrSplit(each.AsString(), absl::MaxSplits("; ", 1));
+    // The grace outlasts the time until a dead peer is known to be dead.
+    out.push_back(
+        {.kind = "network",
+         .subject = "network",
+         .severity = kCritical,
+         .summary = text.first,
+         .remedy = text.second.empty()
+                       ? "see the logs of that agent and of the leading master"
+                       : text.second,
+         .part = text.first,
+         .grace = 2 * kRestartGrace});
+  }
+}
+
+}  // namespace quorate::master

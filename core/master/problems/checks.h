@@ -1,0 +1,40 @@
+// The problems that the leading master sees by itself.
+
+#ifndef QUORATE_CORE_MASTER_PROBLEMS_CHECKS_H_
+#define QUORATE_CORE_MASTER_PROBLEMS_CHECKS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/master/leadership/quorum_report.h"
+#include "core/master/state/context.h"
+#include "core/problems/problem.h"
+#include "core/problems/problems.pb.h"
+
+namespace quorate::master {
+
+class HostAuthority;
+
+using ProblemList = std::vector<problems::Problem>;
+
+// The records problems::BackupSchedule, by the name of their host.
+inline constexpr char kBackupSchedulePrefix[] = "backup-schedule/";
+
+int64_t UnixSecondsOf(Context& context);
+
+// Covers dead hosts, disks, clocks and the cluster's backups.
+// `known` is the previous list.
+void AddHostProblems(Context& context,
+                     const std::vector<problems::Entry>& known,
+                     ProblemList& out);
+void AddCertificateProblems(Context& context, const HostAuthority& authority,
+                            ProblemList& out);
+void AddQuorumProblems(Context& context, const QuorumReport& report,
+                       ProblemList& out);
+// `report` is the answer to GET /network.
+void AddNetworkProblems(const std::string& report, ProblemList& out);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_PROBLEMS_CHECKS_H_

@@ -1,0 +1,137 @@
+#include "core/master/problems/framework_reports.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/master/hosts/host_records.h"
+#include "core/master/state/events.h"
+#include "core/problems/report.h"
+#include "core/text/text.h"
+
+namespace quorate::master {
+namespace {
+
+constexpr io::Duration kReportTimeout = std::chrono::seconds(6);
+constexpr io::Duration kFailoverGrace = std::chrono::seconds(20);
+
+bool Reports(const Framework& framework) {
+  return std::ranges::count(framework.info.labels().labels(),
+                            problems::kChannel, &mesos::v1::Label::key) > 0;
+}
+
+problems::Entry FrameworkDown(const std::string& id, const std::string& name) {
+  return problems::EntryOf(
+      {.kind = "framework_down",
+       .subject = "log:" + name,
+       .severity = problems::Severity::kCritical,
+       .summary = name + " does not answer the leading master, so it starts "
+                         "and replaces nothing",
+       .remedy = "start a majority of its instances, and read their logs",
+       .part = id,
+       .grace = kFailoverGrace});
+}
+
+}  // namespace
+
+void FrameworkReports::Ask() {
+  ++question_;
+  std::erase_if(sources_, [this](const auto& each) {
+    const Framework* framework = context_.cluster.FindFramework(each.first);
+    return framework == nullptr || !Reports(*framework);
+  });
+  for (const auto& [id, framework] : context_.cluster.frameworks()) {
+    if (!Reports(*framework)) continue;
+    Source& source = sources_[id];
+    source.current &= framework->connected();
+    if (!framework->connected()) continue;
+    if (!source.awaited_since) source.awaited_since = context_.clock().Now();
+    SendMessage(*framework, "", problems::kChannel, absl::StrCat(question_));
+  }
+}
+
+bool FrameworkReports::OnReport(const Framework& framework,
+                                const std::string& data) {
+  problems::Report report;
+  if (!sources_.contains(framework.id) || !report.ParseFromString(data) ||
+      report.entries_size() > problems::kMaxReported)
+    return false;
+  for (problems::Entry& entry : *report.mutable_entries()) {
+    entry.set_source(framework.id);
+    if (!entry.host().empty()) {
+      const std::string name =
+          HostNameAt(context_.registry->state(), entry.host());
+      for (const char* end : {" ", ","}) {
+        absl::StrReplaceAll({{absl::StrCat(" ", entry.host(), end),
+                              absl::StrCat(" ", name, end)}},
+                            entry.mutable_summary());
+      }
+      entry.set_host(name);
+    }
+    problems::Sanitize(entry);
+  }
+  sources_[framework.id] = {std::move(report), true, std::nullopt};
+  return true;
+}
+
+bool FrameworkReports::AllAnswered() const {
+  return std::ranges::all_of(sources_, [this](const auto& each) {
+    const Framework* framework = context_.cluster.FindFramework(each.first);
+    return framework == nullptr || !framework->connected() ||
+           each.second.report.question() == absl::StrCat(question_);
+  });
+}
+
+FrameworkReports::Survey FrameworkReports::Collect() const {
+  const io::Instant now = context_.clock().Now();
+  Survey survey;
+  for (const auto& [id, framework] : context_.cluster.frameworks()) {
+    const std::string name =
+        text::Escaped(framework->info.name().substr(0, 100));
+    const auto source = sources_.find(id);
+    std::string gap;
+    if (!Reports(*framework)) {
+      if (name != "marathon" && name != "chronos") continue;
+      gap = " is of an earlier release, which does not report its problems";
+      ++survey.older;
+    } else if (source == sources_.end() || !source->second.current ||
+               !framework->connected() ||
+               now - source->second.awaited_since.value_or(now) >
+                   kReportTimeout) {
+      gap = " has not reported its problems";
+      survey.found.push_back(FrameworkDown(id, name));
+    } else {
+      const problems::Report& report = source->second.report;
+      survey.found.insert(survey.found.end(), report.entries().begin(),
+                          report.entries().end());
+      if (report.omitted() == 0) continue;
+      gap = absl::StrCat(" may have ", report.omitted(),
+                         " more problems than it can report");
+    }
+    survey.silent.insert(id);
+    survey.unknown.push_back(name + gap);
+  }
+  return survey;
+}
+
+FrameworkReports::Addresses FrameworkReports::addresses() const {
+  const registry::RegistryState& state = context_.registry->state();
+  Addresses addresses;
+  for (const auto& [id, source] : sources_) {
+    const std::string& program = source.report.program();
+    if (program != "marathon" && program != "chronos") continue;
+    for (const std::string& address : source.report.addresses()) {
+      // Prometheus sends its password there, so it must be a master's host.
+      const auto host =
+          state.hosts().find(HostNameAt(state, problems::WithoutPort(address)));
+      if (state.hosts().empty() ||
+          (host != state.hosts().end() && host->second.master()))
+        addresses[program].insert(address);
+    }
+  }
+  return addresses;
+}
+
+}  // namespace quorate::master

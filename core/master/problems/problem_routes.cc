@@ -1,0 +1,181 @@
+#include "core/master/problems/problem_routes.h"
+
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/auth/security.h"
+#include "core/json/value.h"
+#include "core/master/auth/protected_changes.h"
+#include "core/registry/records.h"
+#include "core/rights/accounts/account_view.h"
+#include "core/rights/caller.h"
+
+namespace quorate::master {
+namespace {
+
+constexpr size_t kMaxAlertBodyBytes = 8 << 10;
+
+// A team sees its own problems, and the dead hosts that cause them. A summary
+// may quote a task's error, so the right to monitor shows only the kind.
+std::vector<problems::Entry> VisibleTo(const Context& context,
+                                       const http::Request& request,
+                                       std::vector<problems::Entry> entries) {
+  const auto& approver = request.approver;
+  const auto rules = context.accounts ? context.accounts->rules() : nullptr;
+  if (approver == nullptr ||
+      approver->AllowsEverything(auth::Action::kViewTask))
+    return entries;
+  const bool monitors =
+      approver->Allows(auth::Action::kGetEndpoint, "/metrics/snapshot");
+  const rights::Caller caller(rules, request.principal);
+  std::set<std::string> shown;
+  for (problems::Entry& each : entries) {
+    if (each.owner().empty()) continue;
+    if (rules && caller.May(rights::Right::kRead, each.owner())) {
+      shown.insert({each.id(), each.cause()});
+    } else {
+      each.set_summary(each.kind() + " " + each.subject());
+    }
+  }
+  std::erase_if(entries, [&](const auto& each) {
+    return !monitors && !shown.contains(each.id());
+  });
+  return entries;
+}
+
+void ListProblems(Context& context, ProblemWatch& watch,
+                  const http::Request& request, http::Responder responder) {
+  const auto answer =
+      [&context, &watch, request,
+       to = std::make_shared<http::Responder>(std::move(responder))] {
+        std::string body;
+        json::JsonWriter out(&body);
+        out.StartObject().Key("problems").StartArray();
+        for (const problems::Entry& each :
+             VisibleTo(context, request, watch.Listed()))
+          problems::WriteEntry(each, out);
+        out.EndArray().Key("unknown").StartArray();
+        for (const std::string& each : watch.unknown()) out.String(each);
+        out.EndArray().Key("older").Int(watch.older()).EndObject();
+        to->Send(http::Response::Json(std::move(body)));
+      };
+  request.query.contains("fresh") ? watch.Refresh(answer) : answer();
+}
+
+// A webhook receives the problems of all teams, and its URL is a secret.
+auth::Refusal AuthorizeAlerts(Context& context, const http::Request& request,
+                              const char* action, const std::string& name,
+                              http::Responder& responder) {
+  return context.security->guard().Authorize(
+      request,
+      {.action = action,
+       .object = name,
+       .needs = {{auth::Action::kManageSecrets}, {auth::Action::kAccessLog}},
+       .changes = request.method != "GET"},
+      responder);
+}
+
+json::Value SmallBodyOf(const http::Request& request) {
+  if (request.body.size() > kMaxAlertBodyBytes) return {};
+  return json::Parse(request.body).value_or(json::Value());
+}
+
+void ChangeWebhook(Context& context, Webhooks& webhooks, const char* action,
+                   decltype(&Webhooks::Add) method,
+                   const http::Request& request, http::Responder responder) {
+  const std::string name =
+      request.query.contains("name") ? request.query.at("name") : "";
+  if (auto refusal = AuthorizeAlerts(context, request, action, name, responder))
+    return responder.Send(*std::move(refusal));
+  const json::Value body = SmallBodyOf(request);
+  (webhooks.*method)(
+      {name, request.principal.value_or(""),
+       std::string(body["format"].AsString()),
+       std::string(body["url"].AsString()), body["replace"].AsBool()},
+      [to = std::make_shared<http::Responder>(std::move(responder))](
+          const absl::Status& outcome) {
+        to->Send(outcome.ok() ? http::Response::Json("{}")
+                              : ErrorResponse(outcome));
+      });
+}
+
+// Also forgets the schedules of the hosts that have left.
+void PutBackupSchedule(Context& context, const http::Request& request,
+                       http::Responder responder) {
+  const registry::RegistryState& state = context.registry->state();
+  const json::Value body = SmallBodyOf(request);
+  const std::string host(body["host"].AsString());
+  problems::BackupSchedule schedule;
+  schedule.set_every_seconds(body["everySeconds"].AsInt(-1));
+  schedule.set_last_success(body["lastSuccess"].AsInt(-1));
+  if (!state.hosts().contains(host) || schedule.every_seconds() < 0 ||
+      schedule.last_success() < 0) {
+    return responder.Send(
+        http::Response::Text(400,
+                             "The body needs 'everySeconds', 'lastSuccess' and "
+                             "a 'host' that 'mesos hosts' lists"));
+  }
+  registry::Operation write;
+  for (const auto& [name, old] :
+       registry::ReadRecords<problems::BackupSchedule>(state,
+                                                       kBackupSchedulePrefix)) {
+    if (!state.hosts().contains(name) || state.hosts().at(name).has_removed())
+      registry::EraseRecord(kBackupSchedulePrefix + name, write);
+  }
+  if (schedule.every_seconds() == 0) {
+    registry::EraseRecord(kBackupSchedulePrefix + host, write);
+  } else {
+    registry::PutRecord(kBackupSchedulePrefix + host, schedule, write);
+  }
+  ApplyAndRespond(context, std::move(write), std::move(responder),
+                  [](const absl::Status& outcome) {
+                    return RegistryWriter::IsDurable(outcome)
+                               ? http::Response::Json("{}")
+                               : ErrorResponse(outcome);
+                  });
+}
+
+}  // namespace
+
+void AddProblemRoutes(Dispatch& dispatch, Context& context,
+                      ProblemWatch& watch) {
+  dispatch.AddRoute(
+      {"GET", "/ui/problems", Scope::kLeader,
+       "Lists the problems that the caller may see, and what is unknown. With "
+       "`fresh`, checks again first."},
+      std::bind_front(ListProblems, std::ref(context), std::ref(watch)));
+  dispatch.AddRoute(
+      {"GET", "/ui/alerts", Scope::kLeader,
+       "Lists the webhooks, without their URLs."},
+      [&context, &watch](const http::Request& request,
+                         http::Responder responder) {
+        const auth::Refusal refusal =
+            AuthorizeAlerts(context, request, "LIST_WEBHOOKS", "", responder);
+        responder.Send(refusal
+                           ? *refusal
+                           : http::Response::Json(watch.webhooks().ListJson()));
+      });
+  const auto add = [&](const char* verb, const char* action, auto method,
+                       const char* help) {
+    dispatch.AddRoute(
+        {verb, "/ui/alerts", Scope::kLeader, help},
+        std::bind_front(ChangeWebhook, std::ref(context),
+                        std::ref(watch.webhooks()), action, method));
+  };
+  add("PUT", "ADD_WEBHOOK", &Webhooks::Add,
+      "Tests and stores the webhook `name`. The body is a JSON object with "
+      "`format`, `url` and optionally `replace`.");
+  add("POST", "TEST_WEBHOOK", &Webhooks::Test,
+      "Sends a test message to the webhook `name`.");
+  add("DELETE", "REMOVE_WEBHOOK", &Webhooks::Remove,
+      "Removes the webhook `name`.");
+  dispatch.AddRoute({"PUT", "/ui/backup-schedule", Scope::kLeader,
+                     "`mesos backup --every` reports its schedule and its last "
+                     "success here."},
+                    std::bind_front(PutBackupSchedule, std::ref(context)));
+}
+
+}  // namespace quorate::master

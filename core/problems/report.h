@@ -1,0 +1,44 @@
+// How a framework tells the master of its problems. It has the label kChannel,
+// and answers each MESSAGE with that executor id and an empty agent id.
+
+#ifndef QUORATE_CORE_PROBLEMS_REPORT_H_
+#define QUORATE_CORE_PROBLEMS_REPORT_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "core/problems/problem.h"
+
+namespace quorate::problems {
+
+class Entry;
+
+inline constexpr char kChannel[] = "quorate/problems";
+inline constexpr int kMaxReported = 2000;
+inline constexpr size_t kMaxTextBytes = 1000;
+
+struct Findings {
+  std::string program;
+  std::vector<std::string> addresses = {};
+  std::vector<Problem> problems = {};
+};
+
+// Judges a framework's log. `replicas` is its answer to /quorate/replicas.
+Findings FindingsOfLog(const std::string& program, const std::string& replicas);
+
+// Returns a serialized Report. The most urgent problems are never omitted.
+std::string EncodeReport(const std::string& question, Findings findings);
+
+Entry EntryOf(const Problem& problem);
+// Makes each text one printable line of limited length.
+void Sanitize(Entry& entry);
+
+// "10.0.0.1:5050" -> "10.0.0.1".
+inline std::string WithoutPort(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
+}
+
+}  // namespace quorate::problems
+
+#endif  // QUORATE_CORE_PROBLEMS_REPORT_H_

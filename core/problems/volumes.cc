@@ -1,0 +1,110 @@
+#include "core/problems/volumes.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace quorate::problems {
+namespace {
+
+bool IsFormer(const client::VolumeRecord& volume) {
+  return volume.state == "replaced" || volume.state == "incomplete";
+}
+
+}  // namespace
+
+std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
+  const bool named = volume.kind == "named";
+  const std::string& id = named ? volume.name : volume.app_id;
+  const std::string& copy = named ? volume.copy_id : volume.instance_id;
+  const auto problem = [&](const char* kind, std::string summary,
+                           std::string remedy) {
+    return Problem{kind,
+                   "volume:" + id,
+                   Severity::kWarning,
+                   std::move(summary),
+                   std::move(remedy),
+                   copy,
+                   id,
+                   volume.host};
+  };
+  const auto filling = [&](const char* which, std::string remedy) {
+    return problem(
+        "volume_fills_disk",
+        absl::StrCat("the disk of ", volume.host, " is ",
+                     volume.fills_disk_percent, " % full, and ", which, id,
+                     " has ", volume.used_bytes.value_or(0) >> 20,
+                     " MiB of it"),
+        std::move(remedy));
+  };
+  if (volume.later_writes) {
+    return problem(
+        "volume_diverged",
+        absl::StrCat("a copy of ", id, " on ", volume.host,
+                     " may have writes that the volume lacks"),
+        absl::StrCat("'mesos volume restore ", id, " --copy=", copy,
+                     " --as=NAME' gets them, and 'mesos volume delete ", id,
+                     named ? " --copy=" : " --instance=", copy,
+                     "' gives them up"));
+  }
+  if (volume.state == "deleted") {
+    if (volume.fills_disk_percent == 0 || volume.host_silent)
+      return std::nullopt;
+    // Without --copy, a new volume of that name would be destroyed too.
+    return filling("the deleted volume ",
+                   absl::StrCat("'mesos volume delete ", id, " --copy=", copy,
+                                " --purge' frees that"));
+  }
+  const bool is_needed = named
+                             ? !volume.apps.empty()
+                             : volume.state != "kept" && volume.state != "idle";
+  if (volume.host_silent && is_needed && !IsFormer(volume)) {
+    return problem(
+        "volume_unreachable",
+        absl::StrCat("the volume ", volume.name, " of ",
+                     named ? absl::StrJoin(volume.apps, ", ") : id, " is on ",
+                     volume.host, ", which does not answer"),
+        absl::StrCat("start it, or run 'mesos ",
+                     volume.replica.empty()
+                         ? "volume restore " + id + " --backup=latest'"
+                         : "replace " + volume.replica + "'"));
+  }
+  if (volume.fills_disk_percent == 0) return std::nullopt;
+  return filling(IsFormer(volume) ? "a kept copy of " : "",
+                 "free some space, or run 'mesos volume move'");
+}
+
+bool NeedsAttention(const client::VolumeRecord& volume) {
+  return !volume.host_silent || !IsFormer(volume);
+}
+
+std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups) {
+  std::vector<Problem> found;
+  if (backups.every_seconds == 0) return found;
+  const auto add = [&](const char* kind, std::string summary,
+                       const char* remedy) {
+    found.push_back({kind, "volume:" + backups.volume, Severity::kWarning,
+                     std::move(summary), remedy, backups.instance_id,
+                     backups.volume});
+  };
+  if (backups.same_disk) {
+    add("backup_unsafe",
+        absl::StrCat("the backups of ", backups.volume,
+                     " are on its own disk, and are lost with it"),
+        "schedule them with another --repository");
+  }
+  if (backups.overdue || !backups.last_error.empty()) {
+    add("backup_failing",
+        absl::StrCat(
+            "the backup of ", backups.volume,
+            backups.overdue ? " is overdue" : " has failed", " (last: ",
+            backups.last_success.empty() ? "never" : backups.last_success,
+            backups.last_error.empty() ? ")" : "): ", backups.last_error),
+        "see 'mesos volume transfers'");
+  }
+  return found;
+}
+
+}  // namespace quorate::problems

@@ -1,0 +1,23 @@
+// Judges Marathon's lists of volumes and backups.
+
+#ifndef QUORATE_CORE_PROBLEMS_VOLUMES_H_
+#define QUORATE_CORE_PROBLEMS_VOLUMES_H_
+
+#include <optional>
+#include <vector>
+
+#include "core/client/transfers.h"
+#include "core/client/volumes.h"
+#include "core/problems/problem.h"
+
+namespace quorate::problems {
+
+std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume);
+// False for a former copy on a silent host, about which nothing can be done.
+bool NeedsAttention(const client::VolumeRecord& volume);
+
+std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups);
+
+}  // namespace quorate::problems
+
+#endif  // QUORATE_CORE_PROBLEMS_VOLUMES_H_

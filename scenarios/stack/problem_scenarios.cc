@@ -1,0 +1,183 @@
+// The list of problems and its webhook, under real commands.
+
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "glog/logging.h"
+#include "scenarios/scenario.h"
+#include "sim/containers/script.h"
+#include "sim/stack/stack.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+struct WatchedSite {
+  explicit WatchedSite(sim::World& world) : stack(world, plan) {
+    stack.mesos.login = sim::stack::LoginOf("admin");
+    CHECK(stack.mesos.Run("alerts add alertmanager http://alerts.test")
+              .status.ok());
+  }
+
+  static sim::Plan TamePlan() {
+    sim::Plan plan = sim::stack::DrawStackPlan(0);
+    for (const sim::Plan::Knob& knob : plan.knobs())
+      CHECK(plan.Set(knob.name, knob.tame).ok());
+    CHECK(plan.Set("agents", 3).ok() && plan.Set("init-settings", 1).ok());
+    return plan;
+  }
+
+  bool Answers(const std::string& command, int code, const char* text) {
+    const sim::stack::Exit exit = stack.mesos.Run(command);
+    const bool matches =
+        exit.code == code && absl::StrContains(exit.output, text);
+    if (!matches)
+      stack.transcript.Fail(command, " exits with ", exit.code, ": ",
+                            exit.output);
+    return matches;
+  }
+
+  // Starts apps that can run only on `agent`.
+  void Pin(int count, const char* command = "sleep 1000000") {
+    for (int i = 0; i < count; ++i) {
+      CHECK(
+          stack.mesos
+              .Deploy("app",
+                      absl::StrCat(R"({"id":"/app)", i,
+                                   R"(","cpus":0.01,"mem":32,"cmd":")", command,
+                                   R"(","constraints":[["hostname","IS",")",
+                                   agent.ip(), R"("]]})"),
+                      "--detach")
+              .status.ok());
+    }
+    stack.world.RunFor(25s);
+  }
+
+  const sim::Plan plan = TamePlan();
+  sim::stack::Stack stack;
+  sim::stack::Product& product = stack.product;
+  sim::stack::WebhookServer& webhook = product.webhook;
+  sim::Node& agent = *product.cluster.agents()[0];
+};
+
+SCENARIO(Problems, ADeadHostIsOneMessageAndItsReturnAnother) {
+  WatchedSite site(world);
+  site.Pin(8);
+  REQUIRE_NOW(site.Answers("status", 0, "problems   none"));
+  site.stack.outages.PowerOff(site.agent, 3min);
+  EXPECT_SOON(site.webhook.Fires("host_down"), 30s);
+  EXPECT_NOW(site.webhook.firing.size() == 9);
+  EXPECT_NOW(site.Answers("status", 3, "/app7 is down"));
+  EXPECT_NOW(
+      !absl::StrContains(site.stack.mesos.Run("apps").output, "Running"));
+  world.RunFor(2min);
+  EXPECT_NOW(site.webhook.news == 1);
+  EXPECT_SOON(site.webhook.firing.empty(), 4min);
+  EXPECT_NOW(site.webhook.news == 2 &&
+             site.Answers("status", 0, "problems   none"));
+}
+
+SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
+  WatchedSite site(world);
+  site.webhook.refuses = true;
+  EXPECT_NOW(site.Answers("alerts add ntfy http://other.test/x", 1,
+                          "HTTP status 503"));
+  site.Pin(1, "exit 1");
+  EXPECT_NOW(site.stack.mesos.Run("delete --force /app0").status.ok());
+  world.RunFor(90s);
+  EXPECT_NOW(site.Answers("status", 3, "the webhook alertmanager fails"));
+  site.stack.outages.PowerOff(*site.product.cluster.Leader(), 1h);
+  world.RunFor(1s);
+  site.webhook.refuses = false;
+  EXPECT_SOON(site.webhook.ended.contains("app_down:app:/app0"), 30s);
+}
+
+SCENARIO(Problems, ASilentMarathonResolvesNothing) {
+  WatchedSite site(world);
+  site.Pin(1, "exit 1");
+  EXPECT_SOON(site.webhook.Fires("app_down"), 5s);
+  EXPECT_NOW(site.Answers("status", 3, "/app0 is down") &&
+             site.Answers("status --ignore_apps", 0, "/app0 is down"));
+  for (sim::Node* each : site.product.marathon.instances())
+    site.stack.outages.PowerOff(*each, 1h);
+  site.stack.outages.PowerOff(*site.product.cluster.Leader(), 1h);
+  world.RunFor(2min);
+  EXPECT_NOW(site.webhook.Fires("app_down") &&
+             site.webhook.Fires("framework_down"));
+}
+
+SCENARIO(Problems, TheHeartbeatEndsWithTheMajority) {
+  WatchedSite site(world);
+  EXPECT_NOW(
+      site.Answers("alerts add heartbeat https://beat.test/key", 0, "stored"));
+  world.RunFor(150s);
+  EXPECT_NOW(site.webhook.heartbeats == 4);
+  const sim::Node* leader = site.product.cluster.Leader();
+  for (sim::Node* each : site.product.cluster.masters()) {
+    if (each != leader) site.stack.outages.PowerOff(*each, 1h);
+  }
+  world.RunFor(3min);
+  EXPECT_NOW(site.webhook.heartbeats == 4);
+}
+
+SCENARIO(Problems, ADiskIsListedBeforeItIsFull) {
+  WatchedSite site(world);
+  sim::FileSystem& files = site.agent.files();
+  sim::AppendToFile(files, "/big",
+                    std::string(files.capacity / 100 * 91 - files.used(), 'x'));
+  EXPECT_SOON(site.webhook.Fires("disk_filling"), 30s);
+  EXPECT_NOW(!site.webhook.Fires("disk_full"));
+}
+
+SCENARIO(Problems, AnAgentThatADeploymentSkipsIsNamedAndListed) {
+  WatchedSite site(world);
+  const std::string rest = R"("cpus":0.1,"mem":32,"cmd":"sleep 1000000",
+      "requirePorts":true,"portDefinitions":[{"port":31500}]})";
+  REQUIRE_NOW(
+      site.stack.mesos.Deploy("one", R"({"id":"/one",)" + rest).status.ok());
+  const sim::stack::Exit exit = site.stack.mesos.Deploy(
+      "all", R"({"id":"/all","labels":{"QUORATE_MODE":"every-agent"},)" + rest);
+  if (!absl::StrContains(exit.output, "It has no instance on"))
+    world.Fail(exit.output);
+  EXPECT_SOON(site.webhook.Fires("app_degraded:app:/all"), 3min);
+}
+
+SCENARIO(Problems, AJobResumesAfterAClockWasAhead) {
+  WatchedSite site(world);
+  const auto post = [&](const char* name) {
+    return site.stack.mesos
+        .Deploy(
+            name,
+            absl::StrCat(
+                R"({"name":")", name,
+                R"(","command":"true","schedule":"R//PT1M","disk":1,"mem":32})"))
+        .status.ok();
+  };
+  const auto successes = [&](const std::string& name) {
+    return site.stack.mesos.Chronos({.target = "/v1/scheduler/job/" + name})
+        .value()["successCount"]
+        .AsInt();
+  };
+  const auto shift = [&](io::Duration offset) {
+    for (sim::Node* each : site.product.cluster.masters())
+      each->clock().SetWallOffset(offset);
+    for (sim::Node* each : site.product.chronos.instances())
+      each->clock().SetWallOffset(offset);
+  };
+  REQUIRE_NOW(post("early"));
+  shift(48h);
+  REQUIRE_NOW(post("late"));
+  world.RunFor(40s);
+  EXPECT_NOW(site.Answers("status", 3, "ahead of the others"));
+  shift({});
+  world.RunFor(15s);
+  EXPECT_NOW(site.Answers("status", 0, "has runs in the future"));
+  const int64_t early = successes("early"), late = successes("late");
+  world.RunFor(4min);
+  EXPECT_NOW(successes("early") >= early + 3 && successes("late") >= late + 3);
+  EXPECT_NOW(site.Answers("status", 0, "problems   none"));
+}
+
+}  // namespace
+}  // namespace quorate::scenarios

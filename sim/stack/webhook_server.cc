@@ -1,0 +1,64 @@
+#include "sim/stack/webhook_server.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "core/json/value.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+class WebhookSender final : public problems::Sender {
+ public:
+  explicit WebhookSender(WebhookServer& server) : server_(server) {}
+
+  std::unique_ptr<io::Job> Send(io::Environment& environment,
+                                problems::WebhookRequest request,
+                                io::Job::Done done) const override {
+    struct Call : io::Job {
+      io::Timer timer;
+    };
+    auto call = std::make_unique<Call>();
+    call->timer = environment.clock().RunAfter(
+        std::chrono::milliseconds(500),
+        [this, body = std::move(request.body), done = std::move(done)] {
+          done(Receive(body));
+        });
+    return call;
+  }
+
+ private:
+  absl::Status Receive(const std::string& body) const {
+    if (server_.refuses) return absl::UnavailableError("HTTP status 503");
+    server_.heartbeats += body.empty();
+    const std::set<std::string> before = server_.firing;
+    const json::Value alerts = json::Parse(body.empty() ? "[]" : body).value();
+    for (const json::Value& alert : alerts.items()) {
+      const std::string id(alert["labels"]["id"].AsString());
+      if (id.starts_with("test:")) continue;
+      if (alert["endsAt"].is_null()) {
+        server_.firing.insert(id);
+      } else if (server_.firing.erase(id) > 0) {
+        server_.ended.insert(id);
+      }
+    }
+    server_.news += server_.firing != before;
+    return absl::OkStatus();
+  }
+
+  WebhookServer& server_;
+};
+
+}  // namespace
+
+std::shared_ptr<const problems::Sender> WebhookServer::NewSender() {
+  return std::make_shared<WebhookSender>(*this);
+}
+
+bool WebhookServer::Fires(const std::string& prefix) const {
+  return std::ranges::any_of(
+      firing, [&](const std::string& id) { return id.starts_with(prefix); });
+}
+
+}  // namespace quorate::sim::stack

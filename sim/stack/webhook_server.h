@@ -1,0 +1,30 @@
+// An Alertmanager outside the cluster. It also counts heartbeats.
+
+#ifndef QUORATE_SIM_STACK_WEBHOOK_SERVER_H_
+#define QUORATE_SIM_STACK_WEBHOOK_SERVER_H_
+
+#include <memory>
+#include <set>
+#include <string>
+
+#include "core/problems/sender.h"
+
+namespace quorate::sim::stack {
+
+struct WebhookServer {
+  // For MasterOptions::webhook_sender.
+  std::shared_ptr<const problems::Sender> NewSender();
+
+  // Whether the id of an alert that fires begins with `prefix`.
+  bool Fires(const std::string& prefix) const;
+
+  bool refuses = false;
+  int heartbeats = 0;
+  int news = 0;  // The requests that began or ended an alert.
+  std::set<std::string> firing;
+  std::set<std::string> ended;
+};
+
+}  // namespace quorate::sim::stack
+
+#endif  // QUORATE_SIM_STACK_WEBHOOK_SERVER_H_
