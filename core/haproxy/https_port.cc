@@ -8,6 +8,12 @@
 namespace quorate::haproxy {
 namespace {
 
+std::string ObstacleOnHost(Haproxy& haproxy, const Settings& settings) {
+  const absl::Status status =
+      haproxy.CanListen({settings.bind_address, settings.https_port});
+  return status.ok() ? "" : absl::StrCat(status.message(), "; free that port");
+}
+
 std::string ObstacleToOpening(const Config& config, Haproxy& haproxy,
                               const Settings& settings) {
   if (settings.https_port == 0) return "it runs without --https_port";
@@ -21,9 +27,7 @@ std::string ObstacleToOpening(const Config& config, Haproxy& haproxy,
                         DescribePort(*proxy.apps.begin(), proxy.port_index),
                         "; give that another port");
   }
-  const absl::Status status =
-      haproxy.CanListen({settings.bind_address, settings.https_port});
-  return status.ok() ? "" : absl::StrCat(status.message(), "; free that port");
+  return ObstacleOnHost(haproxy, settings);
 }
 
 }  // namespace
@@ -41,6 +45,13 @@ bool HttpsPort::Apply(const BuiltConfig& built, Haproxy& haproxy,
   obstacle = needed && !has_port
                  ? ObstacleToOpening(built.config, haproxy, settings)
                  : "";
+  // A first deployment ends before its certificate is issued.
+  const bool awaited =
+      !needed && std::ranges::any_of(built.config, [](const auto& each) {
+        return !each.second.exposure.certified_hosts.empty();
+      });
+  if (awaited && !has_port && settings.https_port != 0)
+    obstacle = ObstacleOnHost(haproxy, settings);
   open = needed && obstacle.empty();
   PublicCertificates& served = settings.public_certificates;
   if (served.digest == available.digest && served.issued.empty() != open) {

@@ -39,11 +39,13 @@ class HttpsPortTest : public testing::Test, private Haproxy {
 
   Services services_;
   Settings settings_;
+  int taken_ = 0;  // Another program has this port.
   HttpsPort port_{.available = {"1", "proof", {"a.test"}, {"a.test"}, "/c"}};
 
  private:
-  absl::Status CanListen(const io::Endpoint&) override {
-    return absl::OkStatus();
+  absl::Status CanListen(const io::Endpoint& at) override {
+    return at.port == taken_ ? absl::UnavailableError("in use")
+                             : absl::OkStatus();
   }
   void Load(std::string, Done) override { FAIL(); }
   void Execute(std::vector<std::string>, Done) override { FAIL(); }
@@ -71,6 +73,13 @@ TEST_F(HttpsPortTest, WhoeverHasThePortKeepsIt) {
   Put("/tcp", {{"PORT", "443"}, {"MODE", "tcp"}});
   EXPECT_TRUE(Shows(":443 ssl"));
   EXPECT_FALSE(Shows("listen tcp_443"));
+}
+
+TEST_F(HttpsPortTest, ATakenPortIsReportedBeforeTheCertificateExists) {
+  Put("/site", {{"VHOST", "b.test"}, {"ACME", "true"}});
+  EXPECT_FALSE(Shows("; free that port"));
+  taken_ = 443;
+  EXPECT_TRUE(Shows("; free that port"));
 }
 
 TEST_F(HttpsPortTest, NothingIsServedInClearBeforeTheCertificateExists) {

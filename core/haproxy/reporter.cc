@@ -56,6 +56,7 @@ void Reporter::Send() {
   std::string report;
   json::JsonWriter out(&report);
   out.StartObject().Key("problems").Raw(*body_);
+  if (down_) out.Key("down").Bool(true);
   if (!address_.empty())
     out.Key("address").String(address_).Key("floating").String(floating_);
   out.EndObject();

@@ -34,6 +34,9 @@ class Reporter {
   // address. `state` is client::Balancer::floating.
   void SetFloating(const std::string& address, const std::string& state);
 
+  // Says in each report that this balancer serves nothing.
+  void SetDown() { down_ = true; }
+
  private:
   void SendSoon();
   void Send();
@@ -47,6 +50,7 @@ class Reporter {
   bool changed_ = false;  // Since the last report.
   int last_status_ = 200;
   io::Timer next_;
+  bool down_ = false;
 };
 
 }  // namespace quorate::haproxy

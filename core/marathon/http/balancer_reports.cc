@@ -46,6 +46,10 @@ absl::Status BalancerReports::Put(const std::string& name,
     report.messages[id].push_back(std::move(message));
   }
   Sighting seen{.time = clock_.Now()};
+  // A balancer that only says why it cannot start counts as silent.
+  bool is_down = false;
+  Field(body, malformed)["down"].Read(is_down);
+  if (is_down) seen.time -= kLifetime;
   Field(body, malformed)["address"].Read(seen.address);
   Field(body, malformed)["floating"].Read(seen.floating);
   seen.floating = Abbreviate(seen.floating, kMaxMessageBytes);

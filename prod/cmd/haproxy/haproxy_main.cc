@@ -4,20 +4,26 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/version.h"
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
+#include "core/hosts/files.h"
+#include "core/settings/values.h"
 #include "prod/bridge/marathon_link.h"
 #include "prod/bridge/metrics_port.h"
 #include "prod/bridge/process.h"
@@ -123,6 +129,71 @@ haproxy::Watcher& FollowClusters(bridge::MarathonLink& current,
   return current.Follow(update(haproxy::ClusterUnion::kCurrent));
 }
 
+// Fails if another program has a port without which HAProxy does not start.
+absl::Status CheckOwnPorts(io::Network& network,
+                           const haproxy::Settings& settings) {
+  absl::Status status;
+  for (const uint16_t port : {settings.http_port, settings.https_port}) {
+    if (settings.is_virtual_host_port(port))
+      status.Update(
+          network.Listen({settings.bind_address, port}, [](auto) {}).status());
+  }
+  return status;
+}
+
+haproxy::Problems UnservedApps(const haproxy::Services& services,
+                               const haproxy::Settings& settings,
+                               const absl::Status& cause) {
+  const haproxy::BuiltConfig wanted = haproxy::BuildConfig(
+      services, settings, [](const auto&) { return absl::OkStatus(); });
+  haproxy::Problems problems;
+  for (const auto& [name, proxy] : wanted.config) {
+    for (const std::string& id : proxy.apps)
+      problems[id].insert(
+          absl::StrCat("not serving any port, because HAProxy cannot start: ",
+                       cause.message(), "; free that port"));
+  }
+  return problems;
+}
+
+// A daemon's port is free while it restarts, and it could never start again if
+// HAProxy took the port then.
+absl::Status CheckReserved(io::Network& network,
+                           const std::string& marathons_file,
+                           const std::vector<MarathonUrl>& marathons,
+                           const io::Endpoint& address) {
+  const auto taken = [](const char* unit) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the port belongs to ", unit));
+  };
+  const std::string directory = absl::StrCat(hosts::kDefaultDirectory, "/");
+  if (marathons_file != directory + hosts::kMarathonsFile) {
+    for (const MarathonUrl& url : marathons) {
+      const std::string ip = url.host == "localhost" ? "127.0.0.1" : url.host;
+      if (url.port == address.port &&
+          (address.ip == "0.0.0.0" || address.ip == ip) &&
+          network.Listen({ip, 0}, [](std::unique_ptr<io::Connection>) {}).ok())
+        return taken("marathon");
+    }
+    return absl::OkStatus();
+  }
+  if (address.ip.starts_with("127.")) return absl::OkStatus();
+  const auto read = [&](const char* file) {
+    return ReadSmallFile(directory + file).value_or("");
+  };
+  const std::set<std::string> moving =
+      absl::StrSplit(read(settings::kPortsFile), ',');
+  if (moving.contains(absl::StrCat(address.port))) return taken("marathon");
+  for (const settings::Program& program : settings::kPrograms) {
+    const uint16_t port = &program == settings::FindProgram("marathon")
+                              ? settings::MarathonPort(settings::ParseValues(
+                                    read(settings::kValuesFile)))
+                              : program.port;
+    if (port != 0 && port == address.port) return taken(program.unit);
+  }
+  return absl::OkStatus();
+}
+
 // The parts that a signal may find at any stage of the start.
 struct Lifecycle {
   void Stop() {
@@ -143,6 +214,25 @@ struct Lifecycle {
     if (!CanFloat(values.settings())) floating->Stop();
   }
 
+  // Tells the apps of a taken port before the program ends, or their
+  // deployments would succeed. The service manager's restarts keep the report
+  // current.
+  void ReportFailedStart(Environment& environment, const HaproxyFlags& values,
+                         bridge::MarathonLink& marathon,
+                         const std::function<void()>& exit) {
+    const absl::Status cause =
+        CheckOwnPorts(environment.network(), values.settings());
+    if (cause.ok()) return exit();
+    haproxy::Watcher& watcher =
+        marathon.Follow([this, &values, cause](const auto& all) {
+          reporter->Update(all, UnservedApps(all, values.settings(), cause));
+        });
+    reporter.emplace(environment.clock(), watcher, values.name());
+    reporter->SetDown();
+    end_of_report = environment.clock().RunAfter(std::chrono::seconds(5), exit);
+  }
+
+  io::Timer end_of_report;
   std::optional<SystemdNotifier> systemd;
   std::optional<ManagedHaproxy> process;
   std::optional<haproxy::Reporter> reporter;
@@ -178,6 +268,9 @@ struct Lifecycle {
       bridge::LockWorkDir(kName, environment.disk(), values.work_dir());
   parts.systemd.emplace(&loop, EnvironmentVariables());
   parts.process.emplace(&loop, environment, program, values.work_dir());
+  parts.process->check_reserved = std::bind_front(
+      CheckReserved, std::ref(environment.network()),
+      values.bridge().marathons_file(), values.bridge().marathons());
 
   const std::string saved = PrepareWorkDir(environment.disk(), values);
   haproxy::Updater updater(loop, *parts.process, values.settings());
@@ -196,6 +289,9 @@ struct Lifecycle {
       environment, MakeCertificateDirectory(values),
       std::bind_front(&haproxy::Updater::SetCertificates, &updater));
   haproxy::Watcher* watcher = nullptr;
+  parts.process->on_failed_start = [&](const auto& exit) {
+    parts.ReportFailedStart(environment, values, marathon, exit);
+  };
   parts.process->Start(WithoutServices(values, saved), [&] {
     parts.systemd->Ready();
     watcher = &FollowClusters(marathon, old, clusters, updater,

@@ -16,6 +16,7 @@
 #include "absl/strings/strip.h"
 #include "core/haproxy/config.h"
 #include "core/haproxy/health.h"
+#include "io/status_macros.h"
 #include "prod/cmd/haproxy/ipv6_binds.h"
 
 namespace quorate::prod {
@@ -199,12 +200,16 @@ void ManagedHaproxy::Fail(const absl::Status& status) {
     LOG_IF(ERROR, !restored.ok())
         << "failed to restore HAProxy's configuration: " << restored.message();
   }
-  environment_.Exit(io::kExitFailure, status.message());
+  const auto exit = [this, status] {
+    environment_.Exit(io::kExitFailure, status.message());
+  };
+  on_ready_ && !master_ && on_failed_start ? on_failed_start(exit) : exit();
 }
 
 // A reload that cannot bind one port fails as a whole, and HAProxy pauses the
 // other ports while it tries. Its check of a file does not notice that.
 absl::Status ManagedHaproxy::CanListen(const io::Endpoint& address) {
+  if (check_reserved) RETURN_IF_ERROR(check_reserved(address));
   io::Endpoint probe = address;
   if (const auto bound = ports_.find(address.port); bound != ports_.end()) {
     if (bound->second.contains(address.ip)) return absl::OkStatus();

@@ -43,6 +43,8 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   void Stop();
   // Ends the program, and leaves HAProxy running for its next start.
   void Detach() { environment_.Exit(io::kExitOk, "HAProxy keeps serving"); }
+  // If this is set, a failed start calls it, and it must call `exit`.
+  std::function<void(const std::function<void()>& exit)> on_failed_start;
   // For CallMasterCli.
   const std::string& socket_path() const { return socket_path_; }
 
@@ -51,6 +53,9 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   void Check(const std::string& config, const Done& done) override;
   void Execute(std::vector<std::string> commands, Done done) override;
   void Save(std::string config) override;
+
+  // Returns an error for an address that is free, but must stay so.
+  std::function<absl::Status(const io::Endpoint&)> check_reserved;
 
  private:
   using OnCounts = std::function<void(const absl::StatusOr<ReloadCounts>&)>;
