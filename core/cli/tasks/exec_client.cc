@@ -98,6 +98,13 @@ bool ExecClient::Write(absl::string_view bytes) {
   return input_ != nullptr && input_->Send(io);
 }
 
+void ExecClient::PauseOutput(bool paused) {
+  const bool is_streaming = connection_ != nullptr && input_ != nullptr;
+  if (!is_streaming || std::exchange(paused_, paused) == paused) return;
+  WatchSilence();
+  paused ? connection_->PauseStream() : connection_->ResumeStream();
+}
+
 void ExecClient::Resize(io::WindowSize size) {
   ProcessIO io;
   io.set_type(ProcessIO::CONTROL);
@@ -165,6 +172,7 @@ void ExecClient::OnClosed(const absl::Status& end) {
 }
 
 void ExecClient::WatchSilence() {
+  if (paused_) return silence_.Cancel();
   http::StartTimeout(environment_.clock(), kSilenceTimeout, silence_, [this] {
     Finish(absl::DeadlineExceededError(agent_name_ + " no longer responds"));
   });

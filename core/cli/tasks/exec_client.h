@@ -48,6 +48,8 @@ class ExecClient {
 
   // Empty `bytes` are end-of-file. False: wait for on_writable.
   bool Write(absl::string_view bytes);
+  // While output is paused, the command blocks once the buffers are full.
+  void PauseOutput(bool paused);
   void Resize(io::WindowSize size);
   // Shows the agent a newer ticket, without which it would end the command.
   void Prolong(std::string authorization);
@@ -72,6 +74,7 @@ class ExecClient {
   http::RecordDecoder decoder_;
   io::Timer silence_;
   io::Timer end_of_input_;
+  bool paused_ = false;
 };
 
 }  // namespace quorate::cli

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdint>
 #include <cstdlib>
 #include <optional>
@@ -82,9 +83,11 @@ class UserCommand {
         {.input = interactive_.value_or(attaches || piped_) ? STDIN_FILENO : -1,
          .tty = !piped_ && tty_.value_or(attaches && has_terminal),
          .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); }});
+    // The reader, such as `head`, has seen enough.
+    if (absl::IsCancelled(code.status())) return 128 + SIGPIPE;
     if (code.ok() && session_.json()) {
-      PrintAsJson("stdout", lines_[0].Flush());
-      PrintAsJson("stderr", lines_[1].Flush());
+      session_.Write(STDOUT_FILENO, AsJson("stdout", lines_[0].Flush()) +
+                                        AsJson("stderr", lines_[1].Flush()));
       session_.Print(marathon::ObjectText([&](marathon::ObjectWriter& out) {
         out.Put("task", task.id).Put("exitStatus", *code);
       }));
@@ -96,18 +99,22 @@ class UserCommand {
   void OnOutput(io::Stdio::Stream stream, absl::string_view bytes) {
     const bool is_out = stream == io::Stdio::Stream::kOut;
     if (!session_.json()) {
-      return session_.Write(is_out ? STDOUT_FILENO : STDERR_FILENO, bytes);
+      return remote_.Write(is_out ? STDOUT_FILENO : STDERR_FILENO, bytes);
     }
-    PrintAsJson(is_out ? "stdout" : "stderr",
-                lines_[is_out ? 0 : 1].Feed(bytes));
+    remote_.Write(STDOUT_FILENO, AsJson(is_out ? "stdout" : "stderr",
+                                        lines_[is_out ? 0 : 1].Feed(bytes)));
   }
 
-  void PrintAsJson(const char* stream, const std::vector<std::string>& lines) {
+  static std::string AsJson(const char* stream,
+                            const std::vector<std::string>& lines) {
+    std::string text;
     for (const std::string& line : lines) {
-      session_.Print(marathon::ObjectText([&](marathon::ObjectWriter& out) {
+      text += marathon::ObjectText([&](marathon::ObjectWriter& out) {
         out.Put("stream", stream).Put("line", line);
-      }));
+      });
+      text += '\n';
     }
+    return text;
   }
 
   Session& session_;

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/api/nested_calls.h"
+#include "core/cli/commands/host_names.h"
 #include "core/client/refusal.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
@@ -26,6 +27,7 @@ namespace quorate::prod {
 namespace {
 
 constexpr int kSignalBase = 128;
+constexpr size_t kMaxUnwrittenBytes = 1 << 20;
 
 io::WindowSize TerminalSize() {
   for (const int fd : {STDOUT_FILENO, STDIN_FILENO}) {
@@ -101,7 +103,7 @@ cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
   cli::TaskSummary task = session.Check(cli::TaskToEnter(selection));
   // A script reads the command's own standard error.
   if (task.id != query.task && isatty(STDERR_FILENO) != 0) {
-    session.Note(task.Sentence());
+    session.Note(cli::commands::TaskSentence(session, task));
   }
   return task;
 }
@@ -116,6 +118,7 @@ absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
                                      Streams streams) {
   streams_ = std::move(streams);
   result_.reset();
+  abandoned_ = std::make_shared<std::atomic<bool>>(false);
   AgentLogin login(
       session_,
       absl::StrCat(
@@ -144,9 +147,9 @@ absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
           .on_output = [this](auto to, auto bytes) { OnOutput(to, bytes); },
           .on_writable = [this] { ReadInput(); },
           .on_done = [this](const auto& end) { End(end); }});
-  while (!result_) {
+  while (!result_ || (unwritten_ > 0 && !*abandoned_)) {
     session_.loop().RunOnce();
-    if (!login.due()) continue;
+    if (result_ || !login.due()) continue;
     // The last ticket outlasts a failover of the masters.
     if (const absl::Status renewed = login.Renew(); client::IsDenied(renewed))
       End(renewed);
@@ -199,17 +202,41 @@ void TaskSession::ReadInput() {
 
 void TaskSession::OnOutput(io::Stdio::Stream stream, absl::string_view bytes) {
   if (streams_.on_output) return streams_.on_output(stream, bytes);
-  if (stream == io::Stdio::Stream::kErr)
-    return session_.Write(STDERR_FILENO, bytes);
+  if (stream == io::Stdio::Stream::kErr) return Write(STDERR_FILENO, bytes);
   streams_.on_copied(bytes.size());
-  const absl::Status written = session_.shell().Write(streams_.output, bytes);
-  if (!written.ok()) End(written);
+  Write(streams_.output, bytes);
+}
+
+// On a thread, because the event loop must go on renewing tickets and leases.
+void TaskSession::Write(int fd, absl::string_view bytes) {
+  if (bytes.empty()) return;
+  if (output_queue_ == nullptr)
+    output_queue_ = session_.environment().NewWorkQueue("stdout");
+  unwritten_ += bytes.size();
+  if (unwritten_ > kMaxUnwrittenBytes) client_->PauseOutput(true);
+  const auto written = std::make_shared<absl::Status>();
+  output_queue_->Run(
+      [this, fd, written, abandoned = abandoned_, text = std::string(bytes)] {
+        if (!*abandoned) *written = session_.shell().Write(fd, text);
+      },
+      [this, fd, written, abandoned = abandoned_, size = bytes.size()] {
+        unwritten_ -= size;
+        if (*abandoned) return;
+        if (written->ok())
+          return client_->PauseOutput(unwritten_ > kMaxUnwrittenBytes);
+        *abandoned = true;
+        result_ = absl::Status(
+            written->code(),
+            absl::StrCat("cannot write to standard ",
+                         fd == STDERR_FILENO ? "error: " : "output: ",
+                         written->message()));
+      });
 }
 
 void TaskSession::OnSignal(int signal) {
   if (signal == SIGWINCH) {
     if (client_ && streams_.tty) client_->Resize(TerminalSize());
-  } else if (client_ && !result_) {
+  } else if (client_ && !abandoned_->exchange(true)) {
     result_ = kSignalBase + signal;
   } else {
     session_.Exit(kSignalBase + signal);

@@ -3,6 +3,7 @@
 #ifndef QUORATE_PROD_CMD_MESOS_TASK_SESSION_H_
 #define QUORATE_PROD_CMD_MESOS_TASK_SESSION_H_
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -22,7 +23,7 @@ cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
                             const std::string& container);
 
 // Takes over the signals that end a command, so it precedes session.Parse(). A
-// thread may stay blocked on the input, so the process must exit before this
+// thread may stay blocked on a stream, so the process must exit before this
 // object is destroyed.
 class TaskSession {
  public:
@@ -44,6 +45,10 @@ class TaskSession {
                           const launch_spec::ExecRequest& request,
                           Streams streams);
 
+  // For `on_output`. Run returns once all has been written, or with Cancelled
+  // if the reader has gone. A slow reader holds up only the command.
+  void Write(int fd, absl::string_view bytes);
+
  private:
   void MakeTerminalRaw();
   void ReadInput();
@@ -58,6 +63,10 @@ class TaskSession {
   std::unique_ptr<io::WorkQueue> work_queue_;
   bool reading_ = false;
   absl::StatusOr<std::string> input_;
+  std::unique_ptr<io::WorkQueue> output_queue_;
+  size_t unwritten_ = 0;  // In bytes.
+  // After a signal or a failed write, Run does not wait for the output.
+  std::shared_ptr<std::atomic<bool>> abandoned_;
 };
 
 }  // namespace quorate::prod
