@@ -59,8 +59,8 @@ class CommandTask final : public executor::RecordedTask {
   void OnExited(const Termination& termination);
 
   bool restarts_in_place() const { return service_ != nullptr; }
-  // Precedes OnExited for such a task. Returns true if a restart will follow
-  // instead.
+  // Precedes OnExited: at once for such a task, and for any other if its
+  // cleanup is slow. Returns true if a restart will follow instead.
   bool OnProcessExited(const Termination& termination);
   // Returns false if the task does not understand the framework's message.
   bool OnMessage(const std::string& data);

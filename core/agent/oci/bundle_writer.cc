@@ -13,6 +13,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/agent/oci/architecture.h"
 #include "core/agent/oci/image_volumes.h"
 #include "core/agent/oci/seccomp.h"
 #include "core/agent/volumes/volume_plan.h"
@@ -80,6 +81,8 @@ absl::StatusOr<std::vector<std::string>> BundleWriter::WriteConfig(
   if (!image.ok()) return image.status();
   RETURN_IF_ERROR(AddEnvFiles(&plan));
   RETURN_IF_ERROR(ApplyImage(*image, options, &plan));
+  RETURN_IF_ERROR(CheckArchitecture(disk_, image->platform(), host.architecture,
+                                    bundle_ + "/rootfs", plan.oci));
   const auto unmounted = CheckImageVolumes(*image, plan.oci);
   if (!unmounted.ok()) return unmounted.status();
   unmounted_volumes_ = *unmounted;
