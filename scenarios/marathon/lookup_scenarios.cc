@@ -221,12 +221,37 @@ SCENARIO(Lookups, AnEditedImageLeavesTheDigestAndLosesNoDataUntold) {
   const auto second = s.Layers();
   EXPECT_NOW(second.size() == 1 && second != first);
   s.Write(LookupSetup::Service("web", "scale: 2", ":3"));
-  s.Expect("deploy /shop --dry-run", 1, "VOLUME /data end with each instance");
+  s.Expect("deploy /shop --dry-run", 0, "mesos cp /shop/web:/data");
   s.Write(LookupSetup::Service("web", "", ":3"));
   s.Expect("deploy /shop --dry-run", 0, "mesos cp /shop/web:/data");
   REQUIRE_NOW(edit("3") == 200);
   world.RunFor(1min);
   EXPECT_NOW(s.c.Starts("/shop/web").size() == 2);
+}
+
+SCENARIO(Lookups, ScalingGivesEachReplicaTheVolumesOfItsImage) {
+  LookupSetup s(world);
+  const auto expect = [&](const std::string& line, int count, size_t volumes) {
+    s.Expect(line);
+    world.RunFor(15s);
+    EXPECT_NOW(s.c.Count("/shop/db") == count);
+    EXPECT_NOW(s.c.state().volume_copies.size() == volumes);
+  };
+  s.Push("one").volumes = {"/data"};
+  s.Write(LookupSetup::Service("db", ""));
+  expect("deploy /shop", 1, 1);
+  s.Write(LookupSetup::Service("db", "environment: [A=1]"));
+  expect("deploy /shop", 1, 1);
+  expect("scale shop/db 2", 2, 2);
+  expect("scale shop/db 4", 4, 4);
+  s.Expect("deploy /shop --keep-instances", 0, "nothing to change");
+  expect("rollback shop/db", 4, 4);
+  expect("deploy /shop", 1, 4);
+  s.Write(LookupSetup::Service("db", "scale: 5"));
+  expect("deploy /shop", 5, 5);
+  expect("rollback shop", 1, 5);
+  expect("scale shop/db 3", 3, 5);
+  expect("scale shop/db 1", 1, 5);
 }
 
 SCENARIO(Lookups, ServicesWithoutResourcesSpreadWithTheirVolumes) {

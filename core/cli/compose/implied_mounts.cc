@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <set>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/cli/compose/images.h"
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/scheduling.h"
 #include "core/launch_spec/scratch_paths.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
@@ -52,42 +51,21 @@ bool MayHaveSeveralInstances(const App& app) {
          HasLabelValue(app, marathon::kLostHostLabel, "replace");
 }
 
-// 3.1 ran these services with an unmounted VOLUME, so none of them may be
-// refused for one. They still get a volume wherever any other service does.
-bool WasUnguardedIn31(const Field& service, const App& app) {
-  if (app.mode != ServiceMode::kReplicated) return true;
-  std::vector<std::string> settings = service["command"].Words();
-  const std::string program =
-      Cut(BaseName(Cut(service["image"].Text(), "@").first), ":").first;
-  if (IsOneOf(program, {"redis", "valkey", "keydb", "dragonfly"}) &&
-      !absl::StrContains(absl::StrJoin(settings, " "), "appendonly yes"))
-    return true;
-  for (const Node& mount : service.node()["volumes"].items) {
-    if (app.instances > 1 && mount["type"].text == "volume" &&
-        mount["source"].text.empty())
-      return true;
-  }
-  for (const auto& [name, value] : app.task.env) settings.push_back(value.text);
-  const std::string text = absl::StrJoin(settings, "\n");
-  return std::ranges::any_of(app.mounts, [&](const Mount& mount) {
-    const auto* host = mount.As<Mount::HostPath>();
-    return !mount.read_only && !mount.is_files() &&
-           (host == nullptr || !marathon::IsSystemPath(host->path)) &&
-           absl::StrContains(text, mount.target);
-  });
-}
-
-// As on the agent, this shows that the user has chosen which files to keep.
-bool WritesToAnyOf(const std::set<std::string>& paths, const App& app) {
-  for (const Mount& mount : app.mounts) {
-    if (mount.read_only) continue;
-    const std::string target = AbsolutePath("/", mount.target);
-    for (const std::string& path : paths) {
-      if (marathon::IsWithin(path, target) || marathon::IsWithin(target, path))
-        return true;
-    }
-  }
-  return false;
+// Whether the agent is to refuse a VOLUME that this translation does not know.
+// A deployed service keeps its setting until its image is resolved.
+bool GuardsUnknownVolumes(const Field& service, const App& app,
+                          const DeployedApp* deployed) {
+  if (app.mode != ServiceMode::kReplicated) return false;
+  if (deployed != nullptr && !app.task.resolved_image &&
+      !deployed->labels.contains(marathon::kImageVolumesLabel))
+    return false;
+  // The agent sees no mount for a volume without a name that replicas discard.
+  return app.instances <= 1 ||
+         std::ranges::none_of(service.node()["volumes"].items,
+                              [](const Node& mount) {
+                                return mount["type"].text == "volume" &&
+                                       mount["source"].text.empty();
+                              });
 }
 
 bool RunsWithoutMountAt(const DeployedApp* app, const std::string& path) {
@@ -106,9 +84,11 @@ std::string AnonymousVolumeName(const App& app, const std::string& target) {
   return name;
 }
 
-void AddImageVolumes(const Context& context, const Field& service, App& app) {
-  const bool is_guarded = !WasUnguardedIn31(service, app);
-  if (is_guarded) app.image_volumes = marathon::ImageVolumes::kRequireMount;
+void AddImageVolumes(const Context& context, const Field& service,
+                     bool is_pinned, App& app) {
+  const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
+  if (GuardsUnknownVolumes(service, app, deployed))
+    app.image_volumes = marathon::ImageVolumes::kRequireMount;
   if (!app.task.resolved_image ||
       HasLabelValue(app, marathon::kImageVolumesLabel, "discard") ||
       (app.mode == ServiceMode::kOnce &&
@@ -122,19 +102,22 @@ void AddImageVolumes(const Context& context, const Field& service, App& app) {
         "has more than 100 VOLUMEs; set the label "
         "QUORATE_IMAGE_VOLUMES=discard");
   std::erase_if(paths, launch_spec::IsScratchPath);
+  const bool lacks_slots =
+      MayHaveSeveralInstances(app) && !app.has_replica_volumes;
+  const bool replicates =
+      lacks_slots && !is_pinned && marathon::MayReplicateVolumes(app.ToSpec());
   for (const std::string& path : paths) {
     if (IsCovered(path, service.node(), app)) continue;
-    if (MayHaveSeveralInstances(app) && !app.has_replica_volumes) {
-      const std::string text =
-          absl::StrCat("the files in its VOLUME ", path,
-                       " end with each instance, because there may be several; "
-                       "mount a volume whose name has {{.Task.Slot}}, "
-                       "or set the label QUORATE_IMAGE_VOLUMES=discard");
-      is_guarded && !WritesToAnyOf(paths, app) ? service["image"].Refuse(text)
-                                               : service["image"].Warn(text);
+    if (lacks_slots && !replicates) {
+      app.image_volumes = marathon::ImageVolumes::kWarn;
+      service["image"].Warn(absl::StrCat(
+          "the files in its VOLUME ", path,
+          " end with each instance, because these instances cannot "
+          "have a volume each; mount it, "
+          "or set the label QUORATE_IMAGE_VOLUMES=discard"));
       continue;
     }
-    if (RunsWithoutMountAt(context.options.cluster.project.Find(app.id), path))
+    if (RunsWithoutMountAt(deployed, path))
       context.result.emptied_paths.insert(absl::StrCat(app.id, ":", path));
     app.has_exclusive_volume = true;
     app.upgrade.capacity = {0, 0};
@@ -143,6 +126,9 @@ void AddImageVolumes(const Context& context, const Field& service, App& app) {
         app.mounts.begin(),
         {path, false, Mount::NamedVolume{AnonymousVolumeName(app, path)}});
   }
+  if (!replicates || !app.has_exclusive_volume) return;
+  marathon::ReplicateVolumes(app);
+  app.has_replica_volumes = true;
 }
 
 // The loader has refused cycles and unknown services.

@@ -15,7 +15,9 @@ std::string AnonymousVolumeName(const App& app, const std::string& target);
 
 // Gives each VOLUME of the image that nothing mounts an anonymous volume.
 // The agent guards those of an image that is not resolved, or is edited later.
-void AddImageVolumes(const Context& context, const Field& service, App& app);
+// `is_pinned` says that the service is about to get a Mount::HostPin.
+void AddImageVolumes(const Context& context, const Field& service,
+                     bool is_pinned, App& app);
 
 // The mounts of the service that `item` of `volumes_from` names.
 std::vector<Mount> MountsOfDonor(const Context& context, const Field& item);

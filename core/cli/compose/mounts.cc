@@ -58,7 +58,7 @@ class MountTranslator {
     // A later service takes precedence, and the service's own mounts over all.
     const std::vector<Field> donors = service_["volumes_from"].Items();
     for (auto it = donors.rbegin(); it != donors.rend(); ++it) AddFrom(*it);
-    AddImageVolumes(context_, service_, app_);
+    AddImageVolumes(context_, service_, needs_anchor_, app_);
     const auto is_pin = [](const Mount& each) {
       return each.As<Mount::HostPin>() != nullptr;
     };

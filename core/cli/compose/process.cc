@@ -209,9 +209,9 @@ void TranslateHook(const Field& field, App& app, launch_spec::Hook& hook) {
       hook.add_environment(absl::StrCat(variable.key(), "=", variable.Text()));
   }
   if (field["privileged"].Bool() && !app.container().privileged)
-    field["privileged"].Warn(
-        "has no effect, because a hook has the capabilities of its service; "
-        "use cap_add");
+    field["privileged"].Refuse(
+        "a hook has the capabilities of its service; remove this key, and give "
+        "the service cap_add or privileged if 'user: root' is not enough");
 }
 
 void TranslateHooks(const Field& service, App& app) {

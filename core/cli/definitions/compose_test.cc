@@ -433,27 +433,37 @@ TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
   EXPECT_HAS(At("web.container.volumes"), "host.anchor");
 }
 
-TEST_F(ComposeTest, RefusesTheVolumesThatRelease31Refused) {
-  const auto guards = [&](const std::string& keys) {
-    const std::string file = "services: {db: {scale: 2, " + keys + "}}";
-    options_.images.clear();
-    EXPECT_EQ(Read(file), "");
-    const bool on_agent =
-        At("db.labels.QUORATE_IMAGE_VOLUMES") == "require-mount";
-    for (const char* name : {"i", "redis"})
-      options_.images[name].image = {.name = name, .volumes = {"/d", "/e"}};
-    EXPECT_EQ(Read(file).empty(), !on_agent) << keys;
-    return on_agent;
-  };
-  EXPECT_TRUE(guards("image: i"));
-  EXPECT_TRUE(guards("image: i, volumes: ['./b:/backups']"));
-  EXPECT_TRUE(guards("image: redis, command: redis-server --appendonly yes"));
-  EXPECT_FALSE(guards("image: redis"));
-  EXPECT_FALSE(guards("image: i, labels: [QUORATE_IMAGE_VOLUMES=discard]"));
-  EXPECT_FALSE(guards("image: i, volumes: [/d]"));
-  EXPECT_FALSE(guards("image: i, volumes: ['./d:/pg'], environment: [A=/pg]"));
-  EXPECT_EQ(Web("scale: 2, volumes: ['./d:/d']"), "");
-  EXPECT_HAS(warnings_, "VOLUME /e end with each instance");
+TEST_F(ComposeTest, ReplicasKeepTheVolumesOfAnyImage) {
+  for (const std::string name : {"i", "redis"}) {
+    options_.images[name].image = {.name = name, .volumes = {"/d"}};
+    const std::string db = "services: {db: {scale: 2, image: " + name;
+    ASSERT_EQ(Read(db + "}}"), "");
+    EXPECT_EQ(warnings_, "");
+    EXPECT_EQ(At("db.container.volumes.0.external.name"),
+              "/shop/db/d-4823e769.replica{{.Task.Slot}}");
+    for (const char* keys : {"volumes: ['./b:/b']", "volumes: ['/srv/b:/b']",
+                             "labels: [QUORATE_LOST_HOST=replace]"}) {
+      ASSERT_EQ(Read(absl::StrCat(db, ", ", keys, "}}")), "");
+      EXPECT_HAS(warnings_, "VOLUME /d end with each instance");
+      EXPECT_EQ(At("db.labels.QUORATE_IMAGE_VOLUMES"), "null");
+    }
+  }
+}
+
+TEST_F(ComposeTest, AnUnresolvedServiceThatRunsUnguardedStaysSo) {
+  ASSERT_EQ(Web(""), "");
+  Deploy();
+  EXPECT_EQ(
+      options_.cluster.project.apps[0].labels.erase("QUORATE_IMAGE_VOLUMES"),
+      1U);
+  ASSERT_EQ(Web(""), "");
+  EXPECT_EQ(At("web.labels.QUORATE_IMAGE_VOLUMES"), "null");
+}
+
+TEST_F(ComposeTest, AHookCannotBeMorePrivilegedThanItsService) {
+  const std::string hook = "post_start: [{command: id, privileged: true}]";
+  EXPECT_HAS(Web(hook), "capabilities of its service");
+  EXPECT_EQ(Web(hook + ", privileged: true"), "");
 }
 
 TEST_F(ComposeTest, ANestedDirectoryIsMountedInsideItsParent) {

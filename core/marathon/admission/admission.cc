@@ -123,6 +123,7 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
     CheckUploads,           // and the files that the definitions name.
     CheckPublishedPorts,    // No other app has a port that a service publishes.
     CheckUdpPorts,          // The same holds for UDP.
+    CheckDaemonPorts,       // Nor does a daemon have it.
     CheckSidecars,          // A sidecar has a network to share.
     CheckMemoryShare,       // A team keeps to its share of Marathon's memory
     CheckPortShare,         // and of the service ports.
@@ -130,15 +131,16 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
 
 // These decide whether a valid change can be deployed now.
 constexpr AdmissionCheck kDeploymentChecks[] = {
-    CheckRightToForce,        // It cancels no deployment of another team.
-    CheckPersistentVolumes,   // It destroys no persistent volume.
-    CheckLocks,               // No deployment holds its apps, unless forced.
-    CheckConstraints,         // Its services have agents to run on.
-    CheckFullDisks,           // What it stops has the space to start again.
-    CheckOneShots,            // It skips no migration.
-    CheckIndexes,             // It stops no index that is still needed.
-    CheckDeploymentShare,     // The team may start another deployment,
-    CheckRunningDeployments,  // and so may Marathon.
+    CheckRightToForce,         // It cancels no deployment of another team.
+    CheckPersistentVolumes,    // It destroys no persistent volume.
+    CheckLocks,                // No deployment holds its apps, unless forced.
+    CheckConstraints,          // Its services have agents to run on.
+    CheckFullDisks,            // What it stops has the space to start again.
+    CheckOneShots,             // It skips no migration.
+    CheckIndexes,              // It stops no index that is still needed.
+    CheckOverlappingRestarts,  // A restart loses no file unannounced.
+    CheckDeploymentShare,      // The team may start another deployment,
+    CheckRunningDeployments,   // and so may Marathon.
 };
 
 // New settings finish an upgrade that was stopped halfway. A version with
@@ -176,6 +178,7 @@ absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
                                const RequestEdit& edit) {
   EditNotes notes{.names_unknown_keys = applicant.intent.strict};
   context.notes = &notes;
+  context.caller = &applicant.caller;
   absl::StatusOr<Change> edited = edit(context);
   const absl::Status valid = WithOwnIds(applicant, edited.status());
   if (!valid.ok() && !notes.invalid_change) return valid;

@@ -21,9 +21,11 @@ void CheckRestoredMounts(Review& review);
 void CheckEarlierWriters(Review& review);
 void CheckWritersTogether(Review& review);
 void CheckServicesLeftOut(Review& review);
+void CheckOverlappingRestarts(Review& review);
 
 // ports.cc
 void CheckHostPorts(Review& review);
+void CheckDaemonPorts(Review& review);
 void CheckPublishedPorts(Review& review);
 void CheckUdpPorts(Review& review);
 void CheckSidecars(Review& review);

@@ -159,7 +159,7 @@ void CheckReplacedVolumes(Review& review) {
           StrCat(after->id, " has its data in the volume ", left->name,
                  ", and would start on the new, empty volume ", source.name,
                  ". Correct the name, or first run 'mesos volume create ",
-                 source.name, " --host=", left->agent->hostname, "'")));
+                 source.name, " --host=", left->agent->name(), "'")));
     }
   }
 }
@@ -275,6 +275,24 @@ void CheckWritersTogether(Review& review) {
                   ? "use one service with replicas"
                   : "set external.shared in one of the mounts"));
     }
+  }
+}
+
+// Only one of two containers can continue the files. Stopping first would fail
+// requests instead, so the user chooses.
+void CheckOverlappingRestarts(Review& review) {
+  for (const auto& [id, entry] : review.change.specs) {
+    if (!entry.before || !entry.after || !entry.Restarts()) continue;
+    const RunSpec& spec = *entry.after;
+    if (!FollowsDocker(spec) || !IsReplicated(spec) || spec.instances == 0 ||
+        HasReplicaVolumes(spec) || spec.upgrade.minimum_health_capacity < 1 ||
+        ConfigDiffers(*entry.before, spec))
+      continue;
+    review.Warn(
+        id,
+        "Its new instance starts first, and lacks what the old one then "
+        "writes outside volumes; to keep that, use a volume or "
+        "'update_config: {order: stop-first}'");
   }
 }
 

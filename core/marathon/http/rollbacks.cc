@@ -202,7 +202,9 @@ absl::StatusOr<Change> RestoreDefinitions(const Call& call,
   RETURN_IF_ERROR(change.status());
   RETURN_IF_ERROR(CheckRollbackKeepsData(call, *change));
   for (auto& [id, entry] : change->specs) {
+    // Scaling may have made another configuration of the earlier one.
     if (!entry.Restarts() ||
+        IsIndexed(*entry.after) != IsIndexed(*wanted.at(id)) ||
         !(RunsOnce(*entry.after) ||
           call.state().FindWorkload(id)->deployment_id.empty()))
       continue;

@@ -10,10 +10,12 @@
 #include "core/marathon/json/ignored_keys.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/validation/validate.h"
+#include "core/rights/caller.h"
 
 namespace quorate::marathon {
 namespace {
@@ -25,20 +27,49 @@ void TraceReader(const json::Value& definition, json::ReadTrace& trace) {
   Read(field.TraceInto(&trace), {});
 }
 
+// The service port 0 stands for the one that the stored definition has.
+bool Redefines(RunSpec spec, const RunSpec& stored) {
+  const std::vector<int> held = ServicePorts(stored);
+  size_t next = 0;
+  const auto fill = [&](int& port) {
+    if (port == 0 && next < held.size()) port = held[next];
+    ++next;
+  };
+  if (App* app = std::get_if<App>(&spec.body)) {
+    for (PortDefinition& each : app->port_definitions) fill(each.port);
+    if (app->container) {
+      for (PortMapping& each : app->container->port_mappings)
+        fill(each.service_port);
+    }
+  }
+  return ConfigDiffers(spec, stored);
+}
+
 }  // namespace
 
 void Admission::SetRole(RunSpec& spec, const std::string& path) {
   const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
+  const rights::Caller* caller = context_.caller;
+  const std::string& common = context_.rules.mesos_role;
+  const std::string team_role =
+      caller ? caller->RoleOfJob(spec.id, common) : common;
   if (stored && (spec.role.empty() || spec.role == stored->role)) {
     spec.role = stored->role;
+    // An app that is older than its team moves with a member's first change,
+    // which the team's bounds would otherwise refuse.
+    if (caller && !caller->MayAll(rights::Right::kDeploy) &&
+        spec.role == common && !HasPersistentVolumes(*stored) &&
+        Redefines(spec, *stored))
+      spec.role = team_role;
     return;
   }
   const absl::string_view top = TopLevelGroup(spec.id);
   const std::string group_role(top.empty() ? top : top.substr(1));
   const GroupSpec* group = draft_.view().FindGroup(top);
   const bool enforced = group != nullptr && group->enforce_role;
-  const std::string& usual = enforced ? group_role : context_.rules.mesos_role;
-  if (spec.role.empty()) spec.role = usual;
+  const std::string& usual = enforced ? group_role : common;
+  if (spec.role.empty()) spec.role = enforced ? group_role : team_role;
+  if (!enforced && spec.role == team_role) return;
   if (spec.role == usual || spec.role == group_role) return;
   invalid_.Add(
       absl::StrCat(path, "/role"),
@@ -64,6 +95,7 @@ void Admission::Admit(RunSpec& spec, const std::string& path,
   }
   const RunSpecPtr stored = context_.catalog.FindSpec(spec.id);
   if (stored && context_.keep_instances) spec.instances = stored->instances;
+  ReplicateVolumesIfScaled(spec);
   if (stored && !ConfigDiffers(spec, *stored)) {
     ValidateInstances(spec, path, invalid_);
   } else if (!Check(spec, path)) {

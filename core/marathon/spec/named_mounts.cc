@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/volume_protocol/name.h"
@@ -40,13 +41,14 @@ bool HasReplicaVolumes(const RunSpec& spec) {
 int ReplicaOfVolume(const RunSpec& spec, const std::string& name) {
   for (const VolumeSpec& volume : VolumesOf(spec)) {
     if (!IsPerReplica(volume)) continue;
+    if (name == FullName(spec, *volume.external, 1)) return 1;
     const std::pair<std::string, std::string> around = absl::StrSplit(
         ResolveId(volume.external->name, ParentId(spec.id)), kSlotTemplate);
     absl::string_view number = name;
     int index = 0;
     if (absl::ConsumePrefix(&number, around.first) &&
         absl::ConsumeSuffix(&number, around.second) &&
-        absl::SimpleAtoi(number, &index) && index >= 1 &&
+        absl::SimpleAtoi(number, &index) && index > 1 &&
         index <= kMaxReplicas && number == absl::StrCat(index))
       return index;
   }
@@ -65,13 +67,18 @@ int ReplicasPerHost(const RunSpec& spec) {
         absl::SimpleAtoi(each.value.value_or(""), &most))
       return most;
   }
-  return 1;
+  const auto is_anonymous = [](const VolumeSpec& volume) {
+    return IsNamed(volume) && volume.external->name.ends_with(kReplicaSuffix);
+  };
+  return std::ranges::any_of(VolumesOf(spec), is_anonymous) ? kMaxReplicas : 1;
 }
 
 std::string FullName(const RunSpec& spec, const ExternalVolume& volume,
                      int index) {
+  absl::string_view name = volume.name;
+  if (index == 1) absl::ConsumeSuffix(&name, kReplicaSuffix);
   return ResolveId(
-      absl::StrReplaceAll(volume.name, {{kSlotTemplate, absl::StrCat(index)}}),
+      absl::StrReplaceAll(name, {{kSlotTemplate, absl::StrCat(index)}}),
       ParentId(spec.id));
 }
 

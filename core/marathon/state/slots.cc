@@ -10,6 +10,18 @@
 #include "core/marathon/spec/modes.h"
 
 namespace quorate::marathon {
+namespace {
+
+// A service without a network has the host's mode, and a parameter.
+bool SharesHostsNetwork(const RunSpec& spec) {
+  return spec.network_mode() == NetworkSpec::Mode::kHost &&
+         std::ranges::none_of(
+             spec.app()->container->parameters, [](const auto& each) {
+               return each.first == "network" && each.second == "none";
+             });
+}
+
+}  // namespace
 
 int ChooseSlot(const Workload& workload, const Instance& instance) {
   if (!FollowsDocker(*instance.spec) || RunsOnce(*instance.spec)) return 0;
@@ -40,9 +52,7 @@ int ChooseSlot(const Workload& workload, const Instance& instance) {
 
 std::string HostnameOf(const Instance& instance) {
   constexpr size_t kMaxDnsLabelBytes = 63;
-  if (instance.slot == 0 ||
-      instance.spec->network_mode() == NetworkSpec::Mode::kHost)
-    return "";
+  if (instance.slot == 0 || SharesHostsNetwork(*instance.spec)) return "";
   const std::string suffix = absl::StrCat("-", instance.slot);
   return absl::StrReplaceAll(
              instance.spec->id.substr(1, kMaxDnsLabelBytes - suffix.size()),

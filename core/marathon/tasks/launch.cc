@@ -12,6 +12,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/haproxy/port_request.h"
+#include "core/marathon/catalog/claims.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
@@ -27,6 +29,7 @@
 #include "core/marathon/tasks/ids.h"
 #include "core/marathon/tasks/service_settings.h"
 #include "core/overlay/names.h"
+#include "core/overlay/restricted_ports.h"
 #include "core/wire/agent_list.h"
 
 namespace quorate::marathon {
@@ -66,7 +69,7 @@ void AddNeededVariables(absl::string_view text, std::set<std::string>& names) {
   }
 }
 
-// The variables that a service's own commands need, and that its image lacks.
+// The variables that a service's own commands need.
 std::set<std::string> VariablesNeededBy(const RunSpec& spec) {
   const App& app = *spec.app();
   std::set<std::string> names;
@@ -76,14 +79,13 @@ std::set<std::string> VariablesNeededBy(const RunSpec& spec) {
     AddNeededVariables(check.command, names);
     for (const std::string& word : check.argv) AddNeededVariables(word, names);
   }
-  if (const std::optional<ResolvedImage> image = ResolvedImageOf(spec)) {
-    for (const std::string& name : image->variables) names.erase(name);
-  }
   return names;
 }
 
-// Images give HOST and PORT meanings of their own, so a Compose service gets
-// them only if its file reads them. One that 3.1 has created keeps them all.
+// Programs listen on HOST and PORT, so a Compose service gets the agent's
+// address or port under those names only if its file reads them. The image's
+// own values take precedence. A service that 3.1 has created keeps all of
+// Marathon's.
 Env VariablesOfLaunch(const Launch& launch, size_t task) {
   const auto with_prefix = [&](absl::string_view prefix) {
     return TaskEnvironment(launch.instance, task, launch.ports, prefix,
@@ -92,15 +94,47 @@ Env VariablesOfLaunch(const Launch& launch, size_t task) {
   Env plain = with_prefix(launch.settings.env_vars_prefix);
   if (!launch.settings.created_at || !FollowsDocker(launch.spec)) return plain;
   Env env = with_prefix("QUORATE_");
-  for (const std::string& name : VariablesNeededBy(launch.spec)) {
+  std::set<std::string> names = VariablesNeededBy(launch.spec);
+  for (const auto& [name, value] : plain) {
+    const bool misleads =
+        name == "HOST" ||
+        (name == "PORT" && !launch.ports.empty() &&
+         launch.ports.front().published() != launch.ports.front().container);
+    if (!misleads) names.insert(name);
+  }
+  if (const std::optional<ResolvedImage> image = ResolvedImageOf(launch.spec)) {
+    for (const std::string& name : image->variables) names.erase(name);
+  }
+  for (const std::string& name : names) {
     if (const auto found = plain.find(name); found != plain.end())
       env.insert(*found);
   }
   return env;
 }
 
+// The task's host ports that the load balancers serve only to some clients.
+overlay::RestrictedPorts PortsWithAllowLists(const Launch& launch,
+                                             size_t task) {
+  overlay::RestrictedPorts ports;
+  if (std::ranges::none_of(launch.spec.labels, [](const auto& label) {
+        return label.first.ends_with("_ALLOWED_ACL");
+      }))
+    return ports;
+  const haproxy::Service service = ServiceOf(launch.spec);
+  for (const auto& port : haproxy::ReadLabels(launch.spec.id, service).ports) {
+    const std::set<std::string>& allowed = port.exposure.allowed_networks;
+    if (allowed.empty() || port.index >= launch.ports.size()) continue;
+    const BoundPort& bound = launch.ports[port.index];
+    if (bound.host && bound.declared.task == task) ports[*bound.host] = allowed;
+  }
+  return ports;
+}
+
 void SetEnvironment(const Launch& launch, size_t task, CommandInfo* command) {
   Env env = VariablesOfLaunch(launch, task);
+  if (const auto ports = PortsWithAllowLists(launch, task); !ports.empty())
+    env[overlay::kRestrictedPortsVariable] = {
+        overlay::FormatRestrictedPorts(ports)};
   for (auto& [name, value] : env) {
     auto& variable = *command->mutable_environment()->add_variables();
     variable.set_name(name);

@@ -419,13 +419,13 @@ TEST_F(LaunchTest, AServiceGetsThePlainVariablesThatItsFileNeeds) {
         in_image, "'}"));
     std::string found;
     for (const auto& [name, value] : Variables(LaunchTask())) {
-      if (name.starts_with("PORT") || name == "HOST")
+      if (name == "PORT" || name == "HOST")
         absl::StrAppend(&found, name, "=", value, " ");
     }
     return found;
   };
   EXPECT_EQ(variables("'args': ['$HOSTNAME ${HOST:-::} ${PORT=1} ${ $']"), "");
-  EXPECT_EQ(variables("'args': ['$HOST:${PORT0}']"), "HOST=h1 PORT0=31000 ");
+  EXPECT_EQ(variables("'args': ['$HOST:${PORT}']"), "HOST=h1 PORT=31000 ");
   EXPECT_EQ(variables("'healthChecks': [{'protocol': 'COMMAND', "
                       "'command': {'value': 'ask ${PORT:?}'}}]"),
             "PORT=31000 ");

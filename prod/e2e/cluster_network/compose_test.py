@@ -180,6 +180,30 @@ class ComposeTest(unittest.TestCase):
         self.assertIn("Read-only", self.mesos("exec reader touch /more/a", 1))
         self.mesos("delete --group rows")
 
+    def test_scaling_keeps_the_data_in_the_volume_of_an_image(self):
+        self.enter("keys", (DB % "db").replace('"./data:/data"', "")
+                   + f"    image: {self.database}\n")
+        self.mesos("deploy .")
+        self.mesos("exec db touch /data/key")
+        self.mesos("scale db 2")
+        self.assertCountEqual(
+            ["key" in self.mesos(f"exec {task['id']} ls /data")
+             for task in self.net.tasks("/keys/db")], [True, False])
+        self.mesos("deploy .")
+        self.mesos("exec db test -e /data/key")
+        self.mesos("delete --group keys")
+
+    def test_an_agent_refuses_an_image_for_another_architecture(self):
+        image = self.push("foreign", architecture="s390x")
+        service = (f"  app: {{<<: *common, image: '{image}',"
+                   " platform: linux/s390x, command: %s}\n")
+        self.enter("foreign", service % "/etc/passwd")
+        self.assertIn("image is for linux/s390x", self.mesos("deploy .", 3))
+        # Only the label is wrong, as after a cross-compilation.
+        self.enter("foreign", service % "busybox sleep 600")
+        self.mesos("deploy .")
+        self.mesos("delete --group foreign")
+
     def test_a_tag_is_resolved_once_and_pulled_on_request(self):
         def use(image):
             self.enter("tags", f"  app: {{<<: *common, image: '{image}',"

@@ -100,7 +100,7 @@ class RestartTest(unittest.TestCase):
         self.deploy("kept", "    tty: true\n")
         self.crash()
         self.await_starts(2)
-        self.mesos("restart web")
+        self.assertNotIn("stop-first", self.mesos("restart web"))
         self.await_starts(3)
         self.mesos("exec web rm /bin/vi")
         self.mesos("stop web")
@@ -108,7 +108,7 @@ class RestartTest(unittest.TestCase):
         self.await_starts(4)
         self.deploy("kept", "      update_config: {order: start-first}\n"
                     "    tty: true\n")
-        self.mesos("restart web")
+        self.assertIn("order: stop-first", self.mesos("restart web"))
         self.assertEqual({line.split()[0] for line in self.await_starts(5)},
                          {"kept-web-1"})
         self.mesos("exec web test ! -e /bin/vi")
@@ -134,9 +134,10 @@ class RestartTest(unittest.TestCase):
         variables = self.mesos("exec web cat /proc/1/environ").split("\0")
         self.assertEqual(
             [each for each in variables if each and not each.startswith(
-                ("MESOS_", "MARATHON_", "QUORATE_", "PATH=", "HOME="))],
+                ("MESOS_", "MARATHON_", "QUORATE_", "PATH=", "HOME=", "PORT"))],
             ["HOST=0.0.0.0", "HOSTNAME=plain-web-1"])
         self.assertIn("QUORATE_PORT=80", variables)
+        self.assertIn("PORT=80", variables)
         status = self.mesos("exec web cat /proc/1/status")
         self.assertIn("Groups:\t0", status)
         self.assertIn("NoNewPrivs:\t1", status)

@@ -159,6 +159,18 @@ class VolumeTest(Case):
         self.assertIn("nothing to", self.sh("mesos deploy . --import=up"))
         self.gives("mesos exec web ls /up", "b")
 
+    def test_a_terminal_asks_whether_a_directory_is_written(self):
+        founded.write(HOST, {"ask/up/a": "a", "ask/compose.yaml": f"""
+            services:
+              web: {{image: "{founded.BUSYBOX}", command: sleep 999, init: true,
+                    volumes: ["./up:/up"]}}"""})
+        self.directory = "ask"
+        self.sh("""script -qefc 'env -u CI mesos deploy .' log < <(
+              timeout 60 sh -c 'until grep -qs y/N log; do sleep 0.2; done'
+              echo y)
+            mesos exec web mv /up/a /up/b""")
+        self.assertIn("nothing to change", self.sh("mesos deploy ."))
+
 
 class HabitsTest(Case):
     directory = "app"
@@ -202,6 +214,25 @@ class HabitsTest(Case):
         self.fails("mesos run tool web/none", 1, "404")
         self.fails("mesos run --rm web", 125, "a second /app/web would write")
         self.assertNotIn("-run-", self.sh("mesos apps"))
+
+    def test_a_slow_reader_outlasts_the_lease_of_a_run(self):
+        self.gives("set -o pipefail; mesos run worker head -c 50000000 "
+                   "/dev/zero | { sleep 75; wc -c; }", "50000000")
+        self.fails("set -o pipefail; mesos run worker yes | head -1", 141, "y")
+        self.assertNotIn("-run-", self.sh("mesos apps"))
+
+    def test_a_deployment_fails_while_docker_has_port_80(self):
+        self.sh(f"""systemctl stop marathon-haproxy
+            docker run -d --name old -p 80:80 {founded.BUSYBOX} sleep 999
+            systemctl start --no-block marathon-haproxy""")
+        try:
+            support.eventually(lambda: self.fails("mesos status", 3, "silent"))
+            self.fails("mesos deploy .", 3, "does not reach it.*:80")
+        finally:
+            self.sh("docker rm -f old")
+        self.sh("mesos deploy .")
+        support.eventually(
+            lambda: self.gives("curl -sS localhost:8090", "hello"))
 
     def test_replacing_a_volume_in_use(self):
         self.fails("mesos volume export /app/data out", 1, "--stop")
