@@ -77,6 +77,8 @@ struct ContainerExit {
   // whole container. The peak is then set as well, if the kernel records it.
   bool out_of_memory = false;
   uint64_t memory_peak_bytes = 0;
+  // With `out_of_memory`: the container was within its own limit.
+  bool host_out_of_memory = false;
 };
 
 // The TCP sockets of a container that others can reach, which excludes those on

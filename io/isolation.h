@@ -134,6 +134,8 @@ struct ContainerUsage {
   // The kernel has killed a process of the container itself, not of a child,
   // for lack of memory. The container is about to end.
   bool out_of_memory = false;
+  // With `out_of_memory`: the container was within its own limit.
+  bool host_out_of_memory = false;
 };
 
 }  // namespace quorate::io

@@ -46,6 +46,7 @@ void FieldChange::Read(const Field& in) {
   in.Required("path", path);
   in.Optional("before", before);
   in.Optional("after", after);
+  in.Optional("file", file);
 }
 
 void JobChange::Read(const Field& in) { in.Required("fields", fields); }

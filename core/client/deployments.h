@@ -71,6 +71,7 @@ struct FieldChange {
   std::string path;
   json::Value before;
   json::Value after;
+  std::string file;  // The mounted path, if only its content has changed.
 
   void Read(const Field& in);
 };

@@ -33,6 +33,8 @@ struct JoinedHost {
   // As the host last reported them to this leader.
   bool knows_masters = false;
   std::string certificate_expires;
+  std::string release;  // Of Quorate. Hosts of 3.1 report none.
+  std::vector<std::string> former_ips;
 
   void Read(const Field& field) {
     field.Required("name", name);
@@ -43,6 +45,8 @@ struct JoinedHost {
     field.Required("connected", connected);
     field.Required("knows_masters", knows_masters);
     field.Optional("certificate_expires", certificate_expires);
+    field.Optional("release", release);
+    field.Optional("former_ips", former_ips);
   }
 };
 

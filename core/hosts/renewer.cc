@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/build/release.h"
 #include "core/hosts/calls.h"
 #include "core/json/copy.h"
 
@@ -18,11 +20,17 @@ struct Renewal {
   std::string masters;
   std::optional<std::string> certificate;
   int64_t pause_seconds = 0;
+  std::string marathons;
+  std::optional<std::string> order;
+  std::optional<KeyPlan> keys;
 
   void Read(const client::Field& field) {
     field.Required("masters", masters);
     field.Optional("certificate", certificate);
     field.Optional("pause_seconds", pause_seconds);
+    field.Optional("marathons", marathons);
+    field.Optional("settings", order);
+    field.Optional("keys", keys);
   }
 };
 
@@ -53,6 +61,8 @@ void Renewer::Begin() {
 }
 
 absl::Status Renewer::ReadFiles() {
+  round_.key_problem =
+      AdoptKeys({environment_.disk(), directory_, replace_}, pki_, round_.keys);
   for (const char* path : {kIdentityFile, kMastersFile, kMarathonsFile,
                            kCertificateFile, kSharedFile}) {
     const auto text = environment_.disk().ReadFile(directory_ + path);
@@ -91,7 +101,19 @@ absl::Status Renewer::ReadSharedFiles() {
   return status;
 }
 
+void Renewer::SurveyMasters() {
+  survey_.Ask(round_.masters, round_.identity.enrollment, round_.keys.version);
+  round_.masters = survey_.CurrentMasters();
+  if (const KeyPlan* plan = survey_.PlanAfter(round_.keys.version))
+    round_.wanted[kKeyPlanFile] = json::ToText(plan->ToJson());
+}
+
 void Renewer::Ask() {
+  if (round_.shared) SurveyMasters();
+  round_.problem.Update(round_.key_problem);
+  const bool outdated = round_.keys.Outdates(round_.stored[kCertificateFile]);
+  const std::string key_problem(outdated ? "it needs a new certificate"
+                                         : round_.key_problem.message());
   if (std::exchange(channel_masters_, round_.masters) != round_.masters) {
     channel_ = NewLeaderChannel(environment_.clock(), network_, round_.masters);
   }
@@ -102,8 +124,8 @@ void Renewer::Ask() {
   const io::WallTime issued = validity.begin + kBackdating;
   const double point =
       Mutated(NamedBug("hosts.renewed_at_expiry")) ? 1 : renewal_point_;
-  const bool due =
-      now < validity.begin || now - issued >= (validity.end - issued) * point;
+  const bool due = outdated || now < validity.begin ||
+                   now - issued >= (validity.end - issued) * point;
   const int64_t expires =
       validity.end.time_since_epoch() / std::chrono::seconds(1);
   channel_->Send(
@@ -112,6 +134,12 @@ void Renewer::Ask() {
                 {"password", json::Value(round_.identity.Password())},
                 {"masters", json::Value(EndpointsText(round_.masters))},
                 {"certificate_expires", json::Value(expires)},
+                {"release", json::Value(std::string(kRelease))},
+                {"key_version", json::Value(round_.keys.version)},
+                {"key_problem", json::Value(key_problem)},
+                {"settings",
+                 make_report ? json::Value(absl::Base64Escape(make_report()))
+                             : json::Value()},
                 {"wants_certificate", json::Value(due)}}),
       client::Channel::Retry::kEachInstance,
       [this, due](const client::Origin& from, const auto& response) {
@@ -140,6 +168,17 @@ absl::Status Renewer::TakeAnswer(const absl::StatusOr<std::string>& body) {
   if (!masters.ok()) return masters.status();
   if (!Mutated(NamedBug("hosts.masters_not_stored")))
     round_.wanted.merge(ListFiles(*masters));
+  if (renewal->keys)
+    round_.wanted[kKeyPlanFile] = json::ToText(renewal->keys->ToJson());
+  if (!renewal->marathons.empty())
+    round_.wanted[kMarathonsFile] = renewal->marathons + "\n";
+  if (renewal->order && on_order) {
+    std::string order;
+    if (!absl::Base64Unescape(*renewal->order, &order))
+      return client::NotUnderstood(Renewal::kSubject,
+                                   "'settings' is not in base64");
+    on_order(order);
+  }
   constexpr std::chrono::seconds kSecond{1};
   pause_ = kSecond * std::clamp(renewal->pause_seconds, kMinPause / kSecond,
                                 kMaxPause / kSecond);

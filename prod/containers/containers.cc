@@ -21,6 +21,7 @@
 #include "core/base/backoff.h"
 #include "io/status_macros.h"
 #include "prod/containers/cgroups/cgroup.h"
+#include "prod/containers/cgroups/host_reserve.h"
 #include "prod/containers/cgroups/oom_watch.h"
 #include "prod/containers/disk_usage.h"
 #include "prod/containers/members.h"
@@ -288,6 +289,13 @@ absl::Status ProcessContainers::CreateCgroup(const io::ContainerSpec& spec,
   const io::ContainerLimits limits =
       spec.isolation ? spec.isolation->limits : io::ContainerLimits();
   if (parent == nullptr && has_cgroups()) RETURN_IF_ERROR(root_->Create());
+  if (has_cgroups() && options_.cgroups->reserve_for_host) {
+    const absl::Status reserved = ReserveForHost(root_->paths());
+    LOG_IF_EVERY_N(WARNING, !reserved.ok(), 100)
+        << "the host lacks its reserve: " << reserved;
+    // A check that cannot fork would count against its task.
+    RETURN_IF_ERROR(CheckFreeThreads(root_->paths()));
+  }
   container->record.cgroup = CgroupFor(spec);
   const Cgroup cgroup = container->cgroup();
   container->command.cgroup_files = cgroup.JoinFiles();
@@ -328,7 +336,8 @@ void ProcessContainers::OnForked(Container* container) {
   const Container* const parent = Find(record.parent);
   const absl::Status adjusted = AdjustOomScore(
       record.pid, isolation ? isolation->limits : io::ContainerLimits(),
-      parent == nullptr ? 0 : parent->record.pid);
+      parent == nullptr ? 0 : parent->record.pid,
+      has_cgroups() && options_.cgroups->reserve_for_host);
   LOG_IF(WARNING, !adjusted.ok()) << "failed to set the OOM score of container "
                                   << container->id << ": " << adjusted;
   const absl::Status written = records_.Write(container->id, record);
@@ -358,7 +367,9 @@ void ProcessContainers::OnStarted(Container* container) {
 void ProcessContainers::OnLaunchFailed(Container* container,
                                        const absl::Status& status) {
   (void)SignalProcess(container->process, SIGKILL);
-  container->launch_error = status;
+  if (has_cgroups() && options_.cgroups->reserve_for_host)
+    container->launch_error = CheckFreeThreads(root_->paths());
+  container->launch_error.Update(status);
   container->step = Step::kEnding;
   container->report_watch.reset();
   WatchProcess(container);
@@ -398,6 +409,7 @@ void ProcessContainers::CollectExit(Container* container) {
     container->cgroup().Measure(&usage);
     container->exit.out_of_memory = true;
     container->exit.memory_peak_bytes = usage.memory_peak_bytes;
+    container->exit.host_out_of_memory = usage.host_out_of_memory;
   }
 }
 

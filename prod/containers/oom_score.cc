@@ -41,8 +41,16 @@ int WantedOomScore(const io::ContainerLimits& limits, pid_t parent) {
 
 absl::Status AdjustOomScore(pid_t pid, const io::ContainerLimits& limits,
                             pid_t parent) {
-  const int score = WantedOomScore(limits, parent);
-  if (score <= 0 || score <= OomScoreOf(pid)) return absl::OkStatus();
+  return AdjustOomScore(pid, limits, parent, /*unlimited_first=*/false);
+}
+
+absl::Status AdjustOomScore(pid_t pid, const io::ContainerLimits& limits,
+                            pid_t parent, bool unlimited_first) {
+  int score = WantedOomScore(limits, parent);
+  // The kernel adds up to kMaxOomScore for the size of a process.
+  if (unlimited_first && limits.memory_bytes) score /= 100;
+  // A score of 0 takes away the protection that was inherited from the agent.
+  if (score <= OomScoreOf(pid)) return absl::OkStatus();
   const std::string path = OomScorePath(pid);
   const UniqueFd file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!file) return ErrnoStatus(errno, path);

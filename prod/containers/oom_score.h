@@ -17,6 +17,11 @@ namespace quorate::prod {
 absl::Status AdjustOomScore(pid_t pid, const io::ContainerLimits& limits,
                             pid_t parent);
 
+// With `unlimited_first`, a container that has a memory limit outlasts those
+// that have none, whatever their sizes.
+absl::Status AdjustOomScore(pid_t pid, const io::ContainerLimits& limits,
+                            pid_t parent, bool unlimited_first);
+
 }  // namespace quorate::prod
 
 #endif  // QUORATE_PROD_CONTAINERS_OOM_SCORE_H_

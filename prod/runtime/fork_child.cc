@@ -119,14 +119,17 @@ bool Bind(const io::Mount& bind) {
   if (source < 0) return false;
   const int target = OpenGuarded(bind.target.c_str(), O_PATH);
   if (target < 0) return false;
+  // The wrappers of these system calls would need glibc 2.36.
   const int tree =
-      open_tree(source, "", OPEN_TREE_CLONE | AT_RECURSIVE | AT_EMPTY_PATH);
+      static_cast<int>(syscall(SYS_open_tree, source, "",
+                               OPEN_TREE_CLONE | AT_RECURSIVE | AT_EMPTY_PATH));
   mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
   if (tree < 0 ||
-      (bind.read_only && mount_setattr(tree, "", AT_RECURSIVE | AT_EMPTY_PATH,
-                                       &read_only, sizeof(read_only)) != 0) ||
-      move_mount(tree, "", target, "",
-                 MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0) {
+      (bind.read_only &&
+       syscall(SYS_mount_setattr, tree, "", AT_RECURSIVE | AT_EMPTY_PATH,
+               &read_only, sizeof(read_only)) != 0) ||
+      syscall(SYS_move_mount, tree, "", target, "",
+              MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0) {
     return false;
   }
   for (const int fd : {source, target, tree}) close(fd);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +15,9 @@
 #include "core/master/host_operations/operation_store.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
+#include "scenarios/security/address_scenarios.h"
+#include "scenarios/security/key_scenarios.h"
+#include "scenarios/security/setting_scenarios.h"
 #include "sim/hosts/joined_cluster.h"
 #include "sim/hosts/model_tls.h"
 #include "sim/swarm/fault_injector.h"
@@ -341,7 +346,8 @@ SCENARIO(Hosts, CertificatesAreRenewedForYears) {
 }
 
 // Swarm.Hosts: in each round, up to a year passes, and then a host joins and
-// another may be removed, under faults and while certificates are due.
+// another may be removed, under faults and while certificates are due. A round
+// may also replace the keys, or begin with the loss of all masters but one.
 
 sim::Plan DrawHostPlan(uint64_t seed) {
   io::SeededRandom random(seed);
@@ -351,6 +357,10 @@ sim::Plan DrawHostPlan(uint64_t seed) {
             5000 + random.Below(30000), 0, 300000});
   sim::FaultInjector::Draw(random, plan);
   sim::FaultInjector::DrawRestarts(random, plan);
+  plan.Add({"key-rotations", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
+  plan.Add({"lost-majorities", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
+  plan.Add({"setting-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
+  plan.Add({"address-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   return plan;
 }
 
@@ -367,9 +377,46 @@ sim::FaultInjector::Victim HostVictim(JoinedHost* host, io::Random& random) {
           .start = [host] { host->StartUnits(); }};
 }
 
+// A former master that cannot reach the survivor may see a majority of the old
+// generation, so the operator goes on until all are of one generation.
+void RejoinAll(JoinedCluster& c) {
+  c.Repeat("the former masters join again", [&c] {
+    std::set<std::string> generations;
+    for (JoinedHost* host : c.Masters()) {
+      RecoverOn(c, *host, /*may_force=*/false);
+      generations.insert(GenerationOn(*host));
+    }
+    return generations.size() == 1 && !generations.contains("")
+               ? absl::OkStatus()
+               : absl::UnavailableError("their generations differ");
+  });
+}
+
+// All masters but one lose power. They return after the recovery, and have yet
+// to join again.
+void LoseMajority(JoinedCluster& c, io::Random& random) {
+  c.AwaitHealthy();
+  std::vector<JoinedHost*> lost = c.Masters();
+  JoinedHost* const survivor = lost[random.Below(lost.size())];
+  std::erase(lost, survivor);
+  for (JoinedHost* host : lost) host->LosePower();
+  RecoverOn(c, *survivor, /*may_force=*/true);
+  for (JoinedHost* host : lost) host->StartUnits();
+}
+
 // Returns the host that it has removed, or null.
 JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
                          JoinedCluster& c, io::Random& random) {
+  // These two knobs give the chance of a round, in thirds.
+  const bool rotates = random.Below(3) < plan.at("key-rotations");
+  const bool recovers = random.Below(3) < plan.at("lost-majorities");
+  if (recovers) LoseMajority(c, random);
+  std::optional<MovedHost> moved;
+  if (const uint64_t chance = plan.at("address-changes");
+      chance > 0 && !recovers && random.Below(3) < chance) {
+    c.AwaitHealthy();
+    moved = MoveHost(c, *c.members()[random.Below(c.members().size())]);
+  }
   JoinedHost& joining = c.NewHost();
   sim::FaultInjector injector(world, c.network(), plan);
   for (JoinedHost* host : c.members()) injector.Add(HostVictim(host, random));
@@ -383,6 +430,11 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
     injector.End();
   });
   world.RunFor(random.Between(0s, phase / 2));
+  if (recovers) RejoinAll(c);
+  if (moved) Readdress(c, *moved);
+  if (random.Below(3) < plan.at("setting-changes"))
+    BeginRandomChange(c, random);
+  const hosts::Files former_keys = rotates ? RotateKeys(c) : hosts::Files();
   c.Join(joining,
          c.NewToken(random.Below(3) == 0 ? Role::kAgent : Role::kMaster));
   JoinedHost* leaving = c.members()[random.Below(c.members().size())];
@@ -392,7 +444,9 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
   if (leaving != nullptr) c.Remove(*leaving);
   world.RunFor(std::max<io::Duration>(end - world.now(), 0s) + 1s);
   injector.AwaitDisks();
+  if (plan.at("setting-changes") > 0) AwaitSettings(world, c);
   c.AwaitHealthy();
+  if (rotates) ExpectKeysReplaced(world, c, former_keys);
   return leaving;
 }
 

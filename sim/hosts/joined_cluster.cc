@@ -9,6 +9,7 @@
 #include "core/crypto/secret.h"
 #include "core/hosts/joiner.h"
 #include "sim/hosts/model_tls.h"
+#include "sim/hosts/recovering_host.h"
 
 namespace quorate::sim {
 namespace {
@@ -17,9 +18,17 @@ using hosts::Role;
 
 constexpr io::Duration kCommandBound = std::chrono::minutes(15);
 constexpr io::Duration kHealthBound = std::chrono::minutes(5);
+constexpr char kLogins[] = R"({"credentials": [
+  {"principal": "admin", "secret": "password"},
+  {"principal": "guest", "secret": "password"},
+  {"principal": "marathon", "secret": "password"}]})";
+constexpr char kReplicaLogin[] =
+    R"({"credentials": [{"principal": "replica", "secret": "password"}]})";
 constexpr char kAcls[] = R"({"permissive": false,
   "manage_tokens": [{"principals": {"values": ["admin"]},
                      "token_principals": {"type": "ANY"}}],
+  "manage_secrets": [{"principals": {"values": ["admin"]},
+                      "scopes": {"type": "ANY"}}],
   "deactivate_agents": [{"principals": {"values": ["admin"]},
                          "agents": {"type": "ANY"}}],
   "drain_agents": [{"principals": {"values": ["admin"]},
@@ -40,7 +49,10 @@ JoinedCluster::JoinedCluster(World& world)
   const auto files = hosts::FounderFiles(
       ModelPki(), {kAuthority, absl::StrCat(kAuthority, "-key")},
       *founder.identity,
-      {{"users/credentials.json", "admin password\nguest password\n"},
+      {{"users/credentials.json", kLogins},
+       {"marathon/secret", "password\n"},
+       {"master/replica_credential.json", kReplicaLogin},
+       {"master/secrets.key", std::string(64, '1') + "\n"},
        {"master/acls.json", kAcls}},
       hosts::kDefaultLifetime, world.wall_now());
   members_ = {&founder};
@@ -91,9 +103,13 @@ std::vector<JoinedHost*> JoinedCluster::Masters() const {
 }
 
 hosts::Identity JoinedCluster::NewIdentity(std::string name, std::string ip) {
-  return hosts::Identity::New(ModelPki(), *random_, std::move(name),
-                              std::move(ip))
-      .value();
+  hosts::Identity identity =
+      hosts::Identity::New(ModelPki(), *random_, std::move(name), std::move(ip))
+          .value();
+  // The model's keys are all alike, and envelopes need different ones.
+  identity.private_key += identity.enrollment.password_hash;
+  identity.enrollment.signing_request += identity.enrollment.password_hash;
+  return identity;
 }
 
 JoinedHost& JoinedCluster::NewHost() {
@@ -104,6 +120,21 @@ JoinedHost& JoinedCluster::NewHost() {
   host.identity = NewIdentity(host.name(), host.ip());
   host.StartUnits();
   return host;
+}
+
+JoinedHost& JoinedCluster::Copy(JoinedHost& host) {
+  JoinedHost& copy = NewHost();
+  copy.files().Replace(FileSystem::Copy(*host.files().root()));
+  copy.identity = host.identity;
+  return copy;
+}
+
+JoinedHost& JoinedCluster::Relocate(JoinedHost& host) {
+  host.role.reset();
+  host.LosePower();
+  JoinedHost& copy = Copy(host);
+  std::ranges::replace(members_, &host, &copy);
+  return copy;
 }
 
 void JoinedCluster::Repeat(const std::string& what,
@@ -128,8 +159,12 @@ http::Response JoinedCluster::Ask(http::Request request,
         .follows_redirects = true};
     for (JoinedHost* master : Masters())
       options.origins.push_back({true, master->ip(), hosts::kMasterPort});
+    std::string authorities = kAuthority;
+    for (JoinedHost* master : Masters())
+      absl::StrAppend(&authorities, "\n",
+                      HostFile(*master, hosts::kAuthorityFile));
     const std::shared_ptr<io::Network> tls =
-        NewModelTls(process, kAuthority, /*mutual=*/false);
+        NewModelTls(process, authorities, /*mutual=*/false);
     auto channel = MakeWith<client::Channel>(
         tls,
         client::TransportOver(process.clock(), *tls, std::chrono::seconds(5)),
@@ -215,17 +250,11 @@ JoinedHost& JoinedCluster::Add(Role role) {
   return host;
 }
 
-void JoinedCluster::JoinLog(const JoinedHost& host) {
-  log_tool::ReplicaChange::Options options{.ip = host.ip()};
-  for (JoinedHost* master : Masters())
-    options.master_ips.push_back(master->ip());
-  Repeat("the log changes for " + host.name(), [&] {
-    return console_.Run([&](Process& process, const JoinedHost::Done& done) {
-      return std::make_shared<log_tool::ReplicaChange>(
-          process, log_tool::HostLog{"the masters' log", hosts::kMasterPort},
-          options, done);
-    });
-  });
+void JoinedCluster::JoinLog(JoinedHost& host) {
+  std::vector<std::string> masters;
+  for (JoinedHost* master : Masters()) masters.push_back(master->ip());
+  Repeat("the log changes for " + host.name(),
+         [&] { return JoinMastersLog(host, masters); });
 }
 
 // Returns OK once the host is removed. A repeated request changes nothing.
@@ -233,13 +262,13 @@ absl::Status JoinedCluster::RequestRemoval(const JoinedHost& host) {
   const auto list =
       client::DecodeText<client::HostList>(AskBody({.target = "/hosts"}));
   if (!list.ok()) return list.status();
-  const auto listed =
-      std::ranges::find(list->hosts, host.name(), &client::JoinedHost::name);
+  const auto listed = std::ranges::find(
+      list->hosts, host.identity->enrollment.name, &client::JoinedHost::name);
   const http::Response operations = Ask({.target = "/maintenance/drains"});
   if (listed != list->hosts.end()) {
     Ask({.method = "POST",
          .target = "/maintenance/drains",
-         .body = absl::StrCat(R"({"leave": ")", host.name(), R"(", "dead": )",
+         .body = absl::StrCat(R"({"leave": ")", listed->name, R"(", "dead": )",
                               listed->connected ? "false}" : "true}")});
   } else if (operations.status == 200 &&
              !absl::StrContains(operations.body, R"("running")")) {
@@ -248,9 +277,10 @@ absl::Status JoinedCluster::RequestRemoval(const JoinedHost& host) {
   return absl::UnavailableError(operations.body);
 }
 
-void JoinedCluster::Remove(JoinedHost& host) {
+void JoinedCluster::Remove(JoinedHost& host, bool may_split) {
   Repeat(host.name() + " is removed", [&] { return RequestRemoval(host); });
   std::erase(members_, &host);
+  if (may_split) return;
   removed_.push_back(
       {&host, world_.wall_now(), host.process(JoinedHost::kAgent)});
 }
@@ -290,9 +320,12 @@ std::string JoinedCluster::Unhealthy() {
   if (!list.ok()) return std::string(list.status().message());
   for (JoinedHost* host : members_) {
     const auto known =
-        std::ranges::find(list->hosts, host->name(), &client::JoinedHost::name);
+        std::ranges::find(list->hosts, host->identity->enrollment.name,
+                          &client::JoinedHost::name);
     if (known == list->hosts.end())
       return "the masters have forgotten " + host->name();
+    if (known->ip != host->ip())
+      return "the masters have a former address of " + known->name;
     if (host->CertificateRemaining() < hosts::kDefaultLifetime / 3)
       return host->name() + " has not renewed its certificate";
     if (HostFile(*host, hosts::kMastersFile) !=

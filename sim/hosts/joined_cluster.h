@@ -38,6 +38,11 @@ class JoinedCluster {
   const std::vector<JoinedHost*>& members() const { return members_; }
   std::vector<JoinedHost*> Masters() const;
   JoinedHost& NewHost();
+  // Returns a machine with a copy of the disk of `host`, at another address. It
+  // has no role yet, so it starts nothing.
+  JoinedHost& Copy(JoinedHost& host);
+  // Turns `host` off for good, and makes its copy the member in its place.
+  JoinedHost& Relocate(JoinedHost& host);
 
   // Sends one request to the leader. The principals are admin and guest.
   http::Response Ask(http::Request request,
@@ -56,8 +61,9 @@ class JoinedCluster {
   void Join(JoinedHost& host, const hosts::JoinToken& token);
   JoinedHost& Add(hosts::Role role);
   // The host goes on running, like one that was taken for dead. From then on,
-  // the run fails if its agent is admitted.
-  void Remove(JoinedHost& host);
+  // the run fails if its agent is admitted, unless it `may_split` off with an
+  // old majority.
+  void Remove(JoinedHost& host, bool may_split = false);
 
   // Lets time pass while all hosts are suspended, or without power.
   void Sleep(io::Duration time);
@@ -67,11 +73,12 @@ class JoinedCluster {
   // current, and more than a third of its certificate's lifetime remains.
   void AwaitHealthy();
 
- private:
   void Repeat(const std::string& what,
               const std::function<absl::Status()>& attempt);
+
+ private:
   absl::StatusOr<std::string> AskBody(const http::Request& request);
-  void JoinLog(const JoinedHost& host);
+  void JoinLog(JoinedHost& host);
   absl::Status RequestRemoval(const JoinedHost& host);
   std::string Unhealthy();
   void Recover();

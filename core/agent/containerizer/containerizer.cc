@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/agent/containerizer/initial_launch.h"
 #include "core/agent/containerizer/limits.h"
+#include "core/agent/containerizer/memory_shortage.h"
 #include "core/agent/containerizer/orphans.h"
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/requirements.h"
@@ -344,7 +345,9 @@ void Containerizer::OnExited(Container& container,
                              const io::ContainerExit& exit) {
   if (exit.out_of_memory && !container.termination.reason.has_value()) {
     container.termination =
-        OutOfMemory(container.launch, exit.memory_peak_bytes);
+        exit.host_out_of_memory
+            ? HostOutOfMemory(*this, container.launch, exit.memory_peak_bytes)
+            : OutOfMemory(container.launch, exit.memory_peak_bytes);
   }
   container.termination.wait_status = exit.wait_status;
   if (!exit.wait_status.has_value() && container.termination.message.empty()) {
@@ -584,8 +587,11 @@ std::optional<Termination> Containerizer::Limitation(const std::string& id) {
       container->phase == Phase::kRunning) {
     const auto usage = environment_.containers().Usage(id);
     if (usage.ok() && usage->out_of_memory) {
-      DestroyFor(*container,
-                 OutOfMemory(container->launch, usage->memory_peak_bytes));
+      DestroyFor(*container, usage->host_out_of_memory
+                                 ? HostOutOfMemory(*this, container->launch,
+                                                   usage->memory_peak_bytes)
+                                 : OutOfMemory(container->launch,
+                                               usage->memory_peak_bytes));
     }
   }
   if (!container->termination.limitation.has_value()) return std::nullopt;

@@ -8,6 +8,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/recovery/reconfiguration.h"
+#include "core/auth/config.h"
+#include "core/hosts/files.h"
 #include "core/resources/resources.h"
 
 namespace quorate::agent {
@@ -30,8 +32,21 @@ bool PredatesDetection(const AgentInfo& before, const AgentOptions& options) {
   return given.ok() && had.ok() && *given == *had;
 }
 
+// The masters know such a host by its keys, and decide where it may be.
+bool IsOnJoinedHost(const AgentOptions& options) {
+  return options.master.file.ends_with(hosts::kMastersFile) &&
+         options.security != nullptr && options.security->credential &&
+         absl::StrContains(options.security->credential->text,
+                           "\"" + hosts::AgentPrincipal(""));
+}
+
 absl::Status CheckRestart(AgentInfo before, const AgentInfo& now,
                           const AgentOptions& options) {
+  if (IsOnJoinedHost(options)) {
+    before.set_hostname(now.hostname());
+    *before.mutable_attributes() = now.attributes();
+    *before.mutable_domain() = now.domain();
+  }
   if (PredatesDetection(before, options)) {
     *before.mutable_resources() = now.resources();
   }
@@ -66,7 +81,7 @@ absl::Status ForgetIfCopied(io::Disk& disk, const AgentOptions& options,
                             Checkpoints& checkpoints,
                             std::optional<RecoveredAgent>* recovered) {
   if (!recovered->has_value() || options.boot_id.empty() ||
-      (*recovered)->boot_id == options.boot_id) {
+      (*recovered)->boot_id == options.boot_id || IsOnJoinedHost(options)) {
     return absl::OkStatus();
   }
   const auto address = disk.ReadFile(AddressFile(checkpoints.paths()));

@@ -6,8 +6,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/chronos/job/job.pb.h"
 #include "core/chronos/schedule/calendar.h"
+#include "core/wire/host_attribute.h"
 
 namespace quorate::chronos {
 
@@ -34,6 +36,14 @@ absl::StatusOr<Constraints> Constraints::Compile(const JobDefinition& job) {
 }
 
 bool Constraints::Rule::Matches(const AgentAttribute& candidate) const {
+  if (attribute == "hostname" &&
+      (candidate.name == wire::kAddressesAttribute ||
+       (candidate.name == wire::kHostAttribute &&
+        (!pattern || wire::IsPatternForNames(value))))) {
+    for (const absl::string_view each : absl::StrSplit(candidate.value, ',')) {
+      if (Matches({attribute, std::string(each)})) return true;
+    }
+  }
   if (candidate.name != attribute) return false;
   if (pattern) return re2::RE2::FullMatch(candidate.value, *pattern);
   // An agent reports "level:2" as a scalar, which clients also write as "2.0".

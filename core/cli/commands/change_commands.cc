@@ -138,10 +138,12 @@ client::Run AwaitRun(Session& session, const Workload& job, uint64_t previous) {
     }
     last_answer = session.clock().Now();
     client::Run run = ManualRunAfter(session, session.Check(answer), previous);
-    const std::string line = Printable(absl::StrCat(
-        "job ", job.id, ": ", run.outcome,
-        run.attempts.empty() ? "" : " on " + run.attempts.back().host,
-        run.reason.empty() ? "" : ": ", run.reason));
+    const std::string line = Printable(
+        absl::StrCat("job ", job.id, ": ", run.outcome,
+                     run.attempts.empty()
+                         ? ""
+                         : " on " + session.HostName(run.attempts.back().host),
+                     run.reason.empty() ? "" : ": ", run.reason));
     if (line != last_line) session.Progress(last_line = line);
     if (run.has_ended()) return run;
   }
@@ -238,7 +240,16 @@ void Delete(Session& session) {
                  {"/v2/groups" + client::IdPath(id) + "?", "", {id}, "DELETE"},
                  flags.options()));
   }
-  const Workload workload = session.Check(FindWorkload(session, words[0]));
+  const absl::StatusOr<Workload> found = FindWorkload(session, words[0]);
+  if (const std::string id = marathon::ResolveId(words[0]);
+      absl::IsNotFound(found.status()) && id != marathon::kRootId &&
+      session.FindMarathon() != nullptr &&
+      session.Marathon({.target = "/v2/groups" + client::IdPath(id)}).ok()) {
+    session.Fail(Printable(absl::StrCat(
+        id, " is a group or a Compose project; 'mesos delete --group ", id,
+        "' deletes all its apps")));
+  }
+  const Workload workload = session.Check(found);
   if (!workload.is_job()) {
     SubmitChange(session, workload, "DELETE", "?", "", flags.options());
   }

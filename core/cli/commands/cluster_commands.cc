@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
 #include "core/auth/security.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/disagreements.h"
 #include "core/cli/status/full_disks.h"
 #include "core/cli/table.h"
@@ -120,7 +121,7 @@ void WarnAboutMasters(Session& session) {
 }
 
 State StateToShow(Session& session) {
-  State state = session.Check(FetchState(session));
+  State state = WithHostNames(session, session.Check(FetchState(session)));
   WarnAboutMasters(session);
   return state;
 }
@@ -194,7 +195,13 @@ void ShowQuorum(Session& session) {
 
 void ShowMasters(Session& session) {
   ParseClusterFlags(session, kMastersUsage);
-  const StatusReports reports = session.Check(SurveyMasters(session));
+  StatusReports reports = session.Check(SurveyMasters(session));
+  // Only a leader knows the names.
+  const bool has_leader = LeaderOf(reports) != nullptr;
+  for (StatusReport& report : reports) {
+    if (has_leader && report.status.ok())
+      report.quorum = WithHostNames(session, report.quorum);
+  }
   session.Print(session.json() ? Lines{SurveyJson(reports)}
                                : MastersLines(reports));
   const std::vector<Problem> disagreements = DisagreementsOf(reports);
@@ -215,11 +222,14 @@ void ShowAgents(Session& session) {
     session.Note(absl::StrCat("maintenance is not shown: ",
                               maintenance.status().message()));
   }
-  session.Print(
-      AgentsLines(state, session.clock().WallNow(),
-                  maintenance.ok() ? maintenance->source : json::Value()));
-  session.Print(FullDiskLines(session.AskMaster<client::DrainReport>(
-      {.target = "/maintenance/drains"})));
+  session.Print(AgentsLines(state, session.clock().WallNow(),
+                            maintenance.ok()
+                                ? WithHostNames(session, maintenance->source)
+                                : json::Value()));
+  auto drains =
+      session.AskMaster<client::DrainReport>({.target = "/maintenance/drains"});
+  if (drains.ok()) drains = WithHostNames(session, *drains);
+  session.Print(FullDiskLines(drains));
 }
 
 void ShowTasks(Session& session) {

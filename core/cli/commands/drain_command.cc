@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/client_moves.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/table.h"
 #include "core/client/volumes.h"
@@ -56,7 +57,9 @@ struct AgentReport {
 AgentReport CheckReport(Session& session,
                         const absl::StatusOr<std::string>& body) {
   if (!body.ok()) session.Fail(session.WithMasterHint(body.status()).message());
-  return {*body, session.Check(DecodeAgentReport(body)),
+  client::AgentDrain agent = session.Check(DecodeAgentReport(body));
+  agent.hostname = session.HostName(agent.hostname);
+  return {*body, agent,
           session.Check(client::DecodeText<client::OperationList>(body))
               .operations};
 }
@@ -147,9 +150,10 @@ std::string ReactivateAgent(Session& session, const std::string& name) {
     session.Progress(ProgressLine(report.agent));
     return report.text;
   }
-  std::string text = ChangeAgent(
-      session,
-      {.agent = report.agent.id, .action = DrainClient::Action::kReactivate});
+  std::string text =
+      ChangeAgent(session, {.agent = report.agent.id,
+                            .action = DrainClient::Action::kReactivate,
+                            .host_name = report.agent.hostname});
   if (!cancelled) CancelMoves(session, text);
   return text;
 }
@@ -194,9 +198,12 @@ void Drain(Session& session) {
       session.FailUsage("AGENT is missing");
     const auto drains = session.Check(session.AskMaster<client::DrainReport>(
         {.target = "/maintenance/drains"}));
-    return session.Show(drains.source, DrainsLines(drains));
+    return session.Show(drains.source,
+                        DrainsLines(WithHostNames(session, drains)));
   }
   options.agent = words.front();
+  if (const client::JoinedHost* host = session.FindHost(options.agent))
+    options.host_name = host->name;
   options.wait = !detach;
   if (deactivate) options.action = DrainClient::Action::kDeactivate;
   const std::string report = deactivate ? ChangeAgent(session, options)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
@@ -68,8 +69,9 @@ client::Operation ReadOperation(Session& session, const std::string& id,
   client::Operation operation = list->operations->front();
   if (!agent_id.empty() && operation.step == client::kStoppingStep) {
     operation.waiting.clear();
-    const auto report =
-        session.Check(client::Decode<client::DrainReport>(list->source));
+    const auto report = WithHostNames(
+        session,
+        session.Check(client::Decode<client::DrainReport>(list->source)));
     for (const client::AgentDrain& agent : report.agents) {
       if (agent.state == "DRAINING") operation.waiting = {ProgressLine(agent)};
     }

@@ -68,7 +68,7 @@ void AddContainerRows(Session& session, const json::Value& app,
   const auto add = [&](const client::AppTask& task, const std::string& status) {
     table.Add({Printable(service.id), Printable(OriginOf(task.id).instance),
                Printable(app["container"]["docker"]["image"].AsString()),
-               Printable(task.host), Printable(status),
+               Printable(session.HostName(task.host)), Printable(status),
                Printable(PublishedPortsText(service))});
   };
   const auto list = client::As<client::AppTaskList>(app);

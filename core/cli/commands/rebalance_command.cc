@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/client_moves.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/drain/rebalance.h"
 #include "core/client/framework_client.h"
@@ -54,7 +55,7 @@ void Rebalance(Session& session) {
        .body = "{}"});
   if (client::HttpStatusOf(answer.status()) == 422)
     return RebalanceFromClient(session, path, dry_run, wait);
-  const auto plan = session.Check(answer);
+  const auto plan = WithHostNames(session, session.Check(answer));
   if (dry_run || plan.apps.empty())
     return session.Show(plan.source, RebalanceLines(plan));
   for (const std::string& line : RebalanceLines(plan)) session.Progress(line);

@@ -62,7 +62,8 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
     if (replica->state == "healthy") {
       return session.Show(
           list.source,
-          {Printable(absl::StrCat(name, " is healthy on ", replica->host))});
+          {Printable(absl::StrCat(name, " is healthy on ",
+                                  session.HostName(replica->host)))});
     }
     if (std::exchange(shown, list.reason) != list.reason)
       session.Progress(Printable(shown));
@@ -77,7 +78,8 @@ void ShowReplicas(Session& session) {
       {.target = ReplicasPath(FindApp(session, words.front()).id)}));
   Table table({{"REPLICA"}, {"HOST"}, {"STATE"}, {"ROLE"}, {"VOLUMES"}});
   for (const client::AppReplica& each : list.replicas) {
-    table.Add({each.name, each.host, each.state, each.primary ? "primary" : "",
+    table.Add({each.name, session.HostName(each.host), each.state,
+               each.primary ? "primary" : "",
                absl::StrJoin(each.volumes, ",")});
   }
   std::vector<std::string> lines = table.Lines();

@@ -1,5 +1,6 @@
 #include "core/cli/commands/session.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "absl/strings/ascii.h"
@@ -177,6 +178,10 @@ LeaderClient& Session::leader() {
     leader_.emplace(*environment_,
                     LeaderClient::Options{Check(LocateMasters()), timeout(),
                                           authorization_});
+    leader_->set_reload_login([this] {
+      return authorization_ =
+                 shell_.Authorization(credential_).value_or(authorization_);
+    });
   }
   return *leader_;
 }
@@ -236,6 +241,10 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
       clock(),
       (framework.uses_https ? https_environment_ : environment_)->network(),
       std::move(endpoints), framework_timeout(), authorization_, service);
+  framework.client->set_reload_login([this] {
+    return authorization_ =
+               shell_.Authorization(credential_).value_or(authorization_);
+  });
   return absl::OkStatus();
 }
 
@@ -248,6 +257,26 @@ bool Session::AnswersByDefault(uint16_t port, const char* target) {
   const auto response = Await<absl::StatusOr<http::Response>>(
       [&](auto done) { connection.Send({.target = target}, done); });
   return response.ok() && response->status != 404;
+}
+
+const client::JoinedHost* Session::FindHost(const std::string& word) {
+  // A cluster of `mesos init` always needs a login.
+  if (word.empty() || authorization_.empty() || !HasMaster()) return nullptr;
+  if (!hosts_) {
+    const auto list = AskMaster<client::HostList>({.target = "/hosts"});
+    hosts_ = list.ok() ? list->hosts : std::vector<client::JoinedHost>();
+  }
+  for (const client::JoinedHost& host : *hosts_) {
+    if (host.name == word || host.ip == word ||
+        std::ranges::count(host.former_ips, word) > 0)
+      return &host;
+  }
+  return nullptr;
+}
+
+std::string Session::HostName(const std::string& address) {
+  const client::JoinedHost* host = FindHost(address);
+  return host == nullptr ? address : host->name;
 }
 
 bool Session::HasMaster() {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/cli/commands/cluster_commands.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/volume_command.h"
@@ -76,9 +77,14 @@ json::Value FetchDefinition(Session& session, const Workload& workload) {
       .source;
 }
 
+std::vector<std::string> AppStateLines(Session& session, Workload app) {
+  app.summary = WithHostNames(session, app.summary);
+  return WhyAppLines(app);
+}
+
 void ExplainWorkload(Session& session, const Workload& workload) {
   if (!workload.is_job()) {
-    return session.Show(workload.summary, WhyAppLines(workload));
+    return session.Show(workload.summary, AppStateLines(session, workload));
   }
   const auto runs = session.Check(FetchRuns(session, workload));
   json::Value::Object answer = workload.summary.members();
@@ -93,8 +99,8 @@ void ExplainWorkload(Session& session, const Workload& workload) {
 
 // Returns false if `word` names no single task.
 bool ExplainTask(Session& session, const std::string& word) {
-  const auto selection =
-      SelectTasks(session.Check(FetchState(session)), {word});
+  const auto selection = SelectTasks(
+      WithHostNames(session, session.Check(FetchState(session))), {word});
   if (!selection.ok() || !selection->owner.empty()) return false;
   const TaskSummary& task = selection->tasks.front();
   session.Show(json::Value(json::Value::Object{
@@ -145,19 +151,20 @@ void ShowJobs(Session& session) {
   const auto runs = session.Check(FetchRuns(
       session, {Workload::Kind::kJob,
                 std::string(absl::StripPrefix(words[0], kJobPrefix))}));
-  session.Show(runs.source, RunLines(runs));
+  session.Show(runs.source, RunLines(WithHostNames(session, runs)));
 }
 
 void ShowWorkload(Session& session) {
   const Workload workload = session.Check(
       FindWorkload(session, session.Parse({kShowUsage, 1, 1})[0]));
   const json::Value definition = FetchDefinition(session, workload);
-  const json::Value tasks = session.Check(FetchTasks(session, workload));
+  const json::Value tasks =
+      WithHostNames(session, session.Check(FetchTasks(session, workload)));
   const auto runs = client::As<client::RunList>(tasks);
   std::vector<std::string> lines =
       workload.is_job()
           ? WhyJobLines(workload, client::As<client::Job>(definition), runs)
-          : WhyAppLines(workload);
+          : AppStateLines(session, workload);
   AppendBlock(DefinitionLines(definition), lines);
   AppendBlock(
       workload.is_job()
@@ -184,7 +191,7 @@ void ShowHistory(Session& session) {
   const Workload& workload = *found;
   if (workload.is_job()) {
     const auto runs = session.Check(FetchRuns(session, workload));
-    return session.Show(runs.source, RunLines(runs));
+    return session.Show(runs.source, RunLines(WithHostNames(session, runs)));
   }
   const json::Value::Array versions = FetchVersions(session, workload);
   session.Show(
@@ -209,7 +216,8 @@ void Why(Session& session) {
   if (report.ok() || role) {
     const auto offers =
         session.Check(client::Decode<client::OfferReport>(report));
-    return session.Show(offers.source, WhyLines(offers));
+    return session.Show(offers.source,
+                        WhyLines(WithHostNames(session, offers)));
   }
   const absl::StatusOr<Workload> workload = FindWorkload(session, word);
   if (workload.ok()) return ExplainWorkload(session, *workload);

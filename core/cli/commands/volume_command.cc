@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
@@ -120,7 +121,7 @@ client::Answer<client::VolumeList> AskForVolumes(Session& session,
   if (absl::IsNotFound(answer.status())) {
     session.Fail("this Marathon does not list volumes; upgrade it");
   }
-  return session.Check(answer);
+  return WithHostNames(session, session.Check(answer));
 }
 
 std::string DescribeUse(const client::VolumeRecord& volume) {

@@ -76,7 +76,8 @@ TaskSummary VolumeStream::AwaitTask() {
 client::Transfer VolumeStream::AwaitEnd() {
   while (!transfer_.ended()) Poll();
   std::string text = absl::StrCat(transfer_.kind, "ed ", transfer_.volume);
-  if (transfer_.switched) absl::StrAppend(&text, " on ", transfer_.to);
+  if (transfer_.switched)
+    absl::StrAppend(&text, " on ", session_.HostName(transfer_.to));
   if (transfer_.switched && !transfer_.source.empty())
     absl::StrAppend(&text, "; 'mesos volume restore ", transfer_.volume,
                     " --copy=", transfer_.source,

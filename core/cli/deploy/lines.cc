@@ -81,6 +81,7 @@ std::vector<std::string> WarningLines(const client::Change& change) {
 }
 
 std::string FieldChangeLine(const client::FieldChange& field) {
+  if (!field.file.empty()) return "  new content in " + Printable(field.file);
   return absl::StrCat("  ", Printable(field.path), ": ",
                       FieldValue(field.before), " -> ",
                       FieldValue(field.after));

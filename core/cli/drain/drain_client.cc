@@ -188,7 +188,9 @@ void DrainClient::OnReport(const absl::StatusOr<std::string>& body) {
     requested_ = true;
   }
   if (!requested_) return RequestChange();
-  Show(ProgressLine(agent));
+  client::AgentDrain shown = agent;
+  if (options_.host_name) shown.hostname = *options_.host_name;
+  Show(ProgressLine(shown));
   if (options_.action == Action::kDrain && options_.wait) {
     if (state == "ACTIVE") {
       return OnError(absl::AbortedError("the agent has been reactivated"));

@@ -30,7 +30,8 @@ class DrainClient {
     Action action = Action::kDrain;
     std::optional<io::Duration> max_grace_period;
     bool mark_gone = false;
-    bool wait = true;  // Until the agent is drained.
+    bool wait = true;                      // Until the agent is drained.
+    std::optional<std::string> host_name;  // For the lines of progress.
   };
   struct Callbacks {
     // Called whenever the line changes.

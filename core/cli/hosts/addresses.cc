@@ -13,9 +13,11 @@ namespace {
 
 constexpr const char* kDefaultNetworks[] = {"10.200.0.0/14", "172.20.0.0/14",
                                             "100.80.0.0/14"};
+constexpr char kClusterDevice[] = "quorate";
 // The bridges of container engines and hypervisors lead to no other host.
-constexpr const char* kLocalDevices[] = {"docker", "br-",   "virbr", "cni",
-                                         "podman", "lxcbr", "lxdbr", "mesos"};
+constexpr const char* kLocalDevices[] = {"docker", "br-",    "virbr",
+                                         "cni",    "podman", "lxcbr",
+                                         "lxdbr",  "mesos",  kClusterDevice};
 // Shorter prefixes are default routes, or the halves into which VPNs split one.
 constexpr int kMinPrefixBits = 8;
 constexpr int kMaxPrefixBits = 22;
@@ -50,9 +52,12 @@ absl::StatusOr<std::string> ChooseAddress(
     const std::vector<InterfaceAddress>& addresses, const std::string& wanted) {
   std::vector<std::string> choices;
   std::string last;
+  const std::vector<std::string> of_tasks = TaskDevices(addresses);
   for (const InterfaceAddress& address : addresses) {
     if (address.ip == wanted && !wanted.starts_with("127.")) return wanted;
-    if (!LeadsToOtherHosts(address)) continue;
+    if (!LeadsToOtherHosts(address) ||
+        std::ranges::count(of_tasks, address.device) > 0)
+      continue;
     choices.push_back(absl::StrCat(address.ip, " on ", address.device));
     last = address.ip;
   }
@@ -94,6 +99,19 @@ absl::StatusOr<std::string> ChooseClusterNetwork(
     }
   }
   return wanted;
+}
+
+std::vector<std::string> TaskDevices(
+    const std::vector<InterfaceAddress>& addresses) {
+  std::vector<std::string> devices;
+  for (const InterfaceAddress& gateway : addresses) {
+    if (!gateway.device.starts_with(kClusterDevice)) continue;
+    for (const InterfaceAddress& each : addresses) {
+      if (each.ip == gateway.ip && each.device.starts_with("veth"))
+        devices.push_back(each.device);
+    }
+  }
+  return devices;
 }
 
 }  // namespace quorate::cli

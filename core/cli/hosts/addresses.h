@@ -31,6 +31,11 @@ struct HostRoute {
 absl::StatusOr<std::string> ChooseClusterNetwork(
     const std::vector<HostRoute>& routes, const std::string& wanted);
 
+// The devices that lead to tasks on the cluster's network. Each has the address
+// of the network's own device.
+std::vector<std::string> TaskDevices(
+    const std::vector<InterfaceAddress>& addresses);
+
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_HOSTS_ADDRESSES_H_

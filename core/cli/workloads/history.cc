@@ -55,6 +55,10 @@ std::string ChangeText(const Value& before, const Value& after) {
           absl::StrCat("and ", fields.size() - kMaxFields, " more"));
       break;
     }
+    if (!field.file.empty()) {
+      parts.push_back("new content in " + field.file);
+      continue;
+    }
     parts.push_back(absl::StrCat(field.path, ": ",
                                  Excerpt(field.before, field.after), " -> ",
                                  Excerpt(field.after, field.before)));

@@ -103,8 +103,12 @@ void LogNode::Core::DialPeers() {
   std::vector<io::Endpoint> addresses;
   bool needs_given = !applier_.Votes(replica_.me());
   for (const Member& member : applier_.config().members()) {
-    if (member.id() == replica_.me()) continue;
     const auto address = io::ParseEndpoint(member.address());
+    if (member.id() == replica_.me()) {
+      // If this replica has moved, the others may have moved with it.
+      needs_given |= address.ok() && *address != options_.address;
+      continue;
+    }
     needs_given |= !address.ok();
     if (address.ok() && *address != options_.address) {
       addresses.push_back(*address);
@@ -210,6 +214,8 @@ void LogNode::Core::Tick() {
   if (bootstrap_.forming()) return bootstrap_.OnTick(now);
   // OnConfig cannot do this, because it may run in the callback of a link.
   if (options_.quorum == 0) DialPeers();
+  if (authenticator_ != nullptr)
+    peers_.CloseRevokedLinks(*authenticator_, applier_.config());
   if (proposer_.RetryIfDue(now)) leadership_.AbandonStalledElection();
   heartbeats_.OnTick();
   changes_.OnTick(now);

@@ -430,7 +430,23 @@ void Membership::OnChosenConfig(io::Instant now, uint64_t position,
   Advance(now, out);
 }
 
+// Without a declared quorum, members find each other at the recorded addresses.
+bool Membership::HasMovedMember(io::Instant now) const {
+  if (options_.declared_quorum != 0) return false;
+  return std::ranges::any_of(config_.members(), [&](const Member& member) {
+    if (member.address().empty() || !Follows(now, member.id())) return false;
+    const std::string& address = member.id() == me_
+                                     ? options_.address
+                                     : peers_.at(member.id()).report.address;
+    return !address.empty() && address != member.address();
+  });
+}
+
 void Membership::OnTick(io::Instant now, Output* out) {
+  if (!pending_ && HasMovedMember(now)) {
+    Begin(now, std::nullopt,
+          {.automatic = true, .reason = "a member has a new address"});
+  }
   if (!pending_ && options_.automatic) ConsiderAutomatic(now);
   if (pending_) Advance(now, out);
 }

@@ -177,6 +177,7 @@ class Membership {
   std::string Unsettled() const;
   void Finish(absl::Status status, Output* out);
   void ConsiderAutomatic(io::Instant now);
+  bool HasMovedMember(io::Instant now) const;
   std::optional<Plan> NextAutomatic(io::Instant now) const;
   Change SwapsInPlace(const std::vector<MemberId>& absent,
                       std::vector<MemberId> learners) const;

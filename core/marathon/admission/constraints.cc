@@ -29,7 +29,7 @@ std::string ExclusionText(const State& state, const RunSpec& spec) {
     if (home == nullptr || !home->registered ||
         constraints.Allow(*home->agent, {}))
       continue;
-    return absl::StrCat("Its constraints exclude ", home->agent->hostname,
+    return absl::StrCat("Its constraints exclude ", home->agent->name(),
                         ", which has its volume ", name,
                         "; allow both hosts and run 'mesos volume move' first",
                         name.ends_with(".anchor")

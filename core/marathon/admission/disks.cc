@@ -20,7 +20,7 @@ void CheckFullDisks(Review& review) {
       if (!review.engine.volume_survey().HasFullDisk(instance.agent->id))
         continue;
       const std::string text =
-          absl::StrCat("The disk of ", instance.agent->hostname,
+          absl::StrCat("The disk of ", instance.agent->name(),
                        " is full, so its instance there could not start again; "
                        "free some space, or run 'mesos volume move'");
       // The original Marathon has persistent volumes, and accepts the change.

@@ -228,7 +228,7 @@ void Recorder::OnReachability(const Instance& instance, bool reachable) {
 }
 
 void Recorder::OnAgentRemoved(const std::string& agent_id) {
-  AddOfHost(context_.state.agents.NameOf(agent_id), happened::kLost,
+  AddOfHost(context_.state.agents.HostnameOf(agent_id), happened::kLost,
             "the master has removed its agent");
 }
 

@@ -78,7 +78,7 @@ std::string VolumeReason(const State& state, const Workload& workload,
   for (const Reservation* each : state.ReservationsOf(workload.id)) {
     if (each->goal == Reservation::Goal::kRun && hosts.size() < kMaxHosts &&
         workload.instances.Find(each->id) == nullptr) {
-      hosts.insert(each->agent->hostname);
+      hosts.insert(each->agent->name());
       if (first == nullptr) first = each;
     }
   }
@@ -86,7 +86,7 @@ std::string VolumeReason(const State& state, const Workload& workload,
   if (!first->hold.empty()) return first->hold;
   if (const auto later = UnrecordedOf(state, workload.id); !later.empty()) {
     return StrCat(
-        "the volumes of ", first->id, " are on ", first->agent->hostname,
+        "the volumes of ", first->id, " are on ", first->agent->name(),
         ", but ", state.unrecorded.residents.at(later.front()),
         " has later ones that the restored backup lacks; if they were moved "
         "there, delete the former with 'mesos volume delete --instance'");
@@ -95,10 +95,10 @@ std::string VolumeReason(const State& state, const Workload& workload,
       StrCat("their volumes are on ", absl::StrJoin(hosts, ", "));
   if (first->away()) {
     return StrCat(
-        places, "; ", first->agent->hostname,
+        places, "; ", first->agent->name(),
         " has not moved to this cluster (see 'mesos migrate adopt-agent')");
   }
-  const std::string& host = first->agent->hostname;
+  const std::string& host = first->agent->name();
   if (first->agent_gone) {
     return StrCat(places, "; the agent on ", host,
                   " was marked as gone, so start a new one with its work "
@@ -138,7 +138,7 @@ std::string KeptVolumeReason(const State& state, const QueueEntry& queue) {
              .reasons[static_cast<size_t>(Rejection::kInsufficientDisk)]) {
       continue;
     }
-    reason = StrCat(kept.agent->hostname, " keeps the volumes of ");
+    reason = StrCat(kept.agent->name(), " keeps the volumes of ");
     if (kept.role != queue.spec->role) {
       reason +=
           "a deleted app; see 'mesos volume list' and 'mesos volume delete'";

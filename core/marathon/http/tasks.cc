@@ -226,7 +226,7 @@ http::Response KillAppTasks(const Call& call) {
   Instances instances = targets.AllOf(call.id);
   const std::string host = call.query.Last("host").value_or("*");
   std::erase_if(instances, [&](const Instance* instance) {
-    return host != "*" && instance->agent->hostname != host;
+    return host != "*" && !instance->agent->IsCalled(host);
   });
   return targets.Kill(instances, TaskList(instances));
 }

@@ -262,8 +262,7 @@ absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
   const std::string& to = record.to();
   if (!to.empty() && agents.detailed() &&
       std::ranges::none_of(agents.all(), [&](const auto& each) {
-        return each.second.registered &&
-               (each.first == to || each.second.agent->hostname == to);
+        return each.second.registered && each.second.agent->IsCalled(to);
       })) {
     return absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
                                             "'; see 'mesos agents'"));
@@ -347,8 +346,7 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     if (!each.has_data)
       return absl::FailedPreconditionError("The volume is still being created" +
                                            hint);
-    if (record.kind() == record.MOVE && (record.to() == each.agent->id ||
-                                         record.to() == each.agent->hostname)) {
+    if (record.kind() == record.MOVE && each.agent->IsCalled(record.to())) {
       return absl::FailedPreconditionError(
           absl::StrCat("The volume is on ", record.to(), " already"));
     }

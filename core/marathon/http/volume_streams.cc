@@ -37,7 +37,7 @@ absl::StatusOr<AgentPtr> AgentForImport(const Call& call,
   const KnownAgent* best = nullptr;
   for (const auto& [id, known] : state.agents.all()) {
     if (!known.listed || known.closed ||
-        (!to.empty() && to != id && to != known.agent->hostname))
+        (!to.empty() && !known.agent->IsCalled(to)))
       continue;
     if (best == nullptr || rank(known) > rank(*best)) best = &known;
   }

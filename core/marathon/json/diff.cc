@@ -7,6 +7,7 @@
 #include "core/json/value.h"
 #include "core/marathon/json/text.h"
 #include "core/marathon/json/write.h"
+#include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/problem.h"
 
 namespace quorate::marathon {
@@ -50,6 +51,15 @@ std::vector<FieldChange> ChangedFields(const RunSpec& before,
   std::vector<FieldChange> changes;
   Compare(json::Parse(SpecToJson(before)).value(),
           json::Parse(SpecToJson(after)).value(), "", changes);
+  for (const auto& [old_digest, path] : UploadsOf(before)) {
+    for (FieldChange& change : changes) {
+      if (change.before != ToText(Value(old_digest))) continue;
+      for (const auto& [digest, new_path] : UploadsOf(after)) {
+        if (new_path == path && change.after == ToText(Value(digest)))
+          change.file = path;
+      }
+    }
+  }
   return changes;
 }
 

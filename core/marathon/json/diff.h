@@ -15,6 +15,8 @@ struct FieldChange {
   // JSON texts. Empty if the field is absent on that side.
   std::string before;
   std::string after;
+  // If the two are digests of an upload, its path in the container.
+  std::string file;
   bool operator==(const FieldChange&) const = default;
 };
 

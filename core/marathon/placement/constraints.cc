@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "core/wire/host_attribute.h"
 
 namespace quorate::marathon {
@@ -67,14 +68,26 @@ int CountOf(const Counts& counts, const std::string& value) {
   return it == counts.end() ? 0 : it->second;
 }
 
-// Whether the constraint spells out the name that `mesos hosts` shows.
-bool NamesJoinedHost(const Constraint& constraint, const Agent& agent) {
+// Whether the constraint means the host by the name that `mesos hosts` shows,
+// or by a former address. `pattern` is null unless it is LIKE or UNLIKE.
+bool NamesJoinedHost(const Constraint& constraint, const re2::RE2* pattern,
+                     const Agent& agent) {
   if (constraint.op == Op::kGroupBy || constraint.op == Op::kMaxPer ||
       !constraint.value)
     return false;
   const std::string* name = agent.Field(wire::kHostAttribute);
-  return name != nullptr && (constraint.value == *name ||
-                             constraint.value == "\\Q" + *name + "\\E");
+  if (name == nullptr) return false;
+  const auto matches = [&](const std::string& text) {
+    return pattern ? re2::RE2::FullMatch(text, *pattern)
+                   : constraint.value == text;
+  };
+  if ((!pattern || wire::IsPatternForNames(*constraint.value)) &&
+      matches(*name))
+    return true;
+  const std::string* addresses = agent.Field(wire::kAddressesAttribute);
+  if (addresses == nullptr) return false;
+  const std::vector<std::string> all = absl::StrSplit(*addresses, ',');
+  return std::ranges::any_of(all, matches);
 }
 
 }  // namespace
@@ -122,7 +135,8 @@ bool Constraints::Compiled::Allows(const Agent& agent, const Spread& spread,
                                    const Target& target) const {
   const std::string* value = agent.Field(constraint.field);
   if (value == nullptr) return constraint.op == Op::kUnlike;
-  if (value == &agent.hostname && NamesJoinedHost(constraint, agent))
+  if (value == &agent.hostname &&
+      NamesJoinedHost(constraint, pattern.get(), agent))
     return constraint.op != Op::kUnlike;
   const Counts& counts = CountsOf(&spread, constraint.field);
   const int here = CountOf(counts, *value);

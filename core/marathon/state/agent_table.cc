@@ -9,6 +9,11 @@ const KnownAgent* AgentTable::Find(absl::string_view id) const {
 
 std::string AgentTable::NameOf(const std::string& id) const {
   const KnownAgent* known = Find(id);
+  return known != nullptr ? known->agent->name() : id;
+}
+
+std::string AgentTable::HostnameOf(const std::string& id) const {
+  const KnownAgent* known = Find(id);
   return known != nullptr ? known->agent->hostname : id;
 }
 

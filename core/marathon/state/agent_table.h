@@ -48,7 +48,8 @@ class AgentTable {
   const ById& all() const { return agents_; }
   // Returns null for an unknown agent.
   const KnownAgent* Find(absl::string_view id) const;
-  // Returns the agent's host name, or its id if that is unknown.
+  // These return the id of an unknown agent.
+  std::string HostnameOf(const std::string& id) const;
   std::string NameOf(const std::string& id) const;
 
   // False until the master has listed its agents with their addresses and

@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/wire/host_attribute.h"
 
 namespace quorate::marathon {
 namespace {
@@ -73,6 +74,15 @@ const std::string* Agent::Field(const std::string& field) const {
   if (field == "@zone") return zone.empty() ? nullptr : &zone;
   const auto attribute = attributes.find(field);
   return attribute == attributes.end() ? nullptr : &attribute->second;
+}
+
+const std::string& Agent::name() const {
+  const std::string* joined = Field(wire::kHostAttribute);
+  return joined != nullptr ? *joined : hostname;
+}
+
+bool Agent::IsCalled(const std::string& word) const {
+  return word == id || word == hostname || word == name();
 }
 
 Condition Instance::condition() const {

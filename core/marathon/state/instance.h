@@ -59,6 +59,11 @@ struct Agent {
   // The value of a constraint's field: a hostname, a region, a zone or an
   // attribute. Null if the agent has none.
   const std::string* Field(const std::string& field) const;
+  // For people: the name in `mesos hosts`, or else `hostname`. Only the latter
+  // can be dialed.
+  const std::string& name() const;
+  // Whether `word` is its id, its host name or its name.
+  bool IsCalled(const std::string& word) const;
   bool operator==(const Agent&) const = default;
 };
 using AgentPtr = std::shared_ptr<const Agent>;

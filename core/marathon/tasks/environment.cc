@@ -105,7 +105,7 @@ void ExpandTemplates(const Instance& instance, size_t task, std::string& text) {
   absl::StrReplaceAll({{kSlotTemplate, slot},
                        {"{{.Task.ID}}", instance.tasks[task].id},
                        {"{{.Node.ID}}", agent.id},
-                       {"{{.Node.Hostname}}", agent.hostname}},
+                       {"{{.Node.Hostname}}", agent.name()}},
                       &text);
 }
 

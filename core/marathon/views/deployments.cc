@@ -28,6 +28,7 @@ void WriteAction(const Action& action, ObjectWriter& out) {
 }
 
 void WriteFieldChange(const FieldChange& change, ObjectWriter& out) {
+  out.PutIfSet("file", change.file);
   out.Put("path", change.path);
   if (!change.before.empty()) out.Key("before").Raw(change.before);
   if (!change.after.empty()) out.Key("after").Raw(change.after);

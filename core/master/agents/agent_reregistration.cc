@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/master/agents/registration_queue.h"
+#include "core/master/hosts/host_records.h"
 #include "core/master/operations/operations.h"
+#include "core/master/settings/stored.h"
 #include "core/master/state/limits.h"
 #include "core/master/tasks/validation.h"
 #include "core/resources/operations.h"
@@ -181,6 +183,14 @@ bool AgentReregistration::Reject(AgentConnection& connection,
       agent->address.ip == connection.address().ip) {
     return false;
   }
+  if (const HostRecord* host =
+          HostOfPrincipal(context_.registry->state(), connection.principal())) {
+    const bool is_elsewhere = host->ip() != connection.address().ip;
+    LOG_IF(WARNING, is_elsewhere)
+        << "ignoring agent " << id << " at " << connection.address().ip
+        << " until 'mesos hosts readdress' has run there";
+    return is_elsewhere;
+  }
   connection.SendShutdown(
       absl::StrCat("Agent ", id, " was registered as ", agent->info.hostname(),
                    " at ", agent->address.ip, "; now it is ", info.hostname(),
@@ -278,7 +288,7 @@ void AgentReregistration::OnReadmitted(const std::string& id) {
 void AgentReregistration::Refresh(Agent& agent,
                                   const wire::ReregisterAgent& message,
                                   bool is_first) {
-  agent.info = message.agent_info();
+  agent.info = WithLabels(context_, message.agent_info());
   Resources total = TotalResourcesOf(message);
   // A repetition may predate the operations that were sent on its link.
   if (is_first ? total == agent.total

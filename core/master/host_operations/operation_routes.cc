@@ -94,9 +94,10 @@ absl::Status FindTarget(const registry::RegistryState& state,
     RETURN_IF_ERROR(id.status());
     options.set_agent_id(*id);
     operation.add_agent_ids(*id);
-    operation.set_subject(state.admitted().contains(*id)
-                              ? state.admitted().at(*id).info().hostname()
-                              : *id);
+    operation.set_subject(
+        state.admitted().contains(*id)
+            ? HostNameAt(state, state.admitted().at(*id).info().hostname())
+            : *id);
     return absl::OkStatus();
   }
   const auto host = state.hosts().find(options.host());

@@ -1,5 +1,8 @@
 #include "core/master/hosts/agent_attributes.h"
 
+#include <vector>
+
+#include "absl/strings/str_join.h"
 #include "core/master/hosts/host_records.h"
 #include "core/wire/host_attribute.h"
 
@@ -17,10 +20,17 @@ void FillAttributes(
   const HostRecord* host =
       HostOfPrincipal(state, state.agent_principals().at(agent_id));
   if (host == nullptr) return;
-  mesos::v1::Attribute& added = *out->Add();
-  added.set_name(wire::kHostAttribute);
-  added.set_type(mesos::v1::Value::TEXT);
-  added.mutable_text()->set_value(host->name());
+  const auto add = [out](const char* name, const std::string& text) {
+    mesos::v1::Attribute& added = *out->Add();
+    added.set_name(name);
+    added.set_type(mesos::v1::Value::TEXT);
+    added.mutable_text()->set_value(text);
+  };
+  add(wire::kHostAttribute, host->name());
+  if (!state.network().contains(FormerAddressesKey(host->name()))) return;
+  std::vector<std::string> addresses = FormerAddresses(state, host->name());
+  addresses.push_back(host->ip());
+  add(wire::kAddressesAttribute, absl::StrJoin(addresses, ","));
 }
 
 }  // namespace quorate::master

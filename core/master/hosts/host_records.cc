@@ -2,6 +2,7 @@
 
 #include "absl/strings/strip.h"
 #include "core/hosts/files.h"
+#include "core/registry/records.h"
 
 namespace quorate::master {
 
@@ -33,6 +34,37 @@ bool IsRemovedAddress(const registry::RegistryState& state,
     removed = true;
   }
   return removed;
+}
+
+const HostRecord* FindHost(const registry::RegistryState& state,
+                           const std::string& name_or_ip) {
+  for (const auto& [name, host] : state.hosts()) {
+    if (!host.has_removed() && (name == name_or_ip || host.ip() == name_or_ip))
+      return &host;
+  }
+  return nullptr;
+}
+
+std::string HostNameAt(const registry::RegistryState& state,
+                       const std::string& address) {
+  const HostRecord* host = FindHost(state, address);
+  return host == nullptr ? address : host->name();
+}
+
+std::string FormerAddressesKey(const std::string& name) {
+  return "hostinfo/addresses/" + name;
+}
+
+std::vector<std::string> FormerAddresses(const registry::RegistryState& state,
+                                         const std::string& name) {
+  const auto stored = registry::ReadRecord<mesos::v1::Value::Set>(
+      state, FormerAddressesKey(name));
+  std::vector<std::string> addresses;
+  if (!stored) return addresses;
+  for (const std::string& ip : stored->item()) {
+    if (FindHost(state, ip) == nullptr) addresses.push_back(ip);
+  }
+  return addresses;
 }
 
 }  // namespace quorate::master

@@ -26,6 +26,19 @@ std::map<std::string, std::vector<std::string>> AgentsByHost(
 bool IsRemovedAddress(const registry::RegistryState& state,
                       const std::string& ip);
 
+// The host that has this name or address and was not removed, or null.
+const HostRecord* FindHost(const registry::RegistryState& state,
+                           const std::string& name_or_ip);
+// The name of the host at `address`, or `address` itself if none has joined.
+std::string HostNameAt(const registry::RegistryState& state,
+                       const std::string& address);
+
+// The key of the record that lists a host's former addresses, as a Value::Set.
+std::string FormerAddressesKey(const std::string& name);
+// Omits those that any host has now. The oldest comes first.
+std::vector<std::string> FormerAddresses(const registry::RegistryState& state,
+                                         const std::string& name);
+
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_HOSTS_HOST_RECORDS_H_

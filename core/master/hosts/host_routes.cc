@@ -8,6 +8,7 @@
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/join_routes.h"
+#include "core/master/hosts/key_rotation.h"
 #include "core/master/state/events.h"
 
 namespace quorate::master {
@@ -90,7 +91,9 @@ void HostRoutes::ListHosts(const Request&, Responder responder) {
     const bool reported = report != table_.reports().end();
     writer.Key("knows_masters")
         .Bool(reported && report->second.masters == masters);
+    json::WriteStrings(FormerAddresses(state, name), writer.Key("former_ips"));
     if (reported) {
+      writer.Key("release").String(report->second.release);
       writer.Key("certificate_expires")
           .String(TimeText(MakeTime(report->second.certificate_expires)));
     }
@@ -143,6 +146,11 @@ absl::StatusOr<HostRoutes::Token> HostRoutes::Requested(
     return absl::InvalidArgumentError(absl::StrCat(
         "The lifetime must be a whole number of seconds, from 1 second to ",
         kMaxLifetime / std::chrono::days(1), " days"));
+  }
+  if (IsRotatingKeys(context_.registry->state())) {
+    return absl::FailedPreconditionError(
+        "No host can join while the cluster's keys are being replaced; `mesos "
+        "keys` shows the progress");
   }
   const size_t valid = std::ranges::count_if(
       context_.registry->state().join_tokens(),

@@ -8,7 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/master/changes/change_log.h"
 #include "core/master/state/events.h"
+#include "core/registry/records.h"
 
 namespace quorate::master {
 namespace {
@@ -130,6 +132,55 @@ void HostTable::Admit(const HostRecord& host, const std::string& token_id,
   });
 }
 
+bool HostTable::Answers(const HostRecord& host) const {
+  return std::ranges::any_of(
+      AgentsByHost(state())[host.name()], [&](const std::string& id) {
+        const Agent* agent = context_.cluster.FindAgent(id);
+        return agent != nullptr && agent->connected() && !agent->suspected &&
+               agent->address.ip == host.ip();
+      });
+}
+
+void HostTable::Readdress(const HostRecord& host, const std::string& ip,
+                          const Done& done) {
+  if (const HostRecord* other = FindHost(state(), ip);
+      other != nullptr && other->name() != host.name()) {
+    return done(absl::FailedPreconditionError(
+        absl::StrCat("The host ", other->name(), " has the address ", ip,
+                     "; first run `mesos hosts readdress` there, or remove it "
+                     "with `mesos leave ",
+                     other->name(), " --dead`")));
+  }
+  const absl::Status writable = registry::CheckRecordsWritable(
+      state(),
+      context_.registry->MembersBefore(registry::kFirstVersionWithRecords));
+  if (!writable.ok()) return done(writable);
+  if (pending_.contains(host.name()) || pending_.contains(ip))
+    return done(
+        absl::UnavailableError("This host is being changed; try again"));
+  mesos::v1::Value::Set former;
+  for (const std::string& each : FormerAddresses(state(), host.name()))
+    former.add_item(each);
+  former.add_item(host.ip());
+  // Definitions are most likely to name the first address, so that one stays.
+  if (former.item_size() > kMaxFormerAddresses)
+    former.mutable_item()->DeleteSubrange(1, 1);
+  registry::Operation write;
+  registry::PutRecord(FormerAddressesKey(host.name()), former, write);
+  RecordChange(context_,
+               {.subject = history::kHostPrefix + host.name(),
+                .kind = history::kind::kChanged,
+                .message = absl::StrCat("its address changes from ", host.ip(),
+                                        " to ", ip),
+                .host = ip},
+               write);
+  HostRecord moved = host;
+  moved.set_ip(ip);
+  // The registry keeps the order, so the former address is never lost.
+  context_.registry->Apply(std::move(write), WarnIfFailed);
+  Put(moved, done);
+}
+
 void HostTable::Put(const HostRecord& host, Done done) {
   if (pending_.contains(host.name()) || pending_.contains(host.ip())) {
     return done(absl::UnavailableError(
@@ -173,6 +224,10 @@ void HostTable::Remove(const std::string& name, const Done& done) {
     if (!outcome.ok()) return done(outcome);
     MarkGone(AgentsByHost(state())[name], done);
     ForgetOldRemovals();
+    if (!state().network().contains(FormerAddressesKey(name))) return;
+    registry::Operation write;
+    registry::EraseRecord(FormerAddressesKey(name), write);
+    context_.registry->Apply(std::move(write), WarnIfFailed);
   });
 }
 

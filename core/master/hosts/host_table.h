@@ -22,11 +22,13 @@ class HostTable {
   static constexpr size_t kMaxHosts = 20000;
   // Beyond this, the record of the host that was removed first is dropped.
   static constexpr size_t kMaxRemovedHosts = 1000;
+  static constexpr int kMaxFormerAddresses = 8;
 
   // What a host has last told this leader.
   struct Report {
     std::string masters;  // Its stored list, or empty if that was outdated.
     io::WallTime certificate_expires;
+    std::string release;
   };
   using Done = std::function<void(const absl::Status&)>;
 
@@ -44,6 +46,12 @@ class HostTable {
   void Admit(const HostRecord& host, const std::string& token_id, Done done);
   // Also marks the host's agents as gone. NotFound for an unknown name.
   void Remove(const std::string& name, const Done& done);
+  // Gives a host of the registry the address `ip`. Fails like Admit.
+  void Readdress(const HostRecord& host, const std::string& ip,
+                 const Done& done);
+
+  // Whether an agent of this host answers at the host's recorded address.
+  bool Answers(const HostRecord& host) const;
 
   bool IsConnected(const std::vector<std::string>& agent_ids) const;
   std::map<std::string, Report>& reports() { return reports_; }

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
+#include "core/master/hosts/address_request.h"
 #include "core/master/http/confirmed_read.h"
+#include "core/master/settings/stored.h"
 #include "core/master/state/events.h"
 #include "io/transport/transport.h"
 
@@ -18,6 +21,8 @@ using http::Request;
 using http::Responder;
 using http::Response;
 using json::Value;
+
+constexpr size_t kMaxReleaseBytes = 32;
 
 Response ObjectResponse(Value::Object object) {
   Response response = Response::Json(json::ToText(Value(std::move(object))));
@@ -36,18 +41,14 @@ Response JoiningIsOff() {
 
 JoinRoutes::JoinRoutes(Context& context, Dispatch& dispatch,
                        const HostAuthority& authority, HostTable& table)
-    : context_(context), authority_(authority), table_(table) {
+    : context_(context),
+      authority_(authority),
+      table_(table),
+      keys_(context, dispatch, authority, table) {
   dispatch.AddRoute(
       {"GET", "/join/authority", Scope::kLocal,
        "The certificate of the cluster's authority, and this master's time."},
-      [this](const Request&, Responder responder) {
-        if (!authority_.enabled()) return responder.Send(JoiningIsOff());
-        const int64_t time = context_.clock().WallNow().time_since_epoch() /
-                             std::chrono::seconds(1);
-        responder.Send(ObjectResponse(
-            {{"certificate", Value(authority_.shared().authority.certificate)},
-             {"time", Value(time)}}));
-      });
+      std::bind_front(&JoinRoutes::DescribeAuthority, this));
   const auto add = [&](const char* path, const char* help, auto handle) {
     dispatch.AddRoute(
         {"POST", path, Scope::kLeader, help},
@@ -77,6 +78,24 @@ JoinRoutes::JoinRoutes(Context& context, Dispatch& dispatch,
   add("/join/renew",
       "For `mesos hosts renew`: returns the masters, and a new certificate.",
       &JoinRoutes::Renew);
+}
+
+// Only the recipient can decrypt the keys in a plan, so anyone may ask for it.
+void JoinRoutes::DescribeAuthority(const Request& request,
+                                   Responder responder) {
+  if (!authority_.enabled()) return responder.Send(JoiningIsOff());
+  const int64_t time =
+      context_.clock().WallNow().time_since_epoch() / std::chrono::seconds(1);
+  Value::Object answer = {
+      {"certificate", Value(authority_.shared().authority.certificate)},
+      {"time", Value(time)}};
+  auto query = request.query;
+  if (int64_t version = 0; absl::SimpleAtoi(query["key_version"], &version)) {
+    AddKeyPlan(context_.registry->state(), query["recipient"], version, answer);
+    if (const auto generation = authority_.Generation())
+      answer["generation"] = Value(int64_t{*generation});
+  }
+  responder.Send(ObjectResponse(std::move(answer)));
 }
 
 const JoinRoutes::Token* JoinRoutes::FindToken(const Request& request,
@@ -148,13 +167,14 @@ void JoinRoutes::AnswerIfDone(std::list<PortCheck>::iterator check) {
       });
   const auto& flags = context_.options.flags;
   const auto network = flags.find("cluster_network");
-  check->responder.Send(
-      ObjectResponse({{"agent_connected", Value(connected)},
-                      {"cluster_network",
-                       Value(network == flags.end() ? "" : network->second)},
-                      {"address", Value(check->ip)},
-                      {"leader", Value(context_.options.advertise.ip)},
-                      {"blocked_ports", Value(std::move(blocked))}}));
+  check->responder.Send(ObjectResponse(
+      {{"agent_connected", Value(connected)},
+       {"cluster_network",
+        Value(network == flags.end() ? "" : network->second)},
+       {"address", Value(check->ip)},
+       {"settings", Value(settings::ValuesText(StoredSettings(state)))},
+       {"leader", Value(context_.options.advertise.ip)},
+       {"blocked_ports", Value(std::move(blocked))}}));
   checks_.erase(check);
 }
 
@@ -221,17 +241,27 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
                           TimeText(host.removed()),
                           "; it needs a new token to join again")));
   }
+  if (body["new_address"].is_string()) {
+    return AnswerAddressRequest(
+        authority_, table_,
+        {host, std::string(body["new_address"].AsString()), request.peer.ip,
+         context_.clock().WallNow()},
+        std::move(responder));
+  }
   const std::string masters = hosts::EndpointsText(authority_.Masters());
   // io::WallTime ends in 2262.
   const std::chrono::seconds expires(std::clamp<int64_t>(
       body["certificate_expires"].AsInt(), 0, 9'000'000'000));
   table_.reports()[host.name()] = {
       body["masters"].AsString() == masters ? masters : "",
-      io::WallTime(expires)};
+      io::WallTime(expires),
+      std::string(body["release"].AsString().substr(0, kMaxReleaseBytes))};
   Value::Object answer = {
       {"masters", Value(masters)},
       {"pause_seconds",
        Value(static_cast<int64_t>(all.size() / kRenewalsPerSecond))}};
+  keys_.OnRenewal(host, body, answer);
+  if (on_renewal) on_renewal(host, body, answer);
   if (body["wants_certificate"].AsBool()) {
     const auto certificate =
         authority_.Certify(host, context_.clock().WallNow());

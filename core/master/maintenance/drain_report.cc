@@ -1,14 +1,17 @@
 #include "core/master/maintenance/drain_report.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/auth/view_filter.h"
 #include "core/json/writer.h"
+#include "core/master/hosts/host_records.h"
 #include "core/master/maintenance/schedule.h"
 #include "core/master/state/context.h"
 
@@ -193,6 +196,15 @@ absl::StatusOr<std::string> ResolveAgent(const registry::RegistryState& state,
         absl::EqualsIgnoreCase(entry.info().hostname(), agent)) {
       ids.push_back(id);
     }
+  }
+  if (const HostRecord* host = FindHost(state, absl::AsciiStrToLower(agent));
+      host != nullptr && ids.empty()) {
+    ids = AgentsByHost(state)[host->name()];
+    // A host that has got a new agent id also has an unreachable one.
+    const auto is_away = [&](const std::string& id) {
+      return !state.admitted().contains(id);
+    };
+    if (!std::ranges::all_of(ids, is_away)) std::erase_if(ids, is_away);
   }
   if (ids.size() == 1) return ids.front();
   if (ids.empty()) {

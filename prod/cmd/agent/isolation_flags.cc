@@ -98,6 +98,11 @@ void AddCgroupFlags(IsolationFlags* values, flags::FlagSet* flags) {
             "With cgroups/pids, how many processes and threads an executor "
             "and its tasks may have.")
       .Check(CheckPids);
+  flags->Add(
+      &values->reserve_for_host, "reserve_for_host",
+      "Keeps a quarter of the host's threads and up to 1 GiB of its memory "
+      "from all containers together. If memory runs out, containers without a "
+      "limit are killed first. The packaged unit sets it.");
 }
 
 void LogIsolation(const IsolationOptions& options,
@@ -180,7 +185,8 @@ absl::StatusOr<prod::ContainerOptions> IsolationFlags::ToContainerOptions(
       isolation, {.cpu = true, .memory = true, .pids = true}, &wanted));
   options.cgroups = {.root = cgroups_root,
                      .need_limits = docker_containerizer || wanted.cpu ||
-                                    wanted.memory || wanted.pids};
+                                    wanted.memory || wanted.pids,
+                     .reserve_for_host = reserve_for_host};
   return options;
 }
 

@@ -30,6 +30,7 @@ struct IsolationFlags {
   // Not a flag of its own: whether --containerizers includes docker.
   bool docker_containerizer = false;
   bool no_new_privileges = false;
+  bool reserve_for_host = false;
 
   void AddTo(flags::FlagSet* flags);
 

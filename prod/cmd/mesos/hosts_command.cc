@@ -12,9 +12,12 @@
 #include "core/client/hosts.h"
 #include "core/hosts/renewer.h"
 #include "core/json/writer.h"
+#include "core/settings/updater.h"
 #include "io/transport/transport.h"
+#include "prod/cmd/mesos/hosts/readdress_command.h"
 #include "prod/security/certificates.h"
 #include "prod/security/secret_files.h"
+#include "prod/settings/systemd_daemons.h"
 #include "prod/tls/network.h"
 
 namespace quorate::prod {
@@ -24,6 +27,7 @@ constexpr char kHostsUsage[] = R"(usage: mesos hosts
        mesos hosts token agent|master [--expires=TIME]
        mesos hosts tokens
        mesos hosts revoke ID|TOKEN
+       mesos hosts readdress [--ip=ADDRESS] [--masters=ADDRESS,...]
        mesos hosts renew [--dir=PATH] [--until_removed]
 
 Lists the hosts of a cluster that 'mesos init' has founded.
@@ -32,10 +36,15 @@ token prints a token for 'mesos join', which admits any number of hosts. A
 master's token gives control of the whole cluster. Hosts that have joined stay
 when their token expires or is revoked.
 
+readdress runs as root on a host whose address has changed. The host keeps its
+name, volumes and votes, and its services' instances are restarted.
+
 renew runs until it is stopped, as the unit mesos-renew. It renews this host's
-certificate, and stores the current list of masters.
+certificate, stores the current list of masters, and applies 'mesos settings'.
 
   --expires=TIME  how long the token is valid, up to 731days (1days)
+  --ip=ADDRESS    the new address, if this host has several
+  --masters=LIST  the masters' addresses, if those have changed
   --dir=PATH      the host's files (/etc/mesos-security)
   --until_removed exit with 3 when the leader says that this host was removed
 )";
@@ -117,8 +126,17 @@ void RevokeJoinToken(Session& session, const std::string& given) {
   const auto network = session.Check(NewTlsNetwork(
       environment.clock(), io::WithoutTls(environment.network()),
       {.enabled = true, .ca_file = directory + "/" + hosts::kAuthorityFile}));
+  SystemdDaemons daemons(&session.loop(), directory);
+  std::optional<settings::Updater> updater;
   hosts::Renewer renewer(environment, *network, OpenSslPki(), directory,
                          ReplaceFile);
+  // The units read only the default directory.
+  if (directory == hosts::kDefaultDirectory) {
+    updater.emplace(environment, daemons, directory, ReplaceFile);
+    renewer.make_report =
+        std::bind_front(&settings::Updater::MakeReport, &*updater);
+    renewer.on_order = std::bind_front(&settings::Updater::OnOrder, &*updater);
+  }
   while (!until_removed || !renewer.removed()) {
     session.loop().RunOnce();
   }
@@ -137,14 +155,21 @@ void RunHostsCommand(Session& session) {
   session.AddFlag(&until_removed, "until_removed");
   session.AddFlag(&expires, "expires");
   session.AddFlag(&directory, "dir");
+  std::string ip;
+  std::string masters;
+  session.AddFlag(&ip, "ip");
+  session.AddFlag(&masters, "masters");
   const std::vector<std::string> words = session.Parse({kHostsUsage, 0, 2});
   const std::string verb = words.empty() ? "" : words[0];
   if (expires && verb != "token")
     session.FailUsage("only 'token' takes --expires");
   if ((directory || until_removed) && verb != "renew")
     session.FailUsage("only 'renew' takes --dir and --until_removed");
+  if ((!ip.empty() || !masters.empty()) && verb != "readdress")
+    session.FailUsage("only 'readdress' takes --ip and --masters");
   if (words.empty()) return ListJoinedHosts(session);
   if (words.size() == 1) {
+    if (verb == "readdress") return ReaddressHost(session, ip, masters);
     if (verb == "tokens") return ListJoinTokens(session);
     if (verb == "renew")
       KeepRenewing(session, directory.value_or(hosts::kDefaultDirectory),
@@ -154,7 +179,8 @@ void RunHostsCommand(Session& session) {
     if (verb == "revoke") return RevokeJoinToken(session, words[1]);
   }
   session.FailUsage(
-      "expected token agent, token master, tokens, revoke ID or renew");
+      "expected token agent, token master, tokens, revoke ID, readdress or "
+      "renew");
 }
 
 }  // namespace quorate::prod

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/table.h"
@@ -74,6 +75,7 @@ class LogsCommand {
       session.FailUsage("too many arguments; only --previous takes a TASK");
     if (previous_ && (follow_ || !query_.framework.empty()))
       session.FailUsage("--previous takes neither --follow nor --framework");
+    host_ = cli::commands::HostAddress(session_, host_);
     if (!host_.empty() &&
         (!previous_ || words.size() > 1 || !container_.empty() ||
          cli::OriginOf(query_.task).owner.empty()))
@@ -245,8 +247,8 @@ class LogsCommand {
       copy.tail = tail_;
       if (host_.empty()) {
         session_.Note(cli::Printable(absl::StrCat(
-            "task ", end.task_id, " on ", copy.task.host, " ended at ",
-            end.last, " (", end.kind, "): ", end.message)));
+            "task ", end.task_id, " on ", session_.HostName(copy.task.host),
+            " ended at ", end.last, " (", end.kind, "): ", end.message)));
       }
       Read(copy);
       while (Reap()) session_.loop().RunOnce();
@@ -272,7 +274,7 @@ class LogsCommand {
   void Start(const cli::TaskSummary& task, std::optional<uint64_t> tail) {
     if ((follow_ && IsStarting(task)) || !seen_.insert(task.id).second) return;
     if (!owner_.empty() || task.id != query_.task)
-      session_.Note(task.Sentence());
+      session_.Note(cli::commands::TaskSentence(session_, task));
     Copy& copy = copies_.emplace_back();
     copy.task = task;
     copy.tail = tail;

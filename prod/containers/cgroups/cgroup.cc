@@ -64,6 +64,25 @@ std::vector<pid_t> ProcessesIn(const std::string& directory,
   return pids;
 }
 
+// Whether the limit of this container, or of one around it, was reached. v1
+// records only the peak, which includes the page cache.
+bool ReachedMemoryLimit(std::string memory, bool v2) {
+  constexpr uint64_t kHugePageBytes = 2 << 20;
+  const std::string nested = absl::StrCat("/", kContainerCgroupPrefix);
+  for (; absl::StrContains(memory, nested); memory.erase(memory.rfind('/'))) {
+    for (const std::string& cgroup : Tree(memory, false)) {
+      const auto read = [&](const char* file, const char* key = "") {
+        return CgroupNumber(ReadCgroupFile(cgroup, file), key);
+      };
+      if (v2 ? read("memory.events", "oom") > 0
+             : read("memory.max_usage_in_bytes") + kHugePageBytes >=
+                   read("memory.limit_in_bytes"))
+        return true;
+    }
+  }
+  return false;
+}
+
 absl::Status MakeDirectory(const std::string& path) {
   if (mkdir(path.c_str(), 0755) == 0) return absl::OkStatus();
   const int error = errno;
@@ -203,7 +222,12 @@ absl::Status Cgroup::SetMemory(const io::ContainerLimits& limits,
 
 absl::Status Cgroup::SetPids(const io::ContainerLimits& limits) const {
   if (paths_.pids.empty() || !limits.pids) return absl::OkStatus();
-  return WriteCgroupFile(paths_.pids, "pids.max", absl::StrCat(*limits.pids));
+  // One container gets at most half of what all may have, if that is limited.
+  const uint64_t half =
+      CgroupNumber(ReadCgroupFile(paths_.pids, "../pids.max")) / 2;
+  return WriteCgroupFile(
+      paths_.pids, "pids.max",
+      absl::StrCat(half > 0 ? std::min(*limits.pids, half) : *limits.pids));
 }
 
 // ---- Usage ----
@@ -263,6 +287,8 @@ void Cgroup::MeasureMemory(io::ContainerUsage* usage) const {
   usage->memory_peak_bytes = CgroupNumber(
       ReadCgroupFile(memory, v2 ? "memory.peak" : "memory.max_usage_in_bytes"));
   usage->out_of_memory = HadOomKill();
+  usage->host_out_of_memory =
+      usage->out_of_memory && !ReachedMemoryLimit(memory, v2);
 }
 
 // ---- The freezer ----

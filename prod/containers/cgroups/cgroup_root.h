@@ -26,6 +26,8 @@ struct CgroupOptions {
   bool need_limits = false;
   // Uses only the hierarchies of v1, even if the unified one is mounted too.
   bool v1_only = false;
+  // Containers must leave memory and threads to the host.
+  bool reserve_for_host = false;
 };
 
 class CgroupRoot {

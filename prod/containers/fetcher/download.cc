@@ -20,7 +20,8 @@ namespace {
 constexpr size_t kChunkBytes = 1 << 20;
 constexpr long kMaxRedirects = 20;
 // A server must not redirect to file://.
-constexpr char kProtocols[] = "http,https,ftp,ftps";
+constexpr int64_t kProtocols =
+    CURLPROTO_HTTP | CURLPROTO_HTTPS | CURLPROTO_FTP | CURLPROTO_FTPS;
 
 struct Sink {
   int fd;
@@ -55,8 +56,9 @@ absl::Status DownloadUrl(const io::FetchSource& source, int out) {
   };
   set(CURLOPT_ERRORBUFFER, error);
   set(CURLOPT_URL, url.c_str());
-  set(CURLOPT_PROTOCOLS_STR, kProtocols);
-  set(CURLOPT_REDIR_PROTOCOLS_STR, kProtocols);
+  // The successors of these two options would need curl 7.85.
+  set(CURLOPT_PROTOCOLS, kProtocols);
+  set(CURLOPT_REDIR_PROTOCOLS, kProtocols);
   set(CURLOPT_FOLLOWLOCATION, 1L);
   set(CURLOPT_MAXREDIRS, kMaxRedirects);
   set(CURLOPT_FAILONERROR, 1L);

@@ -35,6 +35,9 @@ class CgroupV2Test(unittest.TestCase):
     def test_every_check_of_the_guest_passes(self):
         self.check("guest.sh")
 
+    def test_the_host_has_a_reserve(self):
+        self.check("reserve.sh")
+
     def test_crun(self):
         self.check("crun.sh")
 

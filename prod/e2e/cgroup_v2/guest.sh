@@ -4,7 +4,7 @@
 has_limits() {
   cgroup=$(echo "$HOLDER"/mesos-*/c-*[0-9a-f])
   [ "$(cat "$cgroup/memory.max" "$cgroup/cpu.weight" "$cgroup/pids.max" |
-    xargs)" = "67108864 60 32768" ]
+    xargs)" = "67108864 60 $(($(cat "$cgroup/../pids.max") / 2))" ]
 }
 
 # figure NAME: the integer part of a statistic of the only running task.

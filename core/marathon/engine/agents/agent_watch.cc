@@ -102,7 +102,9 @@ void AgentWatch::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
     returned |= table_.suspects_ && table_.suspects_->erase(id) > 0;
     const KnownAgent* known = table_.Find(id);
     if (known != nullptr && known->listed &&
-        known->has_unavailability == offer.has_unavailability())
+        known->has_unavailability == offer.has_unavailability() &&
+        (known->agent->ip.empty() ||
+         known->agent->ip == offer.url().address().ip()))
       continue;
     Put(offer, /*listed=*/true);
     changed = true;

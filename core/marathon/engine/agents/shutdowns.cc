@@ -21,7 +21,7 @@ constexpr io::Duration kShutdownRoomPatience = std::chrono::seconds(8);
 void HostShutdowns::OnNotice(const std::string& agent_id,
                              wire::PowerOffNotice notice) {
   if (!leaving_.contains(agent_id)) {
-    const std::string host = context_.state.agents.NameOf(agent_id);
+    const std::string host = context_.state.agents.HostnameOf(agent_id);
     context_.recorder->Add({.subject = history::kHostPrefix + host,
                             .kind = history::kind::kStopped,
                             .message = "the host is shutting down",

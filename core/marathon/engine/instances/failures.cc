@@ -123,8 +123,8 @@ bool MayBlameAgent(const Workload& workload, const Instance& instance,
 std::string RejectionOf(const Instance& instance, const Task& task,
                         Condition condition, const std::string& message) {
   return absl::StrCat(
-      "the new task ", task.id, " on ", instance.agent->hostname,
-      " ended with ", TaskStateName(condition),
+      "the new task ", task.id, " on ", instance.agent->name(), " ended with ",
+      TaskStateName(condition),
       condition == Condition::kFinished ? " right after its start" : "",
       message.empty() ? "" : ": ", message);
 }
@@ -290,7 +290,7 @@ void RecordFailedCheck(Context& context, const Instance& instance) {
       continue;
     RejectDefinition(
         context, workload,
-        absl::StrCat("the new task ", task.id, " on ", instance.agent->hostname,
+        absl::StrCat("the new task ", task.id, " on ", instance.agent->name(),
                      " has not become healthy: ", result.last_failure_cause));
   }
 }

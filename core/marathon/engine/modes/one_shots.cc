@@ -37,7 +37,7 @@ std::string OneShotReason(const Workload& workload) {
   }
   for (const auto& [id, run] : workload.instances.all()) {
     if (run.availability() == Availability::kAvailable)
-      return absl::StrCat("waiting for its run on ", run.agent->hostname,
+      return absl::StrCat("waiting for its run on ", run.agent->name(),
                           " to end");
   }
   return "";

@@ -202,7 +202,7 @@ Transfer::Done Transfer::BeginSnapshot() {
   }
   const volumes::Answer* answer = snapshot_->answer();
   if (answer == nullptr) return false;
-  const std::string agent = "the agent on " + source_.agent->hostname;
+  const std::string agent = "the agent on " + source_.agent->name();
   if (std::ranges::count(answer->freezers(), "") > 0)
     return DoWithoutSnapshot(
         absl::UnimplementedError(agent + " has no cgroups"));
@@ -308,7 +308,7 @@ Transfer::Done Transfer::Upload() {
   if (const auto file = task_->Said("unreadable")) {
     return absl::DataLossError(
         absl::StrCat("a file cannot be read; check the disk of ",
-                     source_.agent->hostname, ": ", *file));
+                     source_.agent->name(), ": ", *file));
   }
   unchanged_ = task_->Said("files") == "unchanged";
   record_.set_same_disk(task_->Said("disk") == "shared");

@@ -23,7 +23,7 @@ absl::Status Inquiry::Poll() {
   const io::Instant now = context_.Now();
   if (now - heard_at_ > kPatience) {
     return absl::UnavailableError(
-        absl::StrCat("on ", agent_->hostname, ", ",
+        absl::StrCat("on ", agent_->name(), ", ",
                      refused() ? refusal_
                                : "the agent does not answer; start it, or "
                                  "upgrade it if it is older than Marathon"));

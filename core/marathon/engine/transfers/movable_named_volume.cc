@@ -59,7 +59,7 @@ class MovableNamedVolume final : public MovableVolume {
       if (std::ranges::count(names_, name) == 0 && other.report &&
           other.agent->id != agent->id) {
         return absl::FailedPreconditionError(absl::StrCat(
-            "its users also need ", name, " on ", other.agent->hostname));
+            "its users also need ", name, " on ", other.agent->name()));
       }
     }
     const VolumeCopy& source = *state_.FindVolume(names_.front());

@@ -240,7 +240,7 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
                    : volume_->AddCopy(slot, match, record_.original_layout());
   if (!copy.ok()) {
     if (unfit_.size() < kMaxUnfitHosts)
-      unfit_[agent.hostname] = std::string(copy.status().message());
+      unfit_[agent.name()] = std::string(copy.status().message());
     return;
   }
   record_.set_target(*copy);
@@ -253,7 +253,7 @@ bool Transfer::MayHostTarget(const Agent& agent) const {
   const bool moves = record_.kind() == TransferRecord::MOVE;
   const std::string& to = record_.to();
   if (moves && is_own) return false;
-  if (!to.empty()) return to == agent.id || to == agent.hostname;
+  if (!to.empty()) return agent.IsCalled(to);
   // The master goes on offering a lost agent for some seconds.
   if (is_own)
     return !presence_ || former_host_ == HostPresence::Verdict::kAnswers;
@@ -340,7 +340,7 @@ Transfer::Done Transfer::FindTarget() {
     return Locate(destination(), record_.target(), target_);
   if (!Lasts(Inquiry::kPatience)) return false;
   return absl::UnavailableError(absl::StrCat(
-      "the agent on ", destination().AgentOf(record_.target())->hostname,
+      "the agent on ", destination().AgentOf(record_.target())->name(),
       " does not confirm the copy; see its log"));
 }
 
@@ -360,7 +360,7 @@ Transfer::Done Transfer::PullImages() {
   }
   if (inquiry_->refused()) {
     const std::string cause =
-        absl::StrCat("on ", target_.agent->hostname, ", ", inquiry_->refusal());
+        absl::StrCat("on ", target_.agent->name(), ", ", inquiry_->refusal());
     if (std::ranges::all_of(volume_->Workloads(), [&](const Workload* user) {
           return LaunchWouldFail(*user->active, cause);
         }))
@@ -420,7 +420,7 @@ Transfer::Done Transfer::RunTask(const Place& place, Variables variables) {
   if (context_.Now() - task_->progressed_at() >
       (holds_ ? while_stopped : kStallWhileRunning)) {
     return absl::DeadlineExceededError(
-        absl::StrCat("the task on ", place.agent->hostname,
+        absl::StrCat("the task on ", place.agent->name(),
                      " makes no progress; check its disk and its network"));
   }
   return task_->Poll();

@@ -235,7 +235,7 @@ absl::StatusOr<bool> VolumeTask::Poll() {
   if (!launched()) {
     if (context_.Now() - progressed_at_ < kVolumeTaskOfferTimeout) return false;
     return absl::UnavailableError(absl::StrCat(
-        plan_.agent->hostname,
+        plan_.agent->name(),
         " offers no room for the task that copies; it needs some free CPU and "
         "memory, within the role's quota (see 'mesos status')"));
   }
@@ -263,7 +263,7 @@ absl::Status VolumeTask::Failure() const {
   if (int code = 0; absl::SimpleAtoi(restic.first, &code))
     cause = ResticError(code, restic.second);
   return {cause.code(),
-          absl::StrCat("on ", plan_.agent->hostname, ", ", cause.message())};
+          absl::StrCat("on ", plan_.agent->name(), ", ", cause.message())};
 }
 
 }  // namespace quorate::marathon

@@ -79,7 +79,7 @@ void RejectGrowthWithoutRoom(Context& context, Workload& workload,
     if (workload.rejection.empty()) {
       RejectDefinition(
           context, workload,
-          absl::StrCat("its volumes are on ", old->agent->hostname,
+          absl::StrCat("its volumes are on ", old->agent->name(),
                        ", which has no room for the new definition (", shortage,
                        "); ask for less, or move other apps off that agent"));
     }

@@ -304,10 +304,7 @@ void Reservations::OnOffer(const OpenOffer& offer, Operations* operations) {
       BuildRelease(resources, operations);
       if (reservation.agent->id != offer.agent()->id) {
         // The agent has registered with a new id and kept its volumes.
-        UntrackReleased(reservation);
-        reservation.agent = offer.agent();
-        context_.journal.Save(reservation);
-        TrackReleased(reservation);
+        SetAgent(reservation, offer.agent());
       }
     } else if (ReservationLabel(resources[0], kFrameworkIdLabel) ==
                    state.framework_id &&
@@ -527,6 +524,14 @@ void Reservations::SetGoal(const std::string& id, Goal goal) {
   Reservation& reservation = context_.state.reservations.at(id);
   reservation.goal = goal;
   context_.journal.Save(reservation);
+}
+
+void Reservations::SetAgent(Reservation& reservation, const AgentPtr& agent) {
+  const bool released = reservation.goal == Goal::kRelease;
+  if (released) UntrackReleased(reservation);
+  reservation.agent = agent;
+  context_.journal.Save(reservation);
+  if (released) TrackReleased(reservation);
 }
 
 void Reservations::TrackReleased(const Reservation& reservation) {

@@ -98,6 +98,8 @@ class Reservations {
 
   void CheckInvariants(Invariants& check) const;
 
+  void SetAgent(Reservation& reservation, const AgentPtr& agent);
+
  private:
   using Goal = Reservation::Goal;
 

@@ -118,7 +118,7 @@ void Resizer::AwaitRoom(const Reservation& reservation, Rejections reasons) {
       names.emplace_back(RejectionName(static_cast<Rejection>(i)));
   }
   const std::string text =
-      absl::StrCat("its volumes are on ", reservation.agent->hostname,
+      absl::StrCat("its volumes are on ", reservation.agent->name(),
                    ", which has no room for the new definition (",
                    absl::StrJoin(names, ", "),
                    "); ask for less, or move other apps off that agent");

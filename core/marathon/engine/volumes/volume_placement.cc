@@ -43,7 +43,7 @@ std::string NamedObstacle(const State& state, const std::string& name) {
                           " may have a later copy: ", search);
     if (!copy->report || copy->report->error.empty()) return "";
     return absl::StrCat("the volume ", name, " is unusable on ",
-                        copy->agent->hostname, ": ", copy->report->error);
+                        copy->agent->name(), ": ", copy->report->error);
   }
   if (!state.CopiesOf(name).empty()) {
     return absl::StrCat("the volume ", name,
@@ -154,8 +154,8 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
     if (first == nullptr) first = copy;
     if (copy == nullptr || copy->agent->id == first->agent->id) continue;
     return absl::StrCat("the volume ", first->name, " is on ",
-                        first->agent->hostname, ", but ", name, " is on ",
-                        copy->agent->hostname,
+                        first->agent->name(), ", but ", name, " is on ",
+                        copy->agent->name(),
                         "; bring them together with 'mesos volume move'");
   }
   if (first == nullptr && index > 0 && LacksOwnHost(state, spec, index)) {
@@ -169,11 +169,19 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
                ? ReservationObstacle(state, spec)
                : "";
   }
-  const std::string& host = first->agent->hostname;
+  const std::string& host = first->agent->name();
   std::string reason =
       absl::StrCat("the volume ", first->name, " is on ", host);
   if (!first->report && !first->created)
     return reason + ", whose agent has not created it yet";
+  const KnownAgent* known = state.agents.Find(first->agent->id);
+  if (!first->report && index == 0 && state.agents.detailed() &&
+      (known == nullptr || !known->registered)) {
+    return absl::StrCat(reason,
+                        ", whose agent does not answer; start it or, if that "
+                        "host is lost, run 'mesos volume restore ",
+                        first->name, " --backup=latest'");
+  }
   if (!first->report) {
     return absl::StrCat(reason, ", whose agent does not answer; start it",
                         index > 0 ? ", or run 'mesos replace " +

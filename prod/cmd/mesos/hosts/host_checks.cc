@@ -47,6 +47,22 @@ std::optional<std::string> ContentOf(const std::string& path) {
   return text.ok() ? std::optional(*text) : std::nullopt;
 }
 
+// A host that only runs commands needs none of these, so it is not refused.
+void NoteMissingContainerTools(Session& session) {
+  std::vector<std::string> packages;
+  if (!FindTool("runc").ok() && !FindTool("crun").ok() &&
+      !PathExists("/etc/mesos-agent/oci_runtime"))
+    packages.emplace_back("runc");
+  if (!FindTool("skopeo").ok()) packages.emplace_back("skopeo");
+  if (!PathExists("/usr/lib/cni/ptp") && !PathExists("/opt/cni/bin/ptp") &&
+      !PathExists("/etc/mesos-agent/network_cni_plugins_dir"))
+    packages.emplace_back("containernetworking-plugins");
+  if (packages.empty()) return;
+  session.Note(absl::StrCat(
+      "Compose services cannot run on this host until you run 'apt install ",
+      absl::StrJoin(packages, " "), "' and restart mesos-agent"));
+}
+
 bool FileMentions(const std::string& path, absl::string_view word) {
   return absl::StrContains(ContentOf(path).value_or(""), word);
 }
@@ -146,6 +162,7 @@ bool HostChecks::RequireTool(const std::string& tool,
 }
 
 void HostChecks::CheckInstalled() {
+  NoteMissingContainerTools(session_);
   const bool is_master = role_ == hosts::Role::kMaster;
   for (const UnitState& unit : units_) {
     if (unit.installed) continue;
@@ -207,6 +224,17 @@ void HostChecks::CheckNetworkSupport() {
   require("nf_tables", "nftables", "nft add table ip trial");
   RequireTool("conntrack", "conntrack");
   Hold({"0.0.0.0", kVxlanPort}, SOCK_DGRAM, "the cluster's network");
+}
+
+void HostChecks::CheckFor(const settings::Values& values) {
+  for (UnitState& unit : units_) {
+    if (unit.service.unit == "marathon")
+      unit.service.port = settings::MarathonPort(values);
+  }
+  if (bool on = false;
+      values.contains(settings::kEncryptionName) &&
+      flags::ParseValue(values.at(settings::kEncryptionName), &on).ok() && on)
+    RequireTool("wg", "wireguard-tools");
 }
 
 bool HostChecks::Hold(const io::Endpoint& address, int type,

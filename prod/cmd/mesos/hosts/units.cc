@@ -1,5 +1,8 @@
 #include "prod/cmd/mesos/hosts/units.h"
 
+#include <net/if.h>
+
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -8,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/containers/tools/tool_runner.h"
 
@@ -25,6 +29,36 @@ absl::StatusOr<std::string> Systemctl(Session& session,
     words.push_back(service.unit);
   }
   return RunHostTool(session, std::move(words));
+}
+
+// systemd would wait for 90 s for a task that ignores SIGTERM, and the next
+// agent of this host with it.
+absl::Status EndContainers(Session& session) {
+  RETURN_IF_ERROR(
+      RunHostTool(session, {"systemctl", "kill", kContainersUnit}).status());
+  const io::Instant deadline = session.loop().Now() + std::chrono::seconds(10);
+  while (session.loop().Now() < deadline) {
+    session.Sleep(std::chrono::milliseconds(200));
+    const auto state = RunHostTool(
+        session,
+        {"systemctl", "show", "--property=ActiveState", kContainersUnit});
+    RETURN_IF_ERROR(state.status());
+    if (!absl::StrContains(*state, "deactivating")) return absl::OkStatus();
+  }
+  return RunHostTool(session,
+                     {"systemctl", "kill", "--signal=KILL", kContainersUnit})
+      .status();
+}
+
+// The namespaces of tasks outlast their processes.
+absl::Status RemoveTaskDevices(Session& session) {
+  const auto addresses = LocalAddresses();
+  RETURN_IF_ERROR(addresses.status());
+  for (const std::string& device : cli::TaskDevices(*addresses)) {
+    const auto removed = RunHostTool(session, {"ip", "link", "delete", device});
+    if (if_nametoindex(device.c_str()) != 0) RETURN_IF_ERROR(removed.status());
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -79,10 +113,10 @@ absl::Status StopUnits(Session& session, hosts::Role role) {
   RETURN_IF_ERROR(
       Systemctl(session, {"disable", "--now", "--quiet"}, role).status());
   if (RunHostTool(session, {"systemctl", "is-active", kContainersUnit}).ok()) {
-    RETURN_IF_ERROR(
-        RunHostTool(session, {"systemctl", "kill", kContainersUnit}).status());
+    RETURN_IF_ERROR(EndContainers(session));
   }
   if (!PathExists(kNetworkRemoval)) return absl::OkStatus();
+  RETURN_IF_ERROR(RemoveTaskDevices(session));
   return RunHostTool(session, {"sh", kNetworkRemoval}).status();
 }
 

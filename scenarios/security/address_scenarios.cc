@@ -1,0 +1,157 @@
+// Hosts that get new addresses.
+
+#include "scenarios/security/address_scenarios.h"
+
+#include <memory>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "core/hosts/address_change.h"
+#include "io/status_macros.h"
+#include "scenarios/scenario.h"
+#include "sim/hosts/model_tls.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using hosts::Role;
+using sim::JoinedCluster;
+using sim::JoinedHost;
+using MasterAddresses = std::vector<io::Endpoint>;
+
+MasterAddresses StoredMastersOf(JoinedHost& host) {
+  return hosts::ParseEndpoints(sim::HostFile(host, hosts::kMastersFile))
+      .value();
+}
+
+// Sets `files`. Without them, succeeds only if the change is complete.
+absl::Status AskForAddress(JoinedHost& host, Role role, const std::string& ip,
+                           const MasterAddresses& masters,
+                           hosts::Files* files) {
+  return host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
+    const std::shared_ptr<io::Network> tls =
+        sim::NewModelTls(process, sim::kOwnAuthorities, /*mutual=*/false);
+    auto change = sim::MakeWith<hosts::AddressChange>(
+        tls, process.clock(), *tls, *host.identity, role, ip, masters);
+    change->Ask([&host, &process, &change = *change, role, files,
+                 done](auto grant) {
+      if (files != nullptr && role == Role::kMaster &&
+          absl::IsUnavailable(grant.status())) {
+        grant = change.GrantLocally(
+            sim::ModelPki(),
+            hosts::SharedFiles::Parse(sim::HostFile(host, hosts::kSharedFile))
+                .value(),
+            process.clock().WallNow());
+      }
+      if (!grant.ok()) return done(grant.status());
+      if (files == nullptr) return done(change.CheckComplete(*grant));
+      *files = change.FilesFor(*grant);
+      done(absl::OkStatus());
+    });
+    return change;
+  });
+}
+
+void StartAtAddress(JoinedCluster& c, JoinedHost& host, Role role,
+                    const MasterAddresses& masters) {
+  c.Repeat(host.name() + " takes its address", [&] {
+    hosts::Files files;
+    RETURN_IF_ERROR(AskForAddress(host, role, host.ip(), masters, &files));
+    return host.Install(files);
+  });
+  host.identity->enrollment.ip = host.ip();
+  host.first_masters = StoredMastersOf(host);
+  host.role = role;
+  host.StartUnits();
+}
+
+void AwaitAddressInUse(JoinedCluster& c, const MovedHost& moved) {
+  JoinedHost& host = *moved.host;
+  c.Repeat(host.name() + " is known at its address", [&] {
+    RETURN_IF_ERROR(AskForAddress(host, moved.role, host.ip(),
+                                  StoredMastersOf(host), nullptr));
+    if (!host.registered()) return absl::UnavailableError("its agent is away");
+    if (host.agent()->id() != moved.agent_id)
+      host.world().Fail("an agent has lost its id at a new address");
+    return absl::OkStatus();
+  });
+}
+
+// The masters find each other after a restart, although none is left at an
+// address in their flags.
+SCENARIO(Hosts, EachHostMovesInTurn) {
+  JoinedCluster c(world);
+  for (const Role role : {Role::kAgent, Role::kMaster, Role::kMaster}) {
+    c.Add(role);
+    c.AwaitHealthy();
+    for (JoinedHost* host : std::vector(c.members())) {
+      Readdress(c, MoveHost(c, *host));
+      c.AwaitHealthy();
+    }
+  }
+  c.PowerOff(1min);
+  c.AwaitHealthy();
+  EXPECT_NOW(absl::StrContains(c.Ask({.target = "/hosts"}).body,
+                               R"("former_ips":["10.0.2.1",)"));
+  EXPECT_NOW(c.Ask({.target = "/maintenance/drains?agent_id=host1"}).status ==
+             200);
+}
+
+SCENARIO(Hosts, AllMastersMoveAtOnce) {
+  JoinedCluster c(world);
+  c.Add(Role::kMaster);
+  c.Add(Role::kMaster);
+  c.AwaitHealthy();
+  std::vector<MovedHost> all;
+  MasterAddresses masters;
+  for (JoinedHost* host : c.Masters()) {
+    all.push_back(MoveHost(c, *host));
+    masters.push_back({all.back().host->ip(), hosts::kMasterPort});
+  }
+  for (const MovedHost& each : all)
+    StartAtAddress(c, *each.host, each.role, masters);
+  for (const MovedHost& each : all) AwaitAddressInUse(c, each);
+  c.AwaitHealthy();
+}
+
+SCENARIO(Hosts, AnAddressIsNotTakenFromAnother) {
+  JoinedCluster c(world);
+  JoinedHost& founder = *c.members().front();
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  const auto ask = [&](JoinedHost& caller, const std::string& ip) {
+    hosts::Files files;
+    return AskForAddress(caller, Role::kAgent, ip, StoredMastersOf(founder),
+                         &files);
+  };
+  JoinedHost& copy = c.Copy(host);
+  EXPECT_NOW(absl::IsAborted(ask(copy, copy.ip())));
+  EXPECT_NOW(absl::StrContains(ask(host, "10.0.2.99").message(), "calls from"));
+  EXPECT_NOW(absl::StrContains(ask(host, "soon").message(), "IPv4"));
+  EXPECT_NOW(
+      absl::StrContains(ask(founder, host.ip()).message(), "has the address"));
+  c.AwaitHealthy();
+  c.Remove(host);
+  EXPECT_NOW(absl::IsPermissionDenied(ask(copy, copy.ip())));
+}
+
+}  // namespace
+
+MovedHost MoveHost(JoinedCluster& c, JoinedHost& host) {
+  const Role role = *host.role;
+  const std::string id = host.agent() == nullptr ? "" : host.agent()->id();
+  return {&c.Relocate(host), role, id};
+}
+
+void Readdress(JoinedCluster& c, const MovedHost& moved) {
+  JoinedHost& host = *moved.host;
+  StartAtAddress(c, host, moved.role, StoredMastersOf(host));
+  AwaitAddressInUse(c, moved);
+  if (moved.role != Role::kMaster || c.Masters().size() > 1) return;
+  for (JoinedHost* other : c.members()) {
+    if (other != &host)
+      StartAtAddress(c, *other, Role::kAgent, StoredMastersOf(host));
+  }
+}
+
+}  // namespace quorate::scenarios
