@@ -97,6 +97,7 @@ void Channel::Connect() {
 void Channel::OnResponse(absl::StatusOr<http::Response> response) {
   has_answered_ |= response.ok();
   if (response.ok() && FollowRedirect(*response)) return;
+  if (response.ok() && RetryWithNewLogin(*response)) return;
   if (!response.ok() || response->status == 307 ||
       MeansUnavailable(response->status)) {
     return OnUnavailable(std::move(response));
@@ -113,6 +114,17 @@ bool Channel::FollowRedirect(const http::Response& response) {
   // A redirect never takes the credential from TLS to plain text.
   origin_ = {origin_.tls || leader->scheme == "https", leader->host,
              leader->EffectivePort(origin_.port)};
+  connection_.reset();
+  timer_ = transport_.clock->RunAfter({}, [this] { Connect(); });
+  return true;
+}
+
+bool Channel::RetryWithNewLogin(const http::Response& response) {
+  if (response.status != 401 || reload_ == nullptr) return false;
+  const std::string login = reload_();
+  if (login.empty() || login == options_.authorization) return false;
+  options_.authorization = login;
+  request_.headers.Set("Authorization", login);
   connection_.reset();
   timer_ = transport_.clock->RunAfter({}, [this] { Connect(); });
   return true;

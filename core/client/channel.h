@@ -87,6 +87,11 @@ class Channel {
   // destroy the channel.
   void Send(http::Request request, Retry retry, Done done);
 
+  // After a 401, the request is repeated if `reload` returns another value for
+  // Options::authorization. A long command then outlives a change of password.
+  using ReloadLogin = std::function<std::string()>;
+  void set_reload_login(ReloadLogin reload) { reload_ = std::move(reload); }
+
   // Where the next request goes, and the position in Options::origins that has
   // led there.
   const Origin& origin() const { return origin_; }
@@ -97,11 +102,13 @@ class Channel {
   void Connect();
   void OnResponse(absl::StatusOr<http::Response> response);
   bool FollowRedirect(const http::Response& response);
+  bool RetryWithNewLogin(const http::Response& response);
   void OnUnavailable(absl::StatusOr<http::Response> response);
   void Finish(const Origin& from, absl::StatusOr<http::Response> response);
 
   const Transport transport_;
-  const Options options_;
+  Options options_;
+  ReloadLogin reload_;
   Origin origin_;
   size_t position_ = 0;
   bool has_answered_ = false;

@@ -53,6 +53,10 @@ class FrameworkClient {
   // The texts of the Warning headers of the last response.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
+  void set_reload_login(Channel::ReloadLogin reload) {
+    channel_.set_reload_login(std::move(reload));
+  }
+
  private:
   void Send(http::Request request, Channel::Retry retry, Done done);
 

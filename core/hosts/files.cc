@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/mutation.h"
 #include "core/crypto/secret.h"
+#include "core/hosts/key_plan.h"
 #include "core/http/url.h"
 #include "core/json/copy.h"
 #include "io/status_macros.h"
@@ -19,7 +20,6 @@ namespace {
 
 using json::Value;
 
-constexpr char kAuthorityKeyFile[] = "master/ca.key";
 constexpr char kLifetimeFile[] = "master/certificate_lifetime_seconds";
 constexpr char kFounderFile[] = "master/founder.json";
 constexpr size_t kMaxNameBytes = 64;
@@ -158,8 +158,11 @@ absl::StatusOr<std::string> SharedFiles::Certify(const Pki& pki,
   std::vector<std::string> names = {host.ip};
   if (role == Role::kMaster)
     names = {host.ip, host.name, "127.0.0.1", "localhost"};
-  return pki.Sign(authority, host.signing_request, names,
-                  {now - kBackdating, now + lifetime});
+  auto certificate = pki.Sign(authority, host.signing_request, names,
+                              {now - kBackdating, now + lifetime});
+  if (certificate.ok() && files.contains(kChainFile))
+    *certificate += files.at(kChainFile);
+  return certificate;
 }
 
 Value StringsJson(const std::map<std::string, std::string>& strings) {

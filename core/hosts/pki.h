@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "io/clock.h"
+#include "io/random.h"
 
 namespace quorate::hosts {
 
@@ -43,6 +44,22 @@ class Pki {
       const Validity& validity) const = 0;
   virtual absl::StatusOr<Validity> ValidityOf(
       const std::string& certificate) const = 0;
+
+  struct Successor {
+    Authority authority;
+    // With this appended to a certificate from `authority`, a client that
+    // trusts only the predecessor accepts that certificate.
+    std::string link;
+  };
+  // The certificate of `current` may be followed by others.
+  virtual absl::StatusOr<Successor> NewSuccessor(const Authority& current,
+                                                 io::Random& random) const = 0;
+
+  // Encrypts `text` so that only the private key of the request decrypts it.
+  virtual absl::StatusOr<std::string> Seal(const std::string& signing_request,
+                                           const std::string& text) const = 0;
+  virtual absl::StatusOr<std::string> Unseal(
+      const std::string& private_key, const std::string& sealed) const = 0;
 };
 
 }  // namespace quorate::hosts

@@ -1,5 +1,5 @@
-// Keeps the files of a joined host current: its certificate, the lists of
-// masters and Marathons, and the copy of the shared files. The programs read
+// Keeps the files of a joined host current: its keys and certificate, the lists
+// of masters and Marathons, and the copy of the shared files. The programs read
 // them again by themselves.
 //
 // Each round reads the files, asks the leader, and replaces what has changed.
@@ -19,6 +19,7 @@
 
 #include "core/client/channel.h"
 #include "core/hosts/files.h"
+#include "core/hosts/master_survey.h"
 #include "io/environment.h"
 
 namespace quorate::hosts {
@@ -42,6 +43,11 @@ class Renewer {
   const absl::Status& problem() const { return problem_; }
   bool removed() const { return removed_; }
 
+  // If they are set, each round also carries a report about settings to the
+  // leader, and its order back.
+  std::function<std::string()> make_report;
+  std::function<void(const std::string&)> on_order;
+
  private:
   // The work queue owns it while it reads or writes.
   struct Round {
@@ -50,12 +56,15 @@ class Renewer {
     Identity identity;
     std::vector<io::Endpoint> masters;
     std::optional<SharedFiles> shared;  // Only on a master's host.
+    KeyPlan keys;                       // The plan that the files have reached.
+    absl::Status key_problem;
     absl::Status problem;
   };
 
   void Begin();
   absl::Status ReadFiles();
   absl::Status ReadSharedFiles();
+  void SurveyMasters();
   void Ask();
   void OnAnswer(bool due, const absl::StatusOr<std::string>& body);
   absl::Status TakeAnswer(const absl::StatusOr<std::string>& body);
@@ -75,6 +84,7 @@ class Renewer {
   io::Duration pause_ = kMinPause;
   bool removed_ = false;  // As the last leader that answered has said.
   absl::Status problem_;
+  MasterSurvey survey_{environment_.clock(), network_};
   std::vector<io::Endpoint> channel_masters_;
   std::unique_ptr<client::Channel> channel_;
   io::Timer timer_;

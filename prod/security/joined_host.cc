@@ -17,7 +17,7 @@
 namespace quorate::prod {
 namespace {
 
-// Tokens and profiles have the authority's hash, so it is never replaced.
+// Tokens and profiles have the authority's hash, so it must not expire.
 constexpr int kAuthorityDays = 36500;
 constexpr char kUsersFile[] = "users/credentials.json";
 constexpr char kRightsFile[] = "users/rights.json";
@@ -93,7 +93,8 @@ hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain) {
 
 absl::StatusOr<hosts::Files> FoundCluster(const hosts::Identity& identity,
                                           io::WallTime now,
-                                          io::Duration certificate_lifetime) {
+                                          io::Duration certificate_lifetime,
+                                          const hosts::Files& more_shared) {
   const absl::StatusOr<Identity> authority = MakeAuthority(kAuthorityDays);
   if (!authority.ok()) return authority.status();
   const ClusterFiles separate = MakeSharedFiles(*authority);
@@ -111,6 +112,9 @@ absl::StatusOr<hosts::Files> FoundCluster(const hosts::Identity& identity,
         !path.ends_with("/rights.json")) {
       files[path] = text;
     }
+  }
+  for (const auto& [path, text] : more_shared) {
+    if (!text.empty()) files[path] = text;
   }
   return hosts::FounderFiles(OpenSslPki(),
                              {authority->certificate, authority->key}, identity,

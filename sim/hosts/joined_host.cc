@@ -7,6 +7,8 @@
 #include "core/hosts/renewer.h"
 #include "core/master/hosts/join_settings.h"
 #include "io/status_macros.h"
+#include "sim/auth/hash_cipher.h"
+#include "sim/hosts/model_daemons.h"
 #include "sim/hosts/model_tls.h"
 
 namespace quorate::sim {
@@ -68,6 +70,7 @@ void JoinedHost::StartUnits() {
                                                   : kMaster;
   for (const Unit unit : {kIdle, kRenewer, kAgent, kMaster}) {
     if (unit > last || process(unit) != nullptr) continue;
+    if (unit == kMaster && master_is_stopped) continue;
     units_[unit] = &Launch(kNames[unit], [this, unit](Process& own) {
       return StartUnit(unit, own);
     });
@@ -86,19 +89,26 @@ void JoinedHost::WipeAgent() {
 }
 
 std::shared_ptr<void> JoinedHost::StartUnit(Unit unit, Process& process) {
+  if (unit >= kAgent && !LoadSettings(*this, unit)) return nullptr;
   if (unit == kMaster) return StartRole(process, MasterFlags(), master_);
   if (unit == kAgent) return StartRole(process, AgentFlags(), agent_);
   if (unit == kIdle) return nullptr;
-  const std::shared_ptr<io::Network> tls = NewModelTls(
-      process, HostFile(*this, hosts::kAuthorityFile), /*mutual=*/false);
-  return MakeWith<hosts::Renewer>(
+  const std::shared_ptr<io::Network> tls =
+      NewModelTls(process, kOwnAuthorities, /*mutual=*/false);
+  auto renewer = MakeWith<hosts::Renewer>(
       tls, process, *tls, ModelPki(), kHostDirectory,
       [&process](const std::string& path, const std::string& text) {
         return process.disk().WriteFileDurably(path, text);
       });
+  renewer_ = renewer;
+  return WithUpdater(*this, process, renewer);
 }
 
 master::MasterOptions JoinedHost::MasterFlags() {
+  const auto watched = [this](const char* path) {
+    return auth::Source{HostFile(*this, path),
+                        absl::StrCat(kHostDirectory, "/", path)};
+  };
   master::MasterOptions flags;
   flags.bind = flags.advertise = {ip(), hosts::kMasterPort};
   flags.work_dir = "/var/lib/mesos-master";
@@ -109,11 +119,16 @@ master::MasterOptions JoinedHost::MasterFlags() {
   flags.log_reserve_bytes = 16 << 10;
   flags.registry_snapshot_bytes = 1024;
   flags.security = std::make_shared<auth::Config>(auth::Config{
-      .credentials = auth::Source{HostFile(*this, "users/credentials.json")},
+      .credentials = watched("users/credentials.json"),
       .acls = auth::Source{HostFile(*this, "master/acls.json")},
+      .replica_credential = watched("master/replica_credential.json"),
       .http_readonly = true,
       .http_readwrite = true,
-      .agents = true});
+      .frameworks = true,
+      .agents = true,
+      .replicas = true,
+      .secrets_key = watched("master/secrets.key"),
+      .cipher = std::make_shared<HashCipher>()});
   flags.joining = std::make_shared<master::JoinSettings>(master::JoinSettings{
       {HostFile(*this, hosts::kSharedFile),
        absl::StrCat(kHostDirectory, "/", hosts::kSharedFile)},

@@ -13,6 +13,7 @@
 
 #include "core/agent/agent.h"
 #include "core/hosts/files.h"
+#include "core/hosts/renewer.h"
 #include "core/master/master.h"
 #include "sim/world/machine.h"
 
@@ -45,11 +46,18 @@ class JoinedHost final : public Host {
 
   bool registered() { return agent() != nullptr && agent()->registered(); }
   io::Duration CertificateRemaining();
+  // A real host then stops its master, which this one does not.
+  bool knows_its_removal() {
+    return !renewer_.expired() && renewer_.lock()->removed();
+  }
 
   std::optional<hosts::Role> role;  // Set when its files are complete.
   std::optional<hosts::Identity> identity;
-  // The master's --masters, which never changes. A founder lists only itself.
+  // The master's --masters. A founder lists only itself.
   std::vector<io::Endpoint> first_masters;
+  bool master_is_stopped = false;  // StartUnits then leaves it out.
+  // For settings::Daemons: those with which each unit has last started.
+  std::array<std::string, kUnits> running_flags;
 
  private:
   Process& Launch(const std::string& unit,
@@ -62,6 +70,7 @@ class JoinedHost final : public Host {
   int wipes_ = 0;
   std::weak_ptr<agent::Agent> agent_;
   std::weak_ptr<master::Master> master_;
+  std::weak_ptr<hosts::Renewer> renewer_;
 };
 
 // Returns an object that keeps `needed` alive until after its own destruction.

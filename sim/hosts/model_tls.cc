@@ -1,7 +1,9 @@
 #include "sim/hosts/model_tls.h"
 
+#include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -11,7 +13,31 @@
 namespace quorate::sim {
 namespace {
 
-// A certificate is "HASH_OF_THE_AUTHORITYS_KEY ADDRESS BEGIN END".
+// A certificate is "HASH_OF_THE_AUTHORITYS_KEY ADDRESS BEGIN END". Each further
+// line that is a link has the hashes of an authority's key and its
+// predecessor's.
+std::string IssuerId(absl::string_view authority) {
+  return absl::StrCat(StableHash(absl::StrCat(authority, "-key")));
+}
+
+std::string FirstLine(const std::string& text) {
+  return text.substr(0, text.find('\n'));
+}
+
+bool IsTrusted(const std::string& certificate, const std::string& authorities) {
+  std::set<std::string> issuers = {
+      certificate.substr(0, certificate.find(' '))};
+  for (const absl::string_view line : absl::StrSplit(certificate, '\n')) {
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    if (words.size() == 2 && issuers.contains(words[0]))
+      issuers.insert(words[1]);
+  }
+  for (const absl::string_view line : absl::StrSplit(authorities, '\n')) {
+    if (issuers.contains(IssuerId(line))) return true;
+  }
+  return false;
+}
+
 class TextPki final : public hosts::Pki {
  public:
   absl::StatusOr<Key> NewKey() const override { return Key{"key", "request"}; }
@@ -22,13 +48,13 @@ class TextPki final : public hosts::Pki {
       const hosts::Validity& validity) const override {
     return absl::StrCat(StableHash(authority.key), " ", names.front(), " ",
                         validity.begin.time_since_epoch().count(), " ",
-                        validity.end.time_since_epoch().count());
+                        validity.end.time_since_epoch().count(), "\n");
   }
 
   absl::StatusOr<hosts::Validity> ValidityOf(
       const std::string& certificate) const override {
-    const std::vector<absl::string_view> words =
-        absl::StrSplit(certificate, ' ');
+    const std::vector<std::string> words =
+        absl::StrSplit(FirstLine(certificate), ' ');
     int64_t begin = 0;
     int64_t end = 0;
     if (words.size() != 4 || !absl::SimpleAtoi(words[2], &begin) ||
@@ -37,6 +63,26 @@ class TextPki final : public hosts::Pki {
     }
     return hosts::Validity{io::WallTime(io::Duration(begin)),
                            io::WallTime(io::Duration(end))};
+  }
+
+  absl::StatusOr<Successor> NewSuccessor(const hosts::Authority& current,
+                                         io::Random& random) const override {
+    const std::string name = random.Uuid();
+    return Successor{
+        {name + "\n", name + "-key"},
+        absl::StrCat(IssuerId(name), " ", StableHash(current.key), "\n")};
+  }
+
+  // A key and its request have the same suffix.
+  absl::StatusOr<std::string> Seal(const std::string& signing_request,
+                                   const std::string& text) const override {
+    return absl::StrCat(signing_request, "\n", text);
+  }
+  absl::StatusOr<std::string> Unseal(const std::string& private_key,
+                                     const std::string& sealed) const override {
+    if (FirstLine(sealed) != "request" + private_key.substr(3))
+      return absl::DataLossError("the envelope is for another key");
+    return sealed.substr(sealed.find('\n') + 1);
   }
 };
 
@@ -77,8 +123,11 @@ class ModelTls final : public io::SecureNetwork {
     const auto validity = ModelPki().ValidityOf(certificate);
     const io::WallTime now = verifier.clock().WallNow();
     return validity.ok() && validity->begin <= now && now < validity->end &&
-           certificate.starts_with(absl::StrCat(StableHash(authority_ + "-key"),
-                                                " ", peer.ip(), " "));
+           absl::StrContains(certificate, absl::StrCat(" ", peer.ip(), " ")) &&
+           IsTrusted(certificate,
+                     authority_ == kOwnAuthorities
+                         ? HostFile(verifier, hosts::kAuthorityFile)
+                         : authority_);
   }
 
   Process& process_;
@@ -90,7 +139,7 @@ class TlsEnvironment final : public io::Environment {
  public:
   explicit TlsEnvironment(Process& process)
       : process_(process),
-        tls_(process, HostFile(process.host(), hosts::kAuthorityFile),
+        tls_(process, kOwnAuthorities,
              /*mutual=*/true) {}
 
   io::Network& network() override { return tls_; }

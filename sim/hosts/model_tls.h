@@ -27,6 +27,8 @@ const hosts::Pki& ModelPki();
 std::unique_ptr<io::Network> NewModelTls(Process& process,
                                          std::string authority, bool mutual);
 hosts::Trust ModelTrust(Process& process);
+// This value of `authority` stands for the host's file, as it is at each dial.
+inline constexpr char kOwnAuthorities[] = "ca.pem";
 
 // A process' environment, with mutual TLS under its host's authority.
 std::unique_ptr<io::Environment> WithModelTls(Process& process);

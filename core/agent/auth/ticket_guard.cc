@@ -11,16 +11,27 @@ namespace quorate::agent {
 
 void TicketGuard::Describe(wire::SubscribeToTokens& subscription) {
   constexpr size_t kKeyBytes = 32;
-  while (key_.size() < kKeyBytes) key_ += environment_.random().UuidBytes();
+  while (seed_.size() < kKeyBytes) seed_ += environment_.random().UuidBytes();
+  const io::Instant now = environment_.clock().Now();
+  std::erase_if(former_keys_,
+                [now](const auto& key) { return key.second <= now; });
+  if (!key_.empty()) former_keys_[key_] = now + auth::kTicketLifetime;
+  key_ = auth::HmacSha256(seed_, key_);
   subscription.set_ticket_key(key_);
-  subscription.set_now_ns(
-      environment_.clock().Now().time_since_epoch().count());
+  subscription.set_now_ns(now.time_since_epoch().count());
 }
 
 absl::StatusOr<auth::Ticket> TicketGuard::Authenticate(http::Request& request) {
-  absl::StatusOr<auth::Ticket> ticket =
-      auth::VerifyTicket(key_, auth::TicketTextOf(request).value_or(""),
-                         environment_.clock().Now());
+  const std::string text = auth::TicketTextOf(request).value_or("");
+  const io::Instant now = environment_.clock().Now();
+  absl::StatusOr<auth::Ticket> ticket = auth::VerifyTicket(key_, text, now);
+  for (const auto& [key, expires] : former_keys_) {
+    if (ticket.ok() || expires <= now) continue;
+    const auto former = auth::VerifyTicket(key, text, now);
+    if (!former.ok()) continue;
+    ticket = former;
+    ticket->expires = std::min(ticket->expires, expires);
+  }
   if (!ticket.ok()) return ticket;
   const std::shared_ptr<const auth::Acls>& acls = settings_.acls();
   // Every login on the masters, even an agent's, would otherwise open an agent

@@ -27,7 +27,8 @@ class TicketGuard {
   TicketGuard(io::Environment& environment, auth::Settings& settings)
       : environment_(environment), settings_(settings) {}
 
-  // Adds what a master needs to issue tickets.
+  // Adds what a master needs to issue tickets. Each registration has a new key,
+  // so that a former leader's key expires with its last tickets.
   void Describe(wire::SubscribeToTokens& subscription);
 
   // Sets the request's principal and approver, or fails with Unauthenticated.
@@ -42,7 +43,9 @@ class TicketGuard {
 
   io::Environment& environment_;
   auth::Settings& settings_;
-  std::string key_;  // Chosen at the first registration of this process.
+  std::string seed_;  // Chosen at the first registration of this process.
+  std::string key_;
+  std::map<std::string, io::Instant> former_keys_;  // With their expiry.
   // The ends of the sessions, by principal, container and Ticket::granted.
   std::map<std::tuple<std::string, std::string, bool>, io::Instant> sessions_;
   auth::StreamRegistry streams_;

@@ -39,6 +39,10 @@ class LeaderClient {
   // What the masters said when the leader was last looked for.
   const std::vector<StatusReport>& reports() const { return reports_; }
 
+  void set_reload_login(client::Channel::ReloadLogin reload) {
+    channel_.set_reload_login(std::move(reload));
+  }
+
  private:
   using OnLocated = client::Channel::OnLocated;
 

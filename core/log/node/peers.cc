@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/mutation.h"
+#include "core/wire/authenticator.h"
 
 namespace quorate::log {
 
@@ -74,6 +75,7 @@ class Peers::Accepted final : public wire::Link::Listener {
 
   const MemberId& member() const { return member_; }
   const io::Endpoint& address() const { return link_->peer().address; }
+  std::string source_ip() const { return link_->peer_address().ip; }
   uint32_t version() const { return closed_ ? 0 : link_->version(); }
   bool Send(absl::string_view payload) {
     return !closed_ && link_->Send(payload);
@@ -125,6 +127,25 @@ void Peers::Accept(std::unique_ptr<wire::Link> link) {
   const MemberId member = link->peer().node_id;
   accepted_[id] = std::make_unique<Accepted>(this, id, std::move(link));
   listener_->OnPeerUp(member);
+}
+
+void Peers::CloseRevokedLinks(wire::Authenticator& authenticator,
+                              const Config& config) {
+  const auto own = authenticator.Own(wire::Purpose::kLog);
+  if (!own) return;
+  const std::set<std::string> earlier = std::exchange(secrets_, {});
+  for (const auth::Verifier& verifier :
+       authenticator.Verifiers(wire::Purpose::kLog, own->principal)) {
+    secrets_.insert(verifier.stored_key);
+  }
+  if (std::ranges::includes(secrets_, earlier)) return;
+  std::erase_if(accepted_, [&config](const auto& link) {
+    return std::ranges::none_of(
+        config.members(), [&link](const Member& member) {
+          return member.id() == link.second->member() &&
+                 member.address().starts_with(link.second->source_ip() + ":");
+        });
+  });
 }
 
 bool Peers::SendToProcesses(const MemberId* to, absl::string_view payload) {

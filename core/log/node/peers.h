@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,11 @@ class Peers {
 
   void SetAddresses(const std::vector<io::Endpoint>& addresses);
   void Accept(std::unique_ptr<wire::Link> link);
+  // A link outlives the secret that opened it. When one of the replicas'
+  // secrets has been withdrawn, this closes the accepted links that come from
+  // no member's host. Call it regularly, outside any callback.
+  void CloseRevokedLinks(wire::Authenticator& authenticator,
+                         const Config& config);
 
   // Sends to each process that has the id `to`. Processes are distinguished by
   // their addresses, so that one on an old copy of the disk cannot swallow the
@@ -71,6 +77,7 @@ class Peers {
   std::unique_ptr<io::Random> random_;
   std::map<io::Endpoint, std::unique_ptr<Dialed>> dialed_;
   uint64_t next_accepted_ = 0;
+  std::set<std::string> secrets_;  // The hashes of the accepted secrets.
   std::map<uint64_t, std::unique_ptr<Accepted>> accepted_;
 };
 

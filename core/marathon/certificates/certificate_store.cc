@@ -1,5 +1,6 @@
 #include "core/marathon/certificates/certificate_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/strip.h"
@@ -108,6 +109,20 @@ void CertificateStore::Configure(AcmeSettings settings, AcmeAccount account) {
   store_.Commit(std::move(change), nullptr);
 }
 
+absl::Status CertificateStore::FollowKeys() {
+  absl::StatusOr<std::vector<std::string>> keys = backend_.read_keys();
+  if (!keys.ok()) return keys.status();
+  // A file without the key in use is a mistake, which others may not share.
+  if (std::ranges::count(*keys, keys_.front()) == 0) {
+    return absl::FailedPreconditionError(
+        "--certificates_key has lost the key that is in use; put it back");
+  }
+  uses_old_key_ |= keys->front() != keys_.front();
+  keys_ = *std::move(keys);
+  if (std::exchange(uses_old_key_, false)) Configure(settings_, account_);
+  return absl::OkStatus();
+}
+
 void CertificateStore::Save(const std::string& name,
                             const CertificateRecord& record,
                             std::function<void()> on_durable) {
@@ -132,14 +147,15 @@ void CertificateStore::Seal(const std::string& key, const std::string& text,
              nonce + backend_.cipher->Seal({keys_.front(), nonce, key}, text));
 }
 
-std::optional<json::Value> CertificateStore::Open(
-    const std::string& key, absl::string_view value) const {
+std::optional<json::Value> CertificateStore::Open(const std::string& key,
+                                                  absl::string_view value) {
   if (value.size() < auth::Cipher::kNonceBytes) return std::nullopt;
   const absl::string_view nonce = value.substr(0, auth::Cipher::kNonceBytes);
   for (const std::string& each : keys_) {
     const std::optional<std::string> text =
         backend_.cipher->Open({each, nonce, key}, value.substr(nonce.size()));
     if (!text) continue;
+    uses_old_key_ |= each != keys_.front();
     absl::StatusOr<json::Value> parsed = json::Parse(*text);
     if (parsed.ok()) return *std::move(parsed);
   }

@@ -53,17 +53,21 @@ class CertificateStore {
   void Save(const std::string& name, const CertificateRecord& record,
             std::function<void()> on_durable = nullptr);
   void Delete(const std::string& name);
+  // Reads the keys again. If the first one is new, it has the effect of
+  // Configure with the current settings. Requires a successful Load.
+  absl::Status FollowKeys();
 
  private:
   void Seal(const std::string& key, const std::string& text,
             store::Transaction& change);
   std::optional<json::Value> Open(const std::string& key,
-                                  absl::string_view value) const;
+                                  absl::string_view value);
 
   store::Store& store_;
   io::Random& random_;
   const AcmeBackend& backend_;
   std::vector<std::string> keys_;
+  bool uses_old_key_ = false;  // Whether a stored value needs a later key.
   AcmeSettings settings_;
   AcmeAccount account_;
   Records records_;

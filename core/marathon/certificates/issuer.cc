@@ -102,6 +102,8 @@ void Issuer::Tick() {
     scanned_version_ = state_.catalog.version();
     if (!load_error_.ok()) load_error_ = stored_.Load();
     if (!load_error_.ok()) return;
+    const absl::Status followed = stored_.FollowKeys();
+    LOG_IF(ERROR, !followed.ok()) << followed.message();
     FindNames();
     DropUnused();
     Publish();

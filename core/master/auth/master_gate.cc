@@ -127,20 +127,22 @@ Intent LimitAgents(const Context& context, const Request& request,
 }
 
 Gate::Refusal RequireSmallBody(const Request& head) {
-  constexpr uint64_t kMaxBytes = 16 << 10;
+  // A renewal may report the flags of all of a host's daemons.
+  const uint64_t max_bytes =
+      head.target == "/join/renew" ? 512 << 10 : 16 << 10;
   uint64_t bytes = 0;
   if (!head.headers.Has("Transfer-Encoding") &&
       !head.headers.Has("Content-Encoding") &&
       absl::SimpleAtoi(head.headers.Get("Content-Length").value_or(""),
                        &bytes) &&
-      bytes <= kMaxBytes) {
+      bytes <= max_bytes) {
     return std::nullopt;
   }
   return Response::Text(
       413,
       absl::StrCat(
           "This route takes a plain body with a Content-Length of at most ",
-          kMaxBytes));
+          max_bytes));
 }
 
 }  // namespace
@@ -156,6 +158,8 @@ MasterGate::MasterGate(Context& context)
 auth::RequestShares& MasterGate::SharesFor(absl::string_view path) {
   if (path == "/api/v1/scheduler") return scheduler_calls_;
   if (absl::StartsWith(path, "/files/download")) return downloads_;
+  // These carry event streams, and the frameworks have shares of their own.
+  if (path == "/ui/marathon/*" || path == "/ui/chronos/*") return others_;
   return absl::StartsWith(path, "/ui/") && path != "/ui/events" ? page_reads_
                                                                 : others_;
 }

@@ -48,6 +48,48 @@ bool HostAuthority::IsMaster(const std::string& ip) const {
   return std::ranges::count(Masters(), ip, &io::Endpoint::ip) > 0;
 }
 
+bool HostAuthority::HearsMaster(const std::string& ip) const {
+  return ip == options_.advertise.ip ||
+         std::ranges::any_of(registrar_.log().status().peers,
+                             [&ip](const log::LogStatus::Peer& peer) {
+                               return peer.member && peer.state != "silent" &&
+                                      peer.address.starts_with(ip + ":");
+                             });
+}
+
+std::optional<uint32_t> HostAuthority::Generation() const {
+  const log::LogStatus status = registrar_.log().status();
+  if (status.cluster_id.empty()) return std::nullopt;
+  return status.generation;
+}
+
+auth::Refusal HostAuthority::RefuseFormerMaster(
+    const http::Request& request) const {
+  if (!enabled() || !request.target.ends_with("/api/v1/scheduler") ||
+      request.headers.Has("Mesos-Stream-Id")) {
+    return std::nullopt;
+  }
+  const auto login = auth::ParseBasicAuthorization(
+      request.headers.Get("Authorization").value_or(""));
+  if (!login ||
+      (login->principal != "marathon" && login->principal != "chronos"))
+    return std::nullopt;
+  const std::string& ip = request.peer.ip;
+  const bool was_master =
+      std::ranges::any_of(registrar_.state().hosts(), [&ip](const auto& host) {
+        return host.second.master() && host.second.ip() == ip;
+      });
+  // A member whose address is unknown may be the caller.
+  if (!was_master || Generation().value_or(0) == 0 || IsMaster(ip) ||
+      Masters().size() < registrar_.log().status().members.size()) {
+    return std::nullopt;
+  }
+  return http::Response::Text(
+      503,
+      "This host has not been a master since the cluster was recovered; run "
+      "`mesos recover` on it to make it one again");
+}
+
 // A removed host still gets a link, on which its agent is told to end its
 // tasks. AuthorizeAgent keeps it from registering.
 std::vector<auth::Verifier> HostAuthority::Verifiers(

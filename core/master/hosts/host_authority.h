@@ -30,6 +30,15 @@ class HostAuthority final : public wire::Authenticator {
   // The members of the log, sorted.
   std::vector<io::Endpoint> Masters() const;
   bool IsMaster(const std::string& ip) const;
+  // Whether the member at `ip` is this master, or has lately answered it.
+  bool HearsMaster(const std::string& ip) const;
+  // The log's generation, unless this master has no log yet.
+  std::optional<uint32_t> Generation() const;
+
+  // After a recovery, former masters may still elect a Marathon or a Chronos
+  // among themselves, which would act on an outdated state. This refuses their
+  // subscriptions.
+  auth::Refusal RefuseFormerMaster(const http::Request& request) const;
 
   // As Security::links(), which does not know the hosts' principals.
   std::vector<auth::Verifier> Verifiers(wire::Purpose purpose,

@@ -5,12 +5,14 @@
 #define QUORATE_CORE_MASTER_HOSTS_JOIN_ROUTES_H_
 
 #include <cstddef>
+#include <functional>
 #include <list>
 #include <memory>
 #include <set>
 #include <vector>
 
 #include "core/master/hosts/host_table.h"
+#include "core/master/hosts/key_rotation.h"
 #include "core/master/http/dispatch.h"
 
 namespace quorate::master {
@@ -29,6 +31,13 @@ class JoinRoutes {
   JoinRoutes(Context& context, Dispatch& dispatch,
              const HostAuthority& authority, HostTable& table);
 
+  KeyRotation& keys() { return keys_; }
+
+  // Gets the body of each host's renewal, and adds to the answer.
+  std::function<void(const HostRecord&, const json::Value&,
+                     json::Value::Object&)>
+      on_renewal;
+
  private:
   using Token = registry::Registry::JoinToken;
 
@@ -40,6 +49,8 @@ class JoinRoutes {
     std::vector<std::unique_ptr<io::Connector>> connectors = {};
   };
 
+  void DescribeAuthority(const http::Request& request,
+                         http::Responder responder);
   void Check(const http::Request& request, const json::Value& body,
              http::Responder responder);
   void Join(const http::Request& request, const json::Value& body,
@@ -55,6 +66,7 @@ class JoinRoutes {
   Context& context_;
   const HostAuthority& authority_;
   HostTable& table_;
+  KeyRotation keys_;
   std::list<PortCheck> checks_;
 };
 

@@ -26,6 +26,8 @@ bool NeedsRekeying(const Keyring& keyring, const Keyring::Secret& secret) {
          (!IsDeletedSecret(secret.name()) || keyring.Open(secret).ok());
 }
 
+}  // namespace
+
 absl::StatusOr<std::vector<registry::Operation>> NextRekeyStep(
     Context& context) {
   std::vector<registry::Operation> operations;
@@ -49,6 +51,8 @@ absl::StatusOr<std::vector<registry::Operation>> NextRekeyStep(
   }
   return operations;
 }
+
+namespace {
 
 // Owned by the callbacks of its pending operations.
 class Rekeying : public std::enable_shared_from_this<Rekeying> {

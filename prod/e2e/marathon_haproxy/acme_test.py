@@ -154,6 +154,14 @@ class AcmeTest(unittest.TestCase):
         self.assertEqual(self.await_served(self.start_bridge("third")),
                          certificate)
 
+        # A running Marathon takes a new key, and then needs no other.
+        key.write_text("ef" * 32 + "\n" + key.read_text())
+        self.mesos("https", "disable")
+        self.stop_marathon()
+        key.write_text("ef" * 32 + "\n")
+        self.cluster.up()
+        self.await_why("is not renewed: the cluster has no ACME server")
+
         self.stop_marathon()
         key.write_text("cd" * 32 + "\n")
         self.cluster.up()

@@ -52,7 +52,8 @@ bool RemoveHost(Session& session, const std::string& name, bool is_this_host,
                        return all.status();
                      }),
       "\nRemoving a host needs a leader and an administrator's login. 'mesos "
-      "leave --force' clears only this host.");
+      "leave --force' clears only this host. If a majority of the masters is "
+      "lost, first run 'mesos recover'.");
   const auto host = std::ranges::find_if(*all, [&](const JoinedHost& one) {
     return one.name == name || one.ip == name;
   });
@@ -78,6 +79,11 @@ bool RemoveHost(Session& session, const std::string& name, bool is_this_host,
     RemoveFromClient(session, *host, flags);
   } else {
     cli::commands::RequireNoFailure(session, removal);
+  }
+  if (host->role == hosts::RoleName(hosts::Role::kMaster)) {
+    session.Note(host->name +
+                 " knew the cluster's keys; 'mesos keys rotate' on a master "
+                 "replaces them");
   }
   return true;
 }

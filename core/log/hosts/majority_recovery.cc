@@ -1,0 +1,175 @@
+#include "core/log/hosts/majority_recovery.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/log/paxos/types.h"
+#include "io/status_macros.h"
+
+namespace quorate::log_tool {
+namespace {
+
+using Action = RecoveryStep::Action;
+using Replicas = std::map<std::string, log::LogStatusProto>;
+
+// An obstacle is reported when so many surveys in a row have found one.
+constexpr int kMaxSurveys = 8;
+constexpr int kMaxRecoveryRounds = 10;
+
+constexpr char kForceWarning[] =
+    "Changes that only the lost masters have stored are given up: "
+    "deployments, jobs and their runs, secrets, users, tokens and hosts go "
+    "back to this host's state. Tasks that this state lacks are stopped, and "
+    "a job may run again.\nIf those masters are only cut off from this host, "
+    "repair the network instead: all that they do meanwhile is lost too.\n";
+
+Replicas NewestGeneration(const LogView& view, const std::string& cluster_id) {
+  std::map<uint32_t, Replicas> by_generation;
+  for (const auto& [ip, status] : view.answers) {
+    if (status.cluster_id() == cluster_id)
+      by_generation[status.generation()][ip] = status;
+  }
+  return by_generation.rbegin()->second;
+}
+
+size_t CountVoters(const Replicas& replicas, const log::Config& config) {
+  return std::ranges::count_if(replicas, [&](const auto& each) {
+    return each.second.status() == log::ACTIVE &&
+           log::IsMember(config, each.second.member_id());
+  });
+}
+
+RecoveryStep ForcingStep(const std::string& name,
+                         const log::LogStatusProto& own,
+                         const Replicas& replicas) {
+  RecoveryStep step{name, Action::kForce};
+  std::optional<uint64_t> silent_ms;
+  for (const log::PeerStatus& peer : own.peers()) {
+    const auto address = io::ParseEndpoint(peer.address());
+    if (!peer.member() || !address.ok()) continue;
+    step.other_ips.insert(address->ip);
+    if (peer.has_silent_ms() && !replicas.contains(address->ip))
+      silent_ms = std::min(peer.silent_ms(), silent_ms.value_or(UINT64_MAX));
+  }
+  step.description = absl::StrCat(
+      name, " has ", CountVoters(replicas, own.config()), " of ",
+      own.config().members_size(), " members, and goes on from position ",
+      own.learned_upto(), step.other_ips.empty() ? "" : " without ",
+      absl::StrJoin(step.other_ips, ", "), "; ",
+      silent_ms ? absl::StrCat("a lost member was last heard ",
+                               *silent_ms / 1000, " s ago")
+                : "no lost member was heard since this replica started");
+  return step;
+}
+
+// Fails with Unavailable, since each obstacle may pass.
+absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
+                                      const LogView& view,
+                                      const std::string& ip) {
+  const auto refuse = [&name](const auto&... reason) {
+    return absl::UnavailableError(absl::StrCat(name, ": ", reason...));
+  };
+  if (!view.answers.contains(ip))
+    return refuse("this host's replica does not answer; see its journal");
+  const log::LogStatusProto& own = view.answers.at(ip);
+  if (own.cluster_id().empty()) {
+    return refuse("this host has no copy (", own.explanation(),
+                  "); recover on another master, or use 'mesos restore'");
+  }
+  const Replicas replicas = NewestGeneration(view, own.cluster_id());
+  const auto& [best_ip, best] =
+      *std::ranges::max_element(replicas, {}, [&ip](const auto& each) {
+        return std::tuple(each.second.learned_upto(), each.first == ip);
+      });
+  RecoveryStep step{name};
+  for (const auto& [other, status] : replicas) {
+    if (other != ip) step.other_ips.insert(other);
+  }
+  if (CountVoters(replicas, best.config()) <
+      log::WriteQuorum(best.config().members_size())) {
+    // They may be a working majority that has removed this host.
+    if (!view.refusals.empty()) {
+      return refuse("the replica at ", view.refusals.begin()->first,
+                    " runs, but gives this host no answer (",
+                    view.refusals.begin()->second,
+                    "); see 'mesos status' there, or switch that host off");
+    }
+    if (best_ip == ip) return ForcingStep(name, own, replicas);
+    return refuse(best_ip, " has newer data; run 'mesos recover' there first");
+  }
+  if (!replicas.contains(ip) || own.status() == log::QUARANTINED) {
+    step.action = Action::kDiscard;
+    step.description = absl::StrCat(
+        name, " has gone on at ", absl::StrJoin(step.other_ips, ", "),
+        "; this host sets its outdated copy aside, with any changes that only "
+        "that has");
+  } else if (!log::IsMember(best.config(), own.member_id())) {
+    step.action = Action::kJoin;
+  } else if (own.leader_address().empty()) {
+    return refuse("a majority runs, but has no leader (", own.explanation(),
+                  "); see 'mesos status'");
+  }
+  return step;
+}
+
+absl::StatusOr<std::vector<RecoveryStep>> NextSteps(RecoveringHost& host,
+                                                    const std::string& ip) {
+  for (int survey = 1;; ++survey) {
+    const auto views = host.Survey();
+    RETURN_IF_ERROR(views.status());
+    std::vector<RecoveryStep> steps;
+    absl::Status obstacle;
+    for (const auto& [name, view] : *views) {
+      const absl::StatusOr<RecoveryStep> step = NextStep(name, view, ip);
+      obstacle.Update(step.status());
+      if (step.ok() && step->action != Action::kNone) steps.push_back(*step);
+    }
+    if (obstacle.ok()) return steps;
+    if (survey == kMaxSurveys) return obstacle;
+    host.Pause(std::chrono::seconds(2));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<RecoveryStep>> RecoverLogs(RecoveringHost& host,
+                                                      const std::string& ip) {
+  std::vector<RecoveryStep> taken;
+  std::set<std::pair<std::string, Action>> confirmed;
+  bool follows = false;
+  for (int round = 0; round < kMaxRecoveryRounds; ++round) {
+    const auto steps = NextSteps(host, ip);
+    RETURN_IF_ERROR(steps.status());
+    if (steps->empty()) return taken;
+    const bool forces =
+        std::ranges::count(*steps, Action::kForce, &RecoveryStep::action) > 0;
+    // A host that has set out to join others must not depose them.
+    if (forces && follows) break;
+    follows = !forces;
+    std::string consequences;
+    for (const RecoveryStep& step : *steps) {
+      if (step.action != Action::kJoin &&
+          confirmed.emplace(step.log, step.action).second)
+        absl::StrAppend(&consequences, "  * ", step.description, "\n");
+    }
+    if (!consequences.empty()) {
+      RETURN_IF_ERROR(
+          host.Confirm(consequences + (forces ? kForceWarning : "")));
+      continue;  // The masters may have returned while the operator read this.
+    }
+    for (const RecoveryStep& step : *steps) {
+      RETURN_IF_ERROR(host.Perform(step));
+      taken.push_back(step);
+    }
+  }
+  return absl::AbortedError(
+      "the other masters came and went during the recovery; see 'mesos "
+      "status', and run the command again");
+}
+
+}  // namespace quorate::log_tool

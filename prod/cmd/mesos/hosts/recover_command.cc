@@ -1,0 +1,242 @@
+#include "prod/cmd/mesos/hosts/recover_command.h"
+
+#include <algorithm>
+#include <list>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "core/client/hosts.h"
+#include "core/log/hosts/majority_recovery.h"
+#include "core/log/tool/offline.h"
+#include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/own_cluster.h"
+#include "prod/cmd/mesos/hosts/units.h"
+
+namespace quorate::prod {
+namespace {
+
+using log_tool::RecoveryStep;
+
+constexpr char kRecoverUsage[] = R"(usage: mesos recover [--yes]
+
+Revives a cluster that has lost a majority of its masters. Run it as root on ONE
+surviving master host, which becomes the only member of the logs of the masters,
+Marathon and Chronos. It first says what may be lost. Tasks keep running.
+
+On a former master of a cluster that was recovered elsewhere, it sets the
+outdated logs aside, and makes the host a master again.
+
+It leaves a log alone that has a majority. If it is interrupted, run it again.
+
+  --yes   do not ask; without a terminal, nothing is given up without this
+)";
+
+class LocalRecovery final : public log_tool::RecoveringHost {
+ public:
+  LocalRecovery(Session& session, const LocalMember& member, bool yes)
+      : session_(session),
+        ip_(member.identity.enrollment.ip),
+        yes_(yes),
+        cluster_(session, member.masters),
+        logs_(session.Check(cluster_.Logs())) {
+    for (const io::Endpoint& master : member.masters) ips_.push_back(master.ip);
+    // The masters' log comes first, because it fences the other two.
+    std::ranges::reverse(logs_);
+  }
+
+  // An interrupted command may have left files of root's in the log.
+  absl::Status Start(const HostService& service) {
+    RETURN_IF_ERROR(RunHostTool(session_, {"chown", "-R", service.group + ":",
+                                           service.state})
+                        .status());
+    return WithJournal(
+        session_,
+        RunHostTool(session_, {"systemctl", "start", service.unit}).status(),
+        service.unit);
+  }
+
+  absl::StatusOr<Views> Survey() override {
+    Views views(logs_.size());
+    std::list<log_tool::LogSurvey> surveys;
+    size_t pending = logs_.size();
+    for (size_t i = 0; i < logs_.size(); ++i) {
+      surveys.emplace_back(cluster_.environment(), logs_[i], ips_,
+                           [&, i](const log_tool::LogView& view) {
+                             views[i] = {logs_[i].name, view};
+                             --pending;
+                           });
+    }
+    session_.shell().RunLoopUntil([&pending] { return pending == 0; });
+    return views;
+  }
+
+  absl::Status Confirm(const std::string& consequences) override {
+    for (const absl::string_view line :
+         absl::StrSplit(consequences, '\n', absl::SkipEmpty())) {
+      session_.Progress(line);
+    }
+    if (yes_ || session_.shell().Confirm("Continue?") == true)
+      return absl::OkStatus();
+    return absl::CancelledError("this was not done; add --yes to accept it");
+  }
+
+  absl::Status Perform(const RecoveryStep& step) override {
+    if (step.action == RecoveryStep::Action::kJoin) return Join(step);
+    const std::vector<HostService> services = ServicesOf(hosts::Role::kMaster);
+    const HostService& service =
+        *std::ranges::find(services, step.log, &HostService::log);
+    RETURN_IF_ERROR(
+        RunHostTool(session_, {"systemctl", "stop", service.unit}).status());
+    absl::Status status = Rewrite(step, service.state);
+    status.Update(Start(service));
+    return status;
+  }
+
+  void Pause(io::Duration time) override { session_.Sleep(time); }
+
+ private:
+  absl::Status Rewrite(const RecoveryStep& step, const std::string& work_dir) {
+    io::Disk& disk = session_.environment().disk();
+    const std::string log = work_dir + "/replicated_log";
+    if (step.action == RecoveryStep::Action::kForce) {
+      session_.Progress("recovering " + step.log);
+      return log_tool::Force(disk, log,
+                             {.preferred = log_tool::GenerationAt(
+                                  session_.loop().WallNow(), ip_)})
+          .status();
+    }
+    const std::string aside =
+        log + absl::FormatTime(".outdated-%Y%m%d-%H%M%S", absl::Now(),
+                               absl::UTCTimeZone());
+    session_.Progress(absl::StrCat("moving ", step.log, " to ", aside));
+    RETURN_IF_ERROR(InstallSettings(
+        {.role = hosts::Role::kMaster,
+         .ip = ip_,
+         .other_masters = {step.other_ips.begin(), step.other_ips.end()}}));
+    RETURN_IF_ERROR(disk.Rename(log, aside));
+    return disk.SyncDirectory(work_dir);
+  }
+
+  absl::Status Join(const RecoveryStep& step) {
+    session_.Progress("joining " + step.log);
+    const log_tool::ReplicaChange::Options options{
+        .ip = ip_,
+        .master_ips = {step.other_ips.begin(), step.other_ips.end()}};
+    std::optional<log_tool::ReplicaChange> change;
+    return session_.Await<absl::Status>([&](auto done) {
+      change.emplace(
+          cluster_.environment(),
+          *std::ranges::find(logs_, step.log, &log_tool::HostLog::name),
+          options, done);
+    });
+  }
+
+  Session& session_;
+  const std::string ip_;
+  const bool yes_;
+  OwnCluster cluster_;
+  std::vector<log_tool::HostLog> logs_;
+  std::vector<std::string> ips_ = {ip_};
+};
+
+LocalMember SurvivingMaster(Session& session) {
+  const std::optional<LocalMember> member = session.Check(ReadLocalMember());
+  if (!member || member->role != hosts::Role::kMaster) {
+    session.Fail(
+        "this host is no master of 'mesos init' or 'mesos join'; run the "
+        "command on one, or use 'mesos-log force' on a cluster that was set up "
+        "by hand");
+  }
+  const std::string renewer_exit = session.Check(
+      RunHostTool(session, {"systemctl", "show", "--value",
+                            "--property=ExecMainStatus", "mesos-renew"}));
+  if (renewer_exit == absl::StrCat(Session::kFailed, "\n") ||
+      PathExists(KeyPath(kLeavingFile))) {
+    session.Fail(
+        "this host was removed from its cluster; clear it with 'mesos leave "
+        "--force', and then use 'mesos join'");
+  }
+  return *member;
+}
+
+// Waits until this host has stored the new members, and both frameworks have
+// subscribed. Returns the names of the masters' hosts that are no members.
+absl::StatusOr<std::vector<std::string>> FormerMasters(Session& session,
+                                                       const std::string& ip) {
+  OwnCluster cluster(session, {{ip, hosts::kMasterPort}});
+  std::vector<std::string> names;
+  RETURN_IF_ERROR(AwaitAvailable(session, [&]() -> absl::Status {
+    const auto list =
+        client::DecodeText<client::HostList>(cluster.Ask({.target = "/hosts"}));
+    RETURN_IF_ERROR(list.status());
+    const auto members = session.Check(ReadLocalMember())->masters;
+    names.clear();
+    for (const client::JoinedHost& host : list->hosts) {
+      if (host.ip == ip && !host.knows_masters)
+        return absl::UnavailableError("mesos-renew does not reach the leader");
+      if (host.role == hosts::RoleName(hosts::Role::kMaster) &&
+          std::ranges::count(members, host.ip, &io::Endpoint::ip) == 0)
+        names.push_back(host.name);
+    }
+    const auto text = cluster.Ask({.target = "/state-summary"});
+    RETURN_IF_ERROR(text.status());
+    const json::Value summary = session.Check(json::Parse(*text));
+    std::set<std::string> absent = {"marathon", "chronos"};
+    for (const json::Value& framework : summary["frameworks"].items()) {
+      if (framework["connected"].AsBool())
+        absent.erase(std::string(framework["name"].AsString()));
+    }
+    if (absent.empty()) return absl::OkStatus();
+    return absl::UnavailableError(*absent.begin() + " has not subscribed");
+  }));
+  return names;
+}
+
+}  // namespace
+
+void RecoverCluster(Session& session) {
+  bool yes = false;
+  session.AddFlag(&yes, "yes");
+  session.Parse({kRecoverUsage});
+  const UniqueFd lock = session.Check(LockHost());
+  const LocalMember member = SurvivingMaster(session);
+  const hosts::Enrollment& self = member.identity.enrollment;
+  LocalRecovery host(session, member, yes);
+  for (const UnitState& unit : session.Check(ReadUnits(session, member.role))) {
+    if (unit.running || unit.service.log.empty()) continue;
+    const absl::Status started = host.Start(unit.service);
+    if (!started.ok()) session.Fail(started.message());
+  }
+  session.Progress("asking the other masters");
+  const auto steps = session.Check(log_tool::RecoverLogs(host, self.ip));
+  const auto former = FormerMasters(session, self.ip);
+  if (!former.ok()) {
+    session.Fail(absl::StrCat("the three logs work, but ",
+                              former.status().message(),
+                              "; see 'mesos status'"));
+  }
+  std::vector<std::string> lines = {
+      steps.empty() ? "All three logs have a majority; nothing was changed."
+                    : "The cluster works, and " + self.name + " is a master."};
+  json::Value::Array names;
+  for (const std::string& name : *former) {
+    names.emplace_back(name);
+    lines.push_back(absl::StrCat(
+        name,
+        " has no vote. If it returns, run 'mesos recover' there; if not, "
+        "'mesos leave ",
+        name, " --dead'."));
+  }
+  session.Show(json::Value(json::Value::Object{
+                   {"changed", json::Value(!steps.empty())},
+                   {"former_masters", json::Value(std::move(names))}}),
+               lines);
+}
+
+}  // namespace quorate::prod

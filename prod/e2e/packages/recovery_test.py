@@ -1,0 +1,148 @@
+"""Systemd hosts recover from a lost majority and replace their keys, as
+docs/operating/recover.md and keys.md say."""
+
+import re
+import unittest
+
+from prod.e2e.harness import hosts
+from prod.e2e.packages import debian_trees, founded, support
+from prod.e2e.packages.founded import run
+
+KEYS = "/etc/mesos-security"
+FILES = {
+    "shop/compose.yaml": f"""
+services:
+  web:
+    image: {founded.BUSYBOX}
+    init: true
+    environment: [RELEASE=1]
+    command: httpd -f -h /run/secrets
+    ports: ['8001:80']
+    secrets: [word]
+    deploy: {{replicas: 3}}
+secrets:
+  word: {{file: ./word}}
+""",
+    "shop/word": "sesame",
+}
+# All other files hold a key of the cluster, or depend on one.
+UNCHANGED = re.compile(
+    r"host/.*|masters|marathons|.*/host\.key|agent/credential\.json|"
+    r".*/(acls|rights|founder)\.json|master/certificate_lifetime_seconds")
+PIDS = ("systemctl show --value -p MainPID mesos-master mesos-agent marathon "
+        "chronos marathon-haproxy")
+REDEPLOY = "sed -i s/RELEASE=/RELEASE=1/ shop/compose.yaml; mesos deploy shop"
+URL = "http://10.0.0.3:8001/word"
+
+
+def hashes(host):
+    return set(host.run(
+        f"cd {KEYS}; find * -type f | xargs sha256sum").splitlines())
+
+
+class RecoveryTest(unittest.TestCase):
+    def await_output(self, host, script, wanted):
+        support.eventually(lambda: self.assertIn(
+            wanted, host.run(f"({script}) 2>&1 || true")), 120)
+
+    def recover(self):
+        first, second, third = self.hosts
+        self.site.cut_power(first)
+        self.assertIn("nothing was changed", run(third, "mesos recover --yes"))
+        self.site.cut_power(second)
+        with self.subTest("status names the command"):
+            self.await_output(third, "mesos status", "mesos recover")
+        refused = run(third, "! mesos recover")
+        self.assertEqual(refused.count("has 1 of 3 members"), 3)
+        self.assertIn("add --yes", refused)
+        with support.Load(URL) as load:
+            output = run(third, "mesos recover --yes")
+        self.assertIn("mesos leave host1 --dead", output)
+        run(third, "mesos apps; mesos jobs; mesos status || true")
+        third.run(REDEPLOY, 200)
+        self.assertEqual(load.failures, [])
+
+    def let_the_old_majority_return(self):
+        first, second, third = self.hosts
+        network = self.site.network
+        network.isolate(network.hosts["host3"])
+        try:
+            self.site.power_on(first)
+            self.site.power_on(second)
+            self.await_output(first, "mesos delete --group /shop; mesos apps "
+                              "--json | jq -c .apps", "[]")
+        finally:
+            network.heal()
+        with support.Load(URL) as load:
+            for host in first, second:
+                self.await_output(host, "mesos apps", "/shop/web")
+            run(third, "mesos status || true")
+            for host in first, second:
+                self.assertIn("is a master", run(host, "mesos recover --yes"))
+        self.assertEqual(load.failures, [])
+        self.await_output(first, "mesos status && echo sound", "sound")
+
+    def rotate_while_a_master_is_off(self):
+        first, second, third = self.hosts
+        self.site.shut_down(first)
+        self.await_output(third, "mesos apps && mesos jobs && echo up", "up")
+        before, pids = hashes(third), third.run(PIDS)
+        self.assertIn("expected", run(third, "! mesos keys rotat"))
+        with support.Load(URL) as load:
+            output = run(third, f"""
+                mesos keys rotate --wait=3mins & sleep 8
+                {REDEPLOY}; wait $!""")
+            run(third, REDEPLOY)
+        self.site.power_on(first)
+        self.assertIn("host1 is down", output)
+        self.assertEqual(load.failures, [])
+        self.assertEqual(set(load.answers), {"sesame"})
+        self.assertEqual(third.run(PIDS), pids)
+        kept = [line.split()[1] for line in before & hashes(third)]
+        self.assertEqual([k for k in kept if not UNCHANGED.fullmatch(k)], [])
+        self.await_output(first, "mesos status && echo sound", "sound")
+
+    def rotate_after_a_removal(self):
+        first, second, third = self.hosts
+        second.run("systemctl disable --now mesos-renew mesos-agent")
+        self.await_output(third, "mesos leave host2 --dead", "keys rotate")
+        self.assertIn("Removed masters knew", run(third, "mesos keys"))
+        run(third, "mesos keys rotate --wait=3mins")
+        self.assertNotIn("Removed", run(third, "mesos keys"))
+        # Its old authority still leads to the server, which refuses its login.
+        self.assertEqual("401", second.run(
+            f"cd {KEYS}; curl -s -o /dev/null -w '%{{http_code}}' "
+            "--cacert /root/first.pem https://10.0.0.3:5050/flags "
+            "-u admin:$(jq -r .secret admin/credential.json)"))
+        run(third, "sed -i s/RELEASE=/RELEASE=unseen/ shop/compose.yaml; "
+            "mesos deploy shop")
+        search = "grep -rlF unseen /var/lib/marathon/replicated_log"
+        self.await_output(first, search, "replicated_log/")
+        run(second, "! " + search)
+        second.run("systemctl start mesos-renew")
+        self.await_output(second, "systemctl is-active marathon", "inactive")
+        self.assertIn("was removed", run(second, "! mesos recover --yes"))
+        token = third.run("mesos hosts token master").strip()
+        run(second, f"mesos leave --force; mesos join {token}")
+        run(second, "mesos exec /shop/web true; mesos backup /root/backup")
+
+    def test_the_loss_of_masters(self):
+        support.require_root()
+        layers = founded.layers()
+        packages = support.build_packages(
+            self.enterContext(debian_trees.scratch_directory()))
+        hosts.require()
+        self.site = self.enterContext(founded.Site(layers))
+        self.hosts = self.site.found(packages, masters=3)
+        self.hosts[1].run(f"cp {KEYS}/ca.pem first.pem")
+        founded.write(self.hosts[2], FILES)
+        run(self.hosts[2], "mesos deploy shop")
+        for step in (self.recover, self.let_the_old_majority_return,
+                     self.rotate_while_a_master_is_off,
+                     self.rotate_after_a_removal):
+            with self.subTest(step.__name__):
+                step()
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,110 @@
+#include <gtest/gtest.h>
+#include <openssl/pem.h>
+
+#include <chrono>
+#include <ctime>
+#include <string>
+
+#include "core/auth/credentials.h"
+#include "core/auth/key_file.h"
+#include "core/hosts/key_plan.h"
+#include "prod/security/certificates.h"
+#include "prod/security/joined_host.h"
+#include "prod/tls/options.h"
+
+namespace quorate::prod {
+namespace {
+
+STACK_OF(X509) * ReadCertificates(const std::string& pem) {
+  STACK_OF(X509)* const all = sk_X509_new_null();
+  BIO* const in = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
+  while (X509* each = PEM_read_bio_X509(in, nullptr, nullptr, nullptr))
+    sk_X509_push(all, each);
+  BIO_free(in);
+  return all;
+}
+
+bool Trusts(const hosts::SharedFiles& verifier, const std::string& pem) {
+  STACK_OF(X509)* const roots =
+      ReadCertificates(verifier.authority.certificate);
+  STACK_OF(X509)* const chain = ReadCertificates(pem);
+  X509_STORE* const store = X509_STORE_new();
+  for (int i = 0; i < sk_X509_num(roots); ++i)
+    X509_STORE_add_cert(store, sk_X509_value(roots, i));
+  X509_STORE_set_depth(store, TlsOptions().verify_depth);
+  X509_STORE_CTX* const context = X509_STORE_CTX_new();
+  X509_STORE_CTX_init(context, store, sk_X509_value(chain, 0), chain);
+  const bool trusted = X509_verify_cert(context) == 1;
+  X509_STORE_CTX_free(context);
+  X509_STORE_free(store);
+  sk_X509_pop_free(chain, X509_free);
+  sk_X509_pop_free(roots, X509_free);
+  return trusted;
+}
+
+bool AdmitsAdmin(const hosts::SharedFiles& server,
+                 const hosts::SharedFiles& client) {
+  return auth::CredentialStore::Parse(server.files.at("users/credentials.json"))
+      .value()
+      .AcceptsSlowly(
+          auth::ParseCredential(client.files.at("admin/credential.json"))
+              .value());
+}
+
+TEST(NewKeysTest, AdjacentPhasesWorkTogetherAndTheLastRefusesOldKeys) {
+  io::SeededRandom random(1);
+  const io::WallTime now{std::chrono::seconds(std::time(nullptr))};
+  const auto host =
+      hosts::Identity::New(OpenSslPki(), random, "host", "10.0.0.1").value();
+  const auto certify = [&](const hosts::SharedFiles& shared) {
+    return shared
+        .Certify(OpenSslPki(), host.enrollment, hosts::Role::kMaster, now)
+        .value();
+  };
+  const auto first = hosts::SharedFiles::Parse(
+                         FoundCluster(host, now).value().at(hosts::kSharedFile))
+                         .value();
+  hosts::SharedFiles shared = first;
+  for (int rotation = 1; rotation <= 17; ++rotation) {
+    SCOPED_TRACE(rotation);
+    const hosts::SharedFiles removed = shared;
+    auto keys = hosts::MakeKeys(OpenSslPki(), shared, random,
+                                rotation * hosts::kKeyPhases)
+                    .value();
+    for (int phase = 0; phase < hosts::kKeyPhases;
+         ++phase, ++keys.plan.version) {
+      const hosts::SharedFiles behind = shared;
+      shared =
+          hosts::SharedFiles::From(
+              hosts::WithKeys(behind.files, keys.plan, keys.secrets).value())
+              .value();
+      EXPECT_TRUE(
+          shared.files ==
+          hosts::WithKeys(shared.files, keys.plan, keys.secrets).value());
+      ASSERT_TRUE(Trusts(behind, certify(shared)));
+      ASSERT_TRUE(Trusts(shared, certify(behind)));
+      ASSERT_TRUE(AdmitsAdmin(behind, shared) && AdmitsAdmin(shared, behind));
+    }
+    ASSERT_FALSE(Trusts(shared, certify(removed)));
+    ASSERT_FALSE(AdmitsAdmin(shared, removed));
+    ASSERT_EQ(Trusts(first, certify(shared)),
+              rotation <= hosts::kMaxMissedRotations);
+    ASSERT_EQ(
+        auth::ParseKeyFile(shared.files.at("master/secrets.key")).value()[1],
+        auth::ParseKeyFile(removed.files.at("master/secrets.key")).value()[0]);
+  }
+}
+
+TEST(NewKeysTest, OnlyTheRecipientOpensAnEnvelope) {
+  const hosts::Pki& pki = OpenSslPki();
+  const hosts::Pki::Key key = pki.NewKey().value();
+  const std::string sealed = pki.Seal(key.signing_request, "new|keys").value();
+  EXPECT_EQ(sealed.find("new|keys"), sealed.npos);
+  EXPECT_EQ(pki.Unseal(key.private_key, sealed).value(), "new|keys");
+  EXPECT_FALSE(pki.Unseal(pki.NewKey()->private_key, sealed).ok());
+  EXPECT_FALSE(pki.Unseal(key.private_key, sealed + "x").ok());
+  EXPECT_FALSE(pki.Unseal(key.private_key, "").ok());
+}
+
+}  // namespace
+}  // namespace quorate::prod

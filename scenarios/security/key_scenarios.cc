@@ -1,0 +1,350 @@
+// A cluster loses masters: it recovers from a lost majority, and replaces the
+// keys that a removed master knew.
+
+#include "scenarios/security/key_scenarios.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/agent/auth/ticket_guard.h"
+#include "core/crypto/secret.h"
+#include "core/hosts/calls.h"
+#include "core/hosts/key_plan.h"
+#include "core/registry/registrar.h"
+#include "core/wire/agent.pb.h"
+#include "scenarios/scenario.h"
+#include "sim/hosts/model_tls.h"
+#include "sim/hosts/recovering_host.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using hosts::Role;
+using sim::HostFile;
+using sim::JoinedCluster;
+using sim::JoinedHost;
+
+constexpr char kReplicaSecrets[] = "master/replica_credential.json";
+
+json::Value JsonOf(const std::string& text) {
+  return json::Parse(text).value_or(json::Value());
+}
+
+// Repeats the request until it succeeds with `wanted` in the answer.
+void AwaitAnswer(JoinedCluster& c, const http::Request& request,
+                 const std::string& wanted = "") {
+  c.Repeat(absl::StrCat(request.method, " ", request.target, " ", wanted), [&] {
+    const http::Response response = c.Ask(request);
+    return response.status / 100 == 2 &&
+                   absl::StrContains(response.body, wanted)
+               ? absl::OkStatus()
+               : absl::UnavailableError(response.body);
+  });
+}
+
+void StoreMarker(JoinedCluster& c, const std::string& name) {
+  AwaitAnswer(
+      c, {.method = "PUT", .target = "/secrets/test/" + name, .body = "x"});
+}
+
+bool HasMarker(JoinedHost& host, const std::string& name) {
+  return host.master() != nullptr &&
+         host.master()->registry().secrets().contains("test/" + name);
+}
+
+bool HostLeads(JoinedHost* host) {
+  return host->master() != nullptr && host->master()->leads();
+}
+
+hosts::Files SharedFilesOf(JoinedHost& host) {
+  return hosts::DecodeFiles(JsonOf(HostFile(host, hosts::kSharedFile))).value();
+}
+
+std::vector<JoinedHost*> GrowToThreeMasters(JoinedCluster& c) {
+  c.Add(Role::kMaster);
+  c.Add(Role::kMaster);
+  c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  return c.Masters();
+}
+
+void Separate(JoinedCluster& c, JoinedHost& one, JoinedHost& other) {
+  c.network().Cut(one.ip(), other.ip());
+  c.network().Cut(other.ip(), one.ip());
+}
+
+absl::StatusOr<std::string> SendFrom(JoinedHost& host, const JoinedHost& master,
+                                     const http::Request& request) {
+  absl::StatusOr<std::string> body;
+  const absl::Status status =
+      host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
+        std::shared_ptr<client::Channel> channel =
+            hosts::NewLeaderChannel(process.clock(), process.network(),
+                                    {{master.ip(), hosts::kMasterPort}});
+        channel->Send(
+            request, client::Channel::Retry::kNever,
+            [&body, done](const client::Origin& from, const auto& response) {
+              body = hosts::BodyOf(from, response);
+              done(body.status());
+            });
+        return channel;
+      });
+  if (!status.ok()) return status;
+  return body;
+}
+
+// Returns the error with which `master` answers a Marathon on `host`.
+std::string AnswerToMarathon(JoinedHost& host, const JoinedHost& master) {
+  http::Request request = hosts::JsonPost("/api/v1/scheduler", {});
+  const std::string secret = HostFile(host, "marathon/secret");
+  request.headers.Set("Authorization",
+                      auth::BasicAuthorization(
+                          {"marathon", secret.substr(0, secret.find('\n'))}));
+  return SendFrom(host, master, request).status().ToString();
+}
+
+bool HasRetired(JoinedHost& host, const hosts::Files& former) {
+  const auto has = [&host](const char* path, absl::string_view text) {
+    return absl::StrContains(HostFile(host, path), text);
+  };
+  if (has(hosts::kAuthorityFile, former.at(hosts::kAuthorityFile)))
+    return false;
+  if (host.role == Role::kAgent) return true;
+  const json::Value replicas = JsonOf(former.at(kReplicaSecrets));
+  const json::Value logins = JsonOf(HostFile(host, "users/credentials.json"));
+  const auto is_kept = [&](const char* path) {
+    return HostFile(host, path).starts_with(former.at(path));
+  };
+  return !has(kReplicaSecrets,
+              replicas["credentials"].items()[0]["secret"].AsString()) &&
+         logins["credentials"].items().size() == 3 &&
+         !is_kept(hosts::kAuthorityKeyFile) && !is_kept("marathon/secret") &&
+         !is_kept("master/secrets.key");
+}
+
+SCENARIO(Recover, ASurvivorGoesOnAndTheOthersRejoin) {
+  JoinedCluster c(world);
+  const auto masters = GrowToThreeMasters(c);
+  StoreMarker(c, "kept");
+  JoinedHost& survivor = *masters[2];
+  EXPECT_SOON(HasMarker(survivor, "kept"), 3min);
+  masters[0]->LosePower();
+  const auto needless = sim::RunRecovery(survivor, /*may_force=*/true);
+  EXPECT_NOW(needless.ok() && needless->empty());
+  masters[1]->LosePower();
+  EXPECT_NOW(absl::StrContains(
+      sim::RunRecovery(survivor, /*may_force=*/false).status().message(),
+      "has 1 of 3 members"));
+  RecoverOn(c, survivor, /*may_force=*/true);
+  StoreMarker(c, "new");
+  masters[0]->StartUnits();
+  masters[1]->StartUnits();
+  for (JoinedHost* host : masters) RecoverOn(c, *host, /*may_force=*/false);
+  c.AwaitHealthy();
+  survivor.LosePower();
+  StoreMarker(c, "last");
+  EXPECT_NOW(HasMarker(*masters[0], "kept") && HasMarker(*masters[0], "new"));
+}
+
+// Two former masters return together and elect a leader. They reach the agent,
+// but at first not the survivor.
+SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {
+  JoinedCluster c(world);
+  auto old = GrowToThreeMasters(c);
+  JoinedHost& survivor = *old.back();
+  JoinedHost& agent = *c.members().back();
+  old.pop_back();
+  StoreMarker(c, "kept");
+  for (JoinedHost* host : old) host->LosePower();
+  RecoverOn(c, survivor, /*may_force=*/true);
+  StoreMarker(c, "new");
+  world.RunFor(2min);
+  EXPECT_SOON(agent.registered(), 3min);
+  for (JoinedHost* host : c.members()) {
+    if (host != &survivor) Separate(c, *host, survivor);
+    host->StartUnits();
+  }
+  // Even an agent that looks for the old masters does not obey them.
+  EXPECT_NOW(
+      agent
+          .Install(hosts::ListFiles({{old[0]->ip(), hosts::kMasterPort},
+                                     {old[1]->ip(), hosts::kMasterPort}}))
+          .ok());
+  agent.LosePower();
+  agent.StartUnits();
+  EXPECT_SOON(std::ranges::any_of(old, HostLeads), 3min);
+  StoreMarker(c, "lost");
+  EXPECT_NOW(!world.RunUntil([&] { return agent.registered(); }, 2min));
+
+  c.network().ClearAllFaults();
+  EXPECT_SOON(std::ranges::none_of(old, HostLeads), 3min);
+  EXPECT_SOON(agent.registered(), 5min);
+  EXPECT_NOW(
+      absl::StrContains(AnswerToMarathon(*old[0], survivor), "mesos recover"));
+  EXPECT_NOW(!absl::StrContains(AnswerToMarathon(survivor, survivor),
+                                "mesos recover"));
+  for (JoinedHost* host : old) RecoverOn(c, *host, /*may_force=*/false);
+  c.AwaitHealthy();
+  for (JoinedHost* host : c.Masters())
+    EXPECT_NOW(HasMarker(*host, "new") && !HasMarker(*host, "lost"));
+}
+
+// No link tells these two of the new generation, because they were removed and
+// their keys are void. They must stop all the same, and cannot be recovered.
+SCENARIO(Recover, ARemovedMajorityLearnsThatItMustStop) {
+  JoinedCluster c(world);
+  auto old = GrowToThreeMasters(c);
+  JoinedHost& survivor = *old.back();
+  old.pop_back();
+  for (JoinedHost* host : old) host->LosePower();
+  RecoverOn(c, survivor, /*may_force=*/true);
+  for (JoinedHost* host : old) c.Remove(*host, /*may_split=*/true);
+  ExpectKeysReplaced(world, c, RotateKeys(c));
+  for (JoinedHost* host : old) {
+    Separate(c, *host, survivor);
+    host->StartUnits();
+  }
+  EXPECT_SOON(std::ranges::any_of(old, HostLeads), 3min);
+  world.RunFor(30s);
+  c.network().ClearAllFaults();
+  for (JoinedHost* host : old) EXPECT_SOON(host->knows_its_removal(), 3min);
+  old[1]->LosePower();
+  EXPECT_NOW(absl::StrContains(
+      sim::RunRecovery(*old[0], /*may_force=*/true).status().message(),
+      "gives this host no answer"));
+  c.AwaitHealthy();
+}
+
+SCENARIO(Keys, ARemovedMasterStopsReadingAndNothingRestarts) {
+  JoinedCluster c(world);
+  GrowToThreeMasters(c);
+  JoinedHost& removed = c.Add(Role::kMaster);
+  c.Remove(removed);
+  c.AwaitHealthy();
+  const hosts::JoinToken token = c.NewToken(Role::kMaster);
+  const auto masters = c.Masters();
+  const auto leader = std::ranges::find_if(masters, HostLeads);
+  REQUIRE_NOW(leader != masters.end());
+  const uint64_t epoch = (*leader)->master()->epoch();
+  AwaitAnswer(c, {.target = "/ui/keys"}, R"("removed_holders":["host5"])");
+  EXPECT_NOW(c.Ask({.method = "POST", .target = "/ui/keys"}, "guest").status ==
+             403);
+  const hosts::Files former = RotateKeys(c);
+  ExpectKeysReplaced(world, c, former);
+  EXPECT_NOW(HostLeads(*leader) && (*leader)->master()->epoch() == epoch);
+  AwaitAnswer(c, {.target = "/ui/keys"}, R"("removed_holders":[])");
+  StoreMarker(c, "later");
+  world.RunFor(30s);
+  EXPECT_NOW(removed.master() != nullptr && !HasMarker(removed, "later"));
+  EXPECT_NOW(SharedFilesOf(removed) == former);
+  EXPECT_NOW(absl::StrContains(AnswerToMarathon(removed, **leader), "401"));
+  EXPECT_NOW(!c.TryJoin(c.NewHost(), token).ok());
+  c.Add(Role::kMaster);
+  ExpectKeysReplaced(world, c, former);
+}
+
+// The master that returns is needed for a majority, so no leader can help it.
+SCENARIO(Keys, HostsThatWereOffFollowWithoutALeader) {
+  JoinedCluster c(world);
+  const auto masters = GrowToThreeMasters(c);
+  JoinedHost& agent = *c.members().back();
+  StoreMarker(c, "kept");
+  agent.LosePower();
+  masters[2]->LosePower();
+  hosts::Files former;
+  for (int i = 0; i < hosts::kMaxMissedRotations; ++i) former = RotateKeys(c);
+  masters[0]->LosePower();
+  c.PowerOff(std::chrono::days(100));
+  agent.StartUnits();
+  masters[2]->StartUnits();
+  EXPECT_SOON(agent.registered(), 5min);
+  masters[0]->StartUnits();
+  ExpectKeysReplaced(world, c, former);
+}
+
+SCENARIO(Keys, AFormerLeadersTicketKeyExpires) {
+  JoinedCluster c(world);
+  sim::Process* const process = c.NewHost().process(JoinedHost::kIdle);
+  REQUIRE_NOW(process != nullptr);
+  const auth::Config config;
+  auth::Settings settings(config);
+  agent::TicketGuard guard(*process, settings);
+  const auto admits = [&](const wire::SubscribeToTokens& leader) {
+    http::Request request;
+    request.headers.Set(
+        "Authorization",
+        "Bearer " +
+            auth::SignTicket(leader.ticket_key(),
+                             {.principal = "admin",
+                              .granted = true,
+                              .expires = process->clock().Now() + 1min}));
+    return guard.Authenticate(request).ok();
+  };
+  wire::SubscribeToTokens former;
+  wire::SubscribeToTokens current;
+  guard.Describe(former);
+  guard.Describe(current);
+  EXPECT_NOW(admits(former) && admits(current));
+  world.RunFor(auth::kTicketLifetime + 1min);
+  EXPECT_NOW(!admits(former) && admits(current));
+}
+
+SCENARIO(Keys, AReplacementOutlastsPowerCutsAndARemoval) {
+  JoinedCluster c(world);
+  JoinedHost& removed = *GrowToThreeMasters(c).back();
+  StoreMarker(c, "kept");
+  AwaitAnswer(c, {.method = "POST", .target = "/ui/keys"});
+  EXPECT_NOW(c.Ask({.method = "POST",
+                    .target = "/join-tokens",
+                    .body = R"({"role": "agent"})"})
+                 .status == 409);
+  const auto random = world.NewRandom(kScenarioStream);
+  for (const char* step : {"distributing", "switching"}) {
+    AwaitAnswer(c, {.target = "/ui/keys"}, step);
+    world.RunFor(random->Between(0s, 5s));
+    c.PowerOff(1s);
+  }
+  EXPECT_SOON(!HostFile(removed, hosts::kChainFile).empty(), 5min);
+  c.Remove(removed);
+  AwaitAnswer(c, {.target = "/ui/keys"}, R"("running":false)");
+  ExpectKeysReplaced(world, c, SharedFilesOf(removed));
+}
+
+}  // namespace
+
+hosts::Files RotateKeys(JoinedCluster& c) {
+  if (c.Masters().empty()) return {};  // The founding has failed.
+  hosts::Files former = SharedFilesOf(*c.Masters().front());
+  StoreMarker(c, "kept");
+  AwaitAnswer(c, {.method = "POST", .target = "/ui/keys"});
+  AwaitAnswer(c, {.target = "/ui/keys"}, R"("running":false)");
+  return former;
+}
+
+void ExpectKeysReplaced(sim::World& world, JoinedCluster& c,
+                        const hosts::Files& former) {
+  if (world.failure()) return;
+  for (JoinedHost* host : c.members())
+    EXPECT_SOON(HasRetired(*host, former), 5min);
+  world.RunFor(5s);
+  c.AwaitHealthy();
+  AwaitAnswer(c, {.target = "/secrets"}, "kept");
+  EXPECT_NOW(c.Ask({.method = "POST", .target = "/secrets"}).body ==
+             R"({"rekeyed":0,"remaining":0})");
+}
+
+std::string GenerationOn(JoinedHost& host) {
+  const auto body =
+      SendFrom(host, host, {.target = "/join/authority?key_version=0"});
+  return body.ok() ? absl::StrCat(JsonOf(*body)["generation"].AsInt()) : "";
+}
+
+void RecoverOn(JoinedCluster& c, JoinedHost& host, bool may_force) {
+  c.Repeat("mesos recover on " + host.name(),
+           [&] { return sim::RunRecovery(host, may_force).status(); });
+}
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,24 @@
+// The steps of `mesos keys rotate` and `mesos recover` that scenarios and
+// Swarm.Hosts share. Each repeats its requests through faults.
+
+#ifndef QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_
+#define QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_
+
+#include "sim/hosts/joined_cluster.h"
+
+namespace quorate::scenarios {
+
+// Stores a secret, and replaces the keys. Returns a master's former files.
+hosts::Files RotateKeys(sim::JoinedCluster& c);
+// Checks that no member of a healed cluster accepts or uses any of them.
+void ExpectKeysReplaced(sim::World& world, sim::JoinedCluster& c,
+                        const hosts::Files& former);
+
+// Returns the generation of the host's master, or "" if that does not answer.
+std::string GenerationOn(sim::JoinedHost& host);
+// Runs `mesos recover` until it succeeds.
+void RecoverOn(sim::JoinedCluster& c, sim::JoinedHost& host, bool may_force);
+
+}  // namespace quorate::scenarios
+
+#endif  // QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_
