@@ -14,6 +14,7 @@
 #include "core/client/quorum.h"
 #include "core/json/writer.h"
 #include "core/resources/amount.h"
+#include "core/resources/attributes.h"
 
 namespace quorate::cli {
 namespace {
@@ -420,6 +421,25 @@ std::string AgentState(const Agent& agent) {
   return agent.active() ? "active" : "disconnected";
 }
 
+namespace {
+
+// The column appears only if an agent has labels. The agents' rows come first.
+Lines WithLabelColumn(const Lines& lines, const State& state) {
+  std::vector<std::string> labels;
+  for (const Agent& agent : state.get_agents().agents())
+    labels.push_back(AttributesToText(agent.agent_info().attributes()));
+  if (std::ranges::all_of(labels,
+                          [](const auto& each) { return each.empty(); }))
+    return lines;
+  labels.resize(lines.size() - 1);
+  Table table({{lines.front()}, {"LABELS"}});
+  for (size_t i = 0; i < labels.size(); ++i)
+    table.Add({lines[i + 1], labels[i]});
+  return table.Lines();
+}
+
+}  // namespace
+
 Lines AgentsLines(const State& state, io::WallTime now) {
   return AgentsLines(state, now, json::Value());
 }
@@ -466,7 +486,7 @@ Lines AgentsLines(const State& state, io::WallTime now,
     table.Add(
         {"", machine.hostname, machine.ip, "down", "", "", "", "", "", ""});
   }
-  return table.Lines();
+  return WithLabelColumn(table.Lines(), state);
 }
 
 namespace {

@@ -148,6 +148,32 @@ Settings ReadFallbacks(const FlagTable& table,
   return settings;
 }
 
+// A flag of a later release fails the check that precedes a change, but must
+// not keep a downgraded program from starting.
+absl::Status AddClusterValues(const FlagTable& table, const Sources& sources,
+                              Settings& settings,
+                              std::vector<std::string>& warnings) {
+  for (const auto& [name, text] : sources.cluster) {
+    if (table.Find(name) == nullptr) {
+      warnings.push_back(
+          absl::StrCat(kClusterOrigin, ": ", table.DescribeUnknown(name)));
+      if (settings.contains("check_config")) return Invalid(warnings.back());
+      continue;
+    }
+    const auto given = settings.find(name);
+    if (given != settings.end() &&
+        given->second.source == Setting::Source::kFile &&
+        std::ranges::count(sources.presets,
+                           absl::StrCat(name, "=", Trim(given->second.text))) >
+            0) {
+      settings.erase(given);
+    }
+    AddBelow({{name, {text, kClusterOrigin, Setting::Source::kFile}}},
+             &settings, &warnings);
+  }
+  return absl::OkStatus();
+}
+
 std::string DescribeOrigin(const Setting& setting) {
   const absl::string_view text = Trim(setting.text);
   return absl::StrCat(
@@ -221,6 +247,7 @@ absl::Status FlagSet::Gather(const Sources& sources) {
   AddBelow(*variables, settings_.get(), &warnings_);
   AddBelow(ReadFallbacks(*table_, sources.environment), settings_.get(),
            &warnings_);
+  RETURN_IF_ERROR(AddClusterValues(*table_, sources, *settings_, warnings_));
   return JudgeVariables(unsupported_variables_, *table_, sources.environment,
                         &warnings_);
 }

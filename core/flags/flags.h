@@ -56,6 +56,9 @@ struct Program {
   std::string environment_prefix = "MESOS_";
 };
 
+// The origin of a value from Sources::cluster.
+inline constexpr char kClusterOrigin[] = "mesos settings";
+
 // Where values come from. Nothing else is read.
 struct Sources {
   // Without the program's name.
@@ -71,6 +74,11 @@ struct Sources {
       list_directory;
   // The base of relative paths. If it is empty, they stay relative.
   std::string working_directory;
+  // The values that the cluster stores, by flag. They yield to every other
+  // source, except to a file that still holds one of the installer's `presets`,
+  // which have the form "name=value".
+  std::map<std::string, std::string> cluster = {};
+  std::vector<std::string> presets = {};
 };
 
 // A flag of the program that this one replaces, which this one does not

@@ -32,6 +32,7 @@ struct Daemon {
   uint32_t quorum = 1;
   FlagSet flags{{.name = "daemon", .environment_prefix = "D_"}};
   std::map<std::string, std::string> files;
+  Variables cluster;
 
   Daemon() {
     flags.Add(&name, "name", "").FallbackVariable("LIB_NAME").FileAlias("zk");
@@ -85,7 +86,9 @@ struct Daemon {
            return absl::NotFoundError("missing");
          },
          .list_directory = [&](const std::string& path) { return List(path); },
-         .working_directory = "/cwd"});
+         .working_directory = "/cwd",
+         .cluster = cluster,
+         .presets = {"quorum=3"}});
     return status.ok() ? absl::StrJoin(flags.warnings(), "\n")
                        : "error: " + std::string(status.message());
   }
@@ -95,6 +98,21 @@ std::string LoadDirectory(std::map<std::string, std::string> files) {
   Daemon daemon;
   daemon.files = std::move(files);
   return daemon.Load({"--config_dir=/e"});
+}
+
+TEST(FlagSourcesTest, TheClusterYieldsToAllButAPreset) {
+  Daemon d;
+  d.cluster = {{"name", "c"}, {"labels", "c"}, {"quorum", "5"}, {"later", "c"}};
+  d.files = {{"/e/name", "file"}, {"/e/quorum", "3"}};
+  EXPECT_FALSE(d.Load({"--config_dir=/e"}, {{"D_LABELS", "variable"}})
+                   .starts_with("error"));
+  EXPECT_EQ(d.name, "file");
+  EXPECT_EQ(d.labels, "variable");
+  EXPECT_EQ(d.quorum, 5);
+  EXPECT_EQ(d.flags.OriginOf("quorum"), kClusterOrigin);
+  Daemon checked;
+  checked.cluster = d.cluster;
+  EXPECT_TRUE(checked.Load({"--check_config"}).starts_with("error"));
 }
 
 TEST(FlagSourcesTest, NamesAreNotCaseSensitive) {

@@ -45,6 +45,7 @@ void Joiner::Checked::Read(const client::Field& field) {
   field.Required("blocked_ports", blocked_ports);
   field.Required("cluster_network", cluster_network);
   field.Required("agent_connected", agent_connected);
+  field.Optional("settings", settings);
 }
 
 Joiner::Joiner(io::Clock& clock, Trust trust, JoinToken token)

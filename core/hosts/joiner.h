@@ -46,6 +46,7 @@ class Joiner {
     std::string cluster_network;  // The leader's flag, or empty.
     // Whether a host has joined with `address`, and its agent is connected.
     bool agent_connected = false;
+    std::string settings;  // The cluster's, as settings::ValuesText.
     void Read(const client::Field& field);
   };
   struct Joined {

@@ -90,7 +90,11 @@ void FrameworkHostFlags::AddAddressFlags(flags::FlagSet* flags) {
   flags
       ->Add(&http_port_, "http_port",
             "The port of the HTTP API, and of the replicated log.")
-      .Check(CheckPositive);
+      .Check([this, flags](uint16_t port) {
+        peers_follow_port_ =
+            flags->OriginOf("http_port") == flags::kClusterOrigin;
+        return CheckPositive(port);
+      });
 }
 
 void FrameworkHostFlags::AddStoreFlags(flags::FlagSet* flags) {
@@ -250,7 +254,8 @@ absl::Status FrameworkHostFlags::ResolvePeers(
   std::set<io::Endpoint> seen;
   std::vector<io::Endpoint> named;  // By --hostname.
   std::vector<io::Endpoint> local;
-  for (const election::HostAndPort& host : *hosts) {
+  for (election::HostAndPort host : *hosts) {
+    if (peers_follow_port_) host.port = http_port_;
     const absl::StatusOr<std::string> ip = options::ResolveIp(host.host);
     // A peer's name may appear in DNS only when that peer starts.
     options->store.named_peers.push_back(

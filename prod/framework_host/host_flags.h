@@ -46,6 +46,7 @@ class FrameworkHostFlags {
   uint32_t zk_session_timeout_ms_ = 10000;
   std::optional<std::string> work_dir_;
   std::optional<std::string> peers_;
+  bool peers_follow_port_ = false;  // The cluster gives one port to all.
   options::MembershipFlag membership_;
   options::LoggingFlags logging_;
 };

@@ -5,14 +5,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/hosts/settings.h"
+#include "core/settings/values.h"
 #include "io/environment.h"
 #include "prod/runtime/descriptors.h"
 #include "prod/runtime/log_output.h"
@@ -77,6 +81,38 @@ void CloseLogFiles(const std::string& directory, const std::string& program) {
   }
 }
 
+// Adds the values of `mesos settings` for this program from the file `path`.
+void AddClusterValues(const settings::Program& program, const std::string& path,
+                      flags::Sources& sources) {
+  const absl::StatusOr<std::string> text = ReadSmallFile(path);
+  // A directory that was secured by hand may be closed to this user.
+  if (!text.ok() && access(path.c_str(), F_OK) != 0) return;
+  if (!text.ok()) FailUsage(program.unit, text.status().message());
+  for (const auto& [name, value] : settings::ParseValues(*text)) {
+    if (settings::FindProgram(name) == &program)
+      sources.cluster[name.substr(name.find('.') + 1)] = value;
+  }
+  sources.presets = {"enable_features=secrets"};  // Version 3.1 wrote this.
+  for (const auto& written : {hosts::PolicyFlags(program.name, ""),
+                              hosts::SecurityFlags(program.name)}) {
+    for (const std::string& flag : written)
+      sources.presets.push_back(flag.substr(2) +
+                                (flag.find('=') == flag.npos ? "=true" : ""));
+  }
+}
+
+// Writes what settings::Daemons::RunningFlags returns.
+void PublishFlags(const flags::FlagSet& flags, const std::string& directory) {
+  const std::string path = directory + "/flags";
+  const std::string draft = path + "~";
+  std::ofstream file(draft);
+  file << std::chrono::steady_clock::now().time_since_epoch().count() << "\n"
+       << flags.Report();
+  file.close();
+  if (!file || std::rename(draft.c_str(), path.c_str()) != 0)
+    std::perror(path.c_str());
+}
+
 // The last component of argv[0].
 std::string NameOf(const char* path) {
   return std::filesystem::path(path).filename().string();
@@ -108,13 +144,20 @@ void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
   RaiseDescriptorLimit();
   // Without a working directory, relative paths are refused.
   std::error_code no_directory;
-  absl::Status status =
-      flags->Load({.arguments = std::vector<std::string>(argv + 1, argv + argc),
-                   .environment = environment,
-                   .read_file = ReadFlagFile,
-                   .list_directory = ListDirectory,
-                   .working_directory =
-                       std::filesystem::current_path(no_directory).string()});
+  flags::Sources sources{
+      .arguments = std::vector<std::string>(argv + 1, argv + argc),
+      .environment = environment,
+      .read_file = ReadFlagFile,
+      .list_directory = ListDirectory,
+      .working_directory =
+          std::filesystem::current_path(no_directory).string()};
+  const settings::Program* daemon =
+      environment.contains(settings::kFileVariable)
+          ? settings::FindProgram(program)
+          : nullptr;
+  if (daemon != nullptr)
+    AddClusterValues(*daemon, environment.at(settings::kFileVariable), sources);
+  absl::Status status = flags->Load(sources);
   if (!status.ok()) FailUsage(program, status.message());
   if (flags->help_requested() || flags->version_requested()) {
     std::fputs(
@@ -129,6 +172,9 @@ void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
     std::fprintf(stderr, "%s: %s\n", program.c_str(), warning.c_str());
   }
   FlagWarnings() = flags->warnings();
+  if (daemon != nullptr && !flags->check_requested() &&
+      environment.contains("RUNTIME_DIRECTORY"))
+    PublishFlags(*flags, environment.at("RUNTIME_DIRECTORY"));
 }
 
 void ExitIfCheckingConfig(const flags::FlagSet& flags,

@@ -20,7 +20,8 @@ hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain);
 // records that host when it first leads.
 absl::StatusOr<hosts::Files> FoundCluster(
     const hosts::Identity& identity, io::WallTime now,
-    io::Duration certificate_lifetime = hosts::kDefaultLifetime);
+    io::Duration certificate_lifetime = hosts::kDefaultLifetime,
+    const hosts::Files& more_shared = {});
 
 // By the name of a program's subdirectory: its flags for security, and its
 // --master or --marathon.

@@ -35,11 +35,12 @@ std::vector<log::PeerStatus> ReplicasOf(const log::LogStatusProto& leader) {
   return all;
 }
 
-// Returns an empty string if no member has this address.
+// Returns an empty string if no member is on this host. The port of a log may
+// be changing.
 std::string MemberAt(const log::LogStatusProto& leader,
                      const io::Endpoint& address) {
   for (const log::PeerStatus& replica : ReplicasOf(leader)) {
-    if (replica.member() && replica.address() == address.ToString()) {
+    if (replica.member() && replica.address().starts_with(address.ip + ":")) {
       return replica.id();
     }
   }
@@ -139,6 +140,7 @@ void ReplicaChange::OnStatus(const log::AdminReply& reply) {
   const auto leader = io::ParseEndpoint(status.leader_address());
   if (status.role() == "leading" && leader.ok()) {
     leader_ = *leader;
+    if (options_.goal == Goal::kAwaitMember) return AwaitMember(status);
     return options_.goal == Goal::kAdd ? Add(status) : Remove(status);
   }
   // Following only one hint avoids a cycle of stale ones.
@@ -196,6 +198,23 @@ void ReplicaChange::Remove(const log::LogStatusProto& leader) {
   request.mutable_change_members()->add_remove(id);
   request.mutable_change_members()->set_reason(options_.ip + " leaves");
   Ask(*leader_, std::move(request), &ReplicaChange::OnChanged);
+}
+
+void ReplicaChange::AwaitMember(const log::LogStatusProto& leader) {
+  const std::string address = address_.ToString();
+  const std::vector<log::PeerStatus> replicas = ReplicasOf(leader);
+  const auto own = std::ranges::find(replicas, MemberAt(leader, address_),
+                                     &log::PeerStatus::id);
+  if (own == replicas.end()) return RetryLater(address + " is no member");
+  if (own->state() != "ok")
+    return RetryLater(absl::StrCat(address, " is ", own->state()));
+  for (const log::Member& member : leader.config().members()) {
+    if (member.id() == own->id() && !member.address().empty() &&
+        member.address() != address)
+      return RetryLater(
+          absl::StrCat(address, " is on record as ", member.address()));
+  }
+  Finish(absl::OkStatus());
 }
 
 void ReplicaChange::OnChanged(const log::AdminReply& reply) {

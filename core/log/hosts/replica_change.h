@@ -35,6 +35,9 @@ class ReplicaChange {
     kCheckRemoval,
     // The host has no member, and the log no longer needs its disk.
     kRemove,
+    // Changes nothing, and waits until the host's replica votes, has caught up,
+    // and is on record with its present address.
+    kAwaitMember,
   };
   struct Options {
     Goal goal = Goal::kAdd;
@@ -59,6 +62,7 @@ class ReplicaChange {
   void OnStatus(const log::AdminReply& reply);
   void Add(const log::LogStatusProto& leader);
   void Remove(const log::LogStatusProto& leader);
+  void AwaitMember(const log::LogStatusProto& leader);
   void OnChanged(const log::AdminReply& reply);
   void RetryLater(absl::string_view obstacle);
   void Finish(absl::Status status);

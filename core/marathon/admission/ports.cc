@@ -20,6 +20,7 @@
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/shortages.h"
+#include "core/settings/values.h"
 
 namespace quorate::marathon {
 namespace {
@@ -43,7 +44,48 @@ PublishedPorts PublishedPortsOf(const RunSpecPtr& spec) {
   return ports;
 }
 
+// The TCP ports that `spec`, which may be null, publishes beyond the loopback.
+std::set<int> TcpPortsOnHosts(const RunSpecPtr& spec) {
+  std::set<int> ports;
+  if (!spec) return ports;
+  const haproxy::Service service = ServiceOf(*spec);
+  for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
+    if (!port.groups.empty() && !port.exposure.bind.ip.starts_with("127."))
+      ports.insert(port.exposure.bind.port);
+  }
+  return ports;
+}
+
 }  // namespace
+
+void CheckDaemonPorts(Review& review) {
+  const int own = review.engine.options().port_beside_balancers;
+  if (own == 0) return;
+  for (const auto& [before, after] : review.defined) {
+    const std::set<int> wanted = TcpPortsOnHosts(after);
+    for (const settings::Program& program : settings::kPrograms) {
+      const bool is_own = &program == settings::FindProgram("marathon");
+      const int port = is_own ? own : program.port;
+      if (port == 0 || !wanted.contains(port)) continue;
+      std::string clause = absl::StrCat("port ", port, " belongs to ",
+                                        program.unit, "; publish another port");
+      if (is_own) {
+        absl::StrAppend(&clause,
+                        ", or have an administrator move Marathon with 'mesos "
+                        "settings set ",
+                        settings::kMarathonPortName, "=",
+                        own == 5080 ? 5081 : 5080, "'");
+      }
+      // An app that an earlier release has admitted can still be changed.
+      if (TcpPortsOnHosts(before).contains(port)) {
+        review.Warn(after->id, clause);
+      } else {
+        review.Refuse(absl::FailedPreconditionError(
+            absl::StrCat(after->id, ": ", clause)));
+      }
+    }
+  }
+}
 
 void CheckHostPorts(Review& review) {
   for (const SpecChange& entry : review.defined) {

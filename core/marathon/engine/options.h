@@ -69,6 +69,9 @@ struct EngineOptions {
   std::function<budget::Party(const std::string& id)> party_of = nullptr;
   // The limit of all uploaded files together.
   size_t max_file_bytes = 128 << 20;
+  // Marathon's own port in a cluster of `mesos init`, whose load balancers run
+  // beside the daemons. In other clusters it is 0.
+  int port_beside_balancers = 0;
 };
 
 }  // namespace quorate::marathon

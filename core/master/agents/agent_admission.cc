@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/master/settings/stored.h"
 #include "core/master/state/limits.h"
 #include "io/status_macros.h"
 
@@ -29,7 +30,7 @@ Agent& AgentAdmission::Add(const mesos::v1::AgentInfo& info, Resources total,
                            AgentConnection& connection) {
   auto agent = std::make_unique<Agent>();
   agent->id = info.id().value();
-  agent->info = info;
+  agent->info = WithLabels(context_, info);
   agent->address = connection.address();
   agent->registered_time = context_.clock().WallNow();
   agent->total = std::move(total);

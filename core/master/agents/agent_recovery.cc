@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/master/settings/stored.h"
+
 namespace quorate::master {
 
 AgentRecovery::AgentRecovery(Context& context, AgentHealth& health)
@@ -44,7 +46,8 @@ void AgentRecovery::Add(const registry::Registry::Agent& entry,
   // A new leader adds its agents in order, before its first write.
   RecoveredAgent& recovered = all.try_emplace(all.end(), id)->second;
   if (all.size() == before) recovered_at_.erase({recovered.address, id});
-  recovered = {entry.info(), entry.address(), std::move(timer)};
+  recovered = {WithLabels(context_, entry.info()), entry.address(),
+               std::move(timer)};
   recovered_at_.emplace(recovered.address, id);
   context_.cluster.Notify(&ClusterObserver::OnRecoveredAgentChanged, id);
 }

@@ -41,7 +41,8 @@ bool IsSupportedAgentVersion(absl::string_view version) {
 absl::Status CheckAgentDomain(const mesos::v1::AgentInfo& info,
                               const MasterOptions& options) {
   const bool has_domain = info.domain().has_fault_domain();
-  if (has_domain && options.region.empty()) {
+  // A master that has just joined lacks the files of the others.
+  if (has_domain && options.region.empty() && options.joining == nullptr) {
     return absl::FailedPreconditionError(
         "The agent has a fault domain, but the master has none; start all "
         "masters with --domain");

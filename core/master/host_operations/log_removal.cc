@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/client/framework_client.h"
+#include "core/master/settings/stored.h"
 
 namespace quorate::master {
 namespace {
@@ -35,7 +36,10 @@ LogRemoval::LogRemoval(Context& context, const HostAuthority& authority,
       done(loaded);
       return;
     }
-    logs.push_back({name, port, &login.links});
+    const bool is_marathon = port == hosts::kMarathonPort;
+    logs.push_back(
+        {name, is_marathon ? MarathonPortOf(context.registry->state()) : port,
+         &login.links});
   }
   // This comes last, because the host may be this master's own.
   logs.push_back(

@@ -24,7 +24,7 @@ class LogRemoval {
              const std::string& ip, bool only_check,
              log_tool::ReplicaChange::OnDone done);
 
- private:
+  // Opens links to the replicas of a framework, after `settings.Load()`.
   struct Login {
     Login(const std::string& credential, io::Random& random)
         : config{.replica_credential = auth::Source{credential},
@@ -36,6 +36,7 @@ class LogRemoval {
     auth::LinkPolicy links;
   };
 
+ private:
   std::list<Login> logins_;
   std::optional<log_tool::HostLogsChange> change_;
 };

@@ -68,7 +68,7 @@ allocator::Minimums MinimumsOf(const mesos::v1::OfferFilters& filters) {
 
 bool IsRemote(const Agent& agent, const MasterOptions& options) {
   const mesos::v1::DomainInfo& domain = agent.info.domain();
-  return domain.has_fault_domain() &&
+  return domain.has_fault_domain() && !options.region.empty() &&
          domain.fault_domain().region().name() != options.region;
 }
 

@@ -322,7 +322,7 @@ size_t RoomKeeper::Survey(Waiter& waiter, const QuotaRoom& quotas) {
   for (const auto& [id, agent] : cluster.agents()) {
     const mesos::v1::DomainInfo& domain = agent->info.domain();
     const bool is_remote =
-        domain.has_fault_domain() &&
+        domain.has_fault_domain() && !context_.options.region.empty() &&
         domain.fault_domain().region().name() != context_.options.region;
     if (!IsOffered(*agent) ||
         (is_remote && !framework.Has(RoomCapability::REGION_AWARE)) ||

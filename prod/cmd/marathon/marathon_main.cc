@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/framework_host/framework_host.h"
+#include "core/hosts/files.h"
 #include "core/marathon/marathon.h"
 #include "core/web/site.h"
 #include "io/transport/transport.h"
@@ -55,6 +56,10 @@ int main(int argc, char** argv) {
                 ? flags.OptionsWithTeams()
                 : flags.Options();
         options.engine.tls_network = tls.get();
+        auto given = program.flags().Effective();
+        if (given["master"] ==
+            std::string(hosts::kDefaultDirectory) + "/" + hosts::kMastersFile)
+          options.engine.port_beside_balancers = std::stoi(given["http_port"]);
         tools.emplace(&dynamic_cast<prod::EventLoop&>(environment.clock()));
         options.new_acme_backend = [&](io::Environment& own) {
           return prod::NewLegoBackend(*tools, own.disk(),

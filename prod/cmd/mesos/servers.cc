@@ -105,6 +105,8 @@ absl::Status FindServers(const std::optional<std::string>& profile,
     if (const auto joined = ReadIfPossible(absl::StrCat(
             hosts::kDefaultDirectory, "/", hosts::kMarathonsFile))) {
       servers.fallback_marathon = *joined;
+      // An app may have the port that Marathon has left.
+      if (servers.empty()) servers.prefers_defaults = false;
     }
     AddToEnvironment(host);
     TakeFromEnvironment(servers);

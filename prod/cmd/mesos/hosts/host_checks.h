@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/cli/hosts/addresses.h"
+#include "core/settings/values.h"
 #include "prod/cmd/mesos/hosts/units.h"
 #include "prod/runtime/posix.h"
 
@@ -27,6 +28,8 @@ class HostChecks {
   // of a master are looked at.
   void CheckUnused(const HostPlan& plan, bool has_agent);
   void CheckInstalled();
+  // The cluster's settings decide on ports and tools. It precedes HoldPorts.
+  void CheckFor(const settings::Values& values);
   // The clock is not behind this program's own date.
   void CheckClock();
   void CheckKernel();
@@ -48,7 +51,7 @@ class HostChecks {
 
   Session& session_;
   const hosts::Role role_;
-  const std::vector<UnitState> units_;
+  std::vector<UnitState> units_;
   std::vector<UniqueFd> listeners_;
   std::vector<std::string> problems_;
 };

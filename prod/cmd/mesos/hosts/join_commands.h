@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "core/settings/values.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/session.h"
 
@@ -20,6 +21,7 @@ struct NewHostFlags {
   std::string ip;
   std::string name;
   bool check_kernel = true;
+  settings::Values settings;  // Those that the cluster has, or begins with.
 
   void AddTo(Session& session) {
     session.AddFlag(&ip, "ip");

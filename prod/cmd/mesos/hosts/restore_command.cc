@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
+#include "core/master/settings/stored.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
@@ -164,7 +165,8 @@ absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
 }
 
 void RestoreFounded(Session& session, OpenedBackup& opened,
-                    const NewHostFlags& flags) {
+                    NewHostFlags flags) {
+  flags.settings = master::StoredSettings(opened.registry.state);
   store::State keys =
       session.Check(store::DecodeBackup(kKeysPart, opened.parts[kKeysPart]));
   const auto shared =

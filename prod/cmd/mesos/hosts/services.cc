@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/hosts/settings.h"
+#include "core/settings/values.h"
+#include "prod/runtime/posix.h"
 #include "prod/security/joined_host.h"
 
 namespace quorate::prod {
@@ -39,6 +41,12 @@ void AddFlagFiles(const HostService& service,
 
 }  // namespace
 
+uint16_t LocalMarathonPort() {
+  const auto text = ReadSmallFile(
+      absl::StrCat(hosts::kDefaultDirectory, "/", settings::kValuesFile));
+  return settings::MarathonPort(settings::ParseValues(text.value_or("")));
+}
+
 std::vector<HostService> ServicesOf(hosts::Role role) {
   std::vector<HostService> services = {
       {"mesos-renew", "host", "root", "", "", 0, ""},
@@ -54,7 +62,7 @@ std::vector<HostService> ServicesOf(hosts::Role role) {
        {"chronos", "chronos", "chronos", "/etc/chronos/conf",
         "/var/lib/chronos", 4400, "Chronos' log"},
        {"marathon", "marathon", "marathon", "/etc/marathon/conf",
-        "/var/lib/marathon", hosts::kMarathonPort, "Marathon's log"},
+        "/var/lib/marathon", LocalMarathonPort(), "Marathon's log"},
        {"mesos-master", "master", "mesos", "/etc/mesos-master",
         "/var/lib/mesos-master", hosts::kMasterPort, "the masters' log"}});
   return services;
@@ -64,11 +72,13 @@ hosts::Files LogSettings(const HostPlan& plan) {
   hosts::Files files;
   for (const HostService& service : ServicesOf(plan.role)) {
     if (service.log.empty()) continue;
+    // Marathon replaces the default with the port of the cluster's settings.
+    const uint16_t port = settings::FindProgram(service.unit)->port;
     std::string list = absl::StrCat(
         service.unit == "mesos-master" ? "--masters=" : "--peers=", plan.ip,
-        ":", service.port);
+        ":", port);
     for (const std::string& ip : plan.other_masters) {
-      absl::StrAppend(&list, ",", ip, ":", service.port);
+      absl::StrAppend(&list, ",", ip, ":", port);
     }
     AddFlagFiles(service,
                  {list, plan.forms_logs ? "--log_membership=found"

@@ -22,6 +22,9 @@ struct HostService {
   std::string log;       // The name of its replicated log, if it has one.
 };
 
+// As `mesos settings` has last given it to this host.
+uint16_t LocalMarathonPort();
+
 // In the order in which a host leaves their logs.
 std::vector<HostService> ServicesOf(hosts::Role role);
 

@@ -1,0 +1,57 @@
+#include "core/master/settings/stored.h"
+
+#include <algorithm>
+
+#include "core/master/hosts/host_records.h"
+#include "core/registry/records.h"
+#include "core/settings/settings.pb.h"
+
+namespace quorate::master {
+
+settings::Values StoredSettings(const registry::RegistryState& state) {
+  const auto stored =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+  return settings::ParseValues(stored ? stored->values() : "");
+}
+
+uint16_t MarathonPortOf(const registry::RegistryState& state) {
+  return settings::MarathonPort(StoredSettings(state));
+}
+
+settings::Values LabelsOfHost(const registry::RegistryState& state,
+                              const std::string& host) {
+  const auto labels =
+      registry::ReadRecord<settings::Labels>(state, kLabelsPrefix + host);
+  return settings::ParseValues(labels ? labels->values() : "");
+}
+
+mesos::v1::AgentInfo WithLabels(const Context& context,
+                                mesos::v1::AgentInfo info) {
+  const registry::RegistryState& state = context.registry->state();
+  const auto principal = state.agent_principals().find(info.id().value());
+  if (principal == state.agent_principals().end()) return info;
+  const HostRecord* host = HostOfPrincipal(state, principal->second);
+  if (host == nullptr) return info;
+  const settings::Values labels = LabelsOfHost(state, host->name());
+  auto& attributes = *info.mutable_attributes();
+  attributes.erase(std::remove_if(attributes.begin(), attributes.end(),
+                                  [&](const auto& each) {
+                                    return labels.contains(each.name());
+                                  }),
+                   attributes.end());
+  for (const auto& [key, value] : labels) {
+    mesos::v1::Attribute& added = *attributes.Add();
+    added.set_name(key);
+    added.set_type(mesos::v1::Value::TEXT);
+    added.mutable_text()->set_value(value);
+  }
+  if (!labels.contains("zone")) return info;
+  auto& domain = *info.mutable_domain()->mutable_fault_domain();
+  domain.mutable_zone()->set_name(labels.at("zone"));
+  const std::string& region = context.options.region;
+  if (!domain.has_region())
+    domain.mutable_region()->set_name(region.empty() ? "default" : region);
+  return info;
+}
+
+}  // namespace quorate::master

@@ -1,0 +1,31 @@
+// The settings and the labels of hosts in the registry.
+
+#ifndef QUORATE_CORE_MASTER_SETTINGS_STORED_H_
+#define QUORATE_CORE_MASTER_SETTINGS_STORED_H_
+
+#include <cstdint>
+#include <string>
+
+#include "core/master/state/context.h"
+#include "core/settings/values.h"
+
+namespace quorate::master {
+
+inline constexpr char kSettingsRecord[] = "setting/state";
+inline constexpr char kLabelsPrefix[] = "label/";  // A host's name follows.
+
+// Without a change that is under way.
+settings::Values StoredSettings(const registry::RegistryState& state);
+uint16_t MarathonPortOf(const registry::RegistryState& state);
+
+settings::Values LabelsOfHost(const registry::RegistryState& state,
+                              const std::string& host);
+
+// The labels of the agent's host replace its attributes of the same names, and
+// the label "zone" also its zone. The registry keeps what the agent has sent.
+mesos::v1::AgentInfo WithLabels(const Context& context,
+                                mesos::v1::AgentInfo info);
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_SETTINGS_STORED_H_
