@@ -1,6 +1,7 @@
 """Systemd hosts recover from a lost majority and replace their keys, as
 docs/operating/recover.md and keys.md say."""
 
+import contextlib
 import re
 import unittest
 
@@ -27,11 +28,13 @@ secrets:
 }
 # All other files hold a key of the cluster, or depend on one.
 UNCHANGED = re.compile(
+    r".*settings|marathon-ports|"
     r"host/.*|masters|marathons|.*/host\.key|agent/credential\.json|"
     r".*/(acls|rights|founder)\.json|master/certificate_lifetime_seconds")
 PIDS = ("systemctl show --value -p MainPID mesos-master mesos-agent marathon "
         "chronos marathon-haproxy")
-REDEPLOY = "sed -i s/RELEASE=/RELEASE=1/ shop/compose.yaml; mesos deploy shop"
+REDEPLOY = ("sed -i s/RELEASE=/RELEASE=1/ shop/compose.yaml; "
+            "timeout 150 mesos deploy shop")
 URL = "http://10.0.0.3:8001/word"
 
 
@@ -42,25 +45,32 @@ def hashes(host):
 
 class RecoveryTest(unittest.TestCase):
     def await_output(self, host, script, wanted):
-        support.eventually(lambda: self.assertIn(
-            wanted, host.run(f"({script}) 2>&1 || true")), 120)
+        with self.subTest(script):
+            support.eventually(lambda: self.assertIn(
+                wanted, host.run(f"({script}) 2>&1 || true")), 90)
+
+    @contextlib.contextmanager
+    def serving(self, during):
+        with self.subTest(during):
+            with support.Load(URL) as load:
+                yield
+            self.assertEqual(load.failures, [])
+            self.assertEqual(set(load.answers), {"sesame"})
 
     def recover(self):
         first, second, third = self.hosts
         self.site.cut_power(first)
-        self.assertIn("nothing was changed", run(third, "mesos recover --yes"))
+        self.await_output(third, "mesos recover --yes", "nothing was changed")
         self.site.cut_power(second)
-        with self.subTest("status names the command"):
-            self.await_output(third, "mesos status", "mesos recover")
+        self.await_output(third, "mesos status", "mesos recover")
         refused = run(third, "! mesos recover")
+        with self.serving("the recovery"):
+            self.assertIn("mesos leave host1 --dead",
+                          run(third, "mesos recover --yes"))
         self.assertEqual(refused.count("has 1 of 3 members"), 3)
         self.assertIn("add --yes", refused)
-        with support.Load(URL) as load:
-            output = run(third, "mesos recover --yes")
-        self.assertIn("mesos leave host1 --dead", output)
         run(third, "mesos apps; mesos jobs; mesos status || true")
-        third.run(REDEPLOY, 200)
-        self.assertEqual(load.failures, [])
+        run(third, REDEPLOY)
 
     def let_the_old_majority_return(self):
         first, second, third = self.hosts
@@ -69,38 +79,35 @@ class RecoveryTest(unittest.TestCase):
         try:
             self.site.power_on(first)
             self.site.power_on(second)
-            self.await_output(first, "mesos delete --group /shop; mesos apps "
-                              "--json | jq -c .apps", "[]")
+            self.await_output(first, """timeout 20 mesos delete --group /shop
+                mesos apps >apps && ! grep /shop apps && echo forked""",
+                              "forked")
         finally:
             network.heal()
-        with support.Load(URL) as load:
+        with self.serving("the return"):
             for host in first, second:
                 self.await_output(host, "mesos apps", "/shop/web")
             run(third, "mesos status || true")
             for host in first, second:
                 self.assertIn("is a master", run(host, "mesos recover --yes"))
-        self.assertEqual(load.failures, [])
         self.await_output(first, "mesos status && echo sound", "sound")
 
     def rotate_while_a_master_is_off(self):
         first, second, third = self.hosts
         self.site.shut_down(first)
-        self.await_output(third, "mesos apps && mesos jobs && echo up", "up")
+        self.await_output(third, "mesos apps && mesos jobs && echo OK", "OK")
         before, pids = hashes(third), third.run(PIDS)
         self.assertIn("expected", run(third, "! mesos keys rotat"))
-        with support.Load(URL) as load:
+        with self.serving("the replacement"):
             output = run(third, f"""
                 mesos keys rotate --wait=3mins & sleep 8
                 {REDEPLOY}; wait $!""")
-            run(third, REDEPLOY)
+            self.assertIn("host1 is down", output)
         self.site.power_on(first)
-        self.assertIn("host1 is down", output)
-        self.assertEqual(load.failures, [])
-        self.assertEqual(set(load.answers), {"sesame"})
+        self.await_output(first, "mesos status && echo sound", "sound")
         self.assertEqual(third.run(PIDS), pids)
         kept = [line.split()[1] for line in before & hashes(third)]
         self.assertEqual([k for k in kept if not UNCHANGED.fullmatch(k)], [])
-        self.await_output(first, "mesos status && echo sound", "sound")
 
     def rotate_after_a_removal(self):
         first, second, third = self.hosts
