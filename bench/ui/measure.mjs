@@ -25,7 +25,7 @@ async function appearance(...selectors) {
 }
 
 const figures = {};
-await page.goto(process.argv[2], { waitUntil: "commit" });
+await page.goto(`${process.argv[2]}#/overview`, { waitUntil: "commit" });
 figures["overview shows charts and tasks, ms"] = await appearance("canvas", "tbody a");
 
 await page.getByRole("navigation", { name: "Main" }).getByText("Tasks").click();

@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Callable
 
+from bench.ui import first_page
 from prod.e2e.scale.large_cluster import LargeCluster, Master
 
 ROOT = pathlib.Path.cwd()
@@ -66,7 +67,7 @@ def measure(leader: Master) -> dict[str, float]:
         figures["leader's CPU time per query, ms: " + name] = (
             1000 * (leader.cpu_seconds() - before) / REPEATS)
     files = ("/", "/static/ui.js", "/static/ui.css", "/static/icon.svg")
-    figures["the master's bundle, gzipped KiB"] = sum(
+    figures["the bundle, gzipped KiB"] = sum(
         len(gzip.compress(read(leader, path))) for path in files) / 1024
     return figures
 
@@ -75,7 +76,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--agents", type=int, default=10000,
                         help="each has ten tasks (default: %(default)s)")
-    agents = parser.parse_args().agents
+    parser.add_argument("--apps", type=int, nargs="+", metavar="N",
+                        help="instead, time the first page with these numbers "
+                             "of apps, such as 500 5000")
+    arguments = parser.parse_args()
+    if arguments.apps:
+        return first_page.compare(sorted(arguments.apps))
+    agents = arguments.agents
     print("Starting %d agents with %d tasks" % (agents, 10 * agents),
           flush=True)
     with LargeCluster(ROOT / "prod", agents, report_tasks=True) as cluster:

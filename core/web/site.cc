@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/crc32c.h"
 #include "core/http/gzip.h"
 
@@ -78,6 +79,12 @@ http::Response RedirectTo(absl::string_view root) {
 }
 
 }  // namespace
+
+bool IsSitePath(absl::string_view path) {
+  absl::ConsumePrefix(&path, "/ui");
+  return path.empty() || path == "/" || path == "/static/ui.js" ||
+         path == "/static/ui.css" || path == "/static/icon.svg";
+}
 
 void AddSite(const Bundle& bundle, absl::string_view root,
              const AddRoute& add) {

@@ -25,6 +25,14 @@ using AddRoute = std::function<void(absl::string_view path, http::Handler)>;
 // page nothing but its own script, style and origin.
 void AddSite(const Bundle& bundle, absl::string_view root, const AddRoute& add);
 
+// Whether AddSite adds `path` for the root "/" or "/ui/".
+bool IsSitePath(absl::string_view path);
+
+// Marks a request that a master with logins has passed on to a framework. A
+// framework without logins must refuse it: it may rely on a firewall, which
+// the master's users would otherwise get around.
+inline constexpr char kGuardedHeader[] = "Quorate-Expects-Login";
+
 }  // namespace quorate::web
 
 #endif  // QUORATE_CORE_WEB_SITE_H_

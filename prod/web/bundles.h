@@ -1,4 +1,5 @@
-// The web UIs, built from prod/web/src and embedded in the programs.
+// The web UI, built from prod/web/src and embedded in the programs. The three
+// bundles differ only in the name of the program in their page.
 
 #ifndef QUORATE_PROD_WEB_BUNDLES_H_
 #define QUORATE_PROD_WEB_BUNDLES_H_

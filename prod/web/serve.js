@@ -1,4 +1,4 @@
-// Serves one UI from its sources, and passes all other requests on to a running
+// Serves the UI from its sources, and passes all other requests on to a running
 // program. Each reload of the page builds it again.
 //
 // usage: node serve.js master|marathon|chronos PROGRAM_PORT PORT
@@ -31,9 +31,9 @@ function serveFile(request, response) {
   try {
     if (request.url === root) {
       const options = ["--bundle", "--sourcemap=inline", "--log-level=warning"];
-      execFileSync("esbuild", [`${sources}/${ui}/main.tsx`, ...options, `--outfile=${out}/ui.js`]);
+      execFileSync("esbuild", [`${sources}/main.tsx`, ...options, `--outfile=${out}/ui.js`]);
     }
-    const body = readFileSync(path);
+    const body = readFileSync(path, "utf8").replace('program="master"', `program="${ui}"`);
     response.writeHead(200, { "Content-Type": `${type}; charset=utf-8` }).end(body);
   } catch (error) {
     response.writeHead(500, { "Content-Type": "text/plain" }).end(error.message);

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
+#include "core/marathon/http/project_summaries.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/requests/admission.h"
@@ -155,6 +156,7 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
 }  // namespace
 
 http::Response ListProjects(const Call& call) {
+  if (call.query.Last("view") == "summary") return ListProjectSummaries(call);
   std::set<std::string> ids;
   for (const RunSpecPtr& spec : call.catalog().SpecsBelow(call.id)) {
     const std::string id = ProjectOf(spec);

@@ -3,13 +3,17 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/auth/security.h"
 #include "core/base/mutation.h"
 #include "core/json/value.h"
+#include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
 #include "core/master/tokens/token_publisher.h"
 #include "core/master/ui/agent_proxy.h"
+#include "core/master/ui/framework_proxy.h"
 #include "core/master/ui/queries.h"
 #include "core/master/ui/usage.h"
 #include "core/master/ui/views.h"
@@ -105,6 +109,28 @@ class Backend::Core {
     if (context_.options.web_ui != nullptr) usage_.Record();
   }
 
+  void ForwardToFramework(const std::string& program, Request request,
+                          Responder responder) {
+    std::vector<NamedFramework> named;
+    for (const auto& [id, each] : context_.cluster.frameworks()) {
+      if (each->info.name() != program) continue;
+      named.push_back(
+          {each->info.principal(), each->info.webui_url(), each->connected()});
+    }
+    const absl::StatusOr<http::Url> url = ChooseFramework(
+        std::move(named), program, request.headers.Has("Authorization"));
+    if (!url.ok())
+      return responder.Send(Response::Text(501, url.status().message()));
+    if (context_.security != nullptr &&
+        (context_.security->config().http_readonly ||
+         context_.security->config().http_readwrite))
+      request.headers.Set(web::kGuardedHeader, "1");
+    if (!frameworks_)
+      frameworks_.emplace(context_.clock(), context_.environment.network());
+    frameworks_->Forward(program, *url, std::move(request),
+                         std::move(responder));
+  }
+
  private:
   void AddViews(const AddRoute& leading) {
     const auto add = [&](absl::string_view path, auto view) {
@@ -182,6 +208,7 @@ class Backend::Core {
   Usage usage_;
   Queries queries_;
   std::optional<AgentProxy> proxy_;  // Created on first use.
+  std::optional<FrameworkProxy> frameworks_;
   std::pair<Revision, std::string> watched_;
   io::Timer watch_timer_;
 };
@@ -192,6 +219,17 @@ Backend::~Backend() = default;
 
 void Backend::AddRoutes(const AddRoute& local, const AddRoute& leading) {
   core_->AddRoutes(local, leading);
+}
+
+void Backend::AddFrameworkRoutes(Dispatch& dispatch) {
+  for (const char* program : {"marathon", "chronos"}) {
+    dispatch.AddRoute({"*", absl::StrCat("/ui/", program, "/*"), Scope::kLeader,
+                       "Passes a request of the web UI on to that framework."},
+                      [this, program](Request request, Responder responder) {
+                        core_->ForwardToFramework(program, std::move(request),
+                                                  std::move(responder));
+                      });
+  }
 }
 
 void Backend::OnLeading() { core_->OnLeading(); }

@@ -17,8 +17,9 @@
 #include "core/http/server.h"
 
 namespace quorate::master {
+class Dispatch;
 struct Context;
-}
+}  // namespace quorate::master
 
 namespace quorate::master::ui {
 
@@ -34,6 +35,9 @@ class Backend {
   // Every master serves the `local` routes. Only the leader serves the
   // `leading` ones; the other masters forward them.
   void AddRoutes(const AddRoute& local, const AddRoute& leading);
+
+  // Adds /ui/marathon/* and /ui/chronos/*; see framework_proxy.h.
+  void AddFrameworkRoutes(Dispatch& dispatch);
 
   // Starts recording the history of the cluster's resources.
   void OnLeading();

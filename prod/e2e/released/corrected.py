@@ -29,6 +29,14 @@ WRONG_RESULTS: dict[str, str] = {
     "prod.e2e.web.web_test.WebTest."
     "test_an_app_has_a_timeline_searchable_logs_and_past_usage":
         "The UI counted an app that crashes in a loop as deployed.",
+    "prod.e2e.web.web_test.WebTest.test_each_ui_links_to_the_other_two":
+        "The UI had three names and three menus.",
+    "prod.e2e.web.web_test.WebTest."
+    "test_markup_stays_text_and_output_is_followed":
+        "A master's start page showed tasks, but no apps.",
+    "prod.e2e.web.secure_test.SecureTest."
+    "test_pages_work_only_with_the_right_password":
+        "The browser asked for a password on each port, without a logout.",
 }
 
 # These compare the programs with the release's own reference pages, so every

@@ -27,6 +27,11 @@ export async function openBrowser() {
     ignoreHTTPSErrors: true,
   });
   page.setDefaultTimeout(TIMEOUT_MS);
+  // A directory with ui.js and ui.css, which replace those that the programs embed.
+  const bundle = process.env.QUORATE_WEB_BUNDLE;
+  for (const file of bundle ? ["ui.js", "ui.css"] : []) {
+    await page.route(`**/static/${file}`, (route) => route.fulfill({ path: `${bundle}/${file}` }));
+  }
   const errors = [];
   page.on("pageerror", (error) => errors.push(error.stack));
   page.on("dialog", (dialog) => {

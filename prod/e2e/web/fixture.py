@@ -13,19 +13,14 @@ from prod.e2e.harness.harness import RUNFILES, free_base_port
 from prod.local import cluster as local
 
 
-class BrowserTest(unittest.TestCase):
-    secure = False
+class WalkTest(unittest.TestCase):
+    """Has only the browser."""
 
     folder: pathlib.Path
-    layout: local.Layout
-    cluster: local.LocalCluster
     browser: "subprocess.Popen[str]"
-    marathon: str
-    chronos: str
 
     @classmethod
     def setUpClass(cls) -> None:
-        base = free_base_port(8)
         cls.folder = pathlib.Path(
             tempfile.mkdtemp(dir=os.environ.get("TEST_TMPDIR")))
         modules = RUNFILES / "external/playwright/node_modules"
@@ -35,6 +30,29 @@ class BrowserTest(unittest.TestCase):
             env={**os.environ, "NODE_PATH": str(modules),
                  "HOME": str(cls.folder)})
         cls.addClassCleanup(cls.browser.communicate)
+
+    def walk(self, name: str, **arguments: Any) -> None:
+        """Runs a function of walks.js."""
+        assert self.browser.stdout is not None
+        print(json.dumps({"walk": name, **arguments}), file=self.browser.stdin,
+              flush=True)
+        failure = json.loads(self.browser.stdout.readline())
+        if failure is not None:
+            self.fail(failure)
+
+
+class BrowserTest(WalkTest):
+    secure = False
+
+    layout: local.Layout
+    cluster: local.LocalCluster
+    marathon: str
+    chronos: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        base = free_base_port(8)
         cls.enterClassContext(
             mock.patch.dict(os.environ, MARATHON_ENABLE_FEATURES="secrets"))
         cls.layout = local.Layout(
@@ -49,15 +67,6 @@ class BrowserTest(unittest.TestCase):
         cls.chronos = cls.cluster.access.url(base + 7) + "/"
         cls.addClassCleanup(cls.cluster.down)
         cls.cluster.up()
-
-    def walk(self, name: str, **arguments: Any) -> None:
-        """Runs a function of walks.js."""
-        assert self.browser.stdout is not None
-        print(json.dumps({"walk": name, **arguments}), file=self.browser.stdin,
-              flush=True)
-        failure = json.loads(self.browser.stdout.readline())
-        if failure is not None:
-            self.fail(failure)
 
     def follower(self) -> str:
         """The URL of a master that has to forward the page's requests."""

@@ -10,15 +10,18 @@ class SecureTest(fixture.BrowserTest):
     secure = True
 
     def test_pages_work_only_with_the_right_password(self):
-        self.walk("signIn", username="admin", password="wrong")
-        self.walk("signedOut", url=self.follower())
         path = self.cluster.folder / "security/admin/credential.json"
-        admin = json.loads(path.read_text())
-        self.walk("signIn", username=admin["principal"],
-                  password=admin["secret"])
-        self.walk("tutorial", marathon=self.marathon)
+        password = json.loads(path.read_text())["secret"]
+        master = self.follower()
+        for url in self.marathon, self.chronos, master:
+            self.walk("login", url=url, password=password)
+            self.walk("logout", master=master, password=password)
         self.walk("jobs", chronos=self.chronos)
-        self.walk("masterPages", master=self.follower())
+        self.walk("masterPages", master=master)
+        self.walk("waitingApp", marathon=master)
+        self.walk("download", master=master)
+        self.walk("crossSite", master=master, other=self.chronos + "ping",
+                  password=password)
 
 
 if __name__ == "__main__":

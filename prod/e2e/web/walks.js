@@ -4,31 +4,26 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { openBrowser } from "./browser.js";
-
-const { browser, page, errors } = await openBrowser();
-
-const main = page.locator("main");
-const dialog = page.getByRole("dialog");
-const exact = true;
-const press = (name, within = main) => within.getByRole("button", { name, exact }).click();
-const follow = (name, within = main) => within.getByRole("link", { name, exact }).first().click();
-const fill = (label, text) =>
-  page.getByLabel(label, { exact }).and(page.locator("input, textarea")).fill(text);
-const see = (text, within = main) => within.getByText(text).first().waitFor();
-const card = (name) => main.getByRole("region", { name, exact });
-const row = (text) => main.getByRole("row").filter({ hasText: text });
-const seeStatus = (text) => see(text, main.locator(".page-header .status"));
-const seeOutput = (text) => see(text, main.getByLabel("Content"));
-const go = (section) => page.getByRole("navigation", { name: "Main" }).getByText(section).click();
-
-/** Presses a button of the page, and then the dialog's. */
-async function confirm(button, inputs = {}, verb = button) {
-  await press(button);
-  for (const [label, text] of Object.entries(inputs)) await fill(label, text);
-  await press(verb, dialog);
-  await dialog.waitFor({ state: "detached" });
-}
+import { clusterWalks } from "./cluster_walks.js";
+import {
+  browser,
+  card,
+  confirm,
+  dialog,
+  errors,
+  exact,
+  fill,
+  follow,
+  go,
+  main,
+  page,
+  press,
+  row,
+  see,
+  seeOutput,
+  seeStatus,
+  shoot,
+} from "./steps.js";
 
 async function newApp(marathon, id, command) {
   await page.goto(marathon);
@@ -74,6 +69,8 @@ async function storedApp(marathon, id) {
 }
 
 const walks = {
+  ...clusterWalks,
+
   async tutorial({ marathon }) {
     await newApp(marathon, "hello", "echo hello; sleep 10");
     assert.equal(new URL(page.url()).pathname, "/ui/");
@@ -435,17 +432,64 @@ const walks = {
     await confirm("Destroy");
   },
 
-  async linksBetweenUis({ master }) {
-    await page.goto(master);
-    for (const [link, product] of [
-      ["marathon", "Marathon"],
-      ["Chronos", "Chronos"],
-      ["Marathon", "Marathon"],
-      ["Cluster", "Quorate"],
+  /** Each port has the whole menu, and a master serves all of it. */
+  async oneMenu({ master, marathon, chronos }) {
+    const heading = (name) => main.getByRole("heading", { name, level: 1 }).waitFor();
+    for (const [url, start] of [
+      [marathon, "Apps"],
+      [chronos, "Jobs"],
+      [master, "Projects"],
     ]) {
-      await go(link);
-      await see(product, page.locator(".brand"));
+      await page.goto(url);
+      await heading(start);
+      for (const name of ["Hosts", "Jobs", "Apps"]) {
+        await go(name);
+        await heading(name);
+      }
+      await see(/\d+ apps?$/);
     }
+    assert.equal(page.url(), `${master}#/apps`);
+  },
+
+  async pagedProjects({ master }) {
+    const api = `${master}ui/marathon/v2`;
+    const data = Array.from({ length: 30 }, (_, n) => ({
+      id: `/paged/p${10 + n}/a`,
+      cmd: "true",
+      cpus: 64,
+      instances: n === 29 ? 1 : 0,
+    }));
+    assert.ok((await page.request.put(`${api}/apps`, { data })).ok());
+    await page.goto(`${master}#/projects?q=paged`);
+    await see("1 to 24 of 30");
+    assert.equal(await main.locator(".project h2").first().innerText(), "paged/p39");
+    await press("Next");
+    await see("25 to 30 of 30");
+    await follow("paged/p38");
+    await see("Stopped", card("Map"));
+    assert.equal(
+      (await page.request.get(`${api}/quorate/projects?view=summary&limit=101`)).status(),
+      400,
+    );
+    // This Marathon has no logins, so it refuses what a master with logins passes on.
+    const headers = { "Quorate-Expects-Login": "1" };
+    assert.equal((await page.request.get(`${api}/apps`, { headers })).status(), 501);
+    assert.ok((await page.request.delete(`${api}/groups/paged?force=true`)).ok());
+  },
+
+  async withoutFrameworks({ master }) {
+    await page.goto(master);
+    await card("Active tasks").waitFor();
+    await page.getByRole("link", { name: "Jobs" }).waitFor({ state: "detached" });
+    await page.goto(`${master}#/apps`);
+    await see("No framework named marathon is registered");
+    await go("Hosts");
+    await see("Active", row("rack:r1"));
+    await go("Secrets");
+    await see("This page needs a login");
+    await go("Events");
+    await see("No such events");
+    await page.goto("about:blank");
   },
 
   /** No name, address or reason is cut in a window of 1,200 pixels. */
@@ -527,10 +571,12 @@ const walks = {
     await press("Run now");
     await seeStatus("Succeeded");
     await see("run now", card("Events"));
+    await shoot("job");
     await card("Timeline").getByRole("link").click();
     await seeOutput(/^extracted$/m);
 
     await page.goto(`${chronos}#/graph`);
+    await shoot("dependencies");
     await follow("report: running");
     await confirm("Kill");
     await seeStatus("Killed");
@@ -573,7 +619,7 @@ const walks = {
     const requests = [];
     const record = (request) => requests.push(new URL(request.url()));
     page.on("request", record);
-    await page.goto(master);
+    await page.goto(`${master}#/overview`);
     await follow(markup, card("Active tasks"));
     await main.getByRole("heading", { name: markup }).waitFor();
     await see(`note=${markup}`, card("Details"));
@@ -603,10 +649,12 @@ const walks = {
 
   async masterPages({ master }) {
     await page.goto(master);
-    await see("The cluster is healthy");
+    await go("Masters");
+    await see("The masters are in sync");
     await go("Frameworks");
     await follow("chronos");
     await see(/suppress/i, card("Why it gets offers, or does not"));
+    await shoot("framework");
     await go("Roles");
     await confirm("Set a quota", { Role: "batch", "CPUs limit": "1.5" }, "Save");
     await see("limit 1.5", row("batch"));
@@ -654,21 +702,12 @@ const walks = {
   async retirementIsRefused({ agent }) {
     await page.goto(agent);
     await press("Drain");
+    await see("/db/store will be down", dialog);
     await dialog.getByLabel("Then mark the agent as gone").check();
     await press("Drain", dialog);
     await see("still has the persistent volume of /db/store", dialog);
     await press("Cancel", dialog);
     await seeStatus(/^Active/);
-  },
-
-  async signedOut({ url }) {
-    await page.goto(url);
-    await see("You are not signed in");
-    assert.equal(await main.getByRole("row").count(), 0);
-  },
-
-  async signIn(credentials) {
-    await page.context().setHTTPCredentials(credentials);
   },
 
   async narrowScreen({ urls }) {
@@ -719,6 +758,9 @@ for await (const line of createInterface({ input: process.stdin })) {
   } catch (error) {
     const text = await page.locator("body").innerText();
     failure = `${error.stack}\n${errors.splice(0).join("\n")}\n${page.url()} shows:\n${text}`;
+    // A dialog that stays open would also fail the following walks.
+    await page.keyboard.press("Escape");
+    console.error(failure);
   }
   console.log(JSON.stringify(failure));
 }

@@ -6,8 +6,9 @@ import signal
 import subprocess
 import unittest
 
-from prod.e2e.harness.harness import HOST
+from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
 from prod.e2e.web import fixture
+from prod.local import cluster as local
 
 MARKUP = "<img src=x onerror=alert(1)>"
 
@@ -56,8 +57,21 @@ class WebTest(fixture.BrowserTest):
     def test_an_app_shows_its_logs_and_usage_and_promotes_a_canary(self):
         self.walk("logsUsageAndCanary", marathon=self.marathon)
 
-    def test_each_ui_links_to_the_other_two(self):
-        self.walk("linksBetweenUis", master=self.follower())
+    def test_each_port_has_the_one_menu(self):
+        self.walk("oneMenu", master=self.follower(), marathon=self.marathon,
+                  chronos=self.chronos)
+
+    def test_projects_are_paged_with_those_in_trouble_first(self):
+        self.walk("pagedProjects", master=self.follower())
+
+    def test_a_cluster_without_frameworks_opens_on_its_overview(self):
+        layout = local.Layout(masters=1, agents=1, base_port=free_base_port(2))
+        bare = local.LocalCluster(self.folder / "bare", RUNFILES / "prod",
+                                  layout, with_frameworks=())
+        self.addCleanup(bare.down)
+        bare.up()
+        self.walk("withoutFrameworks",
+                  master=bare.access.url(layout.base_port) + "/")
 
     def test_names_and_reasons_fit_a_window_of_1200_pixels(self):
         self.walk("textFits", marathon=self.marathon, master=self.follower())

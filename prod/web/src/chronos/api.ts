@@ -1,6 +1,6 @@
 /** What Chronos sends, and the URLs of its pages. */
 
-import { HttpError, send, webUrl } from "../lib/http";
+import { HttpError, masterPage, send } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Problem } from "../ui/editor";
@@ -90,7 +90,7 @@ export function useSummaries() {
 
 export function useInfo(): Info | undefined {
   const info = useLive<Info>(`${API}/info`, { every: 5000, gap: 3000 }).data;
-  return info && { ...info, masterUrl: webUrl(info.masterUrl) };
+  return info && { ...info, masterUrl: masterPage(info.masterUrl) };
 }
 
 export function saveJob(job: Job): Promise<void> {

@@ -1,13 +1,10 @@
-import dagre from "@dagrejs/dagre";
-import { useMemo } from "preact/hooks";
 import * as format from "../lib/format";
 import { href, useParam } from "../lib/route";
+import { Arrows, Edge, useLayout } from "../ui/graph";
 import { Card, Empty, Page, Search, When } from "../ui/parts";
 import { widthOf } from "../ui/widths";
 import { jobLink, statusOf, Summary, useSummaries } from "./api";
 import { runTone } from "./status";
-
-type Edge = [parent: string, child: string];
 
 const NODE_HEIGHT = 48;
 const MIN_NODE_WIDTH = 120;
@@ -34,54 +31,14 @@ function sizeOf(name: string): { width: number; height: number } {
   return { width: Math.max(MIN_NODE_WIDTH, 1.1 * widthOf(labelOf(name))), height: NODE_HEIGHT };
 }
 
-function layOut(edges: Edge[]) {
-  const graph = new dagre.graphlib.Graph();
-  graph.setGraph({ rankdir: "LR", nodesep: 20, ranksep: 64, marginx: 20, marginy: 20 });
-  // The prefix keeps a name such as "constructor" from meeting dagre's plain objects.
-  for (const name of edges.flat()) graph.setNode(`:${name}`, sizeOf(name));
-  for (const [parent, child] of edges) graph.setEdge(`:${parent}`, `:${child}`, {});
-  dagre.layout(graph);
-  const paths = graph.edges().map((edge) => {
-    const [from, to] = [graph.node(edge.v), graph.node(edge.w)];
-    const bends = graph.edge(edge).points.slice(2, -2);
-    let last = { x: from.x + from.width / 2, y: from.y };
-    let path = `M${last.x},${last.y}`;
-    for (const next of [...bends, { x: to.x - to.width / 2 - 6, y: to.y }]) {
-      const middle = (last.x + next.x) / 2;
-      path += `C${middle},${last.y} ${middle},${next.y} ${next.x},${next.y}`;
-      last = next;
-    }
-    return path;
-  });
-  const nodes = graph.nodes().map((key) => ({ name: key.slice(1), at: graph.node(key) }));
-  return { width: graph.graph().width, height: graph.graph().height, nodes, paths };
-}
-
 function Picture({ jobs, edges }: { jobs: Summary[]; edges: Edge[] }) {
-  // A change of status must not move the nodes.
-  const shape = JSON.stringify(edges);
-  const { width, height, nodes, paths } = useMemo(
-    () => layOut(JSON.parse(shape) as Edge[]),
-    [shape],
-  );
+  const sizes = [...new Set(edges.flat())].map((name) => ({ name, ...sizeOf(name) }));
+  const { width, height, nodes, paths } = useLayout({ nodes: sizes, edges });
   const statuses = new Map(jobs.map((job) => [job.name, statusOf(job)]));
   return (
     <div class="graph" tabIndex={0}>
       <svg width={width} height={height} role="group" aria-label="Dependency graph">
-        <marker
-          id="arrow"
-          viewBox="0 0 8 8"
-          refX="2"
-          refY="4"
-          markerWidth="5"
-          markerHeight="5"
-          orient="auto"
-        >
-          <path d="M0 0 8 4 0 8z" />
-        </marker>
-        {paths.map((path) => (
-          <path class="edge" d={path} marker-end="url(#arrow)" />
-        ))}
+        <Arrows paths={paths} />
         {nodes.map(({ name, at }) => {
           const status = statuses.get(name) ?? "";
           return (
@@ -121,7 +78,7 @@ function Graph({ jobs, search }: { jobs: Summary[]; search: string }) {
   if (edges.length > 0) return <Picture jobs={jobs} edges={edges} />;
   return (
     <Empty title={search ? "No such job has dependencies" : "No job depends on another"}>
-      <a href={href(["new"])}>Create a job</a> that runs after other jobs.
+      <a href={href(["new-job"])}>Create a job</a> that runs after other jobs.
     </Empty>
   );
 }
@@ -135,7 +92,7 @@ export function GraphPage() {
     </>
   );
   return (
-    <Page title="Dependencies">
+    <Page title="Dependencies" crumbs={[{ label: "Jobs", href: href(["jobs"]) }]}>
       <Card tools={tools}>
         <When loaded={useSummaries()}>{(jobs) => <Graph jobs={jobs} search={search} />}</When>
       </Card>

@@ -87,9 +87,14 @@ const COLUMNS: Column<Summary>[] = [
 
 export function JobsPage() {
   const create = (
-    <a class="button primary" href={href(["new"])}>
-      <Icon name="plus" /> New Job
-    </a>
+    <>
+      <a class="button" href={href(["graph"])}>
+        <Icon name="graph" /> Dependencies
+      </a>
+      <a class="button primary" href={href(["new-job"])}>
+        <Icon name="plus" /> New Job
+      </a>
+    </>
   );
   return (
     <Page title="Jobs" actions={create}>
@@ -100,7 +105,7 @@ export function JobsPage() {
         loaded={useSummaries()}
         empty={
           <Empty title="No jobs yet">
-            <a href={href(["new"])}>Create one</a>. It needs a name, a command and a schedule.
+            <a href={href(["new-job"])}>Create one</a>. It needs a name, a command and a schedule.
           </Empty>
         }
       />

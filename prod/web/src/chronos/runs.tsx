@@ -1,6 +1,7 @@
 /** A job's history, as a timeline and as a table. */
 
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { Loaded } from "../lib/live";
 import { href } from "../lib/route";
 import { Card, Empty, Time, useNow } from "../ui/parts";
@@ -71,7 +72,7 @@ function noteOf(run: Run): string {
 }
 
 function columnsFor(output: OutputLink): Column<Run>[] {
-  const host = (run: Run) => run.attempts.at(-1)?.host ?? "";
+  const host = (run: Run) => hostName(run.attempts.at(-1)?.host ?? "");
   return [
     { key: "number", title: "Run", width: 5, cell: (run) => run.number },
     {

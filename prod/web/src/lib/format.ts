@@ -58,3 +58,13 @@ export function sentence(constant: string): string {
 export function shortId(id: string): string {
   return /[0-9a-f]{8}(?=-[0-9a-f]{4}-)/.exec(id)?.[0] ?? id;
 }
+
+/** The ID of the app or pod of one of Marathon's tasks. */
+export function appOfTask(id: string): string | undefined {
+  return /^([a-z0-9_.-]+)\.instance-[0-9a-f-]{36}\./.exec(id)?.[1]?.replace(/^|_/g, "/");
+}
+
+/** Mesos knows the tasks of the app "/shop/web" as "web.shop". */
+export function taskName(id: string, name?: string): string {
+  return (id.includes("._app.") && appOfTask(id)) || name || id;
+}

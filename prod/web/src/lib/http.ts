@@ -1,5 +1,9 @@
 /** Requests to the program that served the page. */
 
+import { authorization } from "./credential";
+import { HOME, programOf, urlOf } from "./programs";
+import { Store } from "./store";
+
 export type Params = Record<string, string | number | boolean | undefined>;
 
 export class HttpError extends Error {
@@ -16,6 +20,11 @@ export class HttpError extends Error {
   get transient(): boolean {
     return this.status === 0 || this.status >= 500;
   }
+
+  /** Whether the program is not in this cluster, or is of a release that lacks the route. */
+  get absent(): boolean {
+    return this.status === 404 || this.status === 501;
+  }
 }
 
 export function toError(thrown: unknown): HttpError {
@@ -24,21 +33,9 @@ export function toError(thrown: unknown): HttpError {
 }
 
 const TIMEOUT_MS = 30_000;
-let root = "";
-let answered = false;
 
-/**
- * Until the first response, a request may be waiting for the user to type a
- * password. Aborting it would close the browser's prompt.
- */
-export function mayTimeOut(): boolean {
-  return answered;
-}
-
-/** URLs are relative, so that the UI works below a reverse proxy's prefix. */
-export function setApiRoot(relativeToPage: string): void {
-  root = relativeToPage;
-}
+/** The latest request that was refused for want of a valid login. */
+export const challenge = new Store({ target: "", program: HOME, changes: false });
 
 export function withQuery(path: string, params: Params = {}): string {
   const query = new URLSearchParams();
@@ -65,34 +62,43 @@ export async function open(
   target: string,
   init: RequestInit & { headers?: Record<string, string> },
 ): Promise<Response> {
-  // fetch() refuses a URL that inherits credentials from the page's address.
-  const url = new URL(root + target, location.origin + location.pathname);
+  const login = authorization();
   let response: Response;
   try {
-    response = await fetch(url, {
+    response = await fetch(urlOf(target), {
       ...init,
       cache: "no-store",
-      // A master that does not lead forwards these requests instead of
-      // redirecting to a host name that the browser may not know.
-      headers: { Accept: "application/json", "Quorate-UI": "1", ...init.headers },
+      headers: {
+        Accept: "application/json",
+        // A master that does not lead forwards these requests instead of
+        // redirecting to a host name that the browser may not know.
+        "Quorate-UI": "1",
+        // This keeps the browser's own password prompt away.
+        "X-Requested-With": "quorate",
+        ...(login && { Authorization: login }),
+        ...init.headers,
+      },
     });
   } catch {
     const unknown = init.method ? " The change may or may not have been made." : "";
     throw new HttpError(`${location.host} does not answer.${unknown}`, 0);
   }
-  answered = true;
+  if (response.status === 401) {
+    challenge.set({ target, program: programOf(target), changes: !!init.method });
+    if (!login) throw new HttpError("This needs a login. Sign in, if the cluster has logins.", 401);
+  }
   if (!response.ok) throw await errorOf(response);
   return response;
 }
 
 export async function get<T>(target: string): Promise<T> {
   const response = await open(target, {
-    signal: answered ? AbortSignal.timeout(TIMEOUT_MS) : null,
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   });
   return (await response.json()) as T;
 }
 
-/** Has no time limit, because a change may make the browser ask for a password. */
+/** Has no time limit, because giving up would leave the outcome unknown. */
 export async function send(method: string, target: string, body?: unknown): Promise<void> {
   await open(target, {
     method,
@@ -104,4 +110,9 @@ export async function send(method: string, target: string, body?: unknown): Prom
 /** Returns `url` if it is safe as a link: frameworks choose their own URLs. */
 export function webUrl(url: string | undefined): string | undefined {
   return url && /^https?:\/\//i.test(url) ? url : undefined;
+}
+
+/** What precedes the "#" in a link to a master's page, given the leader's address. */
+export function masterPage(leaderUrl: string | undefined): string | undefined {
+  return HOME === "master" ? location.pathname + location.search : webUrl(leaderUrl);
 }

@@ -1,8 +1,9 @@
 /** Data that reloads when the event stream reports a change. */
 
 import { useEffect, useMemo } from "preact/hooks";
-import { connection, revision } from "./events";
+import { followed, revision } from "./events";
 import { get, HttpError, toError } from "./http";
+import { programOf, reaches } from "./programs";
 import { Store, useStore } from "./store";
 
 export interface Loaded<T> {
@@ -21,6 +22,7 @@ export interface LiveOptions {
 }
 
 const RETRY_MS = 2000;
+const POLL_MS = 5000;
 
 /** Has at most one request in flight, and rests longer the slower it was. */
 class Loader<T> {
@@ -45,14 +47,15 @@ class Loader<T> {
 
   private schedule(): void {
     clearTimeout(this.timer);
-    if (this.busy || !this.target || connection.value.state === "denied") return;
+    if (this.busy || !this.target) return;
     const { every = Infinity, gap = 200 } = this.options;
     const rest = Math.min(
       every,
+      programOf(this.target) === followed.value ? Infinity : Math.max(gap, POLL_MS),
       this.changed ? Math.max(gap, Math.min(2 * this.duration, 5000)) : Infinity,
       this.result.value.error?.transient ? RETRY_MS : Infinity,
     );
-    // The stream reports a change when the tab becomes visible again.
+    // Everything is read again when the tab becomes visible again.
     if (rest === Infinity || document.hidden) return;
     this.timer = setTimeout(() => void this.load(), this.finished + rest - performance.now());
   }
@@ -80,8 +83,9 @@ class Loader<T> {
   }
 }
 
-/** Reads JSON from `target` and keeps it current. Undefined reads nothing. */
-export function useLive<T>(target: string | undefined, options: LiveOptions = {}): Loaded<T> {
+/** Reads JSON and keeps it current. Without a target that the page reaches, it reads nothing. */
+export function useLive<T>(wanted: string | undefined, options: LiveOptions = {}): Loaded<T> {
+  const target = wanted && reaches(programOf(wanted)) ? wanted : undefined;
   const loader = useMemo(() => new Loader<T>(), []);
   loader.options = options;
   useEffect(() => {

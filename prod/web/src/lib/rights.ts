@@ -9,11 +9,14 @@ interface Rights {
 
 /** `name` is the ID of an app or a pod, or the name of a job. */
 export function useMayChange(kind: "app" | "job", name: string): boolean {
-  const { data, error } = useLive<Rights>("quorate/rights", { gap: 30_000 });
+  const program = kind === "app" ? "marathon" : "chronos";
+  const { data, error } = useLive<Rights>(`${program}/quorate/rights`, { gap: 30_000 });
   if (!data) return !!error;
   const owns = ({ groups = [], jobs = [] }: Rights["teams"][number]) =>
     kind === "app"
-      ? groups.some((group) => `${name}/`.startsWith(group.replace(/\/?$/, "/")))
+      ? groups.some((group) =>
+          `${name}/`.startsWith(group.endsWith("*") ? group.slice(0, -1) : `${group}/`),
+        )
       : jobs.some((prefix) => name.startsWith(prefix));
   return data.right === "administer" || data.teams.some((t) => t.right !== "read" && owns(t));
 }

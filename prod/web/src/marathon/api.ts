@@ -1,6 +1,6 @@
 /** What Marathon sends, and the URLs of its pages. */
 
-import { HttpError, webUrl } from "../lib/http";
+import { HttpError, masterPage } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Problem } from "../ui/editor";
@@ -63,6 +63,7 @@ const encodeId = (id: string) => id.split("/").map(encodeURIComponent).join("/")
 
 export const urls = {
   summaries: (id: string) => `v2/quorate/apps${id === "/" ? "" : encodeId(id)}`,
+  project: (id: string) => `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
   group: (id: string) => `v2/groups${encodeId(id)}`,
   spec: (kind: Kind, id: string) => `v2/${kind}s${encodeId(id)}`,
   versions: (kind: Kind, id: string) =>
@@ -77,6 +78,7 @@ export const urls = {
 export const links = {
   app: (id: string, tab?: string) => href(["apps", id], { tab }),
   logs: (id: string, task: string) => href(["apps", id], { tab: "logs", task }),
+  project: (id: string) => href(["projects", ...id.split("/").filter(Boolean)]),
   edit: (id: string) => href(["apps", id, "edit"]),
   group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
 };
@@ -92,7 +94,7 @@ export function crumbsOf(id: string): { label: string; href: string }[] {
 
 export function useInfo(): { info?: Info; masterUrl?: string } {
   const info = useLive<Info>("v2/info", { gap: 3000 }).data;
-  return { info, masterUrl: webUrl(info?.marathon_config.mesos_leader_ui_url) };
+  return { info, masterUrl: masterPage(info?.marathon_config.mesos_leader_ui_url) };
 }
 
 /** Without the members that Marathon adds to a definition. */

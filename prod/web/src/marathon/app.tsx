@@ -1,8 +1,12 @@
+import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { send } from "../lib/http";
 import { useLive } from "../lib/live";
+import { HOME } from "../lib/programs";
 import { useMayChange } from "../lib/rights";
 import { href, useParam } from "../lib/route";
+import { ProjectPage } from "../projects/project";
 import { Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
 import { Card, Json, Notice, Page, Status, Tabs, Time, toneOf, When } from "../ui/parts";
@@ -93,7 +97,7 @@ function LastFailure({ app: { id, lastTaskFailure: failure } }: { app: Summary }
         <div class="line">
           <Status state={failure.state} />
           <span>
-            <Time at={failure.timestamp} /> on {failure.host}
+            <Time at={failure.timestamp} /> on {hostName(failure.host)}
           </span>
           <a href={links.logs(id, failure.taskId)}>Open its output</a>
           <a href={links.app(id, "events")}>Show earlier events</a>
@@ -142,6 +146,7 @@ function Body({ app }: { app: Summary }) {
           <HealthLegend counts={app} />
         </div>
       </Card>
+      <ProblemList problems={useProblemsOf([id])} />
       <Warnings app={app} />
       <Progress app={app} />
       {kind && version && (
@@ -152,7 +157,7 @@ function Body({ app }: { app: Summary }) {
           ) : tab === "events" ? (
             <Events name={id} />
           ) : tab === "logs" ? (
-            <Logs app={app} kind={kind} />
+            <Logs id={id} kind={kind} />
           ) : tab === "usage" ? (
             <AppUsage kind={kind} id={id} />
           ) : tab === "versions" ? (
@@ -175,20 +180,20 @@ function Body({ app }: { app: Summary }) {
 export function AppPage({ id }: { id: string }) {
   const loaded = useSummary(id);
   const app = loaded.data;
+  if (loaded.isGroup) return <ProjectPage id={id} />;
+  const project = id.slice(0, id.lastIndexOf("/"));
+  const inProject = [
+    { label: "Projects", href: href(["projects"]) },
+    { label: project.slice(1), href: links.project(project) },
+  ];
   return (
     <Page
       title={id.slice(id.lastIndexOf("/") + 1)}
-      crumbs={crumbsOf(id)}
+      crumbs={project && HOME === "master" ? inProject : crumbsOf(id)}
       status={app && <Status state={app.status} />}
       actions={app?.kind && <Actions app={app} kind={app.kind} />}
     >
-      {loaded.isGroup ? (
-        <Notice tone="idle" title={`${id} is a group`}>
-          <a href={links.group(id)}>Show its apps</a>
-        </Notice>
-      ) : (
-        <When loaded={loaded}>{(data) => <Body app={data} />}</When>
-      )}
+      <When loaded={loaded}>{(data) => <Body app={data} />}</When>
     </Page>
   );
 }

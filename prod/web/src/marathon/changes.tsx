@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import { HttpError, open, Params, toError, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
+import { session } from "../lib/session";
 import { Store, useStore } from "../lib/store";
 import { Button, toast } from "../ui/actions";
 import { Notice } from "../ui/parts";
@@ -39,6 +40,7 @@ const started = new Store(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "[]"
 started.subscribe(() =>
   sessionStorage.setItem(STORAGE_KEY, JSON.stringify(started.value, ["id", "deployment"])),
 );
+session.subscribe(() => session.value.state === "closed" && started.set([]));
 
 /** What the user has been told, and so overrides by continuing. */
 const told = { lock: false, warnings: "" };

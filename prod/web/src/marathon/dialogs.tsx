@@ -50,7 +50,12 @@ export function askToSuspend(kind: Kind, id: string): void {
 export function askToRestart(id: string): void {
   ask({
     title: `Restart ${id}?`,
-    body: <p>All instances are replaced, as fast as the app's upgrade strategy allows.</p>,
+    body: (
+      <p>
+        All instances are replaced, as fast as the app's upgrade strategy allows. An app with a
+        volume is down while it restarts.
+      </p>
+    ),
     verb: "Restart",
     done: `Restarting ${id}`,
     forcible,
@@ -69,13 +74,13 @@ export function askToPromote(id: string, deployment: string): void {
   });
 }
 
-function askToRemove(url: string, id: string, consequence: string): void {
+function askToRemove(url: string, id: string, consequence: string, next?: string): void {
   ask({
     title: `Destroy ${id}?`,
     body: (
       <p>
-        {consequence} Persistent volumes are kept for a week, unless Marathon is set otherwise; see{" "}
-        <code>mesos volume</code>. Nothing else can be brought back.
+        {consequence} Named volumes stay. Persistent volumes are kept for a week, unless Marathon is
+        set otherwise; see <code>mesos volume</code>. Nothing else can be brought back.
       </p>
     ),
     verb: "Destroy",
@@ -83,7 +88,7 @@ function askToRemove(url: string, id: string, consequence: string): void {
     done: `Destroying ${id}`,
     run: async () => {
       await deploy({ id, method: "DELETE", url }, true);
-      navigate(links.group(parentOf(id)));
+      navigate(next ?? links.group(parentOf(id)));
     },
   });
 }
@@ -93,9 +98,9 @@ export function askToDestroy(kind: Kind, id: string): void {
   askToRemove(urls.spec(kind, id), id, consequence);
 }
 
-export function askToDestroyGroup(id: string): void {
+export function askToDestroyGroup(id: string, next?: string): void {
   const consequence = "Every app and pod in the group is deleted.";
-  askToRemove(urls.group(id), id, consequence);
+  askToRemove(urls.group(id), id, consequence, next);
 }
 
 export function askToScaleGroup(id: string): void {

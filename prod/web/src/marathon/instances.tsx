@@ -42,6 +42,7 @@ export function Instances({ kind, id }: { kind: Kind; id: string }) {
     {
       key: "address",
       title: "Address",
+      minor: true,
       cell: (row) => <Clipped text={row.address} />,
     },
     {

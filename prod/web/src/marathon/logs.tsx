@@ -1,27 +1,30 @@
-/** The output of an app's instances, together or alone, and of those that have ended. */
+/** The output of an app's or a project's instances, together or alone, and of those that have ended. */
 
 import * as format from "../lib/format";
 import { useParam } from "../lib/route";
 import { kindText, useHistory } from "../ui/events";
 import { MergedOutput } from "../ui/merged_output";
 import { Pending } from "../ui/parts";
-import { Kind, Summary } from "./api";
-import { useTasks } from "./tasks";
+import { Kind } from "./api";
+import { labelIn, useTasks } from "./tasks";
 
 const ALL = "all";
 /** Each task that is shown makes requests of its own, so a larger app opens with a group. */
 const MAX_UNASKED = 200;
 const GROUP_SIZE = 20;
 
-export function Logs({ app, kind }: { app: Summary; kind: Kind }) {
-  const { data: tasks, error } = useTasks(kind, app.id);
-  const history = useHistory(app.id, true).data?.events ?? [];
+export function Logs({ id, kind }: { id: string; kind: Kind | "group" }) {
+  const { data: tasks, error } = useTasks(kind, id);
+  const history = useHistory(id, true).data?.events ?? [];
   const [asked, setChosen] = useParam("task");
   if (!tasks) return <Pending error={error} />;
-  const current = tasks.map(({ task, name, address }) => ({ task, label: `${name} ${address}` }));
+  const current = tasks.map(({ task, name, address }) => ({
+    task,
+    label: kind === "group" ? labelIn(id, task) : `${name} ${address}`,
+  }));
   const ended = [...history].reverse().map((event) => ({
     task: event.taskId ?? "",
-    label: `${format.shortId(event.taskId ?? "")} ${kindText(event)}, ${format.date(event.last)}`,
+    label: `${labelIn(id, event.taskId ?? "")} ${kindText(event)}, ${format.date(event.last)}`,
   }));
   // A group of tasks is chosen by the index of its first one.
   const length = tasks.length > GROUP_SIZE ? Math.ceil(tasks.length / GROUP_SIZE) : 0;
@@ -35,7 +38,12 @@ export function Logs({ app, kind }: { app: Summary; kind: Kind }) {
     choices.push({ task: chosen, label: "An instance that has ended" });
   }
   // An app that keeps crashing has no instance most of the time.
-  const all = current.length > 0 ? current : ended.slice(0, 1);
+  const all = [...current];
+  const shown = new Set(current.map(({ task }) => format.appOfTask(task)));
+  for (const last of ended) {
+    if (!shown.has(format.appOfTask(last.task))) all.push(last);
+    shown.add(format.appOfTask(last.task));
+  }
   const some = /^\d+$/.test(chosen)
     ? all.slice(Number(chosen), Number(chosen) + GROUP_SIZE)
     : [{ task: chosen, label: "" }];

@@ -3,6 +3,7 @@
 import * as format from "../lib/format";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
+import { HostName } from "../ui/columns";
 import { Empty, Time } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { useInfo } from "./api";
@@ -74,7 +75,7 @@ function rowsOf(queue: QueueItem[], id: string): Row[] {
 }
 
 const COLUMNS: Column<Row>[] = [
-  { key: "hostname", title: "Agent", cell: (row) => <Clipped text={row.hostname} /> },
+  { key: "hostname", title: "Agent", cell: (row) => <HostName address={row.hostname} /> },
   {
     key: "reasons",
     title: "Rejected because",

@@ -1,6 +1,7 @@
 /** The tasks of an app or a pod, in one form for both. */
 
-import { shortId } from "../lib/format";
+import { appOfTask, shortId } from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { Loaded, useLive } from "../lib/live";
 import { Kind, urls } from "./api";
 
@@ -44,7 +45,7 @@ export interface TaskRow {
 const healthOf = (results: boolean[]) =>
   results.length === 0 ? "" : results.every(Boolean) ? "healthy" : "unhealthy";
 const addressOf = (host: string, ports: number[]) =>
-  ports.length === 0 ? host : `${host}:${ports.join(", ")}`;
+  ports.length === 0 ? hostName(host) : `${hostName(host)}:${ports.join(", ")}`;
 
 function appRow(task: AppTask): TaskRow {
   const results = task.healthCheckResults ?? [];
@@ -77,8 +78,17 @@ function podRows(instance: PodInstance): TaskRow[] {
   }));
 }
 
-export function useTasks(kind: Kind, id: string): Loaded<TaskRow[]> {
-  const url = `${urls.spec(kind, id)}${kind === "app" ? "/tasks" : "::status"}`;
+/** "web 1a2b3c4d" in the group "/shop", and only the second word in the app itself. */
+export function labelIn(id: string, task: string): string {
+  return `${appOfTask(task)?.slice(id.length + 1) ?? ""} ${shortId(task)}`.trim();
+}
+
+/** A group has the tasks of its apps, but not those of its pods. */
+export function useTasks(kind: Kind | "group", id: string): Loaded<TaskRow[]> {
+  const url =
+    kind === "group"
+      ? `${urls.spec("app", id)}/*/tasks`
+      : `${urls.spec(kind, id)}${kind === "app" ? "/tasks" : "::status"}`;
   const { data, error } = useLive<{ tasks?: AppTask[]; instances?: PodInstance[] }>(url);
   return { data: data?.tasks?.map(appRow) ?? data?.instances?.flatMap(podRows), error };
 }

@@ -1,7 +1,7 @@
 /** The CPUs and the memory that an app's instances really use. */
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { seconds, shortId } from "../lib/format";
+import { appOfTask, seconds } from "../lib/format";
 import { get, toError } from "../lib/http";
 import { Loaded } from "../lib/live";
 import { useHistory } from "../ui/events";
@@ -9,7 +9,7 @@ import { taskUrl } from "../ui/output";
 import { Notice } from "../ui/parts";
 import { Statistics, Usage, USAGE_INTERVAL_MS } from "../ui/usage";
 import { Kind, links } from "./api";
-import { useTasks } from "./tasks";
+import { labelIn, useTasks } from "./tasks";
 import { HOUR_SECONDS, Sample, UsageHour } from "./usage_hour";
 
 /** Each instance that is shown makes requests of its own. */
@@ -55,13 +55,13 @@ function useEach<T>(tasks: Measured[] | undefined, part: string, intervalMs: num
   return loaded;
 }
 
-export function AppUsage({ kind, id }: { kind: Kind; id: string }) {
+export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
   // The containers of a pod's instance are measured together.
   const running = useTasks(kind, id).data?.filter(({ state }) => state === "TASK_RUNNING");
   const instances = running && [...new Map(running.map((row) => [row.instance, row])).values()];
   const shown = instances
     ?.slice(0, MAX_SHOWN)
-    .map((row) => ({ id: row.task, name: `${shortId(row.instance)} on ${row.address}` }));
+    .map((row) => ({ id: row.task, name: `${labelIn(id, row.task)} on ${row.address}` }));
   const ended = (useHistory(id, true).data?.events ?? [])
     .filter(({ last }) => (seconds(last) ?? 0) > Date.now() / 1000 - HOUR_SECONDS)
     .slice(-MAX_SHOWN)
@@ -73,7 +73,11 @@ export function AppUsage({ kind, id }: { kind: Kind; id: string }) {
     HISTORY_INTERVAL_MS,
   );
   const data = useMemo(
-    () => now.data?.map((reading) => ({ ...reading, link: links.logs(id, reading.id) })),
+    () =>
+      now.data?.map((reading) => ({
+        ...reading,
+        link: links.logs(appOfTask(reading.id) ?? id, reading.id),
+      })),
     [now.data, id],
   );
   const error = now.error ?? past.error;

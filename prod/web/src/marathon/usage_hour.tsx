@@ -85,7 +85,7 @@ export function UsageHour({ instances }: { instances: Sample[][] }) {
         <Hour title="Memory" points={instances.flatMap(memoryOf)} text={format.bytes} />
       </div>
       <p class="muted">
-        The charts show the busiest instance of the last hour. The dashed line is its limit, which
+        The charts show the busiest instance of the last hour. A dashed line is its limit, which
         includes a share for the executor, normally 0.1 CPUs and 32 MiB. CPUs are capped only if the
         app or the agent says so.
       </p>

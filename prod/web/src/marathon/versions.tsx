@@ -10,7 +10,7 @@ import { deploy } from "./changes";
 
 const CONTEXT_LINES = 3;
 
-function Diff({ before, after }: { before?: Definition; after: Definition }) {
+export function Diff({ before, after }: { before?: Definition; after?: Definition }) {
   const text = (value?: Definition) =>
     value ? `${JSON.stringify(withoutVersion(value), null, 2)}\n` : "";
   const parts = diffLines(text(before), text(after));

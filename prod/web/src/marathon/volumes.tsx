@@ -1,6 +1,7 @@
 import { send } from "../lib/http";
 import { useLive } from "../lib/live";
 import { ask, Button } from "../ui/actions";
+import { HostName } from "../ui/columns";
 import { Status } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { urls } from "./api";
@@ -39,7 +40,7 @@ const stateOf = (row: Reservation) =>
 
 const COLUMNS: Column<Reservation>[] = [
   { key: "taskId", title: "Last task", cell: (row) => <Clipped text={row.taskId} /> },
-  { key: "host", title: "Agent", cell: (row) => <Clipped text={row.host} /> },
+  { key: "host", title: "Agent", cell: (row) => <HostName address={row.host} /> },
   { key: "paths", title: "Paths", value: pathsOf, cell: (row) => <Clipped text={pathsOf(row)} /> },
   {
     key: "state",

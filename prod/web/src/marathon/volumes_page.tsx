@@ -1,14 +1,21 @@
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { useLive } from "../lib/live";
-import { Empty, Notice, Page, Status, Time, Tone } from "../ui/parts";
+import { host, text, time } from "../ui/columns";
+import { Empty, Notice, Page, Status, Tone } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
 import { links } from "./api";
 
-interface Volume {
+export interface Volume {
   kind: "named" | "persistent";
   name: string;
   appId?: string;
   apps?: string[];
+  instanceId?: string;
+  /** Set if the volume belongs to one of several replicas. */
+  replica?: string;
+  agentId: string;
+  hostSilent?: boolean;
   host: string;
   state: string;
   reason?: string;
@@ -54,20 +61,6 @@ const TONES: Partial<Record<string, Tone>> = {
   failed: "bad",
 };
 
-function text<Row>(title: string, value: (row: Row) => string): Column<Row> {
-  return { key: title.toLowerCase(), title, value, cell: (row) => <Clipped text={value(row)} /> };
-}
-
-function time<Row>(title: string, value: (row: Row) => string | undefined): Column<Row> {
-  return {
-    key: title.toLowerCase(),
-    title,
-    width: 9,
-    value,
-    cell: (row) => <Time at={value(row)} />,
-  };
-}
-
 function state<Row>(value: (row: Row) => string): Column<Row> {
   const cell = (row: Row) => (
     <Status state={value(row).replace("-", " ")} tone={TONES[value(row)] ?? "idle"} />
@@ -75,7 +68,9 @@ function state<Row>(value: (row: Row) => string): Column<Row> {
   return { key: "state", title: "State", width: 9, value, cell };
 }
 
-const appsOf = (row: Volume) => row.apps ?? [row.appId ?? ""];
+/** False for a copy that is only kept, or is still being written. */
+export const isCurrent = ({ state }: Volume) => !["kept", "replaced", "incomplete"].includes(state);
+export const appsOf = (row: Volume) => row.apps ?? [row.appId ?? ""];
 
 function usageOf({ usedBytes, size }: Volume): string {
   const used = usedBytes === undefined ? "–" : format.bytes(usedBytes);
@@ -96,10 +91,11 @@ function healthOf(row: Backups): string {
 
 const VOLUMES: Column<Volume>[] = [
   text("Volume", (row) => row.name),
-  text("Kind", (row) => format.sentence(row.kind)),
+  text("Kind", (row) => format.sentence(row.kind), true),
   {
     key: "apps",
     title: "Apps",
+    minor: true,
     value: (row) => appsOf(row).join(", "),
     cell: (row) => {
       const [first, ...others] = appsOf(row);
@@ -107,8 +103,8 @@ const VOLUMES: Column<Volume>[] = [
       return <Clipped text={appsOf(row).join(", ")} href={linked ? links.app(first) : undefined} />;
     },
   },
-  text("Agent", (row) => row.host),
-  { key: "usedBytes", title: "Used", width: 11, numeric: true, cell: usageOf },
+  host("Host", (row) => row.host),
+  { key: "usedBytes", title: "Used", width: 11, numeric: true, minor: true, cell: usageOf },
   state((row) => row.state),
   time("Expires", (row) => row.expiresAt),
 ];
@@ -116,8 +112,8 @@ const VOLUMES: Column<Volume>[] = [
 const TRANSFERS: Column<Transfer>[] = [
   text("Volume", (row) => row.volume),
   text("Action", (row) => format.sentence(row.kind)),
-  text("From", (row) => row.from),
-  text("To", (row) => row.to),
+  host("From", (row) => row.from),
+  host("To", (row) => row.to),
   text("Progress", progressOf),
   state((row) => row.state),
   time("Started", (row) => row.startedAt),
@@ -137,13 +133,16 @@ const BACKUPS: Column<Backups>[] = [
 const LIVE = { gap: 1000, every: 2000 };
 const MAX_NOTICES = 3;
 
+/** The volumes of an app or a group. */
+export function useVolumes(id: string): Volume[] | undefined {
+  return useLive<{ volumes: Volume[] }>(`v2/quorate/volumes${encodeURI(id)}?usage=true`, LIVE).data
+    ?.volumes;
+}
+
 /** The volumes of an app and their usage, if it has any. */
 export function VolumeUsage({ id }: { id: string }) {
-  const { data } = useLive<{ volumes: Volume[] }>(
-    `v2/quorate/volumes${encodeURI(id)}?usage=true`,
-    LIVE,
-  );
-  if (!data?.volumes.length) return null;
+  const volumes = useVolumes(id);
+  if (!volumes?.length) return null;
   return (
     <LocalTable
       title="Volumes"
@@ -152,7 +151,7 @@ export function VolumeUsage({ id }: { id: string }) {
       columns={VOLUMES}
       sort="volume"
       maxRows={6}
-      loaded={{ data: data.volumes }}
+      loaded={{ data: volumes }}
       empty={null}
     />
   );
@@ -163,9 +162,13 @@ export function VolumesPage() {
   const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>("v2/quorate/transfers", LIVE);
   const failed = data?.volumes.filter((one) => one.state === "failed").slice(0, MAX_NOTICES);
   return (
-    <Page title="Volumes">
+    <Page title="Volumes and backups">
       {failed?.map((one) => (
-        <Notice key={one.name} tone="bad" title={`${one.name} is unusable on ${one.host}`}>
+        <Notice
+          key={one.name}
+          tone="bad"
+          title={`${one.name} is unusable on ${hostName(one.host)}`}
+        >
           <p>{one.reason}.</p>
         </Notice>
       ))}
@@ -177,7 +180,7 @@ export function VolumesPage() {
         loaded={{ data: data?.volumes, error }}
         empty={
           <Empty title="There are no volumes">
-            An app gets one through <code>container.volumes</code>.
+            The <code>volumes</code> of a Compose file appear here.
           </Empty>
         }
       />

@@ -1,4 +1,6 @@
+import { isDown, ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
@@ -48,9 +50,9 @@ function AgentFacts({ agent }: { agent: Agent }) {
         items={[
           ["Address", agent.address],
           ["Registered", <Time at={agent.since} />],
-          ["Version", agent.version],
+          ["Mesos API", agent.version],
           ["Region and zone", domain && `${domain.region.name}, ${domain.zone.name}`],
-          ["Attributes", tags(Object.entries(agent.attributes).map((pair) => pair.join(":")))],
+          ["Labels", tags(Object.entries(agent.attributes).map((pair) => pair.join(":")))],
           ["Other resources", tags(others.map((one) => `${one.name} ${valueText(one)}`))],
           ["Maintenance", maintenance && format.date(maintenance / 1e9)],
           ["ID", <code>{agent.id}</code>],
@@ -90,16 +92,19 @@ function Details({ agent }: { agent: Agent }) {
   );
 }
 
-export function AgentPage({ id }: { id: string }) {
+export function AgentPage({ id, section }: { id: string; section: "agents" | "hosts" }) {
   const loaded = useLive<Agent>(withQuery("ui/agent", { id }));
   const agent = loaded.data;
+  const name = hostName(agent?.hostname ?? id);
+  const problems = useProblemsOf([name]);
   return (
     <Page
-      title={agent?.hostname ?? id}
-      crumbs={[{ label: "Agents", href: href(["agents"]) }]}
-      status={agent && <Status state={agent.state} />}
+      title={name}
+      crumbs={[{ label: format.sentence(section), href: href([section]) }]}
+      status={agent && <Status state={isDown(name, problems) ? "disconnected" : agent.state} />}
       actions={agent && <AgentActions id={id} hostname={agent.hostname} state={agent.state} />}
     >
+      <ProblemList problems={problems} />
       <When loaded={loaded}>{(data) => <Details agent={data} />}</When>
       <TaskTable
         title="Tasks"

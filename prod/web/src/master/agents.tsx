@@ -1,10 +1,11 @@
 import * as format from "../lib/format";
+import { HostName } from "../ui/columns";
 import { Empty, Page, Status, Time } from "../ui/parts";
 import { Clipped, Column, RemoteTable } from "../ui/table";
 import { AgentRow, links, ResourceName, RESOURCES } from "./api";
 import { UsageMeter } from "./resources";
 
-function usageColumn(name: ResourceName, minor: boolean): Column<AgentRow> {
+export function usageColumn(name: ResourceName, minor: boolean): Column<AgentRow> {
   const cell = (row: AgentRow) => {
     const usage = { total: row[name], used: row[`${name}_used`], offered: row[`${name}_offered`] };
     return (
@@ -23,7 +24,7 @@ const COLUMNS: Column<AgentRow>[] = [
   {
     key: "hostname",
     title: "Agent",
-    cell: (row) => <Clipped text={row.hostname || row.id} href={links.agent(row.id)} />,
+    cell: (row) => <HostName address={row.hostname || row.id} href={links.agent(row.id)} />,
   },
   { key: "state", title: "State", width: 8.5, cell: (row) => <Status state={row.state} /> },
   {
@@ -49,18 +50,24 @@ const COLUMNS: Column<AgentRow>[] = [
 export function AgentsPage() {
   return (
     <Page title="Agents">
-      <RemoteTable
-        title="Agents"
-        source="ui/agents"
-        columns={COLUMNS}
-        sort="hostname"
-        facet={{ key: "state", initial: "all", always: ["active"] }}
-        empty={
-          <Empty title="No agent is registered">
-            Start <code>mesos-agent --master=…</code> on each machine that should run tasks.
-          </Empty>
-        }
-      />
+      <AgentTable />
     </Page>
+  );
+}
+
+export function AgentTable() {
+  return (
+    <RemoteTable
+      title="Agents"
+      source="ui/agents"
+      columns={COLUMNS}
+      sort="hostname"
+      facet={{ key: "state", initial: "all", always: ["active"] }}
+      empty={
+        <Empty title="No agent is registered">
+          Start <code>mesos-agent --master=…</code> on each machine that should run tasks.
+        </Empty>
+      }
+    />
   );
 }

@@ -1,6 +1,7 @@
 /** What an agent's containers really use, as opposed to what is allocated to them. */
 
 import { useMemo } from "preact/hooks";
+import { taskName } from "../lib/format";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Statistics, Usage, USAGE_INTERVAL_MS } from "../ui/usage";
@@ -22,7 +23,7 @@ export function LiveUsage({ agent }: { agent: string }) {
     () =>
       data?.map(({ container_id, framework_id, executor_id, statistics }) => ({
         id: container_id,
-        name: executor_id,
+        name: taskName(executor_id),
         link: href(["agents", agent, "browse"], {
           path: `/frameworks/${framework_id}/executors/${executor_id}/runs/latest`,
         }),

@@ -1,6 +1,9 @@
+import { useState } from "preact/hooks";
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { get, open, send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
+import { appsOf, isCurrent, Volume } from "../marathon/volumes_page";
 import { ask, Button, perform } from "../ui/actions";
 import { Checkbox, Input } from "../ui/fields";
 import { Notice, Time } from "../ui/parts";
@@ -60,6 +63,36 @@ async function startDrain(request: object): Promise<void> {
   if (drain?.error) throw new Error(drain.error);
 }
 
+/** A service cannot run on another host than its volume, so a drain stops it. */
+function VolumeWarning({ agent, hostname }: { agent: string; hostname: string }) {
+  const { data, error } = useLive<{ volumes: Volume[] }>("v2/quorate/volumes");
+  const [moves, setMoves] = useState(false);
+  const stopped = new Set(
+    data?.volumes
+      .filter((volume) => volume.agentId === agent && isCurrent(volume))
+      .flatMap((volume) => volume.replica ?? appsOf(volume)),
+  );
+  const subject = data && !error ? [...stopped].join(", ") : "Any service with a volume here";
+  return (
+    <>
+      {subject && (
+        <Notice tone={moves ? "warn" : "bad"} title={`${subject} will be down`}>
+          <p>
+            {moves
+              ? "The outage lasts while the last changes are copied and the service starts on another host."
+              : `A service runs only where its volume is, so the outage lasts until you reactivate ${hostname}. Moving the volumes shortens it.`}
+          </p>
+        </Notice>
+      )}
+      <Checkbox
+        name="move_volumes"
+        label="First move its volumes (--move_volumes)"
+        onChange={setMoves}
+      />
+    </>
+  );
+}
+
 function askToDrain(id: string, hostname: string): void {
   ask({
     title: `Drain ${hostname}?`,
@@ -67,8 +100,9 @@ function askToDrain(id: string, hostname: string): void {
       <>
         <p>
           The agent gets no new tasks. Its services move to other agents, and its jobs may finish.
-          All other tasks are then killed, including apps whose volumes stay here.
+          All other tasks are then killed.
         </p>
+        <VolumeWarning agent={id} hostname={hostname} />
         <Input
           name="grace"
           type="number"
@@ -76,7 +110,6 @@ function askToDrain(id: string, hostname: string): void {
           label="Longest grace period, in seconds"
           hint="If empty, jobs run to their end, and each task gets the time of its kill policy."
         />
-        <Checkbox name="move_volumes" label="First move its volumes (--move_volumes)" />
         <Checkbox name="now" label="Kill its services and jobs at once (--now)" />
         <Checkbox name="mark_gone" label="Then mark the agent as gone. This cannot be undone." />
         <Checkbox name="leave_volumes" label="Do so even if it has volumes (--leave_volumes)" />
@@ -131,7 +164,8 @@ export function AgentActions(props: {
   state: string;
   kind?: string;
 }) {
-  const { id, hostname, state, kind } = props;
+  const { id, state, kind } = props;
+  const hostname = hostName(props.hostname);
   const change = (type: string, done: string) => () =>
     perform(call(type, { agent_id: { value: id } }), `${done} ${hostname}`);
   const inactive = state === "deactivated" || state === "drained";

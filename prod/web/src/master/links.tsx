@@ -5,12 +5,11 @@ import { webUrl, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Card, Empty, Page, When } from "../ui/parts";
-import { OtherUi } from "../ui/shell";
 import { RemotePage } from "../ui/table";
 import { FrameworkRow } from "./api";
 
 /** The UIs of the frameworks that have been subscribed longest, among those that match `q`. */
-export function useFrameworkUis(q?: string): Loaded<OtherUi[]> {
+function useFrameworkUis(q: string): Loaded<{ label: string; url: string }[]> {
   const source = withQuery("ui/frameworks", { q, state: "active", sort: "since", limit: 50 });
   const { data, error } = useLive<RemotePage<FrameworkRow>>(source, { gap: 3000 });
   const uis = data?.rows.flatMap(({ name, webui_url }) => {
@@ -20,7 +19,7 @@ export function useFrameworkUis(q?: string): Loaded<OtherUi[]> {
   return { data: uis, error };
 }
 
-/** Marathon and Chronos link to each other through this page: only the master knows both. */
+/** Marathon and Chronos of release 3.1 link to each other through this page. */
 export function OpenPage({ name }: { name: string }) {
   const loaded = useFrameworkUis(name);
   const matches = loaded.data?.filter(({ label }) => label.toLowerCase().includes(name));

@@ -1,8 +1,10 @@
 import * as format from "../lib/format";
+import { hostAddress } from "../lib/hosts";
 import { get, send } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { ask, Button, perform } from "../ui/actions";
+import { HostName } from "../ui/columns";
 import { Input } from "../ui/fields";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Status, Time } from "../ui/parts";
@@ -49,7 +51,8 @@ async function changeSchedule(change: (windows: Window[]) => Window[]): Promise<
 function parseMachine(line: string): Machine {
   const [hostname, ip, ...rest] = line.trim().split(/\s+/);
   if (!ip || rest.length > 0) throw new Error(`Write a host name and an IP address: "${line}"`);
-  return { hostname, ip };
+  // An agent from `mesos init` registers with its address in place of its name.
+  return { hostname: hostname && hostAddress(hostname), ip };
 }
 
 function askToSchedule(): void {
@@ -152,7 +155,9 @@ const DRAIN_COLUMNS: Column<Drain>[] = [
   {
     key: "hostname",
     title: "Agent",
-    cell: (row) => <Clipped text={row.hostname || row.agent_id} href={links.agent(row.agent_id)} />,
+    cell: (row) => (
+      <HostName address={row.hostname || row.agent_id} href={links.agent(row.agent_id)} />
+    ),
   },
   { key: "state", title: "State", width: 8.5, cell: (row) => <Status state={row.state} /> },
   {

@@ -17,12 +17,15 @@ function Problems({ quorum }: { quorum: Quorum }) {
   );
 }
 
-export function Health({ quorum }: { quorum: Quorum }) {
+function Health({ quorum }: { quorum: Quorum }) {
   const { status, leader, tolerates } = quorum;
   const tone: Tone = status === "healthy" ? "good" : status === "degraded" ? "warn" : "bad";
   const up = quorum.masters.filter((master) => master.votes && master.state === "ok").length;
   return (
-    <Notice tone={tone} title={`The cluster is ${status}`}>
+    <Notice
+      tone={tone}
+      title={tone === "good" ? "The masters are in sync" : `The cluster is ${status}`}
+    >
       <p class="muted">
         {up} of {format.plural(quorum.voters, "master")} in sync
         {leader && `, led by ${leader.address}`}. {tolerates === 0 && "No master may fail."}
@@ -97,7 +100,7 @@ export function MastersPage() {
                   ["Elected", <Time at={summary?.elected} />],
                   ["Epoch", data.leader?.epoch],
                   ["Quorum", `${data.quorum} of ${data.voters}`],
-                  ["Version", data.leader?.version],
+                  ["Mesos API", data.leader?.version],
                   ["Cluster ID", <code>{data.cluster_id}</code>],
                 ]}
               />

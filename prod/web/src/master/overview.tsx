@@ -1,11 +1,11 @@
+import { ClusterHealth } from "../cluster/problems";
 import * as format from "../lib/format";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Empty, Page, When } from "../ui/parts";
 import { RemotePage } from "../ui/table";
-import { History, Quorum, RESOURCE_NAMES, ResourceName, RESOURCES, Summary } from "./api";
+import { History, RESOURCE_NAMES, ResourceName, RESOURCES, Summary } from "./api";
 import { Chart, COLORS } from "../ui/chart";
-import { Health } from "./masters";
 import { UsageCard } from "./resources";
 import { TaskTable } from "./tasks";
 
@@ -56,7 +56,6 @@ function Trouble({ table, noun, states }: { table: string; noun: string; states:
 }
 
 export function OverviewPage() {
-  const quorum = useLive<Quorum>("ui/quorum", { gap: 1000 });
   const summary = useLive<Summary>("ui/summary", { every: 10_000, gap: 500 });
   const history = useLive<History>("ui/history", { every: 10_000, gap: 10_000 }).data;
   const absent = ["disconnected", "recovering"];
@@ -70,7 +69,7 @@ export function OverviewPage() {
         </>
       }
     >
-      {quorum.data && <Health quorum={quorum.data} />}
+      <ClusterHealth />
       <When loaded={summary}>
         {(data) => (
           <div class="columns small">

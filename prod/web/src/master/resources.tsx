@@ -1,6 +1,7 @@
 /** Views of resources that several pages share. */
 
 import * as format from "../lib/format";
+import { HostName } from "../ui/columns";
 import { Children, Meter } from "../ui/parts";
 import { Clipped, Column } from "../ui/table";
 import { Amounts, links, PlacedRow, Resource, ResourceName, RESOURCES, Usage } from "./api";
@@ -80,5 +81,7 @@ export const frameworkColumn: Column<PlacedRow> = {
 export const agentColumn: Column<PlacedRow> = {
   key: "hostname",
   title: "Agent",
-  cell: (row) => <Clipped text={row.hostname || row.agent_id} href={links.agent(row.agent_id)} />,
+  cell: (row) => (
+    <HostName address={row.hostname || row.agent_id} href={links.agent(row.agent_id)} />
+  ),
 };

@@ -1,6 +1,7 @@
 import * as format from "../lib/format";
 import { useLive } from "../lib/live";
 import { href, useRoute } from "../lib/route";
+import { Download } from "../ui/download";
 import { Icon } from "../ui/icons";
 import { Empty, Page, Time } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
@@ -56,9 +57,9 @@ function columnsFor(agent: string, linkTo: (entry: Entry) => string): Column<Ent
       unsortable: true,
       cell: (entry) =>
         !isDirectory(entry) && (
-          <a href={onAgent(agent, "files/download", { path: entry.path })} download>
+          <Download target={onAgent(agent, "files/download", { path: entry.path })}>
             Download
-          </a>
+          </Download>
         ),
     },
   ];

@@ -1,4 +1,5 @@
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { href, useParam } from "../lib/route";
@@ -106,7 +107,7 @@ function TaskFacts({ detail }: { detail: Detail }) {
     <Card title="Details">
       <Facts
         items={[
-          ["Agent", <a href={links.agent(agent)}>{detail.hostname || agent}</a>],
+          ["Agent", <a href={links.agent(agent)}>{hostName(detail.hostname) || agent}</a>],
           ["Started", <Time at={statuses[0]?.timestamp} />],
           ["Resources", tags((task.resources ?? []).map((r) => `${r.name} ${valueText(r)}`))],
           ["Role", detail.role],
@@ -130,7 +131,7 @@ export function TaskPage(props: Props) {
   const unhealthy = task?.statuses?.at(-1)?.healthy === false;
   return (
     <Page
-      title={task?.name || props.id}
+      title={format.taskName(props.id, task?.name)}
       crumbs={crumbsOf(props, loaded.data)}
       status={task && <TaskStatus state={task.state} unhealthy={unhealthy} />}
       actions={
@@ -166,7 +167,10 @@ export function TaskSandboxPage(props: Props) {
   const loaded = useTask(props);
   const task = loaded.data?.task;
   const root = useSandbox(task);
-  const parent = { label: task?.name || props.id, href: links.task(props.framework, props.id) };
+  const parent = {
+    label: format.taskName(props.id, task?.name),
+    href: links.task(props.framework, props.id),
+  };
   return (
     <Page
       title="Sandbox"

@@ -1,5 +1,5 @@
 import { ComponentChildren } from "preact";
-import { shortId } from "../lib/format";
+import { shortId, taskName } from "../lib/format";
 import { Params } from "../lib/http";
 import { useParam } from "../lib/route";
 import { Empty, Page, Status, Time } from "../ui/parts";
@@ -28,10 +28,11 @@ function columnsFor(ended: boolean, where: Params): Column<TaskRow>[] {
     {
       key: "name",
       title: "Task",
-      value: (row) => `${row.name} ${ended && row.name ? "" : shortId(row.id)}`,
+      value: (row) =>
+        `${row.name && taskName(row.id, row.name)} ${ended && row.name ? "" : shortId(row.id)}`,
       cell: (row) => (
         <span class="muted">
-          <Clipped text={row.name || row.id} href={links.task(row.framework_id, row.id)} />
+          <Clipped text={taskName(row.id, row.name)} href={links.task(row.framework_id, row.id)} />
           {row.name && row.name !== row.id && !ended && (
             <small class="id" title={row.id}>
               {shortId(row.id)}

@@ -1,4 +1,5 @@
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { Card, Status, Time, Tone, When } from "../ui/parts";
@@ -42,7 +43,7 @@ function ReasonItem({ role, reason }: { role: string; reason: Reason }) {
             <a href={links.framework(id)}>{name}</a>
           ))}
           {reason.examples?.map((one) => (
-            <a href={links.agent(one.agent_id)}>{one.hostname}</a>
+            <a href={links.agent(one.agent_id)}>{hostName(one.hostname)}</a>
           ))}
         </div>
       )}

@@ -36,8 +36,8 @@ export interface Action {
   body: ComponentChildren;
   verb: string;
   danger?: boolean;
-  /** `input` returns the value of the input with that name, or "". */
-  run: (input: (name: string) => string, force: boolean) => Promise<void>;
+  /** `input` returns the value of the input with that name, or "". A result replaces `done`. */
+  run: (input: (name: string) => string, force: boolean) => Promise<string | void>;
   done: string;
   /** Explains an error that `force` overrides; returns undefined for any other. */
   forcible?: (error: HttpError) => string | undefined;
@@ -56,9 +56,12 @@ function Dialog({ action }: { action: Action }) {
   const submit = async (form: FormData) => {
     setBusy(true);
     try {
-      await action.run((name) => (form.get(name) as string | null) ?? "", obstacle !== undefined);
+      const report = await action.run(
+        (name) => (form.get(name) as string | null) ?? "",
+        obstacle !== undefined,
+      );
       element.current?.close();
-      toast(action.done);
+      toast(report ?? action.done);
     } catch (thrown) {
       setError(toError(thrown));
     }
@@ -99,6 +102,14 @@ export function Button(props: Children & { onClick: () => void; kind?: string })
 
 export function Overlays() {
   const action = useStore(dialog);
+  // The next user must not find the dialog or the messages of a session that has ended.
+  useLayoutEffect(
+    () => () => {
+      dialog.set(undefined);
+      toasts.set([]);
+    },
+    [],
+  );
   return (
     <>
       {action && <Dialog action={action} />}

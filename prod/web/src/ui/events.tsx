@@ -1,6 +1,7 @@
-/** The lasting history of Marathon or Chronos, as a timeline. */
+/** The lasting history of Marathon, Chronos and the masters, as one timeline. */
 
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href, useParam } from "../lib/route";
@@ -34,20 +35,37 @@ const TONES: [Tone, string][] = [
 const toneOf = ({ kind }: PastEvent) =>
   TONES.find(([, kinds]) => kinds.split(" ").includes(kind))?.[0] ?? "idle";
 const isProblem = (event: PastEvent) => ["bad", "warn"].includes(toneOf(event));
+const subjectText = (name: string) => name.replace(/(?<=^host:).*/, hostName);
 export const kindText = ({ kind }: PastEvent) => kind.replaceAll("-", " ");
 
 /** The events are oldest first. With `tasks`, each one is the end of one task. */
-export function useHistory(name?: string, tasks?: true) {
-  return useLive<{ events: PastEvent[]; omitted: number }>(
-    withQuery("quorate/history", { name, tasks, limit: tasks && MAX_ENDED_TASKS }),
-    { gap: 1000, every: 10_000 },
-  );
+export function useHistory(name = "", tasks?: true) {
+  const useSource = (path: string, wanted: boolean) =>
+    useLive<{ events: PastEvent[]; omitted: number }>(
+      wanted ? withQuery(path, { name, tasks, limit: tasks && MAX_ENDED_TASKS }) : undefined,
+      { gap: 1000, every: 10_000 },
+    );
+  const [ofApp, ofJob] = [name.startsWith("/"), name.startsWith("job:")];
+  const sources = [
+    useSource("marathon/quorate/history", !ofJob),
+    useSource("chronos/quorate/history", !ofApp),
+    useSource("ui/changes", !ofApp && !ofJob),
+  ];
+  const lists = sources.flatMap(({ data }) => data ?? []);
+  const errors = sources.flatMap(({ error }) => error ?? []);
+  if (lists.length === 0) return { error: errors[0] };
+  const events = lists.flatMap((list) => list.events);
+  if (lists.length > 1) events.sort((a, b) => Date.parse(a.last) - Date.parse(b.last));
+  return {
+    data: { events, omitted: lists.reduce((sum, list) => sum + list.omitted, 0) },
+    error: errors.find((error) => error.transient && !error.absent),
+  };
 }
 
 function Item({ event, named }: { event: PastEvent; named: boolean }) {
   const notes = [
     event.by && `by ${event.by}`,
-    event.hosts.length > 0 && `on ${event.hosts.join(", ")}`,
+    event.hosts.length > 0 && `on ${event.hosts.map(hostName).join(", ")}`,
     event.count > 1 && `${format.number(event.count)} times since ${format.date(event.first)}`,
   ];
   return (
@@ -55,8 +73,8 @@ function Item({ event, named }: { event: PastEvent; named: boolean }) {
       <time dateTime={event.last}>{format.date(event.last)}</time>
       <Status state={kindText(event)} tone={toneOf(event)} />
       <div>
-        {named && <a href={href(["events"], { name: event.name })}>{event.name}</a>} {event.message}{" "}
-        <div class="muted">{notes.filter(Boolean).join(" · ")}</div>
+        {named && <a href={href(["events"], { name: event.name })}>{subjectText(event.name)}</a>}{" "}
+        {event.message} <div class="muted">{notes.filter(Boolean).join(" · ")}</div>
       </div>
       {event.taskId && <a href={href(["events", event.taskId], { name: event.name })}>Output</a>}
     </li>
@@ -69,7 +87,15 @@ export function Events({ name, title }: { name?: string; title?: string }) {
   const [show, setShow] = useParam("events.show", "all");
   const [search, setSearch] = useParam("events.q");
   const found = (data?.events ?? []).filter((event) =>
-    [event.name, kindText(event), event.message, event.by, ...event.hosts]
+    [
+      event.name,
+      subjectText(event.name),
+      kindText(event),
+      event.message,
+      event.by,
+      ...event.hosts,
+      ...event.hosts.map(hostName),
+    ]
       .join(" ")
       .toLowerCase()
       .includes(search.toLowerCase()),
@@ -88,6 +114,7 @@ export function Events({ name, title }: { name?: string; title?: string }) {
   );
   return (
     <Card title={title} tools={tools}>
+      {data && error && <p class="padded error">Some events may be missing. {error.message}</p>}
       {!data ? (
         <Pending error={error} />
       ) : shown.length === 0 ? (
@@ -95,7 +122,11 @@ export function Events({ name, title }: { name?: string; title?: string }) {
       ) : (
         <ol class="events" aria-label="Events, latest first">
           {shown.map((event) => (
-            <Item key={event.id} event={event} named={event.name !== name} />
+            <Item
+              key={`${event.name} ${event.id} ${event.first}`}
+              event={event}
+              named={event.name !== name}
+            />
           ))}
         </ol>
       )}
@@ -114,7 +145,7 @@ export function EventsPage({ task }: { task?: string }) {
   const crumbs = [{ label: "Events", href: href(["events"]) }];
   if (!task) {
     return (
-      <Page title={name || "Events"} crumbs={name ? crumbs : undefined}>
+      <Page title={subjectText(name) || "Events"} crumbs={name ? crumbs : undefined}>
         <Events name={name} />
       </Page>
     );

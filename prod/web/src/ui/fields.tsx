@@ -35,7 +35,8 @@ export interface InputProps extends Labelled {
   name?: string;
   initial?: string | number;
   placeholder?: string;
-  type?: "number" | "datetime-local";
+  type?: "number" | "datetime-local" | "password";
+  autocomplete?: string;
   /** Of a number. The default allows fractions. */
   step?: number;
   lines?: number;
@@ -47,12 +48,12 @@ export interface InputProps extends Labelled {
 
 export function Input(props: InputProps) {
   const [text, setText] = useState(String(props.initial ?? ""));
-  const { name, placeholder, required, readOnly, type, lines } = props;
+  const { name, autocomplete, placeholder, required, readOnly, type, lines } = props;
   const onInput = (event: { currentTarget: { value: string } }) => {
     setText(event.currentTarget.value);
     props.onChange?.(event.currentTarget.value);
   };
-  const shared = { name, placeholder, required, readOnly, value: text, onInput };
+  const shared = { name, autocomplete, placeholder, required, readOnly, value: text, onInput };
   const style = { class: props.code ? "mono" : "", spellcheck: false };
   const limits = type === "number" && { min: 0, step: props.step ?? "any" };
   return (
@@ -69,13 +70,19 @@ export function Input(props: InputProps) {
 }
 
 export function Select(
-  props: Labelled & { value: string; options: [string, string][]; onChange: (v: string) => void },
+  props: Labelled & {
+    name?: string;
+    value: string;
+    options: [string, string][];
+    onChange: (v: string) => void;
+  },
 ) {
   return (
     <Field {...props}>
       {(control) => (
         <select
           {...control}
+          name={props.name}
           value={props.value}
           onChange={(event) => props.onChange(event.currentTarget.value)}
         >

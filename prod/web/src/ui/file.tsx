@@ -5,6 +5,7 @@ import { HttpError } from "../lib/http";
 import { useStore } from "../lib/store";
 import { Tail } from "../lib/tail";
 import { Button } from "./actions";
+import { Download } from "./download";
 import { Icon } from "./icons";
 import { Card, Empty, Pending } from "./parts";
 
@@ -83,9 +84,9 @@ export function FileViewer(props: {
           Follow
         </label>
         {download && (
-          <a class="button small" href={download} download>
+          <Download class="button small" target={download}>
             <Icon name="download" /> Download
-          </a>
+          </Download>
         )}
       </div>
     </>

@@ -93,11 +93,34 @@ function hasEarlier({ tail }: File): boolean {
   return (pieces?.[0]?.begin ?? 0) > first;
 }
 
-function Row({ line: { file, text, arrived }, pattern }: { line: Line; pattern?: RegExp }) {
+/** The labels line up, and each app's have a colour of their own. */
+function labelStyles(files: File[]): (file: File) => Record<string, string> {
+  const apps = [...new Set(files.map(({ task }) => format.appOfTask(task)))];
+  const minWidth = `${Math.max(0, ...files.map(({ label }) => label.length))}ch`;
+  return ({ task }) => ({
+    minWidth,
+    color: `hsl(${200 + 137 * apps.indexOf(format.appOfTask(task))} 60% 72%)`,
+  });
+}
+
+function Row({
+  line,
+  pattern,
+  style,
+}: {
+  line: Line;
+  pattern?: RegExp;
+  style: Record<string, string>;
+}) {
+  const { file, text, arrived } = line;
   const parts = pattern ? text.split(pattern) : [text];
   return (
     <div class={file.stream}>
-      {file.label && <span class="origin">{file.label}</span>}
+      {file.label && (
+        <span class="origin" style={style}>
+          {file.label}
+        </span>
+      )}
       <span>{parts.map((part, i) => (i % 2 ? <mark>{part}</mark> : part))}</span>
       {arrived && <time title="When this page received the line">{clock.format(arrived)}</time>}
     </div>
@@ -139,6 +162,7 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
   const onScroll = ({ currentTarget: element }: { currentTarget: HTMLElement }) => {
     if (element.scrollHeight - element.scrollTop > element.clientHeight + 8) setFollowing(false);
   };
+  const styleOf = labelStyles(files);
   const partial = files.filter(hasEarlier);
   const unread = files.filter(({ tail }) => !tail.state.value.pieces && !tail.state.value.error);
   const loadEarlier = () => {
@@ -175,7 +199,7 @@ export function MergedOutput({ sources, children }: Children & { sources: Source
       {lines.length > 0 ? (
         <div ref={view} class="output merged" tabIndex={0} aria-label="Content" onScroll={onScroll}>
           {lines.map((line) => (
-            <Row line={line} pattern={pattern} />
+            <Row line={line} pattern={pattern} style={styleOf(line.file)} />
           ))}
         </div>
       ) : (files.length === 0 || unread.length > 0) && sources.length > 0 ? (

@@ -8,7 +8,8 @@ import { Children, Tabs } from "./parts";
 const STREAMS = ["stdout", "stderr"].map((value) => ({ value, label: value }));
 
 export function taskUrl(task: string, part: string): string {
-  return `quorate/tasks/${encodeURIComponent(task)}/${part}`;
+  const program = task.startsWith("ct:") ? "chronos" : "marathon";
+  return `${program}/quorate/tasks/${encodeURIComponent(task)}/${part}`;
 }
 
 export function TaskOutput({ task, children }: Children & { task: string }) {

@@ -6,36 +6,18 @@ import { connection } from "../lib/events";
 import * as format from "../lib/format";
 import { href, useRoute } from "../lib/route";
 import { useStore } from "../lib/store";
-import "../style/base.css";
-import "../style/layout.css";
-import "../style/parts.css";
-import "../style/forms.css";
-import "../style/usage.css";
 import { Overlays } from "./actions";
 import { Icon, IconName } from "./icons";
 import { Children, Notice } from "./parts";
 
-export interface Section {
-  /** The first segment of the section's URLs. */
-  path: string;
+export interface MenuEntry {
+  group: "Work" | "Cluster" | "Mesos";
+  href: string;
   label: string;
   icon: IconName;
+  current: boolean;
+  /** How many things there need attention. */
   count?: number;
-}
-
-/** The UI of another program. */
-export interface OtherUi {
-  label: string;
-  url: string;
-}
-
-/** For a framework's UI: the master's UI, and through it that of the framework `sibling`. */
-export function clusterUis(masterUrl: string | undefined, sibling: string): OtherUi[] {
-  if (!masterUrl) return [];
-  return [
-    { label: "Cluster", url: masterUrl },
-    { label: sibling, url: masterUrl + href(["open", sibling.toLowerCase()]) },
-  ];
 }
 
 const THEMES = ["auto", "light", "dark"];
@@ -72,8 +54,8 @@ function Banner({ advice }: { advice: ComponentChildren }) {
   const current = useStore(connection);
   if (current.state === "denied") {
     return (
-      <Notice tone="bad" title="You are not signed in, or not allowed to see this">
-        <p>Reload the page to sign in again. {current.error.message}</p>
+      <Notice tone="bad" title="You are not allowed to see this">
+        <p>{current.error.message}</p>
       </Notice>
     );
   }
@@ -112,13 +94,31 @@ function focusFilter(event: KeyboardEvent): void {
 }
 addEventListener("keydown", focusFilter);
 
+function Menu({ entries }: { entries: MenuEntry[] }) {
+  const of = (group: MenuEntry["group"]) => entries.filter((entry) => entry.group === group);
+  const link = ({ href: to, label, icon, current, count }: MenuEntry) => (
+    <a key={label} href={to} aria-current={current ? "page" : undefined}>
+      <Icon name={icon} />
+      {label}
+      {!!count && <span class="count">{format.number(count)}</span>}
+    </a>
+  );
+  return (
+    <nav aria-label="Main">
+      {of("Work").map(link)}
+      {of("Cluster").length > 0 && <h2>Cluster</h2>}
+      {of("Cluster").map(link)}
+      {of("Mesos").length > 0 && <h2>Mesos</h2>}
+      <div class="compact">{of("Mesos").map(link)}</div>
+    </nav>
+  );
+}
+
 export function Shell(
   props: Children & {
-    product: string;
     cluster?: string;
-    /** The first one is also the start page. */
-    sections: Section[];
-    otherUis: OtherUi[];
+    entries: MenuEntry[];
+    account: ComponentChildren;
     /** Shown while the connection is lost. */
     advice?: ComponentChildren;
   },
@@ -127,8 +127,11 @@ export function Shell(
   const { state } = useStore(connection);
   const main = useRef<HTMLElement>(null);
   const page = href(path);
-  useEffect(() => scrollTo(0, 0), [page]);
-  const current = path[0] ?? props.sections[0]?.path;
+  const [unfolded, setUnfolded] = useState(false);
+  useEffect(() => {
+    scrollTo(0, 0);
+    setUnfolded(false);
+  }, [page]);
   return (
     <>
       <button class="button skip" onClick={() => main.current?.focus()}>
@@ -138,29 +141,15 @@ export function Shell(
         <a class="brand" href="#/">
           <img src="static/icon.svg" alt="" />
           <span>
-            <strong>{props.product}</strong>
+            <strong>Quorate</strong>
             <small>{props.cluster}</small>
           </span>
         </a>
-        <nav aria-label="Main">
-          {props.sections.map((section) => (
-            <a
-              key={section.path}
-              href={href([section.path])}
-              aria-current={section.path === current ? "page" : undefined}
-            >
-              <Icon name={section.icon} />
-              {section.label}
-              {!!section.count && <span class="count">{format.number(section.count)}</span>}
-            </a>
-          ))}
-          {props.otherUis.map(({ label, url }) => (
-            <a key={url} href={url} class="other">
-              <Icon name="external" />
-              <span>{label}</span>
-            </a>
-          ))}
-        </nav>
+        <button class="button menu" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>
+          <Icon name="menu" /> Menu
+        </button>
+        <Menu entries={props.entries} />
+        {props.account}
         <footer>
           <span class={`pulse ${state}`}>{state === "live" ? "Live" : "Offline"}</span>
           <ThemeButton />

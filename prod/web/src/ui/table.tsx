@@ -3,6 +3,7 @@
 import { ComponentChildren, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import * as format from "../lib/format";
+import { hostAddress } from "../lib/hosts";
 import { HttpError, Params, withQuery } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { useParam } from "../lib/route";
@@ -254,6 +255,11 @@ export interface RemotePage<Row> extends Rows<Row> {
   counts: Record<string, number>;
 }
 
+/** The master's tables have a host's address, and "shop_web" in the task IDs of "/shop/web". */
+function storedWord(word: string): string {
+  return word.startsWith("/") ? word.slice(1).replaceAll("/", "_") : hostAddress(word);
+}
+
 /** A table that the master filters, sorts and pages. */
 export function RemoteTable<Row>(
   props: TableProps<Row> & {
@@ -271,7 +277,7 @@ export function RemoteTable<Row>(
     withQuery(props.source, {
       ...props.where,
       ...(facet && { facet: facet.key, [facet.key]: tab === "all" ? "" : tab }),
-      q: state.search,
+      q: state.search.split(" ").map(storedWord).join(" "),
       sort: state.sort,
       offset: block * BLOCK_ROWS,
       limit: state.count + 3 * BLOCK_ROWS,

@@ -71,6 +71,12 @@ const cpuText = (cpus: number) => cpus.toFixed(2);
 
 function Gauge(props: { value: number; limit: number; text: (value: number) => string }) {
   const { value, limit, text } = props;
+  if (limit === 0)
+    return (
+      <>
+        {text(value)} <span class="muted">without a limit</span>
+      </>
+    );
   const label = `${text(value)} of ${text(limit)}`;
   return (
     <span class="gauge wide">

@@ -1,0 +1,289 @@
+// The walks of a secured cluster. Those without a URL stay at the address of the last login.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import {
+  browser,
+  card,
+  confirm,
+  dialog,
+  fill,
+  follow,
+  go,
+  main,
+  page,
+  press,
+  row,
+  see,
+  seeOutput,
+  seeStatus,
+  shoot,
+  signIn,
+} from "./steps.js";
+
+const visit = (path) => page.goto(new URL(`#/${path}`, page.url()).href);
+const token = () =>
+  page.evaluate(() => localStorage.getItem(`quorate-session ${location.pathname}`));
+const basic = (password) => `Basic ${btoa(`admin:${password}`)}`;
+
+/** Waits until the page has followed its deployments to a good end. */
+async function deployed() {
+  const timeout = 180_000;
+  await page.waitForFunction(() => sessionStorage.getItem("deployments /") === "[]", null, {
+    timeout,
+  });
+}
+
+async function inProject(button, service, inputs) {
+  await visit("projects/shop");
+  await confirm(
+    button,
+    inputs,
+    button,
+    service ? row(new RegExp(`^${service}`)) : main.locator(".page-header"),
+  );
+  await deployed();
+}
+
+export const clusterWalks = {
+  async login({ url, password }) {
+    await page.goto(url);
+    await fill("Name", "admin");
+    await fill("Password", "wrong");
+    await shoot("login");
+    await press("Sign in");
+    await see("The name or the password is wrong");
+    await signIn("admin", password);
+    assert.match(await token(), /^Bearer /);
+    assert.deepEqual(await page.context().cookies(), []);
+    await page.reload();
+    await see("Live", page.locator(".pulse"));
+    await shoot("start");
+  },
+
+  async logout({ master, password }) {
+    const headers = { Authorization: await token() };
+    const status = async () =>
+      (await page.request.get(`${master}ui/summary`, { headers })).status();
+    assert.equal(await status(), 200);
+    await press("Sign out", page);
+    await see("Sign in to Quorate");
+    assert.equal(await token(), null);
+    assert.equal(await status(), 401);
+    await signIn("admin", password);
+  },
+
+  async download({ master }) {
+    await page.goto(`${master}#/new`);
+    await fill("ID", "files/writer");
+    await fill("Command", "echo kept > result; exec sleep 600");
+    await press("Create");
+    await deployed();
+    await follow("Sandbox");
+    await see("/files/writer", main.locator(".crumbs"));
+    const saved = page.waitForEvent("download");
+    await follow("Download", row("result"));
+    assert.equal(readFileSync(await (await saved).path(), "utf8"), "kept\n");
+    await shoot("sandbox");
+    await follow("/files/writer");
+    await card("Details").waitFor();
+    await shoot("task");
+  },
+
+  /** A page on another port of the host has no login, and is refused even with one. */
+  async crossSite({ master, other, password }) {
+    const url = `${master}ui/marathon/v2/apps/files/writer/restart`;
+    await page.goto(other);
+    const versions = async () => {
+      const headers = { Authorization: basic(password) };
+      const answer = await page.request.get(url.replace(/restart$/, "versions"), { headers });
+      return (await answer.json()).versions.length;
+    };
+    // The browser hides the answer from the page.
+    await page.evaluate(
+      (to) =>
+        fetch(to, {
+          method: "POST",
+          mode: "no-cors",
+          credentials: "include",
+          signal: AbortSignal.timeout(5000),
+        }).then(String, String),
+      url,
+    );
+    const post = (origin) =>
+      page.request.post(url, {
+        headers: { Authorization: basic(password), Origin: new URL(origin).origin },
+      });
+    assert.equal((await post(other)).status(), 403);
+    assert.equal(await versions(), 1);
+    assert.equal((await post(master)).status(), 200);
+    assert.equal(await versions(), 2);
+  },
+
+  async project() {
+    await visit("");
+    await see("shop.test", card("/shop"));
+    await shoot("projects");
+    await fill("Filter projects", "API");
+    await card("/blog").waitFor({ state: "detached" });
+    await follow("shop");
+    for (const text of ["shop.test", "Port 8002", "Running 2/2", /B on host2/])
+      await see(text, card("Map"));
+    await shoot("project");
+    await press("Logs");
+    for (const name of ["web", "db"]) await seeOutput(`<b>${name} starts`);
+    await shoot("project logs");
+    await press("Events");
+    await see("/shop/db");
+    await shoot("project events");
+    await press("Usage");
+    await see(/\d\s(KiB|MiB)/, row(/db \w+ on host2/));
+    await see("without a limit");
+    await shoot("project usage");
+    await visit("apps/shop/db");
+    await see("host2", card("Instances"));
+    await shoot("service");
+    await go("Tasks");
+    await fill("Filter tasks", "/shop/db host2");
+    await row("/shop/web").first().waitFor({ state: "detached" });
+    await see("host2", row("/shop/db"));
+  },
+
+  async everyPage() {
+    const links = page.getByRole("navigation", { name: "Main" }).getByRole("link");
+    const paths = await links.evaluateAll((all) => all.map((link) => link.hash.slice(2)));
+    assert.equal(paths.length, 19);
+    for (const path of [...paths, "new", "new-job", "apps/shop/web/edit"]) {
+      await visit(path);
+      await main.locator(".card, .notice").first().waitFor();
+      await shoot(`page ${path}`);
+      assert.doesNotMatch(
+        await main.innerText(),
+        /cannot be shown|failed to render|Waiting for the server/,
+        path,
+      );
+    }
+  },
+
+  async rollBack() {
+    await visit("projects/shop?tab=versions");
+    await see('"RELEASE": "2"', main.locator("ins"));
+    await shoot("project versions");
+    await main.getByRole("button", { name: "Version 1" }).click();
+    await press("What a rollback changes");
+    await see('"RELEASE": "1"', main.locator("ins"));
+    await confirm("Roll back to this version", {}, "Roll back");
+    await deployed();
+  },
+
+  async editService() {
+    await visit("apps/shop/web/edit");
+    await press("JSON");
+    const app = JSON.parse(await page.getByLabel("JSON").inputValue());
+    await fill("JSON", JSON.stringify({ ...app, env: { ...app.env, RELEASE: "3" } }));
+    await press("Deploy");
+    await card("Instances").waitFor();
+    await deployed();
+  },
+
+  async killInstance() {
+    await visit("apps/shop/web");
+    const victim = row(await card("Instances").getByRole("link").first().innerText());
+    await confirm("Kill", {}, "Kill", victim);
+    await victim.waitFor({ state: "detached" });
+    await see("2 healthy");
+  },
+
+  scale: () => inProject("Scale", "web", { Instances: "3" }),
+  restartService: ({ service }) => inProject("Restart", service),
+  changeProject: ({ button }) => inProject(button),
+
+  async secrets({ value }) {
+    await go("Secrets");
+    await confirm("New secret", { Name: "shop/spare", Value: "x" }, "Store");
+    await row("shop/spare").waitFor();
+    const current = main
+      .getByRole("table", { name: "Secrets" })
+      .getByRole("row", { name: "shop/key" });
+    await press("Delete", current);
+    await see("It is used by /shop/web", dialog);
+    await shoot("dialog delete secret");
+    await press("Delete", dialog);
+    await current.waitFor({ state: "detached" });
+    await confirm("Restore");
+    await confirm("Replace", { Value: value }, "Store", current);
+    await shoot("secrets");
+  },
+
+  async users({ password }) {
+    await go("Users");
+    await confirm("New team", { Name: "blog" }, "Save");
+    await row("/blog").waitFor();
+    await confirm("New user", { Name: "bob", Password: "first pässword" }, "Save");
+    const bob = main.getByRole("table", { name: "Users" }).getByRole("row", { name: "bob" });
+    await press("Edit", bob);
+    await dialog.getByLabel("Right in team blog").selectOption("read");
+    await press("Save", dialog);
+    await see("blog (read)", bob);
+    await shoot("users");
+    await press("Sign out", page);
+
+    await signIn("bob", "first pässword");
+    const again = { "New password": "second password", "New password again": "second password" };
+    await confirm(
+      "Change my password",
+      { "Current password": "first pässword", ...again },
+      "Change",
+    );
+    await see("Your session has ended");
+    await signIn("admin", password);
+
+    const other = await browser.newPage({ ignoreHTTPSErrors: true });
+    await other.goto(new URL("/", page.url()).href);
+    await other.getByLabel("Name").fill("bob");
+    await other.getByLabel("Password").fill("second password");
+    await press("Sign in", other);
+    await other.getByRole("region", { name: "/blog" }).waitFor();
+    assert.doesNotMatch(await other.locator("main").innerText(), /shop/);
+    await confirm("Remove", {}, "Remove", bob);
+    await see("Your session has ended", other);
+    await other.close();
+    await confirm("Remove", {}, "Remove", row("/blog"));
+    await see("No teams yet");
+  },
+
+  async drainHostWithVolume() {
+    await go("Hosts");
+    await follow("host2");
+    await card("Containers").waitFor();
+    await shoot("host");
+    await press("Drain");
+    await see("/shop/db will be down", dialog);
+    await shoot("dialog drain with a volume");
+    await press("Drain", dialog);
+    await see("This agent is drained");
+    await go("Projects");
+    await see("/shop/db", card("Problems"));
+    await see("Degraded", card("/shop"));
+    assert.equal(await main.getByText("is healthy").count(), 0);
+    await shoot("projects with a problem");
+    await follow("shop");
+    await see("Down 0/1", card("Map"));
+    await shoot("project with a problem");
+  },
+
+  async reactivateHost() {
+    await go("Hosts");
+    await follow("host2");
+    await press("Reactivate");
+    await visit("projects/shop");
+    await seeStatus("Running");
+  },
+
+  async deadHost() {
+    await go("Overview");
+    await follow("host2", card("Problems"));
+    await see("Disconnected", row("host2"));
+    await shoot("hosts with a problem");
+  },
+};

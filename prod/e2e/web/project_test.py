@@ -1,0 +1,188 @@
+"""The UI's actions on a cluster from `mesos init`, as clients experience them.
+
+The test's outputs have a screenshot of each page and dialog, at two widths.
+"""
+
+import concurrent.futures
+import os
+import unittest
+
+from prod.e2e.harness import hosts
+from prod.e2e.images import registry
+from prod.e2e.packages import debian_trees, founded, support
+from prod.e2e.packages.founded import run
+from prod.e2e.web import fixture
+from prod.local import http_client
+
+MASTER = "10.0.0.1"
+IMAGES = f"{founded.REGISTRY}/shop"
+FILES = {
+    "shop/compose.yaml": f"""
+x-service: &service
+  init: true
+  restart: always
+  command: sh -c 'echo "<b>$$NAME starts"; mkdir -p /www; cd /www;
+    echo $$NAME $$RELEASE $$(cat /run/secrets/key 2>&-) > index.html;
+    cat /proc/sys/kernel/random/uuid > instance; exec httpd -f'
+services:
+  web:
+    <<: *service
+    image: {IMAGES}-web
+    environment: [NAME=web, RELEASE]
+    deploy: {{replicas: 2}}
+    secrets: [key]
+    expose: [80]
+    labels: {{HAPROXY_0_VHOST: shop.test}}
+    depends_on: [api]
+  api:
+    <<: *service
+    image: {IMAGES}-api
+    environment: [NAME=api]
+    depends_on: [db, cache]
+  cache:
+    <<: *service
+    image: {IMAGES}-cache
+  db:
+    <<: *service
+    image: {IMAGES}-db
+    environment: [NAME=db]
+    ports: ['8002:80']
+    volumes: ['orders:/www']
+    deploy: {{placement: {{constraints: [node.hostname == 10.0.0.2]}}}}
+volumes: {{orders: }}
+secrets: {{key: {{external: true}}}}
+""",
+    "blog/compose.yaml": f"""
+services:
+  site:
+    image: {founded.BUSYBOX}
+    init: true
+    command: httpd -f
+    ports: ['8003:80']
+""",
+}
+
+
+def web(path="/"):
+    return http_client.try_request((MASTER, 80), "GET", path, None,
+                                   {"Host": "shop.test"}, timeout=20)
+
+
+def database():
+    return http_client.try_request((MASTER, 8002), "GET", "/")
+
+
+def answers(path="/"):
+    return {web(path).check().text.strip() for _ in range(30)}
+
+
+class ProjectTest(fixture.WalkTest):
+    @classmethod
+    def setUpClass(cls):
+        layers = founded.layers()
+        packages = support.build_packages(
+            cls.enterClassContext(debian_trees.scratch_directory()))
+        hosts.require()
+        cls.site = cls.enterClassContext(founded.Site(layers))
+        for name in "web", "api", "cache", "db":
+            cls.site.registry.push("shop-" + name, [registry.busybox_layer()])
+        [cls.first] = cls.site.found(packages)
+        cls.second = cls.site.boot(2, packages)
+        run(cls.second,
+            "mesos join " + cls.first.run("mesos hosts token agent"))
+        os.environ.setdefault("QUORATE_SCREENSHOTS",
+                              os.environ["TEST_UNDECLARED_OUTPUTS_DIR"])
+        super().setUpClass()
+
+    def under_load(self, name, **arguments):
+        """Runs a walk, during which no request to the shop may fail."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            walked, statuses = pool.submit(self.walk, name, **arguments), set()
+            while not concurrent.futures.wait([walked], 0.1).done:
+                statuses.add(web().status)
+        walked.result()
+        self.assertEqual(statuses, {200})
+
+    def read_the_project(self):
+        self.under_load("project")
+
+    def read_every_page(self):
+        self.under_load("everyPage")
+
+    def roll_back(self):
+        self.assertEqual(answers(), {"web 2 old"})
+        self.under_load("rollBack")
+        self.assertEqual(answers(), {"web 1 old"})
+
+    def replace_a_secret(self):
+        self.under_load("secrets", value="new")
+        self.under_load("restartService", service="web")
+        self.assertEqual(answers(), {"web 1 new"})
+
+    def edit(self):
+        self.under_load("editService")
+        self.assertEqual(answers(), {"web 3 new"})
+
+    def kill(self):
+        before = answers("/instance")
+        self.under_load("killInstance")
+        self.assertEqual(len(before & answers("/instance")), 1)
+
+    def scale(self):
+        self.under_load("scale")
+        self.assertEqual(len(answers("/instance")), 3)
+
+    def restart(self):
+        before = answers("/instance")
+        self.under_load("changeProject", button="Restart")
+        self.assertFalse(before & answers("/instance"))
+
+    def drain(self):
+        database().check()
+        self.under_load("drainHostWithVolume")
+        self.assertNotEqual(database().status, 200)
+
+    def reactivate(self):
+        self.under_load("reactivateHost")
+        support.eventually(lambda: self.assertEqual(database().status, 200))
+
+    def stop_and_start(self):
+        self.walk("changeProject", button="Stop")
+        self.assertNotEqual(web().status, 200)
+        self.walk("changeProject", button="Start")
+        self.assertEqual(len(answers("/instance")), 3)
+
+    def destroy(self):
+        self.walk("changeProject", button="Destroy")
+        self.assertNotEqual(web().status, 200)
+        self.assertIn("/shop/orders", run(self.first, "mesos volume list"))
+
+    def change_users(self):
+        self.under_load("users", password=self.password)
+
+    def lose_a_host(self):
+        self.site.cut_power(self.second)
+        self.walk("deadHost")
+
+    def test_each_action_has_its_effect_on_requests(self):
+        self.password = self.first.run(
+            "jq -r .secret /etc/mesos-security/admin/credential.json").strip()
+        self.walk("login", url=f"https://{MASTER}:5050/",
+                  password=self.password)
+        founded.write(self.first, FILES)
+        run(self.first, "printf old | mesos secret set shop/key\n"
+                        "mesos deploy blog\n"
+                        "RELEASE=1 mesos deploy shop\n"
+                        "RELEASE=2 mesos deploy shop")
+        for step in (self.read_the_project, self.read_every_page,
+                     self.roll_back, self.replace_a_secret, self.edit,
+                     self.kill, self.scale,
+                     self.restart, self.drain, self.reactivate,
+                     self.change_users, self.stop_and_start, self.destroy,
+                     self.lose_a_host):
+            with self.subTest(step.__name__):
+                step()
+
+
+if __name__ == "__main__":
+    unittest.main()

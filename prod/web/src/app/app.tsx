@@ -1,0 +1,135 @@
+/** Chooses the page, and reads what all pages share. */
+
+import { useEffect, useRef } from "preact/hooks";
+import { API } from "../chronos/api";
+import { Problems, ProblemReport } from "../cluster/problems";
+import { follow } from "../lib/events";
+import * as format from "../lib/format";
+import { Host, hostNames, setHosts } from "../lib/hosts";
+import { webUrl } from "../lib/http";
+import { Loaded, useLive } from "../lib/live";
+import { HOME, Program, reaches } from "../lib/programs";
+import { href, useRoute } from "../lib/route";
+import { session } from "../lib/session";
+import { useStore } from "../lib/store";
+import { Info } from "../marathon/api";
+import { Outcomes } from "../marathon/changes";
+import { Summary } from "../master/api";
+import { OutageAdvice } from "../master/masters";
+import { Empty, NotFound, Notice, Pending } from "../ui/parts";
+import { MenuEntry, Shell } from "../ui/shell";
+import { Account } from "./login";
+import { SECTIONS } from "./sections";
+
+const MARATHON_EVENTS = [
+  "app_terminated_event",
+  "deployment_failed",
+  "deployment_step_success",
+  "deployment_success",
+  "group_change_success",
+  "health_status_changed_event",
+  "instance_changed_event",
+  "quorate_app_suspended_event",
+  "scheduler_disconnected_event",
+  "scheduler_registered_event",
+  "scheduler_reregistered_event",
+].map((type) => `event_type=${type}`);
+
+const STREAMS: Record<Program, [target: string, silenceMs: number]> = {
+  master: ["ui/events", 12_000],
+  marathon: [`v2/events?${MARATHON_EVENTS.join("&")}`, 25_000],
+  chronos: [`${API}/events`, 12_000],
+};
+const SHARED = { every: 5000, gap: 3000 };
+
+/** A framework that has answered once still counts while it registers with a new leader. */
+function useIsAbsent({ data, error }: Loaded<unknown>): boolean {
+  const seen = useRef(false);
+  seen.current ||= !!data;
+  return !seen.current && !!error?.absent;
+}
+
+function usePrograms() {
+  const marathon = useLive<Info>("v2/info", SHARED);
+  const chronos = useLive<{ cluster: string; subscribed: boolean; masterUrl?: string }>(
+    `${API}/info`,
+    SHARED,
+  );
+  const summary = useLive<Summary>("ui/summary", { gap: 60_000 });
+  const leader = marathon.data?.marathon_config.mesos_leader_ui_url;
+  const absent = { master: false, marathon: useIsAbsent(marathon), chronos: useIsAbsent(chronos) };
+  const start = {
+    master: absent.marathon ? "overview" : "projects",
+    marathon: "apps",
+    chronos: "jobs",
+  };
+  const ownName = marathon.data?.name === "marathon" ? undefined : marathon.data?.name;
+  return {
+    absent,
+    start: start[HOME],
+    cluster: summary.data?.cluster ?? chronos.data?.cluster ?? ownName,
+    masterUrl: webUrl(leader ?? chronos.data?.masterUrl),
+    errors: { master: undefined, marathon: marathon.error, chronos: chronos.error },
+    detached: {
+      master: false,
+      marathon: marathon.data && !leader,
+      chronos: chronos.data?.subscribed === false,
+    },
+  };
+}
+
+function useHostNames(): void {
+  const signedIn = useStore(session).principal;
+  const hosts = useLive<{ hosts: Host[] }>(signedIn ? "hosts" : undefined, { gap: 15_000 }).data
+    ?.hosts;
+  useEffect(() => setHosts(hosts), [hosts]);
+  useStore(hostNames);
+}
+
+function Elsewhere({ masterUrl }: { masterUrl?: string }) {
+  return (
+    <Empty title="The masters serve this page">
+      {masterUrl ? <a href={masterUrl + location.hash}>Open it there</a> : "No master is known."}
+    </Empty>
+  );
+}
+
+export function App() {
+  const { absent, start, cluster, masterUrl, errors, detached } = usePrograms();
+  const problems = useLive<ProblemReport>("ui/problems", SHARED);
+  useHostNames();
+  const [first = start, ...rest] = useRoute().path;
+  const section = SECTIONS.find(({ path }) => path === first);
+  const program = section?.program ?? HOME;
+  const followed = reaches(program) && !absent[program] ? program : HOME;
+  useEffect(() => follow(...STREAMS[followed]), [followed]);
+  const entries = SECTIONS.flatMap(({ path, program: owner, menu }): MenuEntry[] => {
+    const base = reaches(owner) ? "" : masterUrl;
+    if (typeof menu === "string" || absent[owner] || base === undefined) return [];
+    const [group, icon, label = format.sentence(path)] = menu;
+    const count = path === "problems" ? problems.data?.problems.length : undefined;
+    const current = path === first || path === section?.menu;
+    return [{ group, icon, label, count, current, href: base + href([path]) }];
+  });
+  const content = () => {
+    if (!section) return <NotFound />;
+    if (!reaches(program)) return <Elsewhere masterUrl={masterUrl} />;
+    return absent[program] ? <Pending error={errors[program]} /> : section.page(rest);
+  };
+  return (
+    <Problems.Provider value={problems}>
+      <Shell cluster={cluster} entries={entries} account={<Account />} advice={<OutageAdvice />}>
+        {detached[program] && (
+          <Notice tone="warn" title={`${format.sentence(program)} is not connected to a master`}>
+            <p>
+              Tasks are shown as they were last known, and none starts. If this lasts, check the
+              masters.
+            </p>
+          </Notice>
+        )}
+        <Outcomes />
+        {content()}
+      </Shell>
+    </Problems.Provider>
+  );
+}

@@ -1,0 +1,180 @@
+/** The stored secrets. No route returns a value, so no page shows one. */
+
+import { get, open, send, withQuery } from "../lib/http";
+import { useLive } from "../lib/live";
+import { ask, Button } from "../ui/actions";
+import { actions, text, time } from "../ui/columns";
+import { Input } from "../ui/fields";
+import { Icon } from "../ui/icons";
+import { Empty, Notice, Page } from "../ui/parts";
+import { Column, LocalTable } from "../ui/table";
+
+interface Secret {
+  name: string;
+  updated: string;
+  updater: string;
+  readable: boolean;
+  /** An earlier value has these two. */
+  version?: number;
+  expires?: string;
+}
+
+interface App {
+  id: string;
+  secrets?: Record<string, { source: string }>;
+}
+
+const urlOf = (name: string) => `secrets/${encodeURIComponent(name)}`;
+
+function askToSet(existing?: string): void {
+  ask({
+    title: existing ? `Replace ${existing}` : "New secret",
+    body: (
+      <>
+        {existing ? (
+          <p>Running instances keep the present value until they are restarted.</p>
+        ) : (
+          <Input
+            name="name"
+            label="Name"
+            placeholder="shop/db_password"
+            hint="The first part is the project or team that may use it."
+            required
+          />
+        )}
+        <Input
+          name="value"
+          label="Value"
+          hint="It cannot be shown again."
+          lines={3}
+          autocomplete="off"
+          code
+          required
+        />
+      </>
+    ),
+    verb: "Store",
+    done: "Stored the secret",
+    run: async (input) => {
+      const name = existing ?? input("name").trim();
+      const { secrets } = await get<{ secrets: Secret[] }>("secrets");
+      if (!existing && secrets.some((secret) => secret.name === name)) {
+        throw new Error(`${name} exists. Choose another name, or replace it in the list.`);
+      }
+      const headers = { "Content-Type": "application/octet-stream" };
+      await open(urlOf(name), { method: "PUT", headers, body: input("value") });
+    },
+  });
+}
+
+function UsedBy({ name }: { name: string }) {
+  const { data } = useLive<{ apps: App[] }>("v2/apps", { gap: Infinity });
+  const ids = data?.apps
+    .filter(({ secrets = {} }) => Object.values(secrets).some(({ source }) => source === name))
+    .map(({ id }) => id);
+  return ids?.length ? <Notice tone="warn" title={`It is used by ${ids.join(", ")}`} /> : null;
+}
+
+function askToDelete(name: string): void {
+  ask({
+    title: `Delete ${name}?`,
+    body: (
+      <>
+        <UsedBy name={name} />
+        <p>
+          No service, job or backup that needs it can start afterwards. It can be restored for a
+          week.
+        </p>
+      </>
+    ),
+    verb: "Delete",
+    danger: true,
+    done: `Deleted ${name}`,
+    run: () => send("DELETE", urlOf(name)),
+  });
+}
+
+function askToRestore({ name, version }: Secret): void {
+  ask({
+    title: `Restore ${name}?`,
+    body: (
+      <p>New instances get this value. If the secret has another one now, that one is kept here.</p>
+    ),
+    verb: "Restore",
+    done: `Restored ${name}`,
+    run: () => send("PUT", withQuery(urlOf(name), { restore: true, version })),
+  });
+}
+
+const COMMON: Column<Secret>[] = [
+  text("Name", (row) => (row.readable ? row.name : `${row.name} (its key is missing)`)),
+  text("By", (row) => row.updater, true),
+  time("Changed", (row) => row.updated),
+];
+
+const CURRENT = [
+  ...COMMON,
+  actions(11, ({ name }: Secret) => (
+    <>
+      <Button kind="small" onClick={() => askToSet(name)}>
+        Replace
+      </Button>
+      <Button kind="small danger" onClick={() => askToDelete(name)}>
+        Delete
+      </Button>
+    </>
+  )),
+];
+
+const EARLIER = [
+  ...COMMON,
+  time("Expires", (row: Secret) => row.expires),
+  actions(7, (row: Secret) => (
+    <Button kind="small" onClick={() => askToRestore(row)}>
+      Restore
+    </Button>
+  )),
+];
+
+export function SecretsPage() {
+  const { data, error } = useLive<{ secrets: Secret[] }>("secrets", { gap: 500 });
+  const earlier = useLive<{ deleted: Secret[] }>("secrets?deleted=true", { gap: 500 }).data
+    ?.deleted;
+  return (
+    <Page
+      title="Secrets"
+      actions={
+        data && (
+          <Button kind="primary" onClick={() => askToSet()}>
+            <Icon name="plus" /> New secret
+          </Button>
+        )
+      }
+    >
+      <LocalTable
+        title="Secrets"
+        columns={CURRENT}
+        sort="name"
+        maxRows={12}
+        loaded={{ data: data?.secrets, error }}
+        empty={
+          <Empty title="No secrets yet">
+            The <code>secrets</code> of a Compose file are stored here, encrypted.
+          </Empty>
+        }
+      />
+      {!!earlier?.length && (
+        <LocalTable
+          title="Deleted and replaced values"
+          titled
+          prefix="earlier."
+          columns={EARLIER}
+          sort="-changed"
+          maxRows={6}
+          loaded={{ data: earlier }}
+          empty={null}
+        />
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,82 @@
+/** Marathon's summaries of projects. */
+
+import { HttpError, Params, withQuery } from "../lib/http";
+import { Loaded, useLive } from "../lib/live";
+import { Summary, urls } from "../marathon/api";
+import { Tone, toneOf } from "../ui/parts";
+
+export interface Service extends Summary {
+  /** The instances that run, are healthy and are on a host that answers. */
+  available: number;
+  image?: string;
+  dependencies?: string[];
+  routes?: { hosts?: string; paths?: string; https: boolean; port?: number }[];
+}
+
+/** A Compose project, another group of apps, or an app outside all groups. */
+export interface Project {
+  id: string;
+  kind: "project" | "group" | "app";
+  status: string;
+  instances: number;
+  available: number;
+  version?: number;
+  changed: string;
+  serviceCount: number;
+  /** A large project has only some, beginning with those that lack instances. */
+  services: Service[];
+}
+
+export interface Route {
+  label: string;
+  kind: string;
+  host?: string;
+  url?: string;
+}
+
+export function useProjects(
+  id: string,
+  params?: Params,
+): Loaded<{ total: number; rows: Project[] }> {
+  const target = withQuery(urls.project(id), { view: "summary", ...params });
+  const loaded = useLive<{ total: number; rows: Project[] }>(target, {
+    every: 3000,
+    gap: 500,
+    keep: true,
+  });
+  if (loaded.error?.status !== 404) return loaded;
+  return {
+    error: new HttpError("The leading Marathon is too old to list projects. See Apps.", 404),
+  };
+}
+
+export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1);
+
+export function stateOf({ status, available, instances, deploymentId }: Service): {
+  state: string;
+  tone: Tone;
+} {
+  if (available < instances && !deploymentId) {
+    return available === 0 ? { state: "Down", tone: "bad" } : { state: "Degraded", tone: "warn" };
+  }
+  return { state: status === "Suspended" ? "Stopped" : status, tone: toneOf(status) };
+}
+
+export function routesOf({ routes = [] }: Service): Route[] {
+  return routes.flatMap(({ hosts, paths, https, port }): Route[] => {
+    if (!hosts) return port ? [{ label: `Port ${port}`, kind: "Published" }] : [];
+    const scheme = https ? "https" : "http";
+    const path = paths?.split(/[, ]/)[0] ?? "";
+    return hosts.split(/[, ]+/).map((host) => ({
+      host,
+      label: host + path,
+      kind: scheme.toUpperCase(),
+      url: /^[\w.-]+(\/|$)/.test(host + path) ? `${scheme}://${host}${path}` : undefined,
+    }));
+  });
+}
+
+/** The names under which the masters list the project's problems. */
+export function subjectsOf({ id, services }: Project): string[] {
+  return [id, ...services.flatMap(routesOf).flatMap(({ host }) => host ?? [])];
+}

@@ -1,0 +1,196 @@
+import { ProblemList, useProblemsOf } from "../cluster/problems";
+import * as format from "../lib/format";
+import { useMayChange } from "../lib/rights";
+import { href, useParam } from "../lib/route";
+import { forcible, links, urls } from "../marathon/api";
+import { deploy } from "../marathon/changes";
+import { askToDestroyGroup, askToRestart, askToScale } from "../marathon/dialogs";
+import { Logs } from "../marathon/logs";
+import { AppUsage } from "../marathon/usage";
+import { ask, Button } from "../ui/actions";
+import { actions, text } from "../ui/columns";
+import { Events } from "../ui/events";
+import { Empty, Notice, Page, Status, Tabs, When } from "../ui/parts";
+import { Clipped, Column, LocalTable } from "../ui/table";
+import { baseName, Project, Service, stateOf, subjectsOf, useProjects } from "./api";
+import { ProjectMap } from "./map";
+import { ProjectVersions } from "./versions";
+
+const CHANGES = {
+  Start: {
+    doing: "Starting",
+    effect: "Each service gets the instances that it had when the project was stopped.",
+  },
+  Restart: {
+    doing: "Restarting",
+    effect:
+      "All instances are replaced, step by step. A service with a volume is down while it restarts.",
+  },
+  Stop: {
+    doing: "Stopping",
+    effect: "All services stop, and their routes no longer answer. Volumes and versions stay.",
+  },
+};
+
+function Actions({ project: { id, kind, status } }: { project: Project }) {
+  if (!useMayChange("app", id)) return null;
+  const button = (verb: keyof typeof CHANGES) => {
+    const url = `${urls.project(id)}::${verb.toLowerCase()}`;
+    const confirm = () =>
+      ask({
+        title: `${verb} ${id}?`,
+        body: <p>{CHANGES[verb].effect}</p>,
+        verb,
+        danger: verb === "Stop",
+        done: `${CHANGES[verb].doing} ${id}`,
+        forcible,
+        run: (_, force) => deploy({ id, method: "POST", url }, force),
+      });
+    return (
+      <Button key={verb} kind={verb === "Start" ? "primary" : ""} onClick={confirm}>
+        {verb}
+      </Button>
+    );
+  };
+  return (
+    <>
+      {kind === "project" &&
+        (status === "Stopped" ? button("Start") : [button("Restart"), button("Stop")])}
+      <Button kind="danger" onClick={() => askToDestroyGroup(id, href(["projects"]))}>
+        Destroy
+      </Button>
+    </>
+  );
+}
+
+const noteOf = ({ reason, warnings = [] }: Service) => [reason, ...warnings].join(" ").trim();
+
+function Services({ project: { id, services, serviceCount } }: { project: Project }) {
+  const mayChange = useMayChange("app", id);
+  const columns: Column<Service>[] = [
+    {
+      key: "name",
+      title: "Service",
+      value: (row) => baseName(row.id),
+      cell: (row) => <Clipped text={baseName(row.id)} href={links.app(row.id)} />,
+    },
+    {
+      key: "status",
+      title: "Status",
+      width: 8,
+      value: (row) => stateOf(row).state,
+      cell: (row) => <Status {...stateOf(row)} />,
+    },
+    {
+      key: "available",
+      title: "Ready",
+      width: 5.5,
+      cell: (row) => `${row.available} of ${row.instances}`,
+    },
+    {
+      key: "image",
+      title: "Image",
+      minor: true,
+      cell: ({ image }) => <code title={image}>{baseName(image ?? "–")}</code>,
+    },
+    ...(services.some(noteOf) ? [{ ...text("Notes", noteOf, true), prose: true }] : []),
+    {
+      ...actions(13, ({ id: app, kind = "app", instances }: Service) => (
+        <>
+          <a class="button small" href={links.app(app, "logs")}>
+            Logs
+          </a>
+          {mayChange && (
+            <Button kind="small" onClick={() => askToScale(kind, app, instances)}>
+              Scale
+            </Button>
+          )}
+          {mayChange && kind === "app" && (
+            <Button kind="small" onClick={() => askToRestart(app)}>
+              Restart
+            </Button>
+          )}
+        </>
+      )),
+      minor: true,
+    },
+  ];
+  return (
+    <>
+      {serviceCount > services.length && (
+        <Notice tone="idle" title={`These are ${services.length} of ${serviceCount} services`}>
+          <a href={href(["apps"], { group: id })}>Show all</a>
+        </Notice>
+      )}
+      <LocalTable
+        title="Services"
+        titled
+        prefix="services."
+        columns={columns}
+        sort="name"
+        loaded={{ data: services }}
+        empty={null}
+      />
+    </>
+  );
+}
+
+function Body({ project }: { project: Project }) {
+  const [tab, setTab] = useParam("tab", "overview");
+  const { id } = project;
+  const views = new Map([
+    [
+      "overview",
+      <>
+        <ProjectMap project={project} />
+        <Services project={project} />
+      </>,
+    ],
+    ["logs", <Logs kind="group" id={id} />],
+    ["events", <Events name={id} />],
+    ["usage", <AppUsage kind="group" id={id} />],
+  ]);
+  if (project.kind === "project") views.set("versions", <ProjectVersions id={id} />);
+  const tabs = [...views.keys()].map((value) => ({ value, label: format.sentence(value) }));
+  return (
+    <>
+      <ProblemList problems={useProblemsOf(subjectsOf(project))} />
+      <div class="line">
+        <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
+        <span class="actions muted">
+          {project.status === "Deploying" && (
+            <a href={href(["deployments"])}>Show the deployment</a>
+          )}
+          {project.version && `Version ${project.version} · `}
+          {project.available} of {format.plural(project.instances, "instance")} ready
+        </span>
+      </div>
+      {views.get(tab) ?? views.get("overview")}
+    </>
+  );
+}
+
+export function ProjectPage({ id }: { id: string }) {
+  const loaded = useProjects(id);
+  const project = loaded.data?.rows.find((row) => row.id === id);
+  return (
+    <Page
+      title={id.slice(1)}
+      crumbs={[{ label: "Projects", href: href(["projects"]) }]}
+      status={project && <Status state={project.status} />}
+      actions={project && <Actions project={project} />}
+    >
+      <When loaded={loaded}>
+        {() =>
+          project ? (
+            <Body project={project} />
+          ) : (
+            <Empty title={`No service is directly in ${id}`}>
+              <a href={href(["apps"], { group: id })}>Show the apps below it</a>.
+            </Empty>
+          )
+        }
+      </When>
+    </Page>
+  );
+}
