@@ -18,6 +18,7 @@ WEB = """services:
     ports: ['%d:80']
     deploy: {placement: {constraints: [node.labels.disk == ssd]}}
 """
+MAKE_TUN = "mkdir -p /dev/net; mknod /dev/net/tun c 10 200"
 ENCRYPTION = "master.cluster_network_encryption"
 
 
@@ -48,7 +49,6 @@ class SettingsTest(unittest.TestCase):
 
     def add_host(self, number):
         host = self.site.boot(number, self.packages)
-        host.run("mkdir -p /dev/net; mknod /dev/net/tun c 10 200")
         if number > 1:
             host.run("rm /etc/mesos-agent/insecure_registries")
         return host
@@ -104,12 +104,14 @@ class SettingsTest(unittest.TestCase):
         self.says("mesos apps", "/old/web")
 
     def encryption_is_switched(self):
-        for value in False, True:
+        for host in self.first, self.second:
+            host.run(MAKE_TUN)
+        for value in True, False:
             run(self.first,
                 f"mesos settings set {ENCRYPTION}={json.dumps(value)}")
             self.assertEqual(
                 founded.ask(self.first, 5050, "/network")["encrypted"], value)
-        support.eventually(lambda: self.assertEqual(call().status, 200))
+            support.eventually(lambda: self.assertEqual(call().status, 200))
 
     def a_master_joins_and_leaves(self):
         self.third = self.add_host(3)
@@ -131,6 +133,13 @@ class SettingsTest(unittest.TestCase):
         self.says("mesos label", "host2 +disk=ssd zone=b")
         self.says("mesos settings show marathon.http_port", "settings +5080")
 
+    def a_cluster_is_founded_with_encryption(self):
+        self.site.cut_power(self.first)
+        self.first = self.add_host(4)
+        self.assertIn("WireGuard encrypts",
+                      run(self.first, MAKE_TUN + "; mesos init --encrypt"))
+        self.says("mesos settings", ENCRYPTION + " +all +true")
+
     def test_the_manual(self):
         support.require_root()
         layers = founded.layers("wireguard-tools", "wireguard-go")
@@ -139,8 +148,8 @@ class SettingsTest(unittest.TestCase):
         hosts.require()
         self.site = self.enterContext(founded.Site(layers))
         self.first = self.add_host(1)
-        output = run(self.first, "mesos init --encrypt")
-        self.assertIn("WireGuard encrypts", output)
+        output = run(self.first, "mesos init")
+        self.assertIn(ENCRYPTION, output)
         self.join = re.findall(r"mesos join \S+", output)[0]
         self.second = self.add_host(2)
         run(self.second, self.join)
@@ -150,9 +159,10 @@ class SettingsTest(unittest.TestCase):
         for step in (self.a_host_gets_what_a_file_gave_another,
                      self.labels_place_a_service,
                      self.wrong_values_change_nothing, self.a_file_wins,
-                     self.marathon_moves, self.encryption_is_switched,
-                     self.a_master_joins_and_leaves,
-                     self.a_restored_host_has_the_settings):
+                     self.marathon_moves, self.a_master_joins_and_leaves,
+                     self.encryption_is_switched,
+                     self.a_restored_host_has_the_settings,
+                     self.a_cluster_is_founded_with_encryption):
             with self.subTest(step.__name__):
                 step()
 
