@@ -466,7 +466,7 @@ const walks = {
     await press("Next");
     await see("25 to 30 of 30");
     await follow("paged/p38");
-    await see("Stopped", card("Map"));
+    await see("Deploying", card("Map"));
     assert.equal(
       (await page.request.get(`${api}/quorate/projects?view=summary&limit=101`)).status(),
       400,
