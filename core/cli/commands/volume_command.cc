@@ -366,7 +366,7 @@ std::vector<std::string> VolumeLinesOf(Session& session,
   if (absl::IsNotFound(answer.status()) ||
       (answer.ok() && answer->volumes.empty()))
     return {};
-  return VolumeTable(session.Check(answer));
+  return VolumeTable(WithHostNames(session, session.Check(answer)));
 }
 
 void RunVolumeCommand(Session& session) {

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "core/http/url.h"
 #include "core/master/hosts/host_records.h"
 #include "core/wire/host_attribute.h"
 
@@ -27,7 +28,12 @@ void FillAttributes(
     added.mutable_text()->set_value(text);
   };
   add(wire::kHostAttribute, host->name());
-  if (!state.network().contains(FormerAddressesKey(host->name()))) return;
+  // The agent on a master's host may register before its new address is
+  // recorded.
+  const bool is_moving =
+      info.hostname() != host->ip() && http::IsIpv4Address(info.hostname());
+  if (!is_moving && !state.network().contains(FormerAddressesKey(host->name())))
+    return;
   std::vector<std::string> addresses = FormerAddresses(state, host->name());
   addresses.push_back(host->ip());
   add(wire::kAddressesAttribute, absl::StrJoin(addresses, ","));

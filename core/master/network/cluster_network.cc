@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 #include "core/overlay/names.h"
 #include "io/status_macros.h"
@@ -98,7 +99,9 @@ void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
   if (!leases_) return;
   if (report.needs_table()) subscribers_.erase(agent.id);
   unanswered_[agent.id] = report.sequence();
-  condition_.agents[agent.id] = {report, Lease(agent, report)};
+  condition_.agents[agent.id] = {
+      report, Lease(agent, report),
+      HostNameAt(context_.registry->state(), agent.info.hostname())};
   Store();
 }
 

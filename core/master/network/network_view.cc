@@ -11,10 +11,9 @@
 namespace quorate::master {
 namespace {
 
-std::string DescribeBadPath(const Agent& from, const Agent& to, uint32_t mtu,
-                            const overlay::Settings& settings) {
-  const std::string hosts =
-      absl::StrCat(from.info.hostname(), " and ", to.info.hostname());
+std::string DescribeBadPath(const std::string& from, const std::string& to,
+                            uint32_t mtu, const overlay::Settings& settings) {
+  const std::string hosts = absl::StrCat(from, " and ", to);
   if (mtu != 0) {
     return absl::StrCat("packets of ", mtu, " bytes are lost between ", hosts,
                         "; correct the MTU of their interfaces, or give all "
@@ -35,7 +34,7 @@ void WriteAgentProblems(const Cluster& cluster,
                         const overlay::Settings& settings,
                         const NetworkCondition& condition,
                         json::JsonWriter& out) {
-  std::map<std::string, const Agent*> working;
+  std::map<std::string, std::string> working;
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
     if (agent == nullptr || !agent->connected() || agent->suspected ||
@@ -44,16 +43,16 @@ void WriteAgentProblems(const Cluster& cluster,
     const absl::string_view problem =
         member.lease.ok() ? member.report.problem() : member.lease.message();
     if (problem.empty() || IsWarning(problem)) {
-      working[id] = agent;
+      working[id] = member.host_name;
     } else {
-      out.String(absl::StrCat(agent->info.hostname(), ": ", problem));
+      out.String(absl::StrCat(member.host_name, ": ", problem));
     }
   }
-  for (const auto& [id, agent] : working) {
+  for (const auto& [id, name] : working) {
     for (const auto& path : condition.agents.at(id).report.bad_paths()) {
       const auto peer = working.find(AgentIdOf(path.peer()));
       if (peer == working.end()) continue;
-      out.String(DescribeBadPath(*agent, *peer->second, path.mtu(), settings));
+      out.String(DescribeBadPath(name, peer->second, path.mtu(), settings));
     }
   }
 }
@@ -78,7 +77,7 @@ std::vector<std::string> HostsWithoutUdpPorts(
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
     if (agent != nullptr && !member.report.has_encryption_obstacle())
-      hosts.push_back(agent->info.hostname());
+      hosts.push_back(member.host_name);
   }
   return hosts;
 }
@@ -104,8 +103,7 @@ void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
     if (agent == nullptr || !IsWarning(member.report.problem())) continue;
-    out.String(
-        absl::StrCat(agent->info.hostname(), ": ", member.report.problem()));
+    out.String(absl::StrCat(member.host_name, ": ", member.report.problem()));
   }
   for (const std::string& key : leases.waiting()) {
     for (const std::string& name : table[key].service().contested_names()) {

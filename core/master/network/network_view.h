@@ -17,6 +17,7 @@ struct NetworkCondition {
   struct Member {
     overlay::Report report;
     absl::Status lease;
+    std::string host_name;
   };
 
   absl::Status settings;

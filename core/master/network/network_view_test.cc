@@ -16,9 +16,9 @@ TEST(NetworkView, NamesTheAgentsThatLeaveAUdpPortClosed) {
   for (const char* name : {"old", "new"}) {
     auto agent = std::make_unique<Agent>();
     agent->id = name;
-    agent->info.set_hostname(name);
+    agent->info.set_hostname("10.0.0.1");
     cluster.AddAgent(std::move(agent));
-    condition.agents[name] = {};
+    condition.agents[name] = {.host_name = name};
   }
   condition.agents["new"].report.set_encryption_obstacle("");
   overlay::Leases leases{overlay::Table()};

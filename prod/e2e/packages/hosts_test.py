@@ -32,7 +32,7 @@ FILES = {
         "name": "pinned", "command": "true", "schedule": "R1//PT1H",
         "constraints": [["hostname", "EQUALS", "host2"]]}),
     "kept.json": json.dumps({
-        "id": "/kept", "cpus": 0.1, "mem": 32,
+        "id": "/old/kept", "role": "old", "cpus": 0.1, "mem": 32,
         "cmd": "echo start >>data/log; exec sleep 9999",
         "constraints": [["hostname", "LIKE", "host[2-5]"]],
         "container": {"type": "MESOS", "volumes": [{
@@ -131,7 +131,8 @@ class HostsTest(unittest.TestCase):
         run(self.second, "mv skopeo /usr/bin; systemctl restart mesos-agent")
         self.deploy_store("two")
         run(self.first, "mesos deploy job.json kept.json --wait=2mins")
-        for command in ("tasks", "ps /two", "show /two/db", "jobs pinned",
+        self.sees("mesos jobs pinned", "host2")
+        for command in ("tasks", "ps /two", "show /two/db",
                         "volume list", "volume show /two/data",
                         "events host:host2", "events host:10.0.0.2",
                         "drain host2 --deactivate", "drain",
@@ -167,7 +168,7 @@ class HostsTest(unittest.TestCase):
         run(self.first, "mesos drain host2 --reactivate")
         self.sees("curl -fsm 3 10.0.0.11:8002", "two")
         self.sees("mesos ps /two --json", '"host":"10.0.0.22"')
-        self.sees("mesos exec /kept cat data/log", "start\nstart")
+        self.sees("mesos exec /old/kept cat data/log", "start\nstart")
         self.sees("mesos events host:host2", "from 10.0.0.2 to 10.0.0.22")
         self.assertNotIn('"10.0.0.2"',
                          self.first.run("mesos volume list --json"))
@@ -185,7 +186,7 @@ class HostsTest(unittest.TestCase):
         self.assertIn("veth", self.second.run("ip -4 address"))
         run(self.second, "mesos leave --force")
         self.assertNotIn("veth", self.second.run("ip -4 address"))
-        self.second.run("mesos init --cluster_network=10.200.0.0/14", 80)
+        self.second.run("mesos init --cluster_network=172.20.0.0/14", 80)
 
     def steps(self, *steps):
         self.site = self.enterContext(founded.Site(self.layers))
