@@ -6,7 +6,7 @@ groups:
     rules:
       - alert: ClusterProblem
         expr: |
-          max by (severity, kind, subject) (mesos_master_problems)
+          max by (severity, kind, subject) (mesos_master_problems_by_severity_kind_subject)
         for: 1m
         annotations:
           summary: >-

@@ -21,7 +21,7 @@ tests:
 
   - interval: 1m
     input_series:
-      - series: mesos_master_problems{kind="app_down"}
+      - series: mesos_master_problems_by_severity_kind_subject{kind="app_down"}
         values: _x20 1x60
     promql_expr_test:
       - *quiet

@@ -15,9 +15,16 @@ namespace {
 
 struct WatchedSite {
   explicit WatchedSite(sim::World& world) : stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+    Tick();
     stack.mesos.login = sim::stack::LoginOf("admin");
     CHECK(stack.mesos.Run("alerts add alertmanager http://alerts.test")
               .status.ok());
+  }
+
+  void Tick() {
+    stack.outages.Tick();
+    stack.world.After(250ms, "the user looks", [this] { Tick(); });
   }
 
   static sim::Plan TamePlan() {
@@ -48,7 +55,7 @@ struct WatchedSite {
                                    R"(","cpus":0.01,"mem":32,"cmd":")", command,
                                    R"(","constraints":[["hostname","IS",")",
                                    agent.ip(), R"("]]})"),
-                      "--detach")
+                      "--detach --no-verify")
               .status.ok());
     }
     stack.world.RunFor(25s);
@@ -69,8 +76,8 @@ SCENARIO(Problems, ADeadHostIsOneMessageAndItsReturnAnother) {
   EXPECT_SOON(site.webhook.Fires("host_down"), 30s);
   EXPECT_NOW(site.webhook.firing.size() == 9);
   EXPECT_NOW(site.Answers("status", 3, "/app7 is down"));
-  EXPECT_NOW(
-      !absl::StrContains(site.stack.mesos.Run("apps").output, "Running"));
+  const auto apps = site.stack.mesos.Marathon({.target = "/v2/quorate/apps"});
+  EXPECT_NOW(apps.value()["apps"][0]["status"].AsString() == "Waiting");
   world.RunFor(2min);
   EXPECT_NOW(site.webhook.news == 1);
   EXPECT_SOON(site.webhook.firing.empty(), 4min);
@@ -84,6 +91,7 @@ SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
   EXPECT_NOW(site.Answers("alerts add ntfy http://other.test/x", 1,
                           "HTTP status 503"));
   site.Pin(1, "exit 1");
+  world.RunFor(10s);  // A problem that ends sooner is never announced.
   EXPECT_NOW(site.stack.mesos.Run("delete --force /app0").status.ok());
   world.RunFor(90s);
   EXPECT_NOW(site.Answers("status", 3, "the webhook alertmanager fails"));

@@ -69,6 +69,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"edit-project", Kind::kWork, 90, 80},
     {"bad-release", Kind::kWork, 70, 40},
     {"bad-migration", Kind::kWork, 40, 30},
+    {"overreach", Kind::kWork, 30, 10},
     {"stop-project", Kind::kWork, 30, 15},
     {"undo-project", Kind::kWork, 40, 20},
     {"planned-change", Kind::kWork, 25, 60},

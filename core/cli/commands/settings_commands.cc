@@ -267,6 +267,20 @@ void ShowRunningFlags(Session& session, const std::optional<std::string>& host,
 
 }  // namespace
 
+void AddSettingsNotes(Session& session, Part& part) {
+  const auto overview =
+      session.AskMaster<SettingsOverview>({.target = "/ui/settings"});
+  if (overview.ok()) {
+    for (const auto& each : overview->differences)
+      part.details.push_back("note: " + Printable(each.message));
+  } else if (absl::IsUnavailable(overview.status()) ||
+             absl::IsDeadlineExceeded(overview.status())) {
+    // Other errors mean that this cluster or this user has no settings.
+    part.details.push_back(
+        absl::StrCat("settings are not shown: ", overview.status().message()));
+  }
+}
+
 void ManageSettings(Session& session) {
   std::optional<std::string> host;
   session.AddFlag(&host, "host");

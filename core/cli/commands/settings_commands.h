@@ -4,11 +4,15 @@
 #define QUORATE_CORE_CLI_COMMANDS_SETTINGS_COMMANDS_H_
 
 #include "core/cli/commands/session.h"
+#include "core/cli/status/status_view.h"
 
 namespace quorate::cli::commands {
 
 void ManageSettings(Session& session);
 void ManageLabels(Session& session);
+
+// Notes the hosts whose settings differ, for a user who may see that.
+void AddSettingsNotes(Session& session, Part& part);
 
 }  // namespace quorate::cli::commands
 

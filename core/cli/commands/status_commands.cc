@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/commands/settings_commands.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/status/full_disks.h"
 #include "core/cli/status/maintenance.h"
@@ -226,6 +227,7 @@ void ShowStatus(Session& session) {
       session.HasMaster() ? AddMastersAndAgents(session, parts) : State();
   const bool has_leader =
       !parts.empty() && WorstHealth(parts) != Health::kUnavailable;
+  if (has_leader) AddSettingsNotes(session, parts.front());
   AddZooKeeper(session, parts);
   if (AddFramework(session, "chronos", session.FindChronos(), state, parts)) {
     const auto jobs = AskForPart<client::JobSummaryList>(

@@ -168,7 +168,8 @@ class PrometheusTest(WithPrometheus, unittest.TestCase):
         self.assertEqual(self.query(
             'ALERTS{alertstate="firing", app!="/crash", '
             'subject!="app:/crash"}'), [])
-        self.await_result('mesos_master_problems{subject="app:/crash"}')
+        self.await_result('mesos_master_problems_by_severity_kind_subject'
+                          '{subject="app:/crash"}')
         self.check_formats()
         self.check_rules_use_exported_series()
         self.check_every_panel_has_data()

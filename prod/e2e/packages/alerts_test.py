@@ -123,7 +123,8 @@ class AlertsTest(unittest.TestCase):
             self.assertIn("leave host1 --dead", self.fails("mesos status", 3))
             self.await_message("", start + 5, "/beat")
             self.assertIn("host_down:host:host1", self.alerts())
-            self.await_query('mesos_master_problems{subject="app:/shop/db"}')
+            self.await_query('mesos_master_problems_by_severity_kind_subject'
+                             '{subject="app:/shop/db"}')
             self.await_query("sum(mesos_slave_registered) == 2")
             self.assertEqual(self.webhook.since(start)[1:], [])
         finally:

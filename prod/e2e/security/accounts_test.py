@@ -1,4 +1,5 @@
 """Stored users, teams and registry logins, and the sessions of the web UI."""
+import contextlib
 import json
 import unittest
 
@@ -6,7 +7,6 @@ from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.security.secured_cluster import (
     GUEST, VIEWER, SecuredClusterTest, basic, edit_json)
 from prod.local import http_client
-from prod.local.cluster import port_is_free
 
 
 def bearer(answer):
@@ -214,9 +214,14 @@ class AccountsTest(SecuredClusterTest):
             process.stop(0)
         self.cluster.start_master(0)
         self.cluster.start_agent(0)
+
+        def refuses_guest(port, path):
+            with contextlib.suppress(ConnectionError):  # It is starting.
+                self.assertEqual(self.ask(port, path, GUEST).status, 401)
+                return True
+
         for port, path in alone.items():
-            await_true("it listens", lambda: not port_is_free(port))
-            self.assertEqual(self.ask(port, path, GUEST).status, 401)
+            await_true("it answers", lambda: refuses_guest(port, path))
             self.await_status(hal, 200, {port: path})
 
 

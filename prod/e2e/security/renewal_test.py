@@ -236,7 +236,7 @@ class RenewalTest(JoinedHostsTest):
                       self.mesos("operations", "follow", removal["id"]))
         first.stop()
         self.assertNotIn(first.name, self.mesos("hosts"))
-        self.assertRegex(self.mesos("tasks"), "app.*" + second.ip)
+        self.assertRegex(self.mesos("tasks"), "app.*" + second.name)
         # Each of these needs a quorum of its framework's log.
         self.eventually("Chronos", lambda: self.mesos("jobs"))
         self.eventually("Marathon", lambda: self.mesos("delete", "/app"))
