@@ -211,11 +211,13 @@ class AccountsTest(SecuredClusterTest):
             b"hal" in copy.read_bytes()
             for copy in self.folder.rglob("accounts")))
         for process in *self.cluster.masters, *self.cluster.agents:
-            process.stop(0)
+            process.stop(10)
         self.cluster.start_master(0)
         self.cluster.start_agent(0)
 
         def refuses_guest(port, path):
+            for process in self.cluster.masters[0], self.cluster.agents[0]:
+                self.assertTrue(process.running(), process.log_tail())
             with contextlib.suppress(ConnectionError):  # It is starting.
                 self.assertEqual(self.ask(port, path, GUEST).status, 401)
                 return True
