@@ -21,6 +21,10 @@ struct FetchSource {
   Duration stall_timeout{};
   // Limit on the file, and separately on the files extracted from it.
   uint64_t max_bytes = 0;
+  // For a task on cluster networks: the path of its network namespace, in which
+  // the download runs, and a text that is equal for equal sets of networks.
+  std::string network_namespace = {};
+  std::string networks = {};
 };
 
 struct FetchTarget {

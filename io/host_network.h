@@ -3,7 +3,8 @@
 //
 // The actions are:
 //
-// * inspect: prints {"routes": ..., "links": ...}, from `ip -j`.
+// * inspect: prints {"routes": ..., "links": ..., "unrouted": ...}, from
+//   `ip -j`. The last has the links from before "up" turned forwarding on.
 // * up: makes the devices and the given guard table. Prints WireGuard's key.
 // * check: fails if anything of ours has gone.
 // * rules, routes, forwarding: run `nft -f`, `ip -batch` and `bridge -batch`.

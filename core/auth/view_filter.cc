@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
 #include "core/auth/acls.h"
+#include "core/client/tasks.h"
 #include "core/http/message.h"
 
 namespace quorate::auth {
@@ -24,6 +25,12 @@ absl::string_view UserOr(absl::string_view user,
 }
 
 }  // namespace
+
+std::string OwnerOfTask(absl::string_view task_id) {
+  const client::TaskId id = client::ParseTaskId(task_id);
+  if (id.is_run()) return std::string(id.name);
+  return id.is_service() ? id.AppId() : "";
+}
 
 ViewFilter::ViewFilter(const http::Request& request) {
   const Approver* approver = request.approver.get();
@@ -46,6 +53,10 @@ bool ViewFilter::TaskOfUser(absl::string_view user) const {
   return all() || approver_->Allows(Action::kViewTask, user);
 }
 
+bool ViewFilter::TaskOfOwner(absl::string_view owner) const {
+  return all() || approver_->acls().ShowsTasksOf(owner, approver_->principal());
+}
+
 bool ViewFilter::ExecutorOfUser(absl::string_view user) const {
   return all() || approver_->Allows(Action::kViewExecutor, user);
 }
@@ -56,7 +67,8 @@ bool ViewFilter::Framework(const FrameworkInfo& framework) const {
 
 bool ViewFilter::Task(const mesos::v1::Task& task,
                       const FrameworkInfo& framework) const {
-  return TaskOfUser(task.user(), framework);
+  return TaskOfUser(task.user(), framework) ||
+         TaskOfOwner(OwnerOfTask(task.task_id().value()));
 }
 
 bool ViewFilter::TaskOfUser(absl::string_view user,

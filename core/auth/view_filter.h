@@ -34,6 +34,10 @@ namespace quorate::auth {
 
 class Approver;
 
+// The task's app, pod or job. Empty unless the id has the form of Marathon's or
+// Chronos'.
+std::string OwnerOfTask(absl::string_view task_id);
+
 class ViewFilter {
  public:
   // Shows everything.
@@ -62,6 +66,9 @@ class ViewFilter {
   bool FrameworkOfUser(absl::string_view user) const;
   bool TaskOfUser(absl::string_view user) const;
   bool ExecutorOfUser(absl::string_view user) const;
+  // Whether the caller's team shows it a task whatever its user. `owner` is the
+  // result of OwnerOfTask.
+  bool TaskOfOwner(absl::string_view owner) const;
 
   // A role, with its weight and its reservations.
   bool Role(absl::string_view role) const;

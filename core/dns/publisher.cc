@@ -32,6 +32,12 @@ void Publisher::Step() {
   Report(std::move(zone.problems));
   statistics_.names = zone.records.size();
   std::string text = RenderZone(zone, settings_.domain, settings_.ttl_seconds);
+  // A new leader lists no agents until it has heard from the master.
+  if (!marathon_->agents.empty()) {
+    const std::string access = RenderAgentAccess(settings_, marathon_->agents);
+    if (std::exchange(agent_access_, access) != access) served_.reset();
+    server_.SetAgentAccess(access);
+  }
   if (text == served_) {
     passed_barrier_ = marathon_->barrier;
     return;

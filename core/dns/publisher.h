@@ -33,6 +33,8 @@ class NameServer {
   // next. After an error, either zone may be served. Calls do not overlap, and
   // `done` runs from the event loop.
   virtual void Load(std::string zone, Done done) = 0;
+  // Takes the result of RenderAgentAccess, which the next Load applies.
+  virtual void SetAgentAccess(const std::string& /*text*/) {}
 };
 
 class Publisher {
@@ -75,6 +77,7 @@ class Publisher {
   bool changed_ = false;
   bool busy_ = false;                  // Loading, or pausing after a load.
   std::optional<std::string> served_;  // No value while it is not known.
+  std::string agent_access_;
   std::set<std::string> problems_;
   Statistics statistics_;
   int64_t passed_barrier_ = 0;

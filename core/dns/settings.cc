@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/http/url.h"
+#include "core/overlay/addresses.h"
 
 namespace quorate::dns {
 namespace {
@@ -67,6 +68,27 @@ std::string RenderUnboundConfig(const Settings& settings) {
   for (const io::Endpoint& server : settings.forwarders) {
     line("forward-addr: ", server.ip, "@", server.port);
   }
+  return text;
+}
+
+std::string RenderAgentAccess(const Settings& settings,
+                              const std::set<io::Endpoint>& agents) {
+  if (!settings.allows_agents) return "";
+  std::set<overlay::Address> refused;
+  for (const io::Endpoint& agent : agents) {
+    const auto address = overlay::ParseAddress(agent.ip);
+    if (address && !agent.ip.starts_with("127.")) refused.insert(*address);
+  }
+  for (const std::string& network : settings.allowed_networks) {
+    const auto range =
+        overlay::Range::Parse(network).value_or(overlay::Range());
+    std::erase_if(refused,
+                  [&](overlay::Address each) { return range.Contains(each); });
+  }
+  std::string text = refused.empty() ? "" : kAgentsSection;
+  for (const overlay::Address each : refused)
+    absl::StrAppend(&text, "  access-control: ", overlay::AddressText(each),
+                    "/32 allow\n");
   return text;
 }
 

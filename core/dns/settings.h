@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct Settings {
   std::vector<std::string> allowed_networks;  // Besides the loopback.
   // With none, names outside the domain are refused.
   std::vector<io::Endpoint> forwarders;
+  bool allows_agents = false;  // Also those outside `allowed_networks`.
 };
 
 // Unbound must run in the directory that has this file, and so must
@@ -33,6 +35,12 @@ std::string ZoneFileName(const Settings& settings);
 
 // The text of unbound.conf. Unbound never asks a server but the forwarders.
 std::string RenderUnboundConfig(const Settings& settings);
+
+// The text after RenderUnboundConfig that admits `agents`. Empty if none needs
+// it.
+inline constexpr char kAgentsSection[] = "\n# The agents\nserver:\n";
+std::string RenderAgentAccess(const Settings& settings,
+                              const std::set<io::Endpoint>& agents);
 
 // The IPv4 name servers in the text of a resolv.conf.
 std::vector<io::Endpoint> ParseNameServers(absl::string_view resolv_conf);

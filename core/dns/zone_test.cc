@@ -13,6 +13,17 @@
 namespace quorate::dns {
 namespace {
 
+TEST(SettingsTest, OnlyAgentsOutsideTheAllowedNetworksGetAnEntry) {
+  Settings settings{.allowed_networks = {"10.0.0.0/8"}, .allows_agents = true};
+  const std::set<io::Endpoint> agents = {
+      {"10.0.0.1", 5051}, {"192.0.2.7", 5051}, {"192.0.2.7", 5052}};
+  EXPECT_EQ(
+      RenderAgentAccess(settings, agents),
+      absl::StrCat(kAgentsSection, "  access-control: 192.0.2.7/32 allow\n"));
+  settings.allows_agents = false;
+  EXPECT_EQ(RenderAgentAccess(settings, agents), "");
+}
+
 using discovery::Services;
 using discovery::ServingInstance;
 using Texts = std::set<std::string>;

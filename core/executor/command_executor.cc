@@ -129,8 +129,11 @@ void CommandExecutor::Core::OnLaunch(const TaskInfo& task) {
   }
   ++groups_;
   TaskInfo own = task;
-  // The agent fetched them into the sandbox before it started this executor.
-  own.mutable_command()->clear_uris();
+  // The agent fetched them into the sandbox before it started this executor,
+  // unless the task is on a cluster network and must download through that.
+  const auto& networks = own.container().network_infos();
+  if (networks.empty() || !networks[0].name().starts_with('/'))
+    own.mutable_command()->clear_uris();
   StartTask(std::move(own), api::NeedsOwnContainer(task));
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/launch_spec/values.h"
@@ -104,12 +105,26 @@ bool SetMemorySwap(Text value, Parameters& out) {
   return out.memory_swap_bytes.has_value();
 }
 
+bool IsNameByte(char c) {
+  return absl::ascii_isalnum(c) || c == '-' || c == '.' || c == '_';
+}
+
 bool IsContainerName(Text value) {
   return !value.empty() && value.size() <= kMaxNameBytes &&
          absl::ascii_isalnum(value.front()) &&
-         std::ranges::all_of(value, [](char c) {
-           return absl::ascii_isalnum(c) || c == '-' || c == '.' || c == '_';
-         });
+         std::ranges::all_of(value, IsNameByte);
+}
+
+// Marathon fills in the placeholders, and the agent checks the result.
+bool SetHostname(Text value, Parameters& out) {
+  constexpr size_t kMaxHostnameBytes = 64;
+  const std::string name =
+      absl::StrReplaceAll(value, {{"{{.Task.Slot}}", ""},
+                                  {"{{.Task.ID}}", ""},
+                                  {"{{.Node.ID}}", ""},
+                                  {"{{.Node.Hostname}}", ""}});
+  return name.size() <= kMaxHostnameBytes &&
+         std::ranges::all_of(name, IsNameByte) && SetText(value, &out.hostname);
 }
 
 bool AddAddress(Text value, Parameters& out) {
@@ -236,8 +251,9 @@ constexpr Option kOptions[] = {
      }},
     {"group-add", "", "a group",
      [](Text v, Parameters& p) { return AddWord(v, &p.groups); }},
-    {"hostname", "h", "a host name",
-     [](Text v, Parameters& p) { return SetText(v, &p.hostname); }},
+    {"hostname", "h",
+     "a host name of at most 64 letters, digits, '-', '_' and '.'",
+     SetHostname},
     {"init", "", "true or false",
      [](Text v, Parameters& p) { return SetBool(v, &p.init.emplace()); }},
     {"ip", "ip6", "an IP address", AddAddress},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -23,6 +24,7 @@ constexpr char kChains[] = R"(add table ip $TABLE
 delete table ip $TABLE
 table ip $TABLE {
   set peers { type ipv4_addr; }
+  set hosts { type ipv4_addr; }
   set serving { type ipv4_addr; }
   set withdrawn { type ipv4_addr; }
   set refused { type ipv4_addr; }
@@ -55,6 +57,17 @@ table ip $TABLE {
     ip daddr 127.0.0.0/8 iifname @interfaces drop
     udp dport $PORT ip saddr @peers notrack
     icmp type echo-request ip daddr $SUBNET @th,64,32 $PROBE goto probed
+  }
+  chain restricted {
+  }
+  chain host_ports {
+    type filter hook prerouting priority dstnat - 2;
+    ct state new iifname != "lo" ip saddr != @hosts fib daddr type local jump restricted
+  }
+  chain unpublished {
+    type filter hook forward priority filter - 3;
+    ct state established,related accept
+    ct status dnat accept
   }
   chain refusing {
     type filter hook output priority filter - 1;
@@ -154,6 +167,43 @@ std::string Filled(absl::string_view text, const HostConfig& config) {
                                     {"$RESOLVER", kResolverAddress}});
 }
 
+bool IsPlainInterface(absl::string_view name) {
+  constexpr size_t kMaxBytes = 15;
+  return !name.empty() && name.size() <= kMaxBytes &&
+         std::ranges::all_of(name, [](char c) {
+           return absl::ascii_isalnum(c) || absl::StrContains("._-", c);
+         });
+}
+
+// Bridges and tunnels belong to programs such as Docker or a VPN, which may
+// turn forwarding on later for their own traffic.
+std::vector<std::string> EthernetLinks(const json::Value& links) {
+  std::vector<std::string> names;
+  for (const json::Value& link : links.items()) {
+    const absl::string_view name = link["ifname"].AsString();
+    const absl::string_view kind = link["linkinfo"]["info_kind"].AsString();
+    if (link["link_type"].AsString() == "ether" && kind != "bridge" &&
+        kind != "vxlan" && kind != "tun" && !absl::StartsWith(name, "veth") &&
+        IsPlainInterface(name))
+      names.emplace_back(name);
+  }
+  return names;
+}
+
+// Replies and connections to published ports have been accepted before these.
+std::string RenderUnpublished(const HostConfig& config) {
+  const std::string rule =
+      absl::StrCat("add rule ip ", config.table(), " unpublished ");
+  std::string text;
+  if (IsPlainInterface(config.bridge)) {
+    absl::StrAppend(&text, rule, "oifname \"", config.bridge,
+                    "\" iifname != \"", config.bridge, "\" drop\n");
+  }
+  for (const std::string& name : config.unrouted)
+    absl::StrAppend(&text, rule, "iifname \"", name, "\" drop\n");
+  return text;
+}
+
 absl::Status CheckRoutes(const json::Value& routes, const HostConfig& config) {
   const Range range = Range::Parse(config.range).value_or(Range());
   absl::Status status;
@@ -204,6 +254,8 @@ absl::Status FitToHost(absl::string_view inspection, HostConfig& config) {
     config.behind_nat &= !has_address;
   }
   if (config.link_mtu == 0) config.link_mtu = static_cast<uint32_t>(mtu);
+  if (!config.has_cni_networks)
+    config.unrouted = EthernetLinks((*host)["unrouted"]);
   return CheckRoutes((*host)["routes"], config);
 }
 
@@ -233,7 +285,9 @@ std::vector<std::string> DeviceArguments(const HostConfig& config) {
 }
 
 std::string RenderChains(const HostConfig& config) {
-  return Filled(absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed}}), config);
+  return Filled(absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed}}),
+                config) +
+         RenderUnpublished(config);
 }
 
 std::string RenderGuard(const HostConfig& config) {

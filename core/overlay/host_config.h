@@ -35,7 +35,12 @@ struct HostConfig {
   uint32_t link_mtu = 0;
   bool behind_nat = false;              // No interface has `address`.
   std::vector<std::string> forwarders;  // Empty for the host's own.
-  std::string key_file;  // Keeps WireGuard's private key through reboots.
+  std::string key_file;     // Keeps WireGuard's private key through reboots.
+  std::string bridge = {};  // The device of the BRIDGE network.
+  // The operator's CNI networks may need any forwarding.
+  bool has_cni_networks = false;
+  // The interfaces that forwarded nothing before the agent turned that on.
+  std::vector<std::string> unrouted = {};
 };
 
 // Completes `config` from the output of the action "inspect" of

@@ -28,6 +28,8 @@ constexpr char kPortFlows[] = "port flows";
 constexpr char kLoopback[] = "loopback";
 constexpr char kReset[] = "reset";  // The key is a line for that action.
 
+// This is both an owner and the kind of its one row, which has a chain's rules.
+constexpr char kRestrictions[] = "all restrictions";
 constexpr char kExclusionsOwner[] = "all exclusions";
 constexpr char kGoToPick[] = "goto pick";
 
@@ -42,6 +44,7 @@ void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
   for (const Entry* entry : table.WithPrefix(kHostPrefix)) {
     const Host& peer = entry->host();
     if (peer.address() == config.address) continue;
+    rows[{"@hosts", AddressText(peer.address())}];
     if (config.encrypted && peer.public_key().empty()) continue;
     const std::string gateway = AddressText(peer.subnet() + kGatewayOffset);
     const std::string end = AddressText(
@@ -59,6 +62,17 @@ void AddPeerRows(const Table& table, const HostConfig& config, Rows& rows) {
                     config.port + 1, "\n");
   }
   if (config.encrypted) rows[{kWireGuard, ""}] = wireguard;
+}
+
+void AddRestrictionRules(const RestrictedPorts& ports, const HostConfig& config,
+                         std::string& text) {
+  for (const auto& [port, networks] : ports) {
+    const std::string rule = absl::StrCat("add rule ip ", config.table(),
+                                          " restricted tcp dport ", port);
+    for (const std::string& network : networks)
+      absl::StrAppend(&text, rule, " ip saddr ", network, " accept\n");
+    absl::StrAppend(&text, rule, " drop\n");
+  }
 }
 
 void AddExclusionRows(const Routing::Exclusions& exclusions, Rows& rows) {
@@ -232,6 +246,14 @@ void HostPlan::SetServing(const std::string& container_id, bool serving) {
   stale_.insert(container_id);
 }
 
+bool HostPlan::RestrictPorts(const std::string& container_id,
+                             RestrictedPorts ports) {
+  if (restricted_.erase(container_id) == 0 && ports.empty()) return false;
+  if (!ports.empty()) restricted_[container_id] = std::move(ports);
+  stale_.insert(kRestrictions);
+  return true;
+}
+
 void HostPlan::SetVerdicts(ReachMap verdicts) {
   verdicts_ = std::move(verdicts);
   stale_.insert(kExclusionsOwner);
@@ -271,6 +293,13 @@ void HostPlan::AddConnectionCalls(const Rows& removed, const Rows& added,
 void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
                        Rows& rows) const {
   if (owner == kHostPrefix) return AddPeerRows(table_, config, rows);
+  if (owner == kRestrictions) {
+    std::string& text = rows[{kRestrictions, ""}];
+    text = absl::StrCat("flush chain ip ", config.table(), " restricted\n");
+    for (const auto& [id, ports] : restricted_)
+      AddRestrictionRules(ports, config, text);
+    return;
+  }
   const auto task = tasks_.find(owner);
   if (task != tasks_.end()) {
     const LocalTask& local = task->second;
@@ -325,7 +354,8 @@ std::pair<Rows, Rows> HostPlan::Refresh(const HostConfig& config) {
 std::string HostPlan::RenderRules(const HostConfig& config, const Rows& removed,
                                   const Rows& added) {
   const std::string table = absl::StrCat(" ip ", config.table(), " ");
-  std::string text;
+  std::string text =
+      Lines(added, kRestrictions, [](auto&, auto& rules) { return rules; });
   for (const auto& [id, value] : removed) {
     if (!id.first.starts_with('@')) continue;
     absl::StrAppend(&text, "delete element", table, id.first.substr(1), " { ",

@@ -18,6 +18,7 @@
 
 #include "core/overlay/host_config.h"
 #include "core/overlay/name_records.h"
+#include "core/overlay/restricted_ports.h"
 #include "core/overlay/routing.h"
 #include "core/overlay/table.h"
 #include "io/host_network.h"
@@ -57,6 +58,9 @@ class HostPlan {
   void RemoveTask(const std::string& container_id);
   // Ignores an unknown container.
   void SetServing(const std::string& container_id, bool serving);
+  // Replaces those of a container, which may be on any network. Returns whether
+  // they have changed.
+  bool RestrictPorts(const std::string& container_id, RestrictedPorts ports);
   // Takes the verdicts on other hosts. Those on this one follow from its tasks.
   void SetVerdicts(ReachMap verdicts);
 
@@ -83,12 +87,13 @@ class HostPlan {
   std::string self_;
   std::map<std::string, LocalTask> tasks_;
   std::multiset<Address> subnets_;
+  std::map<std::string, RestrictedPorts> restricted_;  // By container.
   ReachMap verdicts_;
   Routing routing_;
   // The keys of the memberships that include each network.
   std::map<std::string, std::set<std::string>> memberships_;
   // An owner of rows is a service's key, a container's id, kHostPrefix for
-  // all peers together, or the exclusions of `routing_`.
+  // all peers together, the restricted ports, or the exclusions of `routing_`.
   std::map<std::string, Rows> rows_;
   std::set<std::string> stale_;
   std::set<std::string> chains_;  // There is one for each number of backends.

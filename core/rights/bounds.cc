@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/flags/text.h"
+#include "core/rights/confinement.h"
 
 namespace quorate::rights {
 namespace {
@@ -27,10 +28,14 @@ constexpr absl::string_view kPrivilegeNames[] = {
     "docker",          "privileged",        "custom_executors",
     "local_files",     "external_volumes",  "host_ipc",
     "seccomp",         "haproxy_templates", "limits_above_requests",
-    "unsized_volumes", "udp_ports"};
+    "unsized_volumes", "udp_ports",         "containers"};
 
 constexpr absl::string_view kRemoteSchemes[] = {"http://", "https://", "ftp://",
                                                 "ftps://"};
+
+std::string PrivilegeName(Privilege privilege) {
+  return std::string(kPrivilegeNames[static_cast<size_t>(privilege)]);
+}
 
 // True if no component is empty, "." or "..".
 bool IsPlainPath(absl::string_view relative) {
@@ -73,6 +78,7 @@ std::string ExpectedForm(Resource resource, absl::string_view entry) {
                  ? ""
                  : "an absolute path such as /srv/shop, without wildcards";
     case Resource::kSecret:
+      absl::ConsumeSuffix(&entry, "-*");
       return IsPlainPath(entry) && !absl::StrContains(entry, '*')
                  ? ""
                  : "a secret or a scope, such as shop/db or shop";
@@ -99,7 +105,7 @@ bool Covers(Resource resource, absl::string_view entry,
   switch (resource) {
     case Resource::kSecret:
       absl::ConsumePrefix(&value, "/");
-      return IsPlainPath(value) && IsAtOrBelow(value, entry);
+      return IsPlainPath(value) && EntryIncludes(entry, value);
     case Resource::kHostName:
       return absl::ConsumePrefix(&entry, "*") ? absl::EndsWith(value, entry)
                                               : value == entry;
@@ -126,7 +132,22 @@ void Demands::Add(Resource resource, absl::string_view value) {
 }
 
 void Demands::Add(Privilege privilege) {
-  Add(Resource::kPrivilege, kPrivilegeNames[static_cast<size_t>(privilege)]);
+  Add(Resource::kPrivilege, PrivilegeName(privilege));
+}
+
+void Demands::AddAll(const Demands& other) {
+  all_.insert(other.all_.begin(), other.all_.end());
+}
+
+bool Demands::Has(Privilege privilege) const {
+  return all_.contains({Resource::kPrivilege, PrivilegeName(privilege)});
+}
+
+bool Demands::DownloadsOnHost() const {
+  return downloads_ && std::ranges::none_of(all_, [](const auto& demand) {
+           return demand.first == Resource::kNetwork &&
+                  demand.second.starts_with('/');
+         });
 }
 
 void Demands::AddHostPath(absl::string_view path) {
@@ -139,6 +160,8 @@ void Demands::AddUri(absl::string_view uri) {
         return absl::StartsWithIgnoreCase(uri, scheme);
       })) {
     Add(Privilege::kLocalFiles);
+  } else {
+    downloads_ = true;
   }
 }
 
@@ -163,18 +186,25 @@ const std::set<std::string>& Bounds::entries(Resource resource) const {
   return found == entries_.end() ? *kEmpty : found->second;
 }
 
+bool Bounds::Has(Privilege privilege) const {
+  return entries(Resource::kPrivilege).contains(PrivilegeName(privilege));
+}
+
 bool Bounds::NeedsNoEntry(const std::string& network) const {
   // This names the namespace of a task, which may be another team's.
   if (network.starts_with("container:")) return false;
   if (!network.starts_with('/')) return entries(Resource::kNetwork).empty();
   return std::ranges::any_of(groups_, [&](const std::string& group) {
-    return IsAtOrBelow(network, group);
+    return EntryIncludes(group, network);
   });
 }
 
 std::vector<std::string> Bounds::Refused(const Demands& demands) const {
   std::vector<std::string> refused;
-  for (const auto& demand : demands.all()) {
+  Demands needed =
+      Has(Privilege::kContainers) ? BeyondConfinement(demands) : demands;
+  if (demands.DownloadsOnHost()) needed.Add(Resource::kNetwork, "host");
+  for (const auto& demand : needed.all()) {
     const Resource resource = demand.first;
     if (resource == Resource::kNetwork && NeedsNoEntry(demand.second)) continue;
     if (std::ranges::none_of(entries(resource), [&](const std::string& entry) {
@@ -190,6 +220,11 @@ std::vector<std::string> Bounds::Refused(const Demands& demands) const {
 bool IsAtOrBelow(absl::string_view path, absl::string_view parent) {
   return absl::ConsumePrefix(&path, parent) &&
          (path.empty() || path.front() == '/' || parent == "/");
+}
+
+bool EntryIncludes(absl::string_view entry, absl::string_view path) {
+  return absl::ConsumeSuffix(&entry, "*") ? absl::StartsWith(path, entry)
+                                          : IsAtOrBelow(path, entry);
 }
 
 std::string QuotedText(absl::string_view text) {

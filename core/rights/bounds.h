@@ -58,7 +58,8 @@ enum class Privilege {
   // A quota counts neither of these two.
   kLimitsAboveRequests,
   kUnsizedVolumes,
-  kUdpPorts,  // A published one hides that port of every host's own programs.
+  kUdpPorts,    // A published one hides that port of every host's own programs.
+  kContainers,  // Confined containers, as any user; see confinement.h.
 };
 
 // What one definition asks for.
@@ -70,11 +71,21 @@ class Demands {
   void AddHostPath(absl::string_view path);
   void AddUri(absl::string_view uri);
   void AddDockerParameter(absl::string_view key, absl::string_view value);
+  // Adds the items of `other.all()`.
+  void AddAll(const Demands& other);
+  // Says that every process of the definition runs in an image.
+  void SetInImage() { in_image_ = true; }
 
+  bool Has(Privilege privilege) const;
+  bool in_image() const { return in_image_; }
+  // Only a task on a cluster network downloads through its own network.
+  bool DownloadsOnHost() const;
   const std::set<std::pair<Resource, std::string>>& all() const { return all_; }
 
  private:
   std::set<std::pair<Resource, std::string>> all_;
+  bool in_image_ = false;
+  bool downloads_ = false;
 };
 
 // Allows nothing at first.
@@ -84,6 +95,7 @@ class Bounds {
   absl::Status Allow(Resource resource, const std::string& entry);
 
   const std::set<std::string>& entries(Resource resource) const;
+  bool Has(Privilege privilege) const;
 
   // One phrase for each demand that is not allowed: "'root' in \"users\"".
   std::vector<std::string> Refused(const Demands& demands) const;
@@ -101,6 +113,9 @@ class Bounds {
 // Whether `path` is `parent` or lies below it. Neither ends in a slash, except
 // for the root "/".
 bool IsAtOrBelow(absl::string_view path, absl::string_view parent);
+
+// The same for a team's entry, where "/shop-*" also includes /shop-blog.
+bool EntryIncludes(absl::string_view entry, absl::string_view path);
 
 // Users' text in single quotes, printable and of a bounded length.
 std::string QuotedText(absl::string_view text);

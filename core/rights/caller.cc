@@ -4,9 +4,11 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/json/writer.h"
+#include "core/rights/confinement.h"
 #include "core/rights/rules.h"
 #include "io/status_macros.h"
 
@@ -23,6 +25,20 @@ budget::Party NewParty(const Rules& rules, budget::Party::Kind kind,
 
 budget::Party TeamParty(const Rules& rules, const Team& team) {
   return NewParty(rules, budget::Party::Kind::kTeam, "the team " + team.name);
+}
+
+std::string RemedyFor(const Team& team, const Demands& demands) {
+  if (!team.bounds.Has(Privilege::kContainers))
+    return "; change the definition, or ask for that in --rights";
+  const bool is_confined = std::ranges::none_of(
+      BeyondConfinement(demands).all(),
+      [](const auto& demand) { return demand.first == Resource::kUser; });
+  return absl::StrCat(
+      is_confined
+          ? "; change the definition"
+          : "; run it unprivileged, in an image and on a network of the team",
+      ", or ask an administrator for 'mesos team set ", team.name,
+      " KEY+=ENTRY'");
 }
 
 void WriteList(absl::string_view key, const std::set<std::string>& entries,
@@ -73,7 +89,16 @@ bool Caller::MayBelow(Right right, absl::string_view group) const {
 }
 
 absl::Status Caller::Check(Right right, absl::string_view id) const {
-  return May(right, id) ? absl::OkStatus() : Lacks(right, QuotedText(id));
+  if (May(right, id)) return absl::OkStatus();
+  absl::Status lacks = Lacks(right, QuotedText(id));
+  if (!absl::StartsWith(id, "/") || MembershipFor(id) != nullptr) return lacks;
+  for (const auto& [team, held] : memberships_) {
+    if (held < right || !team->bounds.Has(Privilege::kContainers)) continue;
+    return absl::PermissionDeniedError(absl::StrCat(
+        lacks.message(), ". The projects and volumes of the team ", team->name,
+        " are in ", absl::StrJoin(team->groups, " and ")));
+  }
+  return lacks;
 }
 
 absl::Status Caller::Check(Need need, absl::string_view id) const {
@@ -100,9 +125,9 @@ absl::Status Caller::CheckBounds(absl::string_view id,
   std::vector<std::string> refused = team.bounds.Refused(demands);
   if (refused.empty()) return absl::OkStatus();
   refused.resize(std::min(refused.size(), kMaxListedRefusals));
-  return NotAuthorized(absl::StrCat(
-      QuotedText(id), " needs ", absl::StrJoin(refused, ", "), " of the team ",
-      team.name, "; change the definition, or ask for that in --rights"));
+  return NotAuthorized(
+      absl::StrCat(QuotedText(id), " needs ", absl::StrJoin(refused, ", "),
+                   " of the team ", team.name, RemedyFor(team, demands)));
 }
 
 absl::Status Caller::CheckFetchKeys() const {

@@ -84,7 +84,7 @@ absl::Status ReadOwned(const json::Value& value, const std::string& place,
     team.groups.insert(group);
     team.bounds.AllowNetworksOf(group);
     return Expect(
-        IsGroupPath(group), group,
+        IsGroupPath(absl::StripSuffix(group, "-*")), group,
         "the lower-case path of a group below the root, such as /shop");
   }));
   return ReadList(value, place, "jobs", [&](const auto& prefix) {
@@ -127,10 +127,7 @@ absl::Status ReadTeam(const std::string& name, const json::Value& value,
 absl::Status CheckDisjoint(const std::vector<Team>& teams) {
   std::vector<std::pair<std::string, std::string>> prefixes;  // With the team.
   for (const Team& team : teams) {
-    for (const std::string& group : team.groups) {
-      prefixes.emplace_back(group + "/", team.name);
-    }
-    for (const std::string& prefix : team.job_prefixes) {
+    for (const std::string& prefix : team.Prefixes()) {
       prefixes.emplace_back(prefix, team.name);
     }
   }
@@ -160,10 +157,19 @@ absl::string_view NameOf(Right right) {
 bool Team::Owns(absl::string_view id) const {
   return std::ranges::any_of(
              groups,
-             [&](const auto& group) { return IsAtOrBelow(id, group); }) ||
+             [&](const auto& group) { return EntryIncludes(group, id); }) ||
          std::ranges::any_of(job_prefixes, [&](const auto& prefix) {
            return absl::StartsWith(id, prefix);
          });
+}
+
+std::vector<std::string> Team::Prefixes() const {
+  std::vector<std::string> prefixes(job_prefixes.begin(), job_prefixes.end());
+  for (const std::string& group : groups) {
+    prefixes.push_back(group.ends_with('*') ? group.substr(0, group.size() - 1)
+                                            : group + "/");
+  }
+  return prefixes;
 }
 
 absl::StatusOr<Rules> Rules::Parse(absl::string_view text) {
@@ -204,6 +210,14 @@ std::vector<std::string> Rules::Warnings() const {
   std::vector<std::string> warnings;
   std::map<std::string, std::string> team_of_user;
   for (const Team& team : teams) {
+    if (team.bounds.Has(Privilege::kContainers) &&
+        !team.bounds.entries(Resource::kUser).empty()) {
+      warnings.push_back(absl::StrCat(
+          "the team ", team.name,
+          " has both \"users\" and the privilege containers, so a container "
+          "can "
+          "make device files for a task on the host; remove one of the two"));
+    }
     for (const std::string& user : team.bounds.entries(Resource::kUser)) {
       const auto [first, is_new] = team_of_user.emplace(user, team.name);
       if (user == "root") {

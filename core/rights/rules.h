@@ -26,6 +26,9 @@ absl::string_view NameOf(Right right);
 // paths begin with a slash.
 struct Team {
   bool Owns(absl::string_view id) const;
+  // The team owns an id if that, followed by a slash, has one of these
+  // prefixes.
+  std::vector<std::string> Prefixes() const;
 
   std::string name;
   std::set<std::string> groups;

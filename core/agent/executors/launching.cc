@@ -303,6 +303,10 @@ ContainerConfig MakeContainerConfig(const AgentOptions& options,
     const TaskInfo& task = executor.tasks.begin()->second.info;
     config.tasks_are_nested = api::NeedsOwnContainer(task);
     *config.command.mutable_uris() = task.command().uris();
+    // A task on a cluster network downloads through that, in its own container.
+    for (const auto& network : task.container().network_infos()) {
+      if (network.name().starts_with('/')) config.command.clear_uris();
+    }
     config.task_has_image = HasImage(task.container());
     config.task_is_docker = IsDockerType(task.container());
   }

@@ -21,7 +21,7 @@ void FetchCache::Clear(std::function<void(absl::Status)> done) {
 
 void FetchCache::Acquire(const std::string& container_id,
                          const io::FetchSource& source, OnFile done) {
-  const Key key(source.user, source.uri);
+  const Key key(source.user, source.uri, source.networks);
   CHECK(held_.emplace(container_id, key).second);
   const auto [it, is_new] = entries_.try_emplace(key);
   Entry& entry = it->second;

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -45,7 +46,8 @@ class FetchCache {
  private:
   static constexpr size_t kMaxFiles = 4096;
 
-  using Key = std::pair<std::string, std::string>;  // User, URI.
+  // The user, the URI and the networks.
+  using Key = std::tuple<std::string, std::string, std::string>;
 
   struct Entry {
     std::string path;

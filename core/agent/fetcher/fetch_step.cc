@@ -3,11 +3,27 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/metrics/metrics.h"
+#include "core/overlay/names.h"
 
 namespace quorate::agent {
+namespace {
+
+// The containers of a pod are on the networks of their executor.
+std::string ClusterNetworksOf(const Launch& launch) {
+  std::set<std::string> names;
+  for (const auto& network : launch.config.container.network_infos()) {
+    if (overlay::IsClusterNetwork(network.name())) names.insert(network.name());
+  }
+  return names.empty() && launch.parent != nullptr
+             ? ClusterNetworksOf(*launch.parent)
+             : absl::StrJoin(names, ",");
+}
+
+}  // namespace
 
 FetchStep::FetchStep(io::Environment& environment, FetcherOptions options,
                      std::unique_ptr<io::Fetcher> fetcher)
@@ -27,9 +43,10 @@ absl::Status FetchStep::Check(const ContainerConfig& config) const {
 
 void FetchStep::Prepare(Launch& launch, Done done) {
   const ContainerConfig& config = launch.config;
-  // A command task shares the sandbox of its executor, which has its URIs.
+  // A command task shares the sandbox of its executor, which may have its URIs.
   const bool fetched = config.kind == ContainerConfig::Kind::kNested &&
-                       launch.parent->config.sandbox == config.sandbox;
+                       launch.parent->config.sandbox == config.sandbox &&
+                       !launch.parent->config.command.uris().empty();
   if (config.command.uris().empty() || fetched) return done(absl::OkStatus());
   Fetch fetch{.user = config.user, .sandbox = SandboxOf(launch)};
   for (const auto& uri : config.command.uris()) {
@@ -41,8 +58,15 @@ void FetchStep::Prepare(Launch& launch, Done done) {
     if (status.ok() && config.on_fetched != nullptr) config.on_fetched();
     done(status);
   };
+  fetch.networks = ClusterNetworksOf(launch);
+  const bool uses_host_network = fetch.networks.empty();
   fetches_.emplace(config.id, std::move(fetch));
-  FetchNext(config.id);
+  if (uses_host_network) return FetchNext(config.id);
+  launch.on_connected = [this, id = config.id](const std::string& path) {
+    if (!fetches_.contains(id)) return;  // It was cancelled.
+    fetches_.at(id).network_namespace = path;
+    FetchNext(id);
+  };
 }
 
 void FetchStep::Cancel(const Launch& launch) {
@@ -79,7 +103,9 @@ io::FetchSource FetchStep::SourceOf(const Fetch& fetch) const {
   return {.uri = fetch.items.front().source,
           .user = fetch.user,
           .stall_timeout = options_.stall_timeout,
-          .max_bytes = options_.max_bytes};
+          .max_bytes = options_.max_bytes,
+          .network_namespace = fetch.network_namespace,
+          .networks = fetch.networks};
 }
 
 void FetchStep::FetchNext(const std::string& id) {

@@ -1,4 +1,6 @@
 // The launch step that fetches CommandInfo.uris into the sandbox, in order.
+// A container on cluster networks downloads through them, so that a download
+// reaches only what the task may reach.
 
 #ifndef QUORATE_CORE_AGENT_FETCHER_FETCH_STEP_H_
 #define QUORATE_CORE_AGENT_FETCHER_FETCH_STEP_H_
@@ -39,6 +41,8 @@ class FetchStep final : public LaunchStep {
     std::deque<FetchItem> items;  // The first is in progress.
     std::unique_ptr<io::Job> job;
     Done done;
+    std::string network_namespace;  // Both as in io::FetchSource.
+    std::string networks;
   };
 
   io::FetchSource SourceOf(const Fetch& fetch) const;

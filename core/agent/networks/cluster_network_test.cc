@@ -141,6 +141,22 @@ TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
             "--orig-dst 10.8.0.1 --reply-src 10.8.1.2\n");
 }
 
+TEST(RestrictedPortsTest, TheRulesLastAsLongAsTheContainer) {
+  const HostConfig config{.tag = "t", .range = "10.8.0.0/22"};
+  const std::string flush = "flush chain ip quorate_t restricted\n";
+  const std::string rule = "add rule ip quorate_t restricted tcp dport 31000 ";
+  const std::string rules =
+      flush + rule + "ip saddr 10.1.0.7/32 accept\n" + rule + "drop\n";
+  HostPlan plan;
+  plan.RestrictPorts("a", ParseRestrictedPorts("31000,10.1.0.7").value());
+  EXPECT_EQ(plan.TakeChanges(config).at(0).input, rules);
+  EXPECT_THAT(plan.TakeAll(config).at(1).input, testing::EndsWith(rules));
+  plan.RestrictPorts("a", {});
+  EXPECT_EQ(plan.TakeChanges(config).at(0).input, flush);
+  for (const char* text : {"0", "65536", "80,", "80,10.0.0.1;drop", "80,a\nb"})
+    EXPECT_FALSE(ParseRestrictedPorts(text).ok()) << text;
+}
+
 TEST(ClusterNames, TheShortNameStaysWithinTheGroup) {
   EXPECT_THAT(
       NamesOn("/shop/back", "/shop/db", "My_SQL"),

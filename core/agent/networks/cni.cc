@@ -1,14 +1,19 @@
 #include "core/agent/networks/cni.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/networks/network_plan.h"
 #include "core/json/copy.h"
+#include "core/overlay/addresses.h"
+#include "io/status_macros.h"
 
 namespace quorate::agent {
 namespace {
@@ -19,8 +24,64 @@ using mesos::v1::NetworkInfo;
 constexpr char kPortMapPlugin[] =
     R"({"type": "portmap", "capabilities": {"portMappings": true}})";
 
+struct HostRoute {
+  std::string device;
+  overlay::Range range;
+};
+
+// Leaves out the default route, which VPNs split into a few very large ones.
+absl::StatusOr<std::vector<HostRoute>> ReadHostRoutes(io::Disk& disk) {
+  constexpr size_t kMaxTableBytes = 1 << 20;
+  std::vector<HostRoute> routes;
+  const auto file = disk.Open("/proc/net/route", io::Disk::Mode::kRead);
+  if (absl::IsNotFound(file.status())) return routes;
+  RETURN_IF_ERROR(file.status());
+  std::string table;
+  RETURN_IF_ERROR((*file)->ReadAt(0, kMaxTableBytes, &table));
+  for (const absl::string_view line : absl::StrSplit(table, '\n')) {
+    const std::vector<std::string> columns = absl::StrSplit(line, '\t');
+    uint32_t first = 0;
+    uint32_t mask = 0;
+    if (columns.size() < 8 || !absl::SimpleHexAtoi(columns[1], &first) ||
+        !absl::SimpleHexAtoi(columns[7], &mask))
+      continue;
+    static_assert(std::endian::native == std::endian::little);
+    const overlay::Range range{__builtin_bswap32(first),
+                               uint64_t{1} << (32 - std::popcount(mask))};
+    if (range.size <= overlay::kMaxRangeSize)
+      routes.push_back({columns[0], range});
+  }
+  return routes;
+}
+
+// The default gives way to the host's networks. A cloud routes a whole /16, of
+// which the host sees only its own subnet. An existing bridge keeps its range.
+absl::StatusOr<std::string> ChooseBridgeSubnet(io::Disk& disk,
+                                               const NetworkOptions& options) {
+  if (options.bridge_subnet != NetworkOptions().bridge_subnet)
+    return options.bridge_subnet;
+  const auto routes = ReadHostRoutes(disk);
+  if (!routes.ok()) return Annotate("cannot read the routes", routes.status());
+  std::vector<std::string> unused;
+  for (const char* subnet : {options.bridge_subnet.c_str(), "172.30.240.0/20",
+                             "192.168.240.0/20", "10.199.240.0/20"}) {
+    const overlay::Range range =
+        overlay::Range::Parse(subnet).value_or(overlay::Range());
+    const overlay::Range around{range.first & 0xffff0000, 1 << 16};
+    bool is_used = false;
+    for (const HostRoute& route : *routes) {
+      if (route.device == options.bridge_name && route.range.Overlaps(range))
+        return subnet;
+      is_used |= route.range.Overlaps(around);
+    }
+    if (!is_used) unused.emplace_back(subnet);
+  }
+  return unused.empty() ? options.bridge_subnet : unused.front();
+}
+
 // The address leases are shared by all agents of a machine, and end with it.
-std::string BridgeConfiguration(const NetworkOptions& options) {
+std::string BridgeConfiguration(const NetworkOptions& options,
+                                const std::string& subnet) {
   std::string text;
   JsonWriter writer(&text);
   writer.StartObject().Key("cniVersion").String("1.0.0");
@@ -29,7 +90,7 @@ std::string BridgeConfiguration(const NetworkOptions& options) {
   writer.Key("isDefaultGateway").Bool(true).Key("ipMasq").Bool(true);
   writer.Key("hairpinMode").Bool(true).Key("ipam").StartObject();
   writer.Key("type").String("host-local");
-  writer.Key("subnet").String(options.bridge_subnet);
+  writer.Key("subnet").String(subnet);
   writer.Key("dataDir").String("/run/cni/networks").EndObject().EndObject();
   return text;
 }
@@ -114,7 +175,9 @@ absl::StatusOr<std::string> FindCniNetwork(io::Disk& disk,
   }
   // An unreadable file may have been meant to replace the built-in bridge.
   if (network == kBridgeNetwork && problems.empty()) {
-    return BridgeConfiguration(options);
+    const auto subnet = ChooseBridgeSubnet(disk, options);
+    if (!subnet.ok()) return subnet.status();
+    return BridgeConfiguration(options, *subnet);
   }
   return absl::NotFoundError(absl::StrCat(
       "no file in the agent's --network_cni_config_dir defines it (known "

@@ -215,4 +215,22 @@ absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(
+    const Launch& launch) {
+  absl::string_view text;
+  for (const auto& variable : launch.config.command.environment().variables()) {
+    if (variable.name() == overlay::kRestrictedPortsVariable)
+      text = variable.value();
+  }
+  auto ports = overlay::ParseRestrictedPorts(text);
+  if (!ports.ok()) return ports;
+  for (const auto& [port, networks] : *ports) {
+    if (HoldsPort(&launch, port)) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(overlay::kRestrictedPortsVariable, " names the port ",
+                     port, ", which is not among the task's resources"));
+  }
+  return ports;
+}
+
 }  // namespace quorate::agent

@@ -10,6 +10,7 @@
 #include "core/agent/containerizer/launch_step.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/api/mesos.pb.h"
+#include "core/overlay/restricted_ports.h"
 
 namespace quorate::agent {
 
@@ -37,6 +38,10 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config);
 // A DOCKER container may map only host ports among its resources or those of
 // its executor.
 absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan);
+
+// Reads overlay::kRestrictedPortsVariable, which may name only such ports.
+absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(
+    const Launch& launch);
 
 }  // namespace quorate::agent
 

@@ -74,12 +74,36 @@ absl::Status NetworkStep::Check(const ContainerConfig& config) const {
 // Other containers must not be sent to an alias throughout a long pull.
 bool NetworkStep::MayOverlap(const Launch& launch, Stage earlier) const {
   if (earlier < Stage::kFetch || earlier > Stage::kVolumes) return false;
+  if (launch.on_connected != nullptr) return true;
   const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
   return plan.ok() && plan->parameters.name.empty() &&
          plan->parameters.network_aliases.empty();
 }
 
+absl::Status NetworkStep::RestrictPorts(const Launch& launch) {
+  if (overlay_ == nullptr || launch.config.kind == Kind::kDebug)
+    return absl::OkStatus();
+  const auto ports = RestrictedPortsOf(launch);
+  if (ports.ok()) overlay_->RestrictPorts(launch.config.id, *ports);
+  return ports.status();
+}
+
 void NetworkStep::Prepare(Launch& launch, Done done) {
+  const absl::Status restricted = RestrictPorts(launch);
+  if (!restricted.ok()) return done(restricted);
+  if (launch.on_connected == nullptr) return Join(launch, std::move(done));
+  Join(launch, [this, &launch, done = std::move(done)](absl::Status status) {
+    if (const Namespace* network = Find(launch); network == nullptr) {
+      status.Update(absl::FailedPreconditionError(
+          "The container has no network for its downloads"));
+    } else if (status.ok()) {
+      launch.on_connected(network->path);
+    }
+    done(status);
+  });
+}
+
+void NetworkStep::Join(Launch& launch, Done done) {
   if (launch.config.kind == Kind::kDebug) return done(absl::OkStatus());
   const absl::StatusOr<NetworkPlan> plan = PlanNetworks(launch.config);
   if (!plan.ok()) return done(plan.status());
@@ -361,6 +385,7 @@ void NetworkStep::SetServing(const Launch& launch, bool serving) {
 
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
+  if (overlay_) overlay_->RestrictPorts(launch.config.id, {});
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
   const auto detach = [this, id = launch.config.id, done = std::move(done)] {
     with_files_.erase(id) == 0 ? done(absl::OkStatus()) : Detach(id, done);
@@ -415,6 +440,7 @@ void NetworkStep::Recover(const std::vector<Launch*>& live, Done done) {
             listed.value_or(std::set<std::string>());
         for (Launch* launch : OwnersFirst(live)) {
           orphans.erase(launch->config.id);
+          status.Update(RestrictPorts(*launch));
           status.Update(Restore(*launch, records.at(launch->config.id)));
         }
         PublishAliases();

@@ -65,6 +65,8 @@ class NetworkStep final : public LaunchStep {
     std::optional<std::string> aliases;  // As last written, if that is known.
   };
 
+  absl::Status RestrictPorts(const Launch& launch);
+  void Join(Launch& launch, Done done);
   void Create(Launch& launch, const NetworkPlan& plan, Done done);
   void Connect(Launch& launch, const NetworkPlan& plan,
                const NetworkRecord& record, Done done);

@@ -18,6 +18,8 @@ OverlayMember::OverlayMember(io::Environment& environment,
       tag_(absl::StrCat(
           absl::Hex(Crc32c(options.runtime_dir), absl::kZeroPad8))),
       key_file_(options.work_dir + kOverlayDirectory + "/key"),
+      bridge_(options.networks.bridge_name),
+      has_cni_networks_(!options.networks.cni_config_dir.empty()),
       updater_(environment.clock(), *host_, plan_, [this] { ReportChanges(); }),
       peers_(environment.clock(), *host_, plan_, updater_,
              [this] { ReportChanges(); }),
@@ -93,7 +95,9 @@ void OverlayMember::UpdateHost() {
                       .subnet = host.subnet(),
                       .link_mtu = settings.mtu(),
                       .forwarders = forwarders_,
-                      .key_file = key_file_});
+                      .key_file = key_file_,
+                      .bridge = bridge_,
+                      .has_cni_networks = has_cni_networks_});
   updater_.Update(nullptr);
 }
 
@@ -115,6 +119,12 @@ void OverlayMember::TryEncryption() {
 void OverlayMember::SetServing(const std::string& id, bool serving) {
   plan_.SetServing(id, serving && !withdrawn_);
   if (updater_.configured()) updater_.Update(nullptr);
+}
+
+void OverlayMember::RestrictPorts(const std::string& id,
+                                  overlay::RestrictedPorts ports) {
+  if (plan_.RestrictPorts(id, std::move(ports)) && updater_.configured())
+    updater_.Update(nullptr);
 }
 
 void OverlayMember::Withdraw() {

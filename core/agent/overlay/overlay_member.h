@@ -65,6 +65,8 @@ class OverlayMember {
   // connections. They learn that within about a second, without a master. Open
   // connections stay. Accepts any container.
   void SetServing(const std::string& id, bool serving);
+  // Replaces those of a container, which may be on any network.
+  void RestrictPorts(const std::string& id, overlay::RestrictedPorts ports);
   // No container serves from now on.
   void Withdraw();
 
@@ -90,6 +92,8 @@ class OverlayMember {
   const std::unique_ptr<io::HostNetwork> host_;
   const std::string tag_;
   const std::string key_file_;
+  const std::string bridge_;
+  const bool has_cni_networks_;
   std::vector<std::string> forwarders_;
   overlay::HostPlan plan_;
   HostUpdater updater_;

@@ -170,6 +170,7 @@ Result CompareJob(const Call& call) {
   if (!posted.ok()) return posted.status();
   RETURN_IF_ERROR(call.Authorize(*posted));
   RETURN_IF_ERROR(call.caller.Check(rights::kReadId, posted->name()));
+  RETURN_IF_ERROR(CheckShares(call.caller, call.engine.table(), *posted));
   const Job* job = call.engine.table().Find(posted->name());
   if (job == nullptr) {
     return absl::NotFoundError(

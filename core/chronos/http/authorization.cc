@@ -12,7 +12,7 @@ namespace {
 
 void AddNetworkDemands(const Container& container, rights::Demands& demands) {
   const auto add = [&](absl::string_view name) {
-    demands.Add(rights::Resource::kNetwork, name);
+    demands.Add(rights::Resource::kNetwork, name.empty() ? "host" : name);
   };
   for (const auto& network : container.network_infos()) add(network.name());
   if (!container.network_infos().empty()) return;
@@ -30,6 +30,10 @@ rights::Demands DemandsOf(const JobDefinition& job,
               job.run_as_user().empty() ? default_user : job.run_as_user());
   if (!job.role().empty()) demands.Add(rights::Resource::kRole, job.role());
   for (const std::string& uri : job.uris()) demands.AddUri(uri);
+  // A command that begins with a URL is downloaded.
+  for (const char* scheme : {"http://", "https://", "ftp://"}) {
+    if (job.command().starts_with(scheme)) demands.AddUri(job.command());
+  }
   for (const Fetch& fetch : job.fetch()) demands.AddUri(fetch.uri());
   for (const KeyValue& variable : job.environment()) {
     if (variable.secret().empty()) continue;
@@ -39,6 +43,7 @@ rights::Demands DemandsOf(const JobDefinition& job,
   AddNetworkDemands(job.container(), demands);
   if (!job.has_container()) return demands;
   const Container& container = job.container();
+  if (!container.image().empty()) demands.SetInImage();
   if (container.type() == Container::DOCKER) demands.Add(Privilege::kDocker);
   for (const KeyValue& parameter : container.parameters()) {
     demands.AddDockerParameter(parameter.key(), parameter.value());

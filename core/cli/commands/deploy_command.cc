@@ -140,15 +140,18 @@ bool IsUnknownJob(const absl::Status& error) {
           absl::EndsWith(error.message(), " not found"));
 }
 
-std::string PreviewReplacement(Session& session, const Definition& job) {
+// Chronos checks a new job, and then answers that it has none to compare.
+std::string PreviewJob(Session& session, const Definition& job, bool exists) {
   const auto change =
       session.AskChronos<client::JobChange>({.method = "POST",
                                              .target = "/v1/scheduler/dry-run",
                                              .body = json::ToText(job.value)});
-  std::string text = "replace job " + job.name;
+  std::string text = (exists ? "replace job " : "create job ") + job.name;
   const auto status = client::HttpStatusOf(change.status());
-  if (absl::IsNotFound(change.status()) || status == 405 || status == 501)
-    return text + " (this Chronos is too old to compare the definitions)";
+  if (IsUnknownJob(change.status()) || status == 405 || status == 501)
+    return !exists
+               ? text
+               : text + " (this Chronos is too old to compare the definitions)";
   if (!change.ok()) {
     session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
                               change.status().message()));
@@ -168,8 +171,7 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   }
   DeployResult result;
   if (dry_run) {
-    result.message = before.ok() ? PreviewReplacement(session, job)
-                                 : "create job " + job.name;
+    result.message = PreviewJob(session, job, before.ok());
     absl::StrAppend(&result.message, "\ndry run: nothing was changed");
     return result;
   }

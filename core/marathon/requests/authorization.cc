@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
@@ -29,6 +30,8 @@ using rights::Demands;
 using rights::Privilege;
 using rights::Resource;
 using rights::Right;
+
+constexpr size_t kMaxRefusedSpecs = 10;
 
 // The parent of an app or a pod is the agent, and that of a pod's container is
 // the pod.
@@ -76,6 +79,7 @@ void AddAppDemands(const App& app, const std::string& user, Demands& demands) {
   }
   if (!app.container) return;
   const AppContainer& container = *app.container;
+  if (container.image) demands.SetInImage();
   if (container.image && container.type == AppContainer::Type::kDocker) {
     demands.Add(Privilege::kDocker);
   }
@@ -89,7 +93,14 @@ void AddAppDemands(const App& app, const std::string& user, Demands& demands) {
   AddLinuxDemands(container.linux_info, /*parent_is_agent=*/true, demands);
 }
 
+// The pod's executor, whose namespaces a container may share, is on the host.
+bool RunsInOwnImage(const PodContainer& container) {
+  return container.image && (!container.linux_info ||
+                             container.linux_info->ipc_mode != "SHARE_PARENT");
+}
+
 void AddPodDemands(const Pod& pod, const std::string& user, Demands& demands) {
+  if (std::ranges::all_of(pod.containers, RunsInOwnImage)) demands.SetInImage();
   AddLinuxDemands(pod.linux_info, /*parent_is_agent=*/true, demands);
   for (const PodContainer& container : pod.containers) {
     demands.Add(Resource::kUser,
@@ -252,12 +263,11 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
       (entry.before && !ConfigDiffers(*entry.before, *entry.after))) {
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(
-      caller.CheckBounds(id, DemandsOf(*entry.after, default_user)));
-  RETURN_IF_ERROR(caller.CheckBounds(id, NewBalancerDemands(entry)));
-  RETURN_IF_ERROR(caller.CheckBounds(id, NewLimitDemands(entry)));
-  RETURN_IF_ERROR(
-      caller.CheckBounds(id, SharedAliasDemands(caller, *entry.after)));
+  Demands demands = DemandsOf(*entry.after, default_user);
+  demands.AddAll(NewBalancerDemands(entry));
+  demands.AddAll(NewLimitDemands(entry));
+  demands.AddAll(SharedAliasDemands(caller, *entry.after));
+  RETURN_IF_ERROR(caller.CheckBounds(id, demands));
   if (const std::string owner = NetworkOwnerOf(*entry.after); !owner.empty())
     RETURN_IF_ERROR(caller.Check(Right::kDeploy, owner));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
@@ -291,9 +301,18 @@ absl::Status AuthorizeGroup(const Caller& caller, const std::string& id,
 absl::Status Authorize(const Caller& caller, const Catalog& catalog,
                        const Change& change, const std::string& default_user) {
   if (caller.MayAll(Right::kAdminister)) return absl::OkStatus();
+  std::vector<std::string> refusals;
   for (const auto& [id, entry] : change.specs) {
-    RETURN_IF_ERROR(AuthorizeSpec(caller, catalog, id, entry, default_user));
+    const absl::Status allowed =
+        AuthorizeSpec(caller, catalog, id, entry, default_user);
+    if (allowed.ok()) continue;
+    refusals.emplace_back(allowed.message());
+    // The list must not name the apps of another team.
+    if (refusals.size() == kMaxRefusedSpecs || !caller.May(Right::kDeploy, id))
+      break;
   }
+  if (!refusals.empty())
+    return absl::PermissionDeniedError(absl::StrJoin(refusals, ". "));
   for (const auto& [id, entry] : change.groups) {
     RETURN_IF_ERROR(AuthorizeGroup(caller, id, entry));
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -12,6 +13,7 @@
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/requests/group_edits.h"
 #include "core/marathon/testing/test_catalog.h"
+#include "core/rights/default_team.h"
 #include "core/rights/rules.h"
 
 namespace quorate::marathon {
@@ -116,6 +118,101 @@ TEST_F(AuthorizationTest, EachThingThatAnAppAsksForIsBounded) {
   for (const auto& [fields, refusal] : kCases) {
     EXPECT_TRUE(Mentions(OfApp(fields), refusal)) << fields;
   }
+}
+
+class NewTeamTest : public AuthorizationTest {
+ protected:
+  static rights::Caller Member() {
+    auto rules = rights::Rules::Parse(
+        absl::StrCat(R"({"teams": {"shop": {"deploy": ["alice"], )",
+                     rights::DefaultTeamJson("shop").substr(1), "}}"));
+    return {std::make_shared<const rights::Rules>(std::move(rules).value()),
+            "alice"};
+  }
+
+  static std::string Container(absl::string_view fields) {
+    return absl::StrCat(
+        "{'id': '/shop/web', 'cmd': 'true', 'networks': [{'name': '/shop/a'}], "
+        "'container': {'docker': {'image': 'a'}}, ",
+        fields, "}");
+  }
+
+  static std::string Parameter(const char* key, const char* value) {
+    return absl::StrCat(
+        "'container': {'docker': {'image': 'a', 'parameters': [{'key': '", key,
+        "', 'value': '", value, "'}]}}");
+  }
+
+  // The role of the app, or the refusal.
+  std::string Deploy(absl::string_view fields) {
+    EditContext context = c_.context();
+    context.caller = &member_;
+    const json::Value app = Json(Container(fields));
+    const auto change = UpdateApp(context, std::string(app["id"].AsString()),
+                                  app, UpdateMode::kMerge);
+    if (!change.ok()) return change.status().ToString();
+    const absl::Status status =
+        Authorize(member_, c_.catalog(), *change, "root");
+    return status.ok() ? change->specs.begin()->second.after->role
+                       : status.ToString();
+  }
+
+  const rights::Caller member_ = Member();
+};
+
+TEST_F(NewTeamTest, AConfinedContainerRunsInTheTeamsRole) {
+  for (const std::string& fields : std::vector<std::string>{
+           Parameter("user", "0"), Parameter("init", "true"),
+           Parameter("cap-add", "cap_chown"),
+           Parameter("tmpfs", "/a:rw,size=1m"),
+           Parameter("network", "none") + ", 'networks': [{'mode': 'host'}]",
+           "'fetch': [{'uri': 'http://a.test/b'}]",
+           "'id': '/shop-blog/web', 'networks': [{'name': '/shop-blog'}], "
+           "'secrets': {'s': {'source': 'shop-blog/a'}}"})
+    EXPECT_EQ(Deploy(fields), "shop") << fields;
+}
+
+TEST_F(NewTeamTest, AnOlderAppMovesIntoTheRoleWithAChange) {
+  ASSERT_EQ(c_.PostApp(Container("'mem': 64")), "ok");
+  EXPECT_EQ(Deploy("'instances': 2"), "*");
+  EXPECT_EQ(Deploy("'mem': 65"), "shop");
+}
+
+TEST_F(NewTeamTest, WhatLeavesTheContainerOrTheTeamIsRefused) {
+  const std::string on_host = "'networks': [{'mode': 'host'}]";
+  const std::pair<std::string, const char*> kCases[] = {
+      {"'container': {'type': 'MESOS'}", "'root' in"},
+      {"'executor': '/bin/x'", "'root' in"},
+      {"'uris': ['/etc/shadow']", "'root' in"},
+      {on_host, "'root' in"},
+      {on_host + ", 'uris': ['http://a.test/b'], " +
+           Parameter("network", "none"),
+       "'host' in"},
+      {"'networks': [{'mode': 'container/bridge'}]", "'bridge' in"},
+      {"'networks': [{'name': '/shopping'}]", "'/shopping' in"},
+      {"'id': '/shopping/web'", "are in /shop and /shop-*"},
+      {"'secrets': {'s': {'source': 'shopping/a'}}", "'shopping/a' in"},
+      {"'role': '*', 'labels': {'HAPROXY_GROUP': 'a', 'HAPROXY_0_PORT': '80'}, "
+       "'container': {'docker': {'image': 'a'}, 'portMappings': "
+       "[{'containerPort': 80}]}",
+       R"('*' in "roles", '80' in "low_ports")"}};
+  for (const auto& [fields, refusal] : kCases)
+    EXPECT_TRUE(Mentions(Deploy(fields), refusal)) << fields;
+  for (const auto& [key, value] : {std::pair("pid", "host"),
+                                   {"ipc", "host"},
+                                   {"v", "/:/a"},
+                                   {"privileged", "true"},
+                                   {"cap-add", "ALL"},
+                                   {"device", "/dev/sda"},
+                                   {"env-file", "/etc/a"},
+                                   {"tmpfs", "/a:remount"},
+                                   {"net", "host"},
+                                   {"log-driver", "syslog"},
+                                   {"ulimit", "rtprio=99"},
+                                   {"sysctl", "kernel.core_pattern=a"},
+                                   {"security-opt", "seccomp=unconfined"}})
+    EXPECT_TRUE(Mentions(Deploy(Parameter(key, value)), "docker_parameters"))
+        << key;
 }
 
 TEST_F(AuthorizationTest, NetworksAndAliasesOnSharedOnesAreBounded) {

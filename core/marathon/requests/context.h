@@ -17,6 +17,10 @@
 #include "core/marathon/catalog/change.h"
 #include "core/marathon/spec/rules.h"
 
+namespace quorate::rights {
+class Caller;
+}
+
 namespace quorate::marathon {
 
 using SentencesById = std::map<std::string, std::vector<std::string>>;
@@ -48,6 +52,9 @@ struct EditContext {
   bool keep_instances = false;
 
   EditNotes* notes = nullptr;  // May be null.
+
+  // Its rules give a team's definitions their role. May be null.
+  const rights::Caller* caller = nullptr;
 };
 
 }  // namespace quorate::marathon

@@ -232,6 +232,7 @@ void EventStream::AppendTaskEvent(const Task& task, const Event& event) {
   Entry& entry = Append(event.type());
   entry.framework_user = framework.info.user();
   entry.task_user = info->user().empty() ? framework.info.user() : info->user();
+  entry.task_owner = auth::OwnerOfTask(task.id());
   Encode(event, entry);
 }
 
@@ -284,7 +285,8 @@ void EventStream::AppendRecord(const Listener& listener, Entry& entry,
   budget.Spend(kEventCost);
   if ((entry.framework_user &&
        !filter.FrameworkOfUser(*entry.framework_user)) ||
-      (entry.task_user && !filter.TaskOfUser(*entry.task_user))) {
+      (entry.task_user && !filter.TaskOfUser(*entry.task_user) &&
+       !filter.TaskOfOwner(entry.task_owner))) {
     return;
   }
   const bool is_json = listener.type == MediaType::kJson;

@@ -65,6 +65,7 @@ class EventStream final : public ClusterObserver {
     // For filters.
     std::optional<std::string> framework_user;
     std::optional<std::string> task_user;
+    std::string task_owner;
     bool has_reservations = false;
   };
 

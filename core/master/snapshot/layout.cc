@@ -109,7 +109,7 @@ bool Layout::ShowsTask(const FrameworkView& framework,
     last_user_ = &user;
     last_user_shown_ = query_.filter.TaskOfUser(user);
   }
-  return last_user_shown_;
+  return last_user_shown_ || query_.filter.TaskOfOwner(task.owner);
 }
 
 void Layout::AddTasks(const FrameworkView& framework) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/api/local_message.h"
+#include "core/auth/view_filter.h"
 #include "core/master/snapshot/encoders.h"
 
 namespace quorate::master {
@@ -179,7 +180,8 @@ void Recorder::AddTask(const Task& task, const classic::TaskIds& ids, int field,
       {.end = list.text.size(),
        .user = unpacked_.user(),
        .state = task.info.state(),
-       .start_time = statuses.empty() ? 0 : statuses.Get(0).timestamp()});
+       .start_time = statuses.empty() ? 0 : statuses.Get(0).timestamp(),
+       .owner = auth::OwnerOfTask(ids.task)});
 }
 
 void Recorder::AddExecutor(const Agent& agent, const std::string& framework_id,

@@ -46,6 +46,7 @@ struct Elements {
     // Of tasks.
     mesos::v1::TaskState state = mesos::v1::TASK_STAGING;
     double start_time = 0;
+    std::string owner = {};  // See auth::OwnerOfTask.
   };
 
   absl::string_view TextOf(size_t index) const {

@@ -131,6 +131,9 @@ Selection::Visible Queries::VisibleRows(const Waiting& waiting) const {
           &table = (*waiting.snapshot).*waiting.table,
           is_task = waiting.table == &Snapshot::tasks,
           verdicts = std::map<Key, bool>()](size_t row) mutable {
+    if (is_task && filter.TaskOfOwner(auth::OwnerOfTask(
+                       table.text(row, Snapshot::kTaskIdColumn))))
+      return true;
     const Key key(table.text(row, Snapshot::kFrameworkIdColumn),
                   is_task ? table.text(row, Snapshot::kTaskUserColumn) : "");
     const auto [verdict, is_new] = verdicts.try_emplace(key, false);

@@ -26,6 +26,7 @@ struct Snapshot {
   static constexpr size_t kFrameworkIdColumn = 0;
   // In `tasks`: the task's own user, if it has one.
   static constexpr size_t kTaskUserColumn = 1;
+  static constexpr size_t kTaskIdColumn = 2;
 
   Snapshot();
 

@@ -134,7 +134,7 @@ void DnsFlags::AddListenerFlags(flags::FlagSet* flags) {
   flags
       ->Add(&allowed_networks_, "allow",
             "The networks whose clients get answers, besides the loopback, "
-            "separated by commas.")
+            "separated by commas. With the default, so do the agents.")
       .ValueName("CIDRS")
       .Check(CheckNetworks);
 }
@@ -144,6 +144,7 @@ absl::StatusOr<dns::Settings> DnsFlags::settings(
   dns::Settings settings = settings_;
   settings.bind_addresses = Items(bind_addresses_);
   settings.allowed_networks = Items(allowed_networks_);
+  settings.allows_agents = allowed_networks_ == DnsFlags().allowed_networks_;
   std::vector<io::Endpoint> servers;
   if (forwarders_) {
     servers = ParseForwarders(*forwarders_).value();

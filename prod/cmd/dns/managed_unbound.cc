@@ -48,12 +48,18 @@ absl::Status ManagedUnbound::AdoptOrSpawn() {
   RETURN_IF_ERROR(absl::IsNotFound(zone)
                       ? disk.WriteFileDurably(zone_path_, kUnknownZone)
                       : zone);
+  const std::string saved = disk.ReadFile(config_path_).value_or("");
+  if (saved.starts_with(config_ + dns::kAgentsSection)) {
+    access_ = saved.substr(config_.size());
+  } else {
+    loaded_access_ = "";
+  }
   auto adopted =
       MasterProcess::Adopt(loop_, disk, pid_path_, [this] { OnExit(); });
   if (absl::IsNotFound(adopted.status())) return Spawn();
   if (!adopted.ok()) return adopted.status();
   process_ = *std::move(adopted);
-  if (disk.ReadFile(config_path_).value_or("") == config_) {
+  if (saved == config_ + access_) {
     LOG(INFO) << "adopting the running Unbound, pid " << process_->pid();
     AwaitReady(loop_->Now() + kStartTimeout);
   } else {
@@ -67,7 +73,8 @@ absl::Status ManagedUnbound::AdoptOrSpawn() {
 
 absl::Status ManagedUnbound::Spawn() {
   state_ = State::kStarting;
-  RETURN_IF_ERROR(environment_.disk().WriteFileDurably(config_path_, config_));
+  RETURN_IF_ERROR(
+      environment_.disk().WriteFileDurably(config_path_, config_ + access_));
   auto spawned = MasterProcess::Spawn(
       loop_, environment_.disk(), pid_path_, paths_.work_dir,
       {paths_.unbound, "-c", "unbound.conf"}, [this] { OnExit(); });
@@ -131,34 +138,51 @@ void ManagedUnbound::FailUnless(const absl::Status& status) {
 
 void ManagedUnbound::Load(std::string zone, Done done) {
   const auto written = std::make_shared<absl::Status>();
+  const bool reconfigures = loaded_access_ != access_;
+  if (reconfigures) loaded_access_.reset();
   work_queue_->Run(
-      [this, zone = std::move(zone), written] {
+      [this, zone = std::move(zone), written, reconfigures,
+       config = config_ + access_] {
         *written = environment_.disk().WriteFileDurably(zone_path_, zone);
+        if (reconfigures)
+          written->Update(
+              environment_.disk().WriteFileDurably(config_path_, config));
       },
-      [this, written, done = std::move(done)] {
-        written->ok() ? ReloadZone(done) : done(*written);
+      [this, written, reconfigures, done = std::move(done)] {
+        if (!written->ok()) return done(*written);
+        if (!reconfigures) return ReloadZone(done);
+        // This also reads the zone. Queries wait in the open sockets meanwhile.
+        Control({"reload"}, [this, done](const absl::Status& status) {
+          if (status.ok()) loaded_access_ = access_;
+          done(status);
+        });
       });
 }
 
 // Unbound holds the zone's lock while it reads the file, so no query sees a
 // part.
 void ManagedUnbound::ReloadZone(const Done& done) {
+  Control({"auth_zone_reload", domain_}, done);
+}
+
+void ManagedUnbound::Control(std::vector<std::string> arguments,
+                             const Done& done) {
+  arguments.insert(arguments.begin(),
+                   {paths_.unbound_control, "-c", "unbound.conf"});
   control_timeout_ = loop_->RunAfter(kControlTimeout, [this, done] {
     control_.reset();
     done(
         absl::DeadlineExceededError("Unbound does not answer unbound-control"));
   });
-  control_ =
-      tools_.Run({.arguments = {paths_.unbound_control, "-c", "unbound.conf",
-                                "auth_zone_reload", domain_},
-                  .directory = paths_.work_dir},
-                 [this, done](const ToolResult& result) {
-                   control_timeout_.Cancel();
-                   if (result.status.ok()) return done(result.status);
-                   done(absl::UnavailableError(absl::StrCat(
-                       result.status.message(), " ",
-                       absl::StripAsciiWhitespace(result.output))));
-                 });
+  control_ = tools_.Run(
+      {.arguments = std::move(arguments), .directory = paths_.work_dir},
+      [this, done](const ToolResult& result) {
+        control_timeout_.Cancel();
+        if (result.status.ok()) return done(result.status);
+        done(absl::UnavailableError(
+            absl::StrCat(result.status.message(), " ",
+                         absl::StripAsciiWhitespace(result.output))));
+      });
 }
 
 }  // namespace quorate::prod

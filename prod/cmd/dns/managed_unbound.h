@@ -10,7 +10,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/dns/publisher.h"
 #include "core/dns/settings.h"
@@ -42,6 +44,7 @@ class ManagedUnbound final : public dns::NameServer {
   void Stop();
 
   void Load(std::string zone, Done done) override;
+  void SetAgentAccess(const std::string& text) override { access_ = text; }
 
  private:
   enum class State { kReplacing, kStarting, kServing, kStopping };
@@ -51,6 +54,7 @@ class ManagedUnbound final : public dns::NameServer {
   void Terminate();
   void AwaitReady(io::Instant deadline);
   void ReloadZone(const Done& done);
+  void Control(std::vector<std::string> arguments, const Done& done);
   void OnExit();
   void FailUnless(const absl::Status& status);
 
@@ -64,6 +68,10 @@ class ManagedUnbound final : public dns::NameServer {
   const std::string pid_path_;
   ToolRunner tools_;
 
+  // The end of unbound.conf as it should be, and as Unbound is known to have
+  // it.
+  std::string access_;
+  std::optional<std::string> loaded_access_;
   State state_ = State::kStarting;
   std::function<void()> on_ready_;
   std::unique_ptr<MasterProcess> process_;

@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +15,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/overlay/names.h"
+#include "io/status_macros.h"
 #include "prod/containers/fetcher/download.h"
 #include "prod/containers/fetcher/extract.h"
 #include "prod/containers/tools/files.h"
@@ -22,6 +26,8 @@ namespace {
 
 using Action = io::FetchTarget::Action;
 using User = std::optional<io::UserIds>;
+
+constexpr char kResolvConf[] = "/etc/resolv.conf";
 
 absl::Status SwitchTo(const User& user) {
   if (!user.has_value()) return absl::OkStatus();
@@ -34,6 +40,26 @@ absl::Status SwitchTo(const User& user) {
   if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) {
     return absl::CancelledError("the agent has ended");
   }
+  return absl::OkStatus();
+}
+
+// The host's name servers may be out of the task's reach, so this process gets
+// a resolv.conf of its own. The file is removed with the namespace's directory.
+absl::Status JoinNetwork(const std::string& path) {
+  const UniqueFd network(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!network || setns(network.get(), CLONE_NEWNET) != 0)
+    return ErrnoStatus(errno, "cannot join the task's network");
+  const std::string names = path + ".resolv.conf";
+  const UniqueFd file(open(names.c_str(), O_WRONLY | O_CREAT, 0644));
+  if (!file) return ErrnoStatus(errno, names);
+  RETURN_IF_ERROR(
+      WriteAll(file.get(),
+               absl::StrCat("nameserver ", overlay::kResolverAddress, "\n")));
+  if (access(kResolvConf, F_OK) != 0) return absl::OkStatus();
+  if (unshare(CLONE_NEWNS) != 0 ||
+      mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0 ||
+      mount(names.c_str(), kResolvConf, nullptr, MS_BIND, nullptr) != 0)
+    return ErrnoStatus(errno, "cannot use the task's name server");
   return absl::OkStatus();
 }
 
@@ -101,6 +127,8 @@ absl::Status CarryOut(const FetchRequest& request) {
   umask(022);
   const absl::StatusOr<User> user = FindOtherUser(request.source.user);
   if (!user.ok()) return user.status();
+  if (!request.source.network_namespace.empty())
+    RETURN_IF_ERROR(JoinNetwork(request.source.network_namespace));
   if (request.target.sandbox.root.empty()) return FillCache(request, *user);
 
   UniqueFd cached;

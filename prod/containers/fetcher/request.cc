@@ -21,23 +21,27 @@ std::string EncodeFetchRequest(const FetchRequest& request) {
       request.target.sandbox.root,
       request.target.sandbox.relative,
       request.target.file,
-      absl::StrCat(static_cast<int>(request.target.action))};
+      absl::StrCat(static_cast<int>(request.target.action)),
+      request.source.network_namespace};
   return absl::StrJoin(fields, absl::string_view("\0", 1));
 }
 
 absl::StatusOr<FetchRequest> DecodeFetchRequest(absl::string_view bytes) {
-  const std::vector<std::string> fields = absl::StrSplit(bytes, '\0');
+  std::vector<std::string> fields = absl::StrSplit(bytes, '\0');
+  // An agent of 3.1 that still runs during an upgrade sends no namespace.
+  if (fields.size() == 9) fields.emplace_back();
   int64_t stall_ns = 0;
   uint64_t max_bytes = 0;
   uint32_t action = 0;
-  if (fields.size() != 9 || !absl::SimpleAtoi(fields[2], &stall_ns) ||
+  if (fields.size() != 10 || !absl::SimpleAtoi(fields[2], &stall_ns) ||
       !absl::SimpleAtoi(fields[3], &max_bytes) ||
       !absl::SimpleAtoi(fields[8], &action) ||
       action > static_cast<uint32_t>(Action::kDecompress)) {
     return absl::InvalidArgumentError("malformed fetch request");
   }
   return FetchRequest{
-      .source = {fields[0], fields[1], io::Duration(stall_ns), max_bytes},
+      .source = {fields[0], fields[1], io::Duration(stall_ns), max_bytes,
+                 fields[9]},
       .cache_file = fields[4],
       .target = {
           {fields[5], fields[6]}, fields[7], static_cast<Action>(action)}};

@@ -385,7 +385,15 @@ inspect() {
   need conntrack conntrack
   routes=$(ip -j -4 route)
   links=$(ip -j -4 address)
-  printf '{"routes":%s,"links":%s}' "$routes" "$links"
+  # These are the links that the host had before "up" first turned forwarding on.
+  if [ ! -s unrouted ]; then
+    case $(cat /proc/sys/net/ipv4/ip_forward) in
+      0) ip -d -j link ;;
+      *) echo '[]' ;;
+    esac >unrouted.new
+    mv unrouted.new unrouted
+  fi
+  printf '{"routes":%s,"links":%s,"unrouted":%s}' "$routes" "$links" "$(cat unrouted)"
 }
 
 action=$1

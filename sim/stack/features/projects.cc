@@ -1,4 +1,4 @@
-// The administrator edits and deploys a Compose file, with typos, crashing
+// A member of a new team edits and deploys a Compose file, with typos, crashing
 // releases and failing migrations, and stops and rolls back its project.
 //
 // * No service starts before its migration has succeeded, or without its data.
@@ -27,6 +27,7 @@ namespace quorate::sim::stack {
 namespace {
 
 constexpr char kBlog[] = "/blog/";
+constexpr char kBlogger[] = "bea";
 // The time for a change on a host to reach the servers, or the other way.
 constexpr io::Duration kNewsTime = 2s;
 
@@ -51,6 +52,7 @@ class Projects final : public Feature {
     return {{"edit-project", bind(&Projects::Edit)},
             {"bad-release", bind(&Projects::ReleaseCrash)},
             {"bad-migration", bind(&Projects::FailMigration)},
+            {"overreach", bind(&Projects::Overreach)},
             {"typo", bind(&Projects::Mistype)},
             {"stop-project", bind(&Projects::StopAndStart)},
             {"undo-project", bind(&Projects::RollBack)}};
@@ -111,7 +113,7 @@ class Projects final : public Feature {
     Write(file, ToYaml(file));
     stack_.mesos.Run(
         random.Below(2) == 0 ? "deploy /blog" : "deploy /blog --no-verify",
-        {.user = "admin", .interrupt_after = random.Between(1s, 10s)});
+        {.user = kBlogger, .interrupt_after = random.Between(1s, 10s)});
     constexpr const char* kAttempts[] = {"rollback blog",
                                          "restart --force blog/web",
                                          "scale --force blog/web 2",
@@ -129,10 +131,25 @@ class Projects final : public Feature {
     Repair();
   }
 
+  // The team must get nothing outside its containers, under any fault.
+  void Overreach(io::Random& random) {
+    constexpr const char* kKeys[] = {"pid: host", "network_mode: host",
+                                     "privileged: true",
+                                     "cap_add: [SYS_ADMIN]"};
+    const char* const key = kKeys[random.Below(std::size(kKeys))];
+    const ComposeFile file = {{"wide", ComposeService()}};
+    PushImages(file, stack_.product.remote);
+    std::string text = ToYaml(file);
+    text.insert(text.size() - 1, absl::StrCat(", ", key));
+    stack_.mesos.files["/blog-wide/compose.yaml"] = text;
+    if (Run("deploy --detach /blog-wide/compose.yaml").status.ok())
+      Fail("a new team has deployed a service with ", key);
+  }
+
   // These are the requests of the UI.
   void CancelDeployments(bool undo) {
     Terminal& mesos = stack_.mesos;
-    const std::string own = std::exchange(mesos.login, LoginOf("admin"));
+    const std::string own = std::exchange(mesos.login, LoginOf(kBlogger));
     const json::Value all =
         mesos.Marathon({.target = "/v2/deployments"}).value_or(json::Value());
     for (const json::Value& each : all.items()) {
@@ -192,7 +209,7 @@ class Projects final : public Feature {
   }
 
   Exit Run(const std::string& line) {
-    return stack_.mesos.Run(line, {.user = "admin"});
+    return stack_.mesos.Run(line, {.user = kBlogger});
   }
 
   void Write(const ComposeFile& file, const std::string& text) {
