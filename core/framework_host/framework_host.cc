@@ -326,13 +326,6 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         local_routes_.contains(RouteKey("GET", request.path)))
       realm = auth::Realm::kPublic;
     auth::HttpGuard& guard = security_.guard();
-    if (request.headers.Has(web::kGuardedHeader) &&
-        !security_.config().credentials) {
-      return http::Response::Text(
-          501, options_.name +
-                   " has no logins, so it takes no requests through a master "
-                   "that has them. Give it logins, or open its own address.");
-    }
     if (auto refusal = guard.Authenticate(realm, request)) return refusal;
     if (realm == auth::Realm::kReadOnly) guard.WatchStream(request, responder);
     if (!reads) {

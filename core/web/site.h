@@ -28,11 +28,6 @@ void AddSite(const Bundle& bundle, absl::string_view root, const AddRoute& add);
 // Whether AddSite adds `path` for the root "/" or "/ui/".
 bool IsSitePath(absl::string_view path);
 
-// Marks a request that a master with logins has passed on to a framework. A
-// framework without logins must refuse it: it may rely on a firewall, which
-// the master's users would otherwise get around.
-inline constexpr char kGuardedHeader[] = "Quorate-Expects-Login";
-
 }  // namespace quorate::web
 
 #endif  // QUORATE_CORE_WEB_SITE_H_

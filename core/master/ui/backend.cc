@@ -117,16 +117,17 @@ class Backend::Core {
       named.push_back(
           {each->info.principal(), each->info.webui_url(), each->connected()});
     }
-    const absl::StatusOr<http::Url> url = ChooseFramework(
-        std::move(named), program, request.headers.Has("Authorization"));
+    const auth::Config open;
+    const auth::Config& security =
+        context_.security != nullptr ? context_.security->config() : open;
+    const absl::StatusOr<http::Url> url =
+        ChooseFramework(std::move(named), program, security);
     if (!url.ok())
       return responder.Send(Response::Text(501, url.status().message()));
-    if (context_.security != nullptr &&
-        (context_.security->config().http_readonly ||
-         context_.security->config().http_readwrite))
-      request.headers.Set(web::kGuardedHeader, "1");
-    if (!frameworks_)
-      frameworks_.emplace(context_.clock(), context_.environment.network());
+    if (!frameworks_) {
+      frameworks_.emplace(context_.clock(), context_.environment.network(),
+                          /*with_logins=*/security.frameworks);
+    }
     frameworks_->Forward(program, *url, std::move(request),
                          std::move(responder));
   }

@@ -8,12 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/http/proxied_request.h"
-#include "core/web/site.h"
 
 namespace quorate::master::ui {
 namespace {
 
-constexpr io::Duration kFrameworkConnectTimeout = std::chrono::seconds(3);
+constexpr http::ClientOptions kFrameworkClient = {
+    .connect_timeout = std::chrono::seconds(3),
+    .response_timeout = FrameworkProxy::kTimeout};
 
 bool IsFrameworkApi(absl::string_view target) {
   return absl::StartsWith(target, "/v2/") ||
@@ -24,17 +25,16 @@ bool IsFrameworkApi(absl::string_view target) {
 http::Headers HeadersToFramework(const http::Request& request) {
   http::Headers headers = {{"Quorate-UI", "1"},
                            {"X-Forwarded-For", request.peer.ip}};
-  for (const char* name :
-       {"Accept", "Accept-Encoding", "Authorization", "Content-Type",
-        "X-Requested-With", web::kGuardedHeader}) {
+  for (const char* name : {"Accept", "Accept-Encoding", "Authorization",
+                           "Content-Type", "X-Requested-With"}) {
     if (const auto value = request.headers.Get(name)) headers.Set(name, *value);
   }
   return headers;
 }
 
 // No response may become a page or a script of the master's origin.
-http::ProxiedRequest::Plan PlanForFrameworkResponse(const http::Response& head,
-                                                    std::optional<uint64_t>) {
+http::ProxiedRequest::Plan PlanForFrameworkResponse(
+    const http::Response& head) {
   http::Headers headers = {
       {"Content-Type", "text/plain; charset=utf-8"},
       {"Cache-Control", "no-store"},
@@ -58,7 +58,7 @@ http::ProxiedRequest::Plan PlanForFrameworkResponse(const http::Response& head,
 
 absl::StatusOr<http::Url> ChooseFramework(std::vector<NamedFramework> named,
                                           const std::string& program,
-                                          bool sends_login) {
+                                          const auth::Config& security) {
   const auto prefer = [&](const auto& is_better) {
     if (std::ranges::any_of(named, is_better))
       std::erase_if(named, [&](const auto& each) { return !is_better(each); });
@@ -77,7 +77,12 @@ absl::StatusOr<http::Url> ChooseFramework(std::vector<NamedFramework> named,
   };
   if (named.size() > 1) return refuse("several frameworks have that name");
   const NamedFramework& only = named.front();
-  if (sends_login && !only.principal.empty() && only.principal != program)
+  if (!security.frameworks &&
+      (security.http_readonly || security.http_readwrite)) {
+    return refuse(
+        "without --authenticate_http_frameworks anyone could take that name");
+  }
+  if (security.frameworks && only.principal != program)
     return refuse(absl::StrCat("its principal is not '", program, "'"));
   const std::optional<http::Url> url = http::ParseUrl(only.webui_url);
   if (!url || !url->is_origin())
@@ -92,10 +97,13 @@ struct FrameworkProxy::Exchange {
   http::Request unsent;
   std::unique_ptr<io::Connector> lookup = nullptr;
   std::unique_ptr<http::ProxiedRequest> request = nullptr;
+  std::unique_ptr<http::ClientConnection> login_check = nullptr;
+  bool logins_differ = false;
 };
 
-FrameworkProxy::FrameworkProxy(io::Clock& clock, io::Network& network)
-    : clock_(clock), network_(network) {}
+FrameworkProxy::FrameworkProxy(io::Clock& clock, io::Network& network,
+                               bool with_logins)
+    : clock_(clock), network_(network), with_logins_(with_logins) {}
 
 FrameworkProxy::~FrameworkProxy() {
   while (!exchanges_.empty()) {
@@ -120,6 +128,7 @@ void FrameworkProxy::Forward(const std::string& program, const http::Url& url,
   passed.method = request.method == "HEAD" ? "GET" : request.method;
   passed.target = std::string(target);
   passed.headers = HeadersToFramework(request);
+  if (!with_logins_) passed.headers.Remove("Authorization");
   passed.body = std::move(request.body);
   const uint16_t port = url.EffectivePort(80);
   const bool changes = passed.method != "GET";
@@ -129,30 +138,68 @@ void FrameworkProxy::Forward(const std::string& program, const http::Url& url,
                .subject = absl::StrCat(program, " at ", url.host, ":", port),
                .changes = changes,
                .unsent = std::move(passed)});
-  auto lookup = http::ResolveEndpoint(
-      network_, url.host, port, /*attempt=*/0,
-      [this, id](const auto& address) { Send(id, address); });
+  auto lookup = http::ResolveEndpoint(network_, url.host, port, /*attempt=*/0,
+                                      [this, id](const auto& address) {
+                                        if (!address.ok())
+                                          return End(id, address.status());
+                                        CheckLoginsAndSend(id, *address);
+                                      });
   if (exchanges_.contains(id)) exchanges_[id]->lookup = std::move(lookup);
 }
 
-void FrameworkProxy::Send(uint64_t id,
-                          const absl::StatusOr<io::Endpoint>& address) {
-  if (!address.ok()) return End(id, address.status());
+void FrameworkProxy::CheckLoginsAndSend(uint64_t id,
+                                        const io::Endpoint& address) {
+  std::erase_if(checked_, [&](const auto& each) {
+    return clock_.Now() - each.second >= kLoginCheckInterval;
+  });
+  if (!with_logins_ || checked_.contains(address)) return Send(id, address);
   Exchange& exchange = *exchanges_.at(id);
+  exchange.login_check = std::make_unique<http::ClientConnection>(
+      clock_, network_, address, kFrameworkClient);
+  http::Request anonymous;
+  anonymous.method = "GET";
+  anonymous.target = "/v2/leader";  // Chronos asks for a login on any path.
+  exchange.login_check->Send(
+      std::move(anonymous),
+      [this, id, address,
+       &exchange](const absl::StatusOr<http::Response>& response) {
+        if (!response.ok()) return End(id, response.status());
+        exchange.logins_differ = response->status != 401;
+        if (exchange.logins_differ) return End(id, absl::CancelledError());
+        checked_[address] = clock_.Now();
+        Send(id, address);
+        exchange.login_check = nullptr;
+      });
+}
+
+void FrameworkProxy::Send(uint64_t id, const io::Endpoint& address) {
+  Exchange& exchange = *exchanges_.at(id);
+  const auto plan = [this, &exchange](const http::Response& head,
+                                      std::optional<uint64_t>)
+      -> absl::StatusOr<http::ProxiedRequest::Plan> {
+    exchange.logins_differ = !with_logins_ && head.status == 401;
+    if (exchange.logins_differ) return absl::CancelledError();
+    return PlanForFrameworkResponse(head);
+  };
   exchange.request = std::make_unique<http::ProxiedRequest>(
-      clock_, network_, *address,
-      http::ClientOptions{.connect_timeout = kFrameworkConnectTimeout,
-                          .response_timeout = kTimeout},
-      std::move(exchange.unsent), exchange.responder,
+      clock_, network_, address, kFrameworkClient, std::move(exchange.unsent),
+      exchange.responder,
       http::ProxiedRequest::Callbacks{
-          PlanForFrameworkResponse,
-          [this, id](const absl::Status& status) { End(id, status); }});
+          plan, [this, id](const absl::Status& status) { End(id, status); }});
 }
 
 void FrameworkProxy::End(uint64_t id, const absl::Status& cause) {
   const auto node = exchanges_.extract(id);
   Exchange& exchange = *node.mapped();
   if (exchange.request && exchange.request->answered()) return;
+  if (exchange.logins_differ) {
+    return exchange.responder.Send(http::Response::Text(
+        501,
+        absl::StrCat(
+            "The master passes no requests to ", exchange.subject,
+            ", because only ", with_logins_ ? "the master" : "that framework",
+            " asks for a login. Give both logins, or open its own address.")));
+  }
   const bool in_doubt =
       exchange.changes && exchange.request && exchange.request->connected();
   exchange.responder.Send(http::Response::Text(

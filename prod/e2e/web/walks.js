@@ -471,9 +471,6 @@ const walks = {
       (await page.request.get(`${api}/quorate/projects?view=summary&limit=101`)).status(),
       400,
     );
-    // This Marathon has no logins, so it refuses what a master with logins passes on.
-    const headers = { "Quorate-Expects-Login": "1" };
-    assert.equal((await page.request.get(`${api}/apps`, { headers })).status(), 501);
     assert.ok((await page.request.delete(`${api}/groups/paged?force=true`)).ok());
   },
 
