@@ -218,6 +218,67 @@ SCENARIO(Recover, ARemovedMajorityLearnsThatItMustStop) {
   c.AwaitHealthy();
 }
 
+// Each survivor is lost soon after its recovery, and the next one knows nothing
+// of that. The agent has seen them all.
+SCENARIO(Recover, TheLatestRecoveryGetsTheAgents) {
+  JoinedCluster c(world);
+  auto masters = GrowToThreeMasters(c);
+  JoinedHost& agent = *c.members().back();
+  const hosts::Files list = {
+      {hosts::kMastersFile, HostFile(agent, hosts::kMastersFile)}};
+  for (JoinedHost* host : masters) host->LosePower();
+  std::ranges::reverse(masters);
+  for (JoinedHost* host : masters) {
+    EXPECT_NOW(agent.Install(list).ok());
+    agent.LosePower();
+    agent.StartUnits();
+    host->StartUnits();
+    EXPECT_NOW(absl::StrContains(
+        sim::RunRecovery(*host, /*may_force=*/false).status().message(),
+        "deposes them"));
+    RecoverOn(c, *host, /*may_force=*/true);
+    EXPECT_SOON(agent.registered(), 3min);
+    host->LosePower();
+    world.RunFor(20s);
+  }
+}
+
+SCENARIO(Keys, AReplacementAndAChangeOfSettingsTakeTurns) {
+  JoinedCluster c(world);
+  const hosts::Files former = SharedFilesOf(*GrowToThreeMasters(c).front());
+  StoreMarker(c, "kept");
+  http::Request change{.method = "POST",
+                       .target = "/ui/settings",
+                       .body = R"({"set": {"master.cluster": "blue"}})"};
+  AwaitAnswer(c, change);
+  AwaitAnswer(c, {.method = "POST", .target = "/ui/keys"});
+  AwaitAnswer(c, {.target = "/ui/keys"}, "switching");
+  EXPECT_NOW(absl::StrContains(c.Ask({.target = "/ui/settings"}).body,
+                               R"("state":"done")"));
+  change.body = R"({"set": {"master.cluster": "green"}})";
+  EXPECT_NOW(absl::StrContains(c.Ask(change).body, "keys are being replaced"));
+  ExpectKeysReplaced(world, c, former);
+  AwaitAnswer(c, change);
+}
+
+// The renewal of version 3.1 says nothing about keys.
+SCENARIO(Keys, AnOlderHostHoldsUpAReplacement) {
+  JoinedCluster c(world);
+  JoinedHost& old = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  old.LosePower();
+  world.RunFor(5s);
+  const http::Request renewal = hosts::JsonPost(
+      "/join/renew", {{"name", json::Value(old.name())},
+                      {"password", json::Value(old.identity->Password())}});
+  const http::Request begin{.method = "POST", .target = "/ui/keys"};
+  AwaitAnswer(c, renewal);
+  EXPECT_NOW(absl::StrContains(c.Ask(begin).body, "cannot take new keys"));
+  AwaitAnswer(c, begin);  // It succeeds once the host counts as down.
+  AwaitAnswer(c, renewal);
+  AwaitAnswer(c, {.target = "/ui/keys"}, "upgrade that host");
+}
+
 SCENARIO(Keys, ARemovedMasterStopsReadingAndNothingRestarts) {
   JoinedCluster c(world);
   GrowToThreeMasters(c);

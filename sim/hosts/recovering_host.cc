@@ -90,9 +90,9 @@ class SimulatedRecovery final : public log_tool::RecoveringHost {
     const std::string log = work_dir + "/replicated_log";
     const io::WallTime now = host_.clock().WallNow();
     if (step.action == RecoveryStep::Action::kForce) {
-      return log_tool::Force(
-                 disk, log,
-                 {.preferred = log_tool::GenerationAt(now, host_.ip())})
+      return log_tool::Force(disk, log,
+                             {.preferred = log_tool::RecoveryGeneration(
+                                  now, host_.ip(), step)})
           .status();
     }
     host_.first_masters = {{host_.ip(), hosts::kMasterPort}};

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/log/paxos/types.h"
+#include "core/log/tool/offline.h"
 #include "io/status_macros.h"
 
 namespace quorate::log_tool {
@@ -25,8 +26,12 @@ constexpr char kForceWarning[] =
     "Changes that only the lost masters have stored are given up: "
     "deployments, jobs and their runs, secrets, users, tokens and hosts go "
     "back to this host's state. Tasks that this state lacks are stopped, and "
-    "a job may run again.\nIf those masters are only cut off from this host, "
-    "repair the network instead: all that they do meanwhile is lost too.\n";
+    "a job may run again. A login that was removed meanwhile works again.\n"
+    "This host cannot tell whether those masters are down or only cut off. "
+    "If they run, repair the network instead: this recovery deposes them, "
+    "also if one of them was recovered earlier.\n"
+    "Until they reach this host, they may accept changes and report success, "
+    "and all those changes are lost. Keep them switched off until then.\n";
 
 Replicas NewestGeneration(const LogView& view, const std::string& cluster_id) {
   std::map<uint32_t, Replicas> by_generation;
@@ -136,6 +141,14 @@ absl::StatusOr<std::vector<RecoveryStep>> NextSteps(RecoveringHost& host,
 }
 
 }  // namespace
+
+uint32_t RecoveryGeneration(io::WallTime now, const std::string& ip,
+                            const RecoveryStep& step) {
+  constexpr uint32_t kRanks = 20;  // A log has at most 19 members.
+  const auto rank = static_cast<uint32_t>(std::ranges::count_if(
+      step.other_ips, [&ip](const std::string& other) { return other < ip; }));
+  return GenerationAt(now, "") / kRanks * kRanks + rank;
+}
 
 absl::StatusOr<std::vector<RecoveryStep>> RecoverLogs(RecoveringHost& host,
                                                       const std::string& ip) {

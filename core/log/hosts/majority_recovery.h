@@ -8,6 +8,7 @@
 #ifndef QUORATE_CORE_LOG_HOSTS_MAJORITY_RECOVERY_H_
 #define QUORATE_CORE_LOG_HOSTS_MAJORITY_RECOVERY_H_
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,6 +32,11 @@ struct RecoveryStep {
   std::set<std::string> other_ips = {};
   std::string description = {};  // What happens, and what may be lost.
 };
+
+// Returns the generation for a kForce step of the host at `ip`. It outranks any
+// recovery or restore of 20 seconds earlier, and no two members get the same.
+uint32_t RecoveryGeneration(io::WallTime now, const std::string& ip,
+                            const RecoveryStep& step);
 
 // The host that recovers. Its methods block.
 class RecoveringHost {

@@ -17,8 +17,10 @@
 #include "core/master/hosts/key_rotation.pb.h"
 #include "core/master/http/confirmed_read.h"
 #include "core/master/secrets/rekey.h"
+#include "core/master/settings/stored.h"
 #include "core/master/state/events.h"
 #include "core/registry/records.h"
+#include "core/settings/rollout.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
@@ -55,6 +57,12 @@ std::map<std::string, std::string> KeyRecipients(
     recipients[hosts::HexHash(host.signing_request())] = host.signing_request();
   }
   return recipients;
+}
+
+bool IsChangingSettings(const registry::RegistryState& state) {
+  const auto stored =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+  return stored && settings::RunningChange(*stored) != nullptr;
 }
 
 std::string RemovalId(const HostRecord& host) {
@@ -139,6 +147,9 @@ void KeyRotation::OnRenewal(const HostRecord& host, const json::Value& body,
   reports_[host.name()] = {context_.clock().Now(), version,
                            std::string(body["key_problem"].AsString().substr(
                                0, kMaxKeyProblemBytes))};
+  if (version < 0)
+    reports_[host.name()].problem =
+        "upgrade that host, and restart mesos-renew";
   AddKeyPlan(state(),
              host.master() ? hosts::HexHash(host.signing_request()) : "",
              version, answer);
@@ -271,6 +282,9 @@ void KeyRotation::Advance(KeyRecord record) {
   const int64_t version = NewestPlan(record).version();
   const KeyPhase phase = hosts::PhaseOfKeys(version);
   AwaitHosts(version);
+  // A host that restarts with new settings would count as down, and miss keys.
+  if (IsChangingSettings(state()))
+    waiting_.emplace_back("waiting for the end of a change of settings");
   if (!waiting_.empty()) return ready_since_.reset();
   const io::Instant now = context_.clock().Now();
   if (!ready_since_) ready_since_ = now;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/hosts/join_routes.h"
+#include "core/master/hosts/key_rotation.h"
 #include "core/master/settings/stored.h"
 #include "core/registry/records.h"
 
@@ -107,6 +108,11 @@ void ClusterSettings::Begin(settings::Change change, const Done& done) {
   const auto next = settings::BeginChange(stored_, change);
   if (!next.ok() || settings::RunningChange(stored_) != nullptr)
     return done(next.status());
+  if (IsRotatingKeys(context_.registry->state())) {
+    return done(absl::FailedPreconditionError(
+        "The cluster's keys are being replaced; try again when 'mesos keys' "
+        "shows that this has ended"));
+  }
   if (writing_)
     return done(
         absl::UnavailableError("The settings are being written; try again"));

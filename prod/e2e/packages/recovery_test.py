@@ -61,6 +61,7 @@ class RecoveryTest(unittest.TestCase):
         first, second, third = self.hosts
         self.site.cut_power(first)
         self.await_output(third, "mesos recover --yes", "nothing was changed")
+        self.await_output(third, "mesos recover", "came from 10.0.0.1.")
         self.site.cut_power(second)
         self.await_output(third, "mesos status", "mesos recover")
         refused = run(third, "! mesos recover")
@@ -103,6 +104,7 @@ class RecoveryTest(unittest.TestCase):
                 mesos keys rotate --wait=3mins & sleep 8
                 {REDEPLOY}; wait $!""")
             self.assertIn("host1 is down", output)
+            self.assertIn("NOT replaced", output)
         self.site.power_on(first)
         self.await_output(first, "mesos status && echo sound", "sound")
         self.assertEqual(third.run(PIDS), pids)

@@ -22,7 +22,7 @@ constexpr char kKeysUsage[] = R"(usage: mesos keys
 
 Shows when the cluster's keys were replaced, and which hosts have them.
 
-rotate replaces all that a master's host knows: the authority, the secrets of the
+rotate replaces the keys on a master's host: the authority, the secrets of the
 three logs, the keys of stored secrets and certificates, and the generated
 passwords of admin, Prometheus and the daemons. It revokes all join tokens.
 Nothing restarts, and hosts that are down follow when they return.
@@ -33,6 +33,14 @@ must lose its access. The masters go on if the command is interrupted.
   --yes        do not ask
   --wait=TIME  exit with 3 if it takes longer; it goes on (10mins)
 )";
+
+constexpr char kNotReplaced[] =
+    R"(These were NOT replaced, and a removed master's disk reveals them:
+  * the values of secrets, among them the passwords of backup repositories;
+  * registry logins, and the URLs of webhooks;
+  * the keys of public certificates, and of the ACME account;
+  * the environment of apps and jobs, and the hashes of all other passwords.
+Users' tokens stay valid; see 'mesos token list'.)";
 
 constexpr char kKeysPath[] = "/ui/keys";
 
@@ -145,8 +153,11 @@ void RotateKeys(Session& session, bool yes, io::Duration wait) {
     if (!yes) {
       cli::commands::RequireConsent(
           session,
-          "The generated passwords of admin and prometheus, and all join "
-          "tokens, will stop working.");
+          "All join tokens will stop working, and so will the passwords of "
+          "admin "
+          "and prometheus in users/credentials.json, also any that you wrote "
+          "there. "
+          "Each ca.pem will hold only the new authority.");
     }
     session.Check(AskAboutKeys(session, "POST"));
   }
@@ -159,10 +170,12 @@ void RotateKeys(Session& session, bool yes, io::Duration wait) {
        "  * give Prometheus the new files in " + KeyPath("prometheus") + ";",
        "  * repeat 'mesos login' elsewhere, with --ca_hash=" + keys.ca_hash +
            ".",
-       "Unless you have set one, admin's password is in " +
+       "The passwords of admin, prometheus, marathon, chronos, "
+       "marathon-haproxy "
+       "and marathon-dns are new, unless 'mesos user' has set them. That of "
+       "admin is in " +
            KeyPath(kAdminLoginFile) + ".",
-       "The values of secrets and the keys of public certificates are "
-       "unchanged, and a removed master's disk reveals them."});
+       kNotReplaced});
   session.Show(keys.source, lines);
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "core/client/hosts.h"
@@ -73,8 +74,14 @@ class LocalRecovery final : public log_tool::RecoveringHost {
                            });
     }
     session_.shell().RunLoopUntil([&pending] { return pending == 0; });
+    silent_ips_ = {ips_.begin(), ips_.end()};
+    for (const auto& [ip, status] : views.front().second.answers)
+      silent_ips_.erase(ip);
     return views;
   }
+
+  // Returns the masters that did not answer the last survey.
+  const std::set<std::string>& silent_ips() const { return silent_ips_; }
 
   absl::Status Confirm(const std::string& consequences) override {
     for (const absl::string_view line :
@@ -107,8 +114,8 @@ class LocalRecovery final : public log_tool::RecoveringHost {
     if (step.action == RecoveryStep::Action::kForce) {
       session_.Progress("recovering " + step.log);
       return log_tool::Force(disk, log,
-                             {.preferred = log_tool::GenerationAt(
-                                  session_.loop().WallNow(), ip_)})
+                             {.preferred = log_tool::RecoveryGeneration(
+                                  session_.loop().WallNow(), ip_, step)})
           .status();
     }
     const std::string aside =
@@ -143,6 +150,7 @@ class LocalRecovery final : public log_tool::RecoveringHost {
   OwnCluster cluster_;
   std::vector<log_tool::HostLog> logs_;
   std::vector<std::string> ips_ = {ip_};
+  std::set<std::string> silent_ips_;
 };
 
 LocalMember SurvivingMaster(Session& session) {
@@ -224,6 +232,12 @@ void RecoverCluster(Session& session) {
   std::vector<std::string> lines = {
       steps.empty() ? "All three logs have a majority; nothing was changed."
                     : "The cluster works, and " + self.name + " is a master."};
+  if (steps.empty() && !host.silent_ips().empty()) {
+    session.Note(absl::StrCat(
+        "no answer came from ", absl::StrJoin(host.silent_ips(), ", "),
+        ". If the cluster was recovered there, all changes that you make here "
+        "will be lost; repair the network, and run this command again"));
+  }
   json::Value::Array names;
   for (const std::string& name : *former) {
     names.emplace_back(name);
