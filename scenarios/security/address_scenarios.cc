@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "core/hosts/address_change.h"
 #include "io/status_macros.h"
 #include "scenarios/scenario.h"
@@ -95,6 +96,30 @@ SCENARIO(Hosts, EachHostMovesInTurn) {
                                R"("former_ips":["10.0.2.1",)"));
   EXPECT_NOW(c.Ask({.target = "/maintenance/drains?agent_id=host1"}).status ==
              200);
+}
+
+SCENARIO(Hosts, AMaintenanceWindowFollowsItsHost) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  const auto machines = [](const std::string& ip) {
+    return absl::StrCat(R"("machine_ids":[{"hostname":")", ip, R"("}])");
+  };
+  const std::string schedule = absl::StrCat(
+      R"({"windows":[{)", machines(host.ip()),
+      R"(,"unavailability":{"start":{"nanoseconds":4000000000000000000}}}]})");
+  const std::string target = "/maintenance/schedule";
+  EXPECT_NOW(
+      c.Ask({.method = "POST", .target = target, .body = schedule}).status ==
+      200);
+  const MovedHost moved = MoveHost(c, host);
+  Readdress(c, moved);
+  c.Repeat("the window has the new address", [&] {
+    const std::string body = c.Ask({.target = target}).body;
+    return absl::StrContains(body, machines(moved.host->ip()))
+               ? absl::OkStatus()
+               : absl::UnavailableError(body);
+  });
 }
 
 SCENARIO(Hosts, AllMastersMoveAtOnce) {

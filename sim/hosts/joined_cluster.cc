@@ -25,6 +25,10 @@ constexpr char kLogins[] = R"({"credentials": [
 constexpr char kReplicaLogin[] =
     R"({"credentials": [{"principal": "replica", "secret": "password"}]})";
 constexpr char kAcls[] = R"({"permissive": false,
+  "get_maintenance_schedules": [{"principals": {"values": ["admin"]},
+                                 "machines": {"type": "ANY"}}],
+  "update_maintenance_schedules": [{"principals": {"values": ["admin"]},
+                                    "machines": {"type": "ANY"}}],
   "manage_tokens": [{"principals": {"values": ["admin"]},
                      "token_principals": {"type": "ANY"}}],
   "manage_secrets": [{"principals": {"values": ["admin"]},

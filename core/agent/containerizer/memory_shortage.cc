@@ -1,5 +1,7 @@
 #include "core/agent/containerizer/memory_shortage.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -24,6 +26,12 @@ std::string MemoryUserName(const ContainerConfig& config) {
   return executor.substr(0, executor.find(".instance-"));
 }
 
+std::string MemoryUserRole(const Launch* launch) {
+  while (launch->parent != nullptr) launch = launch->parent;
+  const auto& resources = launch->config.resources;
+  return resources.empty() ? "" : resources.front().allocation_info().role();
+}
+
 }  // namespace
 
 Termination HostOutOfMemory(const Containerizer& containerizer,
@@ -34,15 +42,22 @@ Termination HostOutOfMemory(const Containerizer& containerizer,
     if (other->parent != nullptr || victim.config.id.starts_with(id)) continue;
     // One that has just ended has no statistics.
     if (const auto used = containerizer.Statistics(id); used.ok())
-      users.emplace_back(used->mem_rss_bytes(), MemoryUserName(other->config));
+      users.emplace_back(used->mem_rss_bytes(), id);
   }
   std::ranges::sort(users, std::greater());
   users.resize(std::min(users.size(), kMaxMemoryUsersNamed));
   // For a launch without a limit, the message blames the machine.
   Termination end = OutOfMemory(Launch(), peak_bytes);
   for (size_t i = 0; i < users.size(); ++i) {
+    const Launch* other = containerizer.Find(users[i].second);
+    const uint64_t megabytes = users[i].first >> 20;
+    std::string name = MemoryUserName(other->config);
+    LOG(WARNING) << "the host is out of memory, and " << name << " uses "
+                 << megabytes << "MB";
+    if (MemoryUserRole(other) != MemoryUserRole(&victim))
+      name = "a task of another role";
     absl::StrAppend(&end.message, i == 0 ? "; the largest other users: " : ", ",
-                    users[i].second, " ", users[i].first >> 20, "MB");
+                    name, " ", megabytes, "MB");
   }
   return end;
 }

@@ -10,7 +10,8 @@
 
 namespace quorate::agent {
 
-// The message names the largest of the other containers.
+// The message names the largest of the other containers. Those of another role
+// may belong to another team, so only the log has their names.
 Termination HostOutOfMemory(const Containerizer& containerizer,
                             const Launch& victim, uint64_t peak_bytes);
 

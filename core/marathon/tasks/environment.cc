@@ -102,10 +102,11 @@ void ExpandTemplates(const Instance& instance, size_t task, std::string& text) {
   const Agent& agent = *instance.agent;
   const std::string slot =
       instance.index > 0 ? absl::StrCat(instance.index) : agent.id;
+  // Tasks dial the host name and name their data after it, so it equals HOST.
   absl::StrReplaceAll({{kSlotTemplate, slot},
                        {"{{.Task.ID}}", instance.tasks[task].id},
                        {"{{.Node.ID}}", agent.id},
-                       {"{{.Node.Hostname}}", agent.name()}},
+                       {"{{.Node.Hostname}}", agent.hostname}},
                       &text);
 }
 

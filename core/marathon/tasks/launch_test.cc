@@ -90,9 +90,11 @@ class LaunchTest : public testing::Test {
     return Reasons(NewOffer(kPlenty, attributes), {{"rack", placed}}).empty();
   }
 
-  Offer::Operation Launch(absl::string_view resources = kPlenty) {
+  Offer::Operation Launch(absl::string_view resources = kPlenty,
+                          absl::string_view attributes = "") {
     EXPECT_EQ(Reasons(NewOffer(resources)), "");
-    OpenOffer offer(std::make_shared<Offer>(NewOffer(resources)), 0);
+    OpenOffer offer(std::make_shared<Offer>(NewOffer(resources, attributes)),
+                    0);
     const Allocation allocation = Matcher(spec(), settings_).Take(offer);
     Offer::Operation operation;
     BuildLaunch(NewInstance(spec(), offer.agent(), allocation,
@@ -113,6 +115,14 @@ class LaunchTest : public testing::Test {
   TestCatalog catalog_;
   MatchSettings settings_;
 };
+
+TEST_F(LaunchTest, TheNameOfAJoinedHostDoesNotChangeTemplates) {
+  Define(
+      "'cmd': 'run', 'labels': {'QUORATE_TEMPLATES': 'true'}, "
+      "'env': {'NODE': 'queue@{{.Node.Hostname}}'}");
+  const Offer::Operation operation = Launch(kPlenty, "quorate_host:alpha");
+  EXPECT_EQ(Variables(operation.launch().task_infos(0))["NODE"], "queue@h1");
+}
 
 TEST(OpenOfferTest, ALonePortIsNoMoreLikelyThanAnyOther) {
   const auto offer =

@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/master/hosts/host_records.h"
 
 namespace quorate::master {
 namespace {
@@ -25,6 +27,23 @@ bool IsSame(const std::optional<Unavailability>& a,
             const std::optional<Unavailability>& b) {
   if (!a || !b) return !a && !b;
   return a->SerializeAsString() == b->SerializeAsString();
+}
+
+// A window that the new address has already takes precedence.
+MaintenanceState WithMachineMoved(MaintenanceState state,
+                                  const std::string& from,
+                                  const std::string& to) {
+  if (MachineIndex(state).Find(to, to) != nullptr) return state;
+  const auto readdress = [&](MachineIds& machines) {
+    for (mesos::v1::MachineID& id : machines) {
+      if (id.hostname() == from) id.set_hostname(to);
+      if (id.ip() == from) id.set_ip(to);
+    }
+  };
+  for (auto& window : *state.mutable_schedule()->mutable_windows())
+    readdress(*window.mutable_machine_ids());
+  readdress(*state.mutable_down());
+  return state;
 }
 
 }  // namespace
@@ -104,7 +123,33 @@ absl::Status Machines::CheckAgent(const mesos::v1::AgentInfo& info,
   return absl::FailedPreconditionError(kMachineDown);
 }
 
-void Machines::OnAgentRegistered(Agent& agent) { ApplyTo(agent); }
+// The window of a joined host follows it to a new address.
+void Machines::OnAgentRegistered(Agent& agent) {
+  ApplyTo(agent);
+  if (agent.unavailability || index_.machines().empty()) return;
+  const registry::RegistryState& state = context_.registry->state();
+  const auto principal = state.agent_principals().find(agent.id);
+  if (principal == state.agent_principals().end()) return;
+  const HostRecord* host = HostOfPrincipal(state, principal->second);
+  if (host == nullptr) return;
+  for (const std::string& from : FormerAddresses(state, host->name())) {
+    const auto is_there = [&](const auto& other) {
+      return other.second->address.ip == from;
+    };
+    if (index_.Find(from, from) == nullptr ||
+        std::ranges::any_of(context_.cluster.agents(), is_there))
+      continue;
+    Change(
+        [from, to = host->ip()](const MaintenanceState& before) {
+          return WithMachineMoved(before, from, to);
+        },
+        [from](const absl::Status& outcome) {
+          LOG_IF(WARNING, !outcome.ok())
+              << "the maintenance window of " << from
+              << " has not followed its host: " << outcome;
+        });
+  }
+}
 
 // A disconnected agent of a machine that is down may still run its tasks, so
 // it is not removed: it becomes unreachable, or is refused when it returns.

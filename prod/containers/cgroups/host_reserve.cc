@@ -13,6 +13,7 @@ namespace {
 
 constexpr uint64_t kBaseMemoryReserve = 256 << 20;
 constexpr uint64_t kMaxMemoryReserve = 1 << 30;
+constexpr uint64_t kMemoryForLaunch = 64 << 20;
 // runc starts about a dozen threads.
 constexpr uint64_t kThreadsForLaunch = 32;
 
@@ -38,14 +39,37 @@ uint64_t HostSize(uint64_t size, const std::string& root, const char* file) {
   return size;
 }
 
+// On cgroup v2, the kernel kills processes until a lower memory limit is met.
+absl::Status LimitIfItFits(const std::string& cgroup, const char* file,
+                           uint64_t limit, uint64_t needed) {
+  const uint64_t before = CgroupNumber(ReadCgroupFile(cgroup, file));
+  if (needed > limit && (before == 0 || before > limit)) {
+    return absl::UnavailableError(
+        absl::StrCat("the running containers need more than a ", file, " of ",
+                     limit, "; move some of them to another host"));
+  }
+  return WriteCgroupFile(cgroup, file, absl::StrCat(limit));
+}
+
+// Leaves out the page cache, which the kernel can reclaim.
+uint64_t MemoryHeld(const std::string& cgroup, bool v2) {
+  const uint64_t used = CgroupNumber(
+      ReadCgroupFile(cgroup, v2 ? "memory.current" : "memory.usage_in_bytes"));
+  const std::string stat = ReadCgroupFile(cgroup, "memory.stat");
+  const std::string prefix = v2 ? "" : "total_";
+  return used -
+         std::min(used, CgroupNumber(stat, prefix + "active_file") +
+                            CgroupNumber(stat, prefix + "inactive_file"));
+}
+
 absl::Status ReserveMemory(const CgroupPaths& root) {
   if (root.memory.empty()) return absl::OkStatus();
-  const char* const file =
-      root.IsV2(root.memory) ? "memory.max" : "memory.limit_in_bytes";
+  const bool v2 = root.IsV2(root.memory);
+  const char* const file = v2 ? "memory.max" : "memory.limit_in_bytes";
   const uint64_t bytes = HostSize(
       sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE), root.memory, file);
-  return WriteCgroupFile(root.memory, file,
-                         absl::StrCat(MemoryForContainers(bytes)));
+  return LimitIfItFits(root.memory, file, MemoryForContainers(bytes),
+                       MemoryHeld(root.memory, v2) + kMemoryForLaunch);
 }
 
 absl::Status ReserveThreads(const CgroupPaths& root) {
@@ -58,8 +82,9 @@ absl::Status ReserveThreads(const CgroupPaths& root) {
                "pids.max");
   if (threads == 0)
     return absl::NotFoundError("/proc/sys/kernel has no limit on threads");
-  return WriteCgroupFile(root.pids, "pids.max",
-                         absl::StrCat(threads - threads / 4));
+  return LimitIfItFits(root.pids, "pids.max", threads - threads / 4,
+                       CgroupNumber(ReadCgroupFile(root.pids, "pids.current")) +
+                           kThreadsForLaunch);
 }
 
 }  // namespace

@@ -16,7 +16,8 @@ namespace quorate::prod {
 // Never less than what an agent of this size offers by default.
 uint64_t MemoryForContainers(uint64_t host_bytes);
 
-// Sets the limits of `root`, the cgroup that holds all containers.
+// Sets the limits of `root`, the cgroup that holds all containers. A limit that
+// they would reach at once, as after an upgrade, is left to a later call.
 absl::Status ReserveForHost(const CgroupPaths& root);
 
 // Unavailable if `root` or a cgroup above it has too few threads left to start

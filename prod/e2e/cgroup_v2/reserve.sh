@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs inside the virtual machine of cgroup_v2_test.py, after checks.sh.
 
-# run NAME LIMIT COMMAND: runs a task that requests 32 MB. Prints to /tmp/NAME.
+# run NAME LIMIT COMMAND [ROLE]: runs a task of 32 MB. Prints to /tmp/NAME.
 run() {
-  mesos-execute --master=127.0.0.1:5050 --checkpoint --task='{
+  mesos-execute --master=127.0.0.1:5050 --checkpoint --role="${4:-*}" --task='{
     "name": "'"$1"'", "task_id": {"value": "'"$1"'"}, "agent_id": {"value": ""},
     "command": {"value": "'"$3"'"}, "limits": {"mem": {"value": '"$2"'}},
     "resources": [{"name": "cpus", "type": "SCALAR", "scalar": {"value": 0.1}},
@@ -33,6 +33,9 @@ check "a task lacks the agent's protection" test "$(cat /tmp/score)" -ge 0
 run leak '"Infinity"' 'dd if=/dev/zero of=/dev/null bs=350M count=1'
 check "the smaller task without a limit is killed" \
   grep -q 'machine ran out of memory.*users: db 40' /tmp/leak
+run stranger '"Infinity"' 'dd if=/dev/zero of=/dev/null bs=350M count=1' blog
+check "another role does not learn the database's name" \
+  grep -q 'users: a task of another role 40' /tmp/stranger
 run greedy 64 'dd if=/dev/zero of=/dev/null bs=150M count=1'
 check "a limit is blamed if it was reached" grep -q 'limit exceeded' /tmp/greedy
 

@@ -399,7 +399,7 @@ class FoundingTest(unittest.TestCase):
         eventually(lambda: second.run(
             "! systemctl is-active mesos-master marathon chronos"))
         self.assertNotIn("host5", first.run("mesos hosts"))
-        self.assertNotIn("10.0.0.5", first.run("mesos agents"))
+        self.assertNotRegex(first.run("mesos agents"), r"host5|10\.0\.0\.5")
         second.run("mesos leave --force; "
                    "grep -r precious /var/lib/mesos-agent/left-*/volumes")
 

@@ -34,7 +34,7 @@ void AgentCoverage::Select(Workload& workload) {
     } else if (known.closed) {
       agents.closed.insert(id);
     } else {
-      agents.open.emplace(id, known.agent->hostname);
+      agents.open.emplace(id, known.agent->name());
     }
   }
 }

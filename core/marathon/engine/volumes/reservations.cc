@@ -430,7 +430,7 @@ absl::Status Reservations::Detach(const std::string& id, bool dry_run) {
   Reservation& reservation = it->second;
   if (InstanceOn(reservation) != nullptr) {
     return absl::FailedPreconditionError(
-        absl::StrCat(id, " has a task on ", reservation.agent->hostname,
+        absl::StrCat(id, " has a task on ", reservation.agent->name(),
                      "; stop it with scale=true and without wipe, and wait "
                      "until it has ended"));
   }
