@@ -91,7 +91,6 @@ SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
   EXPECT_NOW(site.Answers("alerts add ntfy http://other.test/x", 1,
                           "HTTP status 503"));
   site.Pin(1, "exit 1");
-  world.RunFor(10s);  // A problem that ends sooner is never announced.
   EXPECT_NOW(site.stack.mesos.Run("delete --force /app0").status.ok());
   world.RunFor(90s);
   EXPECT_NOW(site.Answers("status", 3, "the webhook alertmanager fails"));

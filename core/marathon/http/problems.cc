@@ -43,8 +43,7 @@ ServingCensus TakeServingCensus(const Workload& workload, io::WallTime now) {
     return std::chrono::abs(now - time) < kFailureMemory;
   };
   ServingCensus census{.failing = workload.suspended};
-  if (const auto& last = workload.last_failure;
-      last && workload.failures > 0 && is_recent(last->time)) {
+  if (const auto& last = workload.last_failure; last && is_recent(last->time)) {
     census.failing = true;
     if (workload.failures >= kRepeatedFailures &&
         last->condition == Condition::kFailed)
