@@ -52,7 +52,7 @@ class Caller {
   // Fails unless the caller may have the keys of the public certificates.
   absl::Status CheckFetchKeys() const;
 
-  // The role of a job, app or pod that names none, whoever the caller is. That
+  // The role of a job, app or pod that names none, for every caller. That
   // is `usual`, unless its team has only other roles: then it is the one with
   // the team's name, or else the first in alphabetical order.
   std::string RoleOfJob(absl::string_view name, const std::string& usual) const;

@@ -44,7 +44,7 @@ constexpr absl::string_view kUsualCapabilities[] = {
     "AUDIT_WRITE", "CHOWN",   "DAC_OVERRIDE",     "FOWNER",    "FSETID",
     "KILL",        "MKNOD",   "NET_BIND_SERVICE", "NET_RAW",   "SETFCAP",
     "SETGID",      "SETPCAP", "SETUID",           "SYS_CHROOT"};
-// The runtime would also obey options such as "bind" and "remount".
+// The runtime would also apply options such as "bind" and "remount".
 constexpr absl::string_view kTmpfsOptions[] = {
     "exec",   "gid",       "mode", "noatime", "nodev", "noexec",
     "nosuid", "nr_inodes", "ro",   "rw",      "size",  "uid"};

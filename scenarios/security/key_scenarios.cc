@@ -167,7 +167,7 @@ SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {
     if (host != &survivor) Separate(c, *host, survivor);
     host->StartUnits();
   }
-  // Even an agent that looks for the old masters does not obey them.
+  // Even an agent that looks for the old masters does not follow them.
   EXPECT_NOW(
       agent
           .Install(hosts::ListFiles({{old[0]->ip(), hosts::kMasterPort},

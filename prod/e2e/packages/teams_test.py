@@ -1,7 +1,6 @@
 """What a new team may do and reach, and which ports of a host are open."""
 
 import json
-import re
 import subprocess
 import time
 import unittest
