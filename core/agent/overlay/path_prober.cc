@@ -6,7 +6,10 @@
 namespace quorate::agent {
 
 void PathProber::OnAnswer(const io::ProbeAnswer& answer) {
-  if (answer.address != gateway_ || passed_ == Passed::kAll) return;
+  // An answer of no bytes is not an echo, and says nothing about the MTU.
+  if (answer.address != gateway_ || passed_ == Passed::kAll ||
+      answer.bytes == 0)
+    return;
   passed_ = answer.bytes > io::kSmallProbeBytes ? Passed::kAll : Passed::kSmall;
 }
 

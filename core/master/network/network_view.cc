@@ -21,7 +21,8 @@ std::string DescribeBadPath(const std::string& from, const std::string& to,
   }
   return absl::StrCat(
       "no tunnel packet passes between ", hosts, "; open UDP port ",
-      settings.port() + (settings.encrypted() ? 1 : 0), " in both directions");
+      settings.port() + (settings.encrypted() ? 1 : 0),
+      " in both directions, and allow ping from ", settings.range());
 }
 
 // An agent with such a problem still carries all traffic.

@@ -276,7 +276,7 @@ open_iptables() {
   admit INPUT -p udp --dport "$tunnel_ports"
   admit INPUT -s "$range" -d "$gateway" -p icmp
   admit INPUT -s "$subnet" -d "$gateway" -p udp --dport 53
-  admit INPUT -s "$subnet" -d "$gateway" -p tcp --dport 53
+  admit INPUT -s "$range" -d "$gateway" -p tcp --dport 53
 }
 
 close_iptables() {

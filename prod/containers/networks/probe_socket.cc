@@ -4,6 +4,7 @@
 #include <linux/sock_diag.h>
 #include <netinet/ip.h>
 #include <netinet/ip_icmp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cstddef>
@@ -22,6 +23,12 @@ namespace {
 // Probes for a dead host count against the buffer while they wait for ARP.
 constexpr int kProbeBufferBytes = 16 << 20;
 constexpr int kMaxAnswersPerCall = 1 << 16;
+constexpr size_t kMaxConnecting = 1024;
+// Each request to a dead host is tracked for two minutes, and the kernel
+// repeats a pending one ever more rarely.
+constexpr int kRoundsPerConnection = 10;
+// A firewall must leave this port of the gateway open for the resolver.
+constexpr uint16_t kGatewayPort = 53;
 
 struct Echo {
   icmphdr header;
@@ -103,6 +110,47 @@ void ProbeSocket::Send(uint32_t address, uint32_t bytes) {
   // Other errors are faults of the path, which the missing answer reports.
   if (sent < 0 && (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM))
     send_error_ = ErrnoStatus(errno, "cannot send a probe");
+  if (address != overlay::SubnetOf(address) + overlay::kGatewayOffset) return;
+  awaited_.insert(address);
+  if (silent_.contains(address)) Connect(address);
+}
+
+void ProbeSocket::Connect(uint32_t gateway) {
+  if (connecting_.contains(gateway) || connecting_.size() >= kMaxConnecting)
+    return;
+  UniqueFd fd(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const linger reset_on_close{.l_onoff = 1, .l_linger = 0};
+  if (!fd || setsockopt(fd.get(), SOL_SOCKET, SO_LINGER, &reset_on_close,
+                        sizeof(reset_on_close)) != 0) {
+    return send_error_.Update(ErrnoStatus(errno, "cannot open a TCP socket"));
+  }
+  const sockaddr_in to{.sin_family = AF_INET,
+                       .sin_port = htons(kGatewayPort),
+                       .sin_addr = {htonl(gateway)}};
+  const int result =
+      connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof(to));
+  if (result == 0 || errno == EINPROGRESS)
+    connecting_[gateway].socket = std::move(fd);
+}
+
+void ProbeSocket::CollectConnections() {
+  silent_ = awaited_;
+  for (auto& [gateway, attempt] : connecting_) ++attempt.rounds;
+  std::erase_if(connecting_, [this](const auto& each) {
+    const uint32_t gateway = each.first;
+    const auto& [fd, rounds] = each.second;
+    if (!silent_.contains(gateway)) return true;
+    pollfd settled{.fd = fd.get(), .events = POLLOUT};
+    if (poll(&settled, 1, 0) <= 0) return rounds >= kRoundsPerConnection;
+    int error = 0;
+    socklen_t size = sizeof(error);
+    if (getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 &&
+        (error == 0 || error == ECONNREFUSED)) {
+      answers_.try_emplace({gateway, false},
+                           io::ProbeAnswer{.address = gateway, .bytes = 0});
+    }
+    return true;
+  });
 }
 
 absl::Status ProbeSocket::CheckRoom() {
@@ -133,7 +181,9 @@ absl::StatusOr<std::vector<io::ProbeAnswer>> ProbeSocket::TakeAnswers() {
     answers_[{address, ntohs(packet.ip.tot_len) > io::kSmallProbeBytes}] = {
         address, static_cast<io::ProbeAnswer::State>(state),
         ntohs(packet.ip.tot_len)};
+    awaited_.erase(address);
   }
+  CollectConnections();
   RETURN_IF_ERROR(status);
   std::vector<io::ProbeAnswer> answers;
   answers.reserve(answers_.size());

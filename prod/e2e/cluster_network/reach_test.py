@@ -152,13 +152,19 @@ class ReachTest(unittest.TestCase):
                 client.wait(12)
             agent.resume()
 
-    def test_a_caller_whose_host_ignores_pings_is_not_reset(self):
-        self.assertIn(self.db, self.web.ask("db", keep="db"))
-        self.on(0, "nft 'table ip own { chain input { type filter hook input "
-                "priority 0; icmp type echo-request drop; }; }'")
-        self.net.agents[1].await_log(
-            r"(?s)does not answer.*is no longer avoided")
-        self.assertIn(self.db, self.web.ask("db", keep="db"))
+    def test_a_firewall_that_begins_to_drop_icmp_causes_no_reset(self):
+        clients = self.subscribe("api", self.far), self.subscribe("db", self.db)
+        for hook in "input", "forward":
+            self.on(1, f"nft 'table ip own {{ chain {hook} {{ type filter hook "
+                    f"{hook} priority 0; ip protocol icmp drop; }}; }}'")
+        self.await_status("allow ping from 172.20.0.0/16")
+        with self.assertRaises(subprocess.TimeoutExpired):
+            clients[0].wait(12)
+        self.assertIsNone(clients[1].poll())
+        self.assertIn(self.db, self.web.ask("db"))
+        self.net.cluster.cut(self.net.agents[:1], self.net.agents[1:])
+        for client in clients:
+            client.wait(60)
 
     def test_the_balancer_serves_after_a_reboot(self):
         self.start_balancer()
