@@ -20,6 +20,11 @@ constexpr int64_t kJumboMtu = 9216;
 // Each task has a route of its own, so the reverse path proves a source
 // address. Tunnel packets are not tracked, since NAT would break their
 // offloaded checksums.
+//
+// A container reaches another host from its own host's address, which
+// restricted ports admit. Its SYN therefore carries $FORWARDED in the urgent
+// pointer, which TCP ignores without the flag URG. Networks rewrite the IP
+// header's spare bits, and a range of source ports could also be a host's own.
 constexpr char kChains[] = R"(add table ip $TABLE
 delete table ip $TABLE
 table ip $TABLE {
@@ -62,11 +67,14 @@ table ip $TABLE {
   }
   chain host_ports {
     type filter hook prerouting priority dstnat - 2;
-    ct state new iifname != "lo" ip saddr != @hosts fib daddr type local jump restricted
+    ct state != new accept
+    ip saddr @hosts $TO_OWN_ADDRESS tcp urgptr != $FORWARDED accept
+    iifname != "lo" fib daddr type local jump restricted
   }
   chain unpublished {
     type filter hook forward priority filter - 3;
     ct state established,related accept
+    ip daddr @hosts tcp flags syn tcp urgptr set $FORWARDED
     ct status dnat accept
   }
   chain refusing {
@@ -96,7 +104,7 @@ table ip $TABLE {
   }
   chain leaving {
     type nat hook postrouting priority srcnat - 1;
-    oifname "$DEVICE" ip protocol != icmp update @called { ip daddr }
+    oifname "$DEVICE" ip protocol != icmp ip daddr & 0.0.0.255 != 0.0.0.1 update @called { ip daddr }
     $RELAYED snat to $GATEWAY
     ip saddr $SUBNET ip daddr != $RANGE masquerade
     ip saddr . ip daddr @hairpins masquerade
@@ -285,9 +293,14 @@ std::vector<std::string> DeviceArguments(const HostConfig& config) {
 }
 
 std::string RenderChains(const HostConfig& config) {
-  return Filled(absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed}}),
-                config) +
-         RenderUnpublished(config);
+  // Only the connections to the address that other hosts know are marked.
+  const std::string to_own_address =
+      config.behind_nat ? "" : "ip daddr " + AddressText(config.address);
+  const std::string chains =
+      absl::StrReplaceAll(kChains, {{"$RELAYED", kRelayed},
+                                    {"$FORWARDED", "0x5175"},
+                                    {"$TO_OWN_ADDRESS", to_own_address}});
+  return Filled(chains, config) + RenderUnpublished(config);
 }
 
 std::string RenderGuard(const HostConfig& config) {

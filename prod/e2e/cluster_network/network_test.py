@@ -178,6 +178,20 @@ class NetworkTest(unittest.TestCase):
             ["bash", "-c", ": </dev/tcp/127.0.0.1/31007"], 20)
         self.assertEqual(local.stderr, "")
 
+    def test_an_allow_list_admits_another_host_but_not_its_tasks(self):
+        net, ip = self.net, self.net.agents[1].ip
+        net.deploy(net.app(
+            "/pay/listed", 1, "/pay", healthChecks=check(7, "MESOS_TCP"),
+            container=ports({"containerPort": 7, "hostPort": 31008}),
+            labels={"HAPROXY_GROUP": "none",
+                    "HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL": "192.0.2.1"}))
+        done = net.agents[0].host.run(
+            ["timeout", "20", "bash", "-c", f": </dev/tcp/{ip}/31008"])
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.web.ask(ip, port=31008, seconds=2),
+                         "TimeoutError")
+        self.assertIn(self.server, self.web.ask(ip, port=31007))
+
     def test_a_task_cannot_use_the_address_of_another(self):
         server = self.net.shell("/shop/echo")
         count = "awk '/^Udp: [0-9]/ { print $2 }' /proc/net/snmp"
