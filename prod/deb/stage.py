@@ -112,6 +112,8 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
         "mesos-agent.service")
     shutil.copy(source / "prod/cmd/haproxy/floating_address.sh",
                 stage / "quorate-haproxy" / programs.DIRECTORY)
+    shutil.copy(source / "prod/deb/reclaim_port.sh",
+                stage / "quorate" / programs.DIRECTORY)
     for path, names in _MONITORING.items():
         for name in names:
             shutil.copyfile(

@@ -30,9 +30,9 @@ def merge(source: pathlib.Path, stage: pathlib.Path,
         private.symlink_to("quorate")
     for unit in prefix.glob("lib/systemd/system/*.service"):
         if not unit.is_symlink():
-            unit.write_text(re.sub(r"^(Exec\w+=|Documentation=file:)/usr/",
-                                   r"\1/%s/" % PREFIX, unit.read_text(),
-                                   flags=re.M))
+            unit.write_text(re.sub(
+                r"^(Exec\w+=[-+]*|Documentation=file:)/usr/",
+                r"\1/%s/" % PREFIX, unit.read_text(), flags=re.M))
     documents = prefix / "share/doc/quorate"
     shutil.copyfile(source / "LICENSE", documents / "LICENSE")
     shutil.copyfile(source / "prod/deb/debian/copyright",

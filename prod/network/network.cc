@@ -6,7 +6,9 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <cstdlib>
 #include <cstring>
+#include <fstream>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -238,6 +240,14 @@ absl::StatusOr<std::vector<std::string>> Ipv4Addresses(
   return absl::NotFoundError(absl::StrCat("cannot resolve '", host, "'"));
 }
 
+// A daemon's unit names the file, and has reclaim_port.sh take the port back
+// from a task.
+void NoteBusyPort(uint16_t port) {
+  const char* const path = std::getenv("QUORATE_BUSY_PORT_FILE");
+  if (path == nullptr) return;
+  PLOG_IF(WARNING, !(std::ofstream(path) << port << std::endl)) << path;
+}
+
 }  // namespace
 
 std::unique_ptr<io::Connector> TcpNetwork::Resolve(
@@ -269,6 +279,7 @@ absl::StatusOr<std::unique_ptr<io::Acceptor>> TcpNetwork::Listen(
       return absl::InvalidArgumentError(
           absl::StrCat(at.ip, " is not an address of this machine"));
     }
+    if (error == EADDRINUSE) NoteBusyPort(at.port);
     return ErrnoStatus(error, at.ToString());
   }
   return std::make_unique<TcpAcceptor>(loop_, std::move(fd),

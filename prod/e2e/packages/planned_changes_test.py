@@ -37,6 +37,16 @@ volumes: {{data: }}
     "shop/www/cgi-bin/call":
         '#!/bin/sh\necho; wget -qO- "http://api/$QUERY_STRING" 2>&1\n',
     "shop/www/cgi-bin/slow": "#!/bin/sh\nsleep 7; echo; echo -n ok\n",
+    "direct/compose.yaml": f"""
+services:
+  web:
+    image: {founded.BUSYBOX}
+    network_mode: host
+    restart: always
+    command: sh -c '$SCRIPT'
+    stop_grace_period: 1s
+    deploy: {{labels: {{QUORATE_DEPLOY_DEADLINE_SECONDS: $SECONDS_LEFT}}}}
+""",
 }
 
 
@@ -87,6 +97,33 @@ class PlannedChangesTest(unittest.TestCase):
         self.site.power_on(host)
         self.await_clean_stops(host, 2)
 
+    def check_the_hosts_network(self, host):
+        def deploy(script, seconds=120):
+            return (f"env SCRIPT='{script}' SECONDS_LEFT={seconds} "
+                    "mesos deploy direct")
+
+        def status(port):
+            return http_client.try_request(
+                (self.site.ip(host), port), "GET", "/bin/sh", timeout=5).status
+
+        serve = "exec httpd -f -h / -p "
+        run(host, deploy(serve + "8090"))
+        run(host, deploy("sleep 12; " + serve + "8090"))
+        self.assertEqual(status(8090), 200)
+        self.assertIn(
+            "port 8090", run(host, "! " + deploy("exec sleep 999", 20)))
+        await_true("the old version is back", lambda: status(8090) == 200)
+
+        run(host, deploy(serve + "8080") + " --force --detach --no-verify")
+        await_true("it fails", lambda: "in use" in host.run(
+            "sleep 1; mesos logs /direct/web 2>&1 || true"))
+        run(host, "systemctl stop marathon")
+        await_true("the task has the port", lambda: status(8080) == 200)
+        run(host, "systemctl start --no-block marathon")
+        support.eventually(
+            lambda: run(host, "mesos delete --force --group /direct"))
+        self.assertIn("has taken port 8080", host.run("journalctl -u marathon"))
+
     def check_setting_the_address(self, host):
         command = "mesos balancer --floating_address="
         for bad, message in ("10.0.0.1", "unused"), ("a.test", "IPv4"):
@@ -111,6 +148,8 @@ END
         first = site.boot(1, packages)
         join = re.findall(r"mesos join \S+", first.run("mesos init"))[0]
         self.check_one_host(first)
+        with self.subTest("the host's network"):
+            self.check_the_hosts_network(first)
         self.check_setting_the_address(first)
 
         others = [site.boot(number, packages) for number in (2, 3)]
