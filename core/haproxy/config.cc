@@ -208,6 +208,19 @@ void UpdateServers(const std::string& name,
   proxy.servers = wanted;
 }
 
+// The proxy of `wanted` that takes over from `former` with the same routes and
+// rules, as when an app is renamed; or null. Only the service port may differ.
+const Proxy* SuccessorOf(const Proxy& former, const Config& wanted) {
+  for (const auto& [name, proxy] : wanted) {
+    if (proxy.exposure.hosts != former.exposure.hosts) continue;
+    Exposure exposure = proxy.exposure;
+    if (!exposure.hosts.empty()) exposure.bind.port = former.exposure.bind.port;
+    if (exposure == former.exposure && proxy.options == former.options)
+      return &proxy;
+  }
+  return nullptr;
+}
+
 bool HasPrimary(const Service& service) {
   const auto label = service.labels.find("QUORATE_PRIMARY_CHECK");
   return label != service.labels.end() && label->second == "true";
@@ -285,14 +298,19 @@ std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
                                        const std::set<std::string>& skipped) {
   std::vector<std::string> commands;
   for (auto& [name, proxy] : running) {
-    if (skipped.contains(name)) continue;
     const auto namesake = wanted.find(name);
-    if (namesake == wanted.end()) {
+    const Proxy* next = namesake == wanted.end() ? nullptr : &namesake->second;
+    if (skipped.contains(name)) {
+      // The old instances may be killed before a slow reload has ended.
+      next = next == nullptr ? SuccessorOf(proxy, wanted) : nullptr;
+      if (next == nullptr || next->servers.empty()) continue;
+    }
+    if (next == nullptr) {
       UpdateServers(name, {}, proxy, commands);
-    } else if (namesake->second.servers != proxy.servers) {
-      UpdateServers(name, AttainableServers(namesake->second.servers, proxy),
-                    proxy, commands);
-      if (!namesake->second.has_primary || proxy.servers.empty()) continue;
+    } else if (next->servers != proxy.servers) {
+      UpdateServers(name, AttainableServers(next->servers, proxy), proxy,
+                    commands);
+      if (!next->has_primary || proxy.servers.empty()) continue;
       for (const io::Endpoint& former : proxy.retired) {
         commands.push_back(absl::StrCat("shutdown sessions server ", name, "/",
                                         ServerName(former)));

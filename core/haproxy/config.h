@@ -93,7 +93,8 @@ bool HaveSameProxies(const Config& a, const Config& b);
 // with templates gets new servers only from a reload.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running);
 
-// The same for all proxies but those named in `skipped`.
+// The same for all proxies but those named in `skipped`. One of these gets the
+// servers of a proxy that replaces it under another name, with the same rules.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
                                        const std::set<std::string>& skipped);
 

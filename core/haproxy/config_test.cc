@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -112,6 +113,22 @@ TEST(VersionsTest, AProxyKeepsItsServersUntilItsRouteIsHandedOver) {
                              .config;
   const Config wanted = Build({{"/new", App(host, {{.number = 3}})}}).config;
   EXPECT_EQ(ProxiesToHandOver(wanted, running), std::set<std::string>{"old_1"});
+}
+
+TEST(VersionsTest, ARenamedAppServesBeforeTheReloadUnlessItsRulesDiffer) {
+  const Labels host = {{"HAPROXY_0_VHOST", "a"}};
+  const auto count_commands = [&](const Labels& labels) {
+    Config running = Build({{"/old", App(host, {{.number = 1}})}}).config;
+    Config wanted = Build({{"/new", App(labels, {{.number = 3}})}}).config;
+    for (auto& [name, proxy] : wanted) proxy.servers = {{"10.9.9.9", 7}};
+    return std::ranges::count(
+        UpdateServers(wanted, running, ProxiesToHandOver(wanted, running)),
+        "enable server old_1/10.9.9.9_7");
+  };
+  EXPECT_EQ(count_commands(host), 1);
+  Labels guarded = host;
+  guarded["HAPROXY_0_BACKEND_NETWORK_ALLOWED_ACL"] = "10.0.0.0/8";
+  EXPECT_EQ(count_commands(guarded), 0);
 }
 
 TEST(ConfigTest, GroupsSelectPorts) {

@@ -259,11 +259,27 @@ class RolloutTest(BridgeTest):
             self.mesos("deploy", "-", definition={"id": "/g", "apps": [{
                 **self.web(name, HAPROXY_0_VHOST="shop", **QUICK),
                 "id": name, "portDefinitions": [{"port": port}]}]})
-            self.await_service(port, 2)
 
+        # The last reload outlasts the old instances, as on a busy host.
+        program, delay = self.folder / "haproxy", self.folder / "delay"
+        program.write_text(f"""#!/bin/sh
+            [ "$1" = -c ] || exec /usr/sbin/haproxy "$@"
+            config=$(cat)
+            case $config in
+              *g_old*) ;;
+              *) while [ -e {delay} ]; do sleep 0.1; done ;;
+            esac
+            printf '%s\\n' "$config" | /usr/sbin/haproxy "$@"
+            """)
+        program.chmod(0o755)
+        self.relaunch(f"--haproxy={program}")
         deploy("old", self.ports[0])
+        self.await_service(self.ports[0], 2)
         with Load([self.bridge.http_port], False, Host="shop") as load:
+            delay.touch()
             deploy("new", self.ports[1])
+            delay.unlink()
+            self.await_service(self.ports[1], 2)
         self.assertEqual(load.failures(), [])
         self.assertEqual(load.replies[-1].json["revision"], "new")
 
