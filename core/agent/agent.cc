@@ -229,7 +229,7 @@ class Agent::Core final : private Registration::Listener,
                         containerizer_, consoles_, options_.work_dir,
                         std::bind_front(&Registration::Send, &registration_),
                         steps_.images, &snapshots_,
-                        [this] { disk_.DropBallast(); }}};
+                        [this] { disk_.DropBallast(); }, steps_.overlay}};
   Drain drain_;
   PowerOff power_off_{PowerOffContext()};
   Commands commands_;

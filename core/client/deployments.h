@@ -54,6 +54,8 @@ struct AppSummary {
   std::vector<std::string> suspected_task_ids;  // Their hosts are silent.
   // The instances of a service that are unhealthy or keep restarting.
   int64_t unsettled = 0;
+  // While a Compose service is deployed, where a new instance answers already.
+  std::vector<std::string> answers_at = {};
 
   void Read(const Field& in);
 };

@@ -6,6 +6,7 @@ void ServiceEndpoint::Read(const Field& in) {
   in.Required("ip", ip);
   in.Required("port", port);
   in.Required("state", state);
+  in.Optional("taskId", task_id);
 }
 
 void ServicePort::Read(const Field& in) {

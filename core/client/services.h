@@ -18,6 +18,7 @@ struct ServiceEndpoint {
   std::string ip;
   int64_t port = 0;
   std::string state;  // "serving", "starting", ...
+  std::string task_id = {};
 
   void Read(const Field& in);
 };

@@ -74,6 +74,8 @@ struct Service {
   // Empty unless the instances differ in their routes, as in an upgrade. Then
   // it has the labels and the ports of each version, the oldest first.
   std::vector<Service> versions = {};
+  // The withdrawn instances that still run.
+  std::set<std::string> stopping_task_ids = {};
   bool operator==(const Service&) const = default;
 };
 

@@ -88,6 +88,10 @@ void ParseRoutes(const client::Routes& given, Service& service) {
   service.labels = given.labels;
   for (const client::ServicePort& port : given.ports) {
     service.ports.push_back(ParsePort(port));
+    for (const client::ServiceEndpoint& endpoint : port.endpoints) {
+      if (endpoint.state == "stopping")
+        service.stopping_task_ids.insert(endpoint.task_id);
+    }
   }
 }
 

@@ -37,6 +37,18 @@ void Reporter::Update(const Services& services, const Problems& problems) {
   SendSoon();
 }
 
+void Reporter::OnSettled(const Services& services) {
+  std::set<std::string> dropped;
+  for (const auto& [id, service] : services) {
+    for (const std::string& task_id : service.stopping_task_ids) {
+      if (dropped.size() < kMaxDropped) dropped.insert(task_id);
+    }
+  }
+  const bool has_more = !std::ranges::includes(dropped_, dropped);
+  dropped_ = std::move(dropped);
+  if (has_more && body_) SendSoon(io::Duration::zero());
+}
+
 void Reporter::SetFloating(const std::string& address,
                            const std::string& state) {
   if (address == address_ && state == floating_) return;
@@ -45,9 +57,9 @@ void Reporter::SetFloating(const std::string& address,
   if (body_) SendSoon();
 }
 
-void Reporter::SendSoon() {
+void Reporter::SendSoon(io::Duration delay) {
   if (std::exchange(changed_, true)) return;
-  next_ = clock_.RunAfter(kDelay, [this] { Send(); });
+  next_ = clock_.RunAfter(delay, [this] { Send(); });
 }
 
 void Reporter::Send() {
@@ -57,6 +69,11 @@ void Reporter::Send() {
   json::JsonWriter out(&report);
   out.StartObject().Key("problems").Raw(*body_);
   if (down_) out.Key("down").Bool(true);
+  if (!dropped_.empty()) {
+    out.Key("dropped").StartArray();
+    for (const std::string& task_id : dropped_) out.String(task_id);
+    out.EndArray();
+  }
   if (!address_.empty())
     out.Key("address").String(address_).Key("floating").String(floating_);
   out.EndObject();

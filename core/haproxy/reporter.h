@@ -1,5 +1,6 @@
 // Sends Marathon the problems that only this load balancer can know, so that
-// users see them beside their apps.
+// users see them beside their apps, and the stopping tasks that it has dropped,
+// so that they need not wait for it.
 
 #ifndef QUORATE_CORE_HAPROXY_REPORTER_H_
 #define QUORATE_CORE_HAPROXY_REPORTER_H_
@@ -7,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/haproxy/problems.h"
@@ -23,12 +25,16 @@ class Reporter {
   // Joins a burst of changes into one report.
   static constexpr io::Duration kDelay = std::chrono::milliseconds(200);
   static constexpr size_t kMaxProblems = 1000;
+  static constexpr size_t kMaxDropped = 1000;
 
   // `watcher` outlives the reporter. Nothing is sent until the first Update.
   Reporter(io::Clock& clock, Watcher& watcher, const std::string& name);
 
   // Leaves out the problems that Marathon finds in `services` by itself.
   void Update(const Services& services, const Problems& problems);
+
+  // HAProxy has exactly the servers of `services`.
+  void OnSettled(const Services& services);
 
   // Offers this balancer, which has the IP address `address`, for the floating
   // address. `state` is client::Balancer::floating.
@@ -38,7 +44,7 @@ class Reporter {
   void SetDown() { down_ = true; }
 
  private:
-  void SendSoon();
+  void SendSoon(io::Duration delay = kDelay);
   void Send();
 
   io::Clock& clock_;
@@ -47,7 +53,8 @@ class Reporter {
   std::optional<std::string> body_;  // The problems, as a JSON array.
   std::string address_;
   std::string floating_;
-  bool changed_ = false;  // Since the last report.
+  std::set<std::string> dropped_;  // Task ids.
+  bool changed_ = false;           // Since the last report.
   int last_status_ = 200;
   io::Timer next_;
   bool down_ = false;

@@ -103,6 +103,7 @@ void Updater::Step() {
       !std::ranges::equal(*running_, wanted.config, same_servers) ||
       CountRetired(*running_) > kMaxRetired;
   if (needs_reload && !reload_paused_) Reload(std::move(wanted.config));
+  if (!needs_reload && checked && on_settled) on_settled(*services_);
 }
 
 void Updater::Report(Problems problems) {

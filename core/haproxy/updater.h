@@ -47,6 +47,9 @@ class Updater {
   // Called after the first Update, and whenever the problems change.
   std::function<void(const Services&, const Problems&)> on_problems;
 
+  // Called whenever HAProxy is found to have all of the latest Update.
+  std::function<void(const Services&)> on_settled;
+
   // If set, returns comment lines that are saved with the configuration. They
   // may change only before an Update.
   std::function<std::string()> comments;

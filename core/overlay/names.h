@@ -29,7 +29,8 @@ inline constexpr char kSharedNetworkPrefix[] = "container:";
 inline constexpr char kUdpPortPrefix[] = "udp-";
 // Where a task asks for names, as under Docker.
 inline constexpr char kResolverAddress[] = "127.0.0.11";
-inline constexpr int kTtlSeconds = 2;
+// An instance may stop as soon as the hosts have dropped its name.
+inline constexpr int kTtlSeconds = 0;
 // The executor id of a scheduler's MESSAGE call that holds a Publication, and
 // of the event that asks for a complete one. Both have an empty agent id.
 inline constexpr char kPublicationId[] = "quorate/network";

@@ -32,9 +32,28 @@ bool IsLoopbackInProc(absl::string_view hex) {
   return address.s6_addr[4 * (words - 1)] == IN_LOOPBACKNET;
 }
 
+// Returns the targets of their descriptors, such as "socket:[INODE]". A process
+// may end at any moment, and then has none.
+std::set<std::string> OpenFilesOf(const std::vector<pid_t>& processes) {
+  std::set<std::string> files;
+  for (const pid_t pid : processes) {
+    std::error_code ended;
+    for (std::filesystem::directory_iterator
+             each(absl::StrCat("/proc/", pid, "/fd"), ended),
+         end;
+         each != end; each.increment(ended)) {
+      files.insert(std::filesystem::read_symlink(*each, ended).string());
+    }
+  }
+  return files;
+}
+
 // A line begins with "NUMBER: ADDRESS:PORT ADDRESS:PORT STATE". A kernel
-// without IPv6 lacks the second table.
-io::ContainerSockets ReadSocketTables(const std::string& process) {
+// without IPv6 lacks the second table. Unless `owned` is null, it has the
+// listeners that count.
+io::ContainerSockets ReadSocketTables(const std::string& process,
+                                      const std::set<std::string>* owned) {
+  constexpr size_t kInodeWord = 13;
   std::set<uint32_t> listening;
   std::map<uint32_t, size_t> connections;  // By local port.
   for (const char* name : {"/net/tcp", "/net/tcp6"}) {
@@ -44,10 +63,13 @@ io::ContainerSockets ReadSocketTables(const std::string& process) {
           absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
       uint32_t port = 0;
       int state = 0;
-      if (words.size() < 6 || !absl::SimpleHexAtoi(words[2], &port) ||
+      if (words.size() <= kInodeWord || !absl::SimpleHexAtoi(words[2], &port) ||
           !absl::SimpleHexAtoi(words[5], &state) || IsLoopbackInProc(words[1]))
         continue;
-      if (state == TCP_LISTEN) listening.insert(port);
+      if (state == TCP_LISTEN &&
+          (owned == nullptr ||
+           owned->contains(absl::StrCat("socket:[", words[kInodeWord], "]"))))
+        listening.insert(port);
       // In the last three, one side has finished, but the answer is on its way.
       if (state == TCP_ESTABLISHED || state == TCP_CLOSE_WAIT ||
           state == TCP_FIN_WAIT1 || state == TCP_LAST_ACK)
@@ -64,17 +86,17 @@ io::ContainerSockets ReadSocketTables(const std::string& process) {
 
 }  // namespace
 
-absl::StatusOr<io::ContainerSockets> ReadSockets(
-    const std::vector<pid_t>& processes) {
+io::ContainerSockets ReadSockets(const std::vector<pid_t>& processes) {
   for (const pid_t pid : processes) {
     const std::string process = absl::StrCat("/proc/", pid);
     std::error_code ended;
     const auto own = std::filesystem::read_symlink("/proc/self/ns/net", ended);
     if (std::filesystem::read_symlink(process + "/ns/net", ended) != own &&
         !ended)
-      return ReadSocketTables(process);
+      return ReadSocketTables(process, /*owned=*/nullptr);
   }
-  return absl::NotFoundError("the container has no network of its own");
+  const std::set<std::string> owned = OpenFilesOf(processes);
+  return ReadSocketTables("/proc/self", &owned);
 }
 
 }  // namespace quorate::prod

@@ -7,15 +7,14 @@
 
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "io/containers.h"
 
 namespace quorate::prod {
 
 // Returns the sockets in the network namespace of the first of `processes` that
-// is not in the caller's, or NotFound. Blocks.
-absl::StatusOr<io::ContainerSockets> ReadSockets(
-    const std::vector<pid_t>& processes);
+// is not in the caller's. If all share the caller's, only the ports on which
+// they listen themselves count. Blocks.
+io::ContainerSockets ReadSockets(const std::vector<pid_t>& processes);
 
 }  // namespace quorate::prod
 

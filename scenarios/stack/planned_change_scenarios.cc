@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <optional>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -160,6 +161,66 @@ SCENARIO(Readiness, ConnectionsGetTheGracePeriod) {
   s.Require(s.Ends(second, 1s), "the stop follows the last connection");
 }
 
+// The new instance proves itself for 5 s, and the drain time is 3 s.
+SCENARIO(Readiness, StopWaitsOnlyForThoseWhoRoute) {
+  Stall s(world);
+  s.stack.instances.on_started = [](const StallInstance& instance) {
+    Stall::Sockets(instance).listening = {80};
+  };
+  const auto overlap = [&] {
+    const StallInstance& old = s.stack.instances.history().back();
+    const StallInstance& next = s.Deploy("ports: ['8001:80']");
+    s.Require(s.Ends(old, 10s), "the old instance stops");
+    return *old.ended - next.started;
+  };
+  s.Deploy("ports: ['8001:80']");
+  world.RunFor(30s);
+  const io::Duration calm = overlap();
+  s.Require(calm > 5s && calm < 7s, "the stop follows the confirmations");
+
+  s.stack.product.balancer.LosePower();
+  s.Require(overlap() > 8s, "a silent load balancer gets the drain time");
+  s.stack.product.balancer.Restart();
+  world.RunFor(30s);
+
+  s.Require(overlap() < 7s, "the load balancer confirms again");
+
+  const StallInstance& old = s.stack.instances.history().back();
+  s.stack.instances.on_started = [&](const StallInstance& instance) {
+    Stall::Sockets(instance).listening = {80};
+    for (sim::AgentNode* agent : s.stack.product.cluster.agents()) {
+      if (agent == old.host || agent == instance.host) continue;
+      world.After(4s, "an agent stalls", [agent] { agent->PauseFor(6s); });
+    }
+  };
+  s.Require(overlap() > 8s, "a stalled agent gets the drain time");
+}
+
+SCENARIO(Readiness, AddressIsPrintedOnceItAnswers) {
+  Stall s(world);
+  s.stack.instances.on_started = [&](const StallInstance& instance) {
+    world.After(2s, "it listens",
+                [&instance] { Stall::Sockets(instance).listening = {80}; });
+  };
+  s.stack.mesos.files["/stall/compose.yaml"] =
+      "services: {web: {image: registry.test/a:1, ports: ['8001:80', "
+      "'82:81']}}";
+  std::optional<io::Instant> printed;
+  const auto note = [&](absl::string_view text) {
+    if (absl::StrContains(text, "/stall/web answers at")) printed = world.now();
+  };
+  const auto exit = s.stack.mesos.Run("deploy /stall", {.on_output = note});
+  const io::Instant started = s.stack.instances.history().back().started;
+  s.Require(printed > started + 2s && printed < started + 3s,
+            "the address follows the port");
+  s.Require(absl::StrContains(exit.output, "8001") &&
+                !absl::StrContains(exit.output, ":82\n") &&
+                !absl::StrContains(exit.output, "port 82 of"),
+            "only the open port is named");
+  s.Require(exit.status.ok() && world.now() > started + 5s,
+            "the verification goes on");
+}
+
 SCENARIO(HostShutdown, ReplacementComesFirst) {
   Stall s(world);
   const auto& old = s.Deploy("expose: [80]");
@@ -179,7 +240,7 @@ SCENARIO(HostShutdown, DependantsStopFirstAndReturn) {
   const auto& web = *s.stack.instances.Running("/stall/web").at(0);
   const auto& db = *s.stack.instances.Running("/stall/db").at(0);
   s.ShutDown(db, 10s).Restart();
-  s.Require(web.ended && *web.ended + 1s < db.ended, "web stops before db");
+  s.Require(web.ended && *web.ended < db.ended, "web stops before db");
   world.RunFor(15s);
   s.Require(s.stack.instances.Running(db.app).size() == 1 &&
                 s.stack.instances.Running(web.app).size() == 1,

@@ -9,6 +9,7 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/nested/nested_config.h"
 #include "core/agent/operations/volume_users.h"
+#include "core/agent/overlay/overlay_member.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/name.h"
 
@@ -146,6 +147,8 @@ bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
     reply(Pull(framework_id, question));
   } else if (question.has_sockets_of()) {
     ListSockets(framework_id, question.sockets_of(), reply);
+  } else if (!question.routes_to().empty()) {
+    ExamineRoutes(question, reply);
   } else if (question.has_task_id()) {
     ReadOutput(framework_id, question.task_id(),
                question.long_output() ? kMaxLongOutputBytes : kMaxOutputBytes,
@@ -270,6 +273,19 @@ void Inquiries::ListSockets(const std::string& framework_id,
         out.set_image_has_health_check(has_check);
         reply(std::move(answer));
       });
+}
+
+void Inquiries::ExamineRoutes(const volumes::Question& question,
+                              const Reply& reply) const {
+  const auto send = [reply](const std::vector<uint32_t>& unrouted) {
+    Answer answer;
+    answer.mutable_unrouted()->Add(unrouted.begin(), unrouted.end());
+    reply(std::move(answer));
+  };
+  std::vector<uint32_t> addresses(question.routes_to().begin(),
+                                  question.routes_to().end());
+  if (context_.overlay == nullptr) return send(addresses);
+  context_.overlay->FindUnrouted(std::move(addresses), send);
 }
 
 void Inquiries::ExaminePaths(const volumes::Question& question,

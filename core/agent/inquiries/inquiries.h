@@ -19,6 +19,8 @@
 
 namespace quorate::agent {
 
+class OverlayMember;
+
 class Inquiries {
  public:
   // The references outlive the object.
@@ -34,6 +36,7 @@ class Inquiries {
     Snapshots* snapshots = nullptr;
     // A volume was located, so a task is about to read it.
     std::function<void()> on_located = [] {};
+    OverlayMember* overlay = nullptr;  // Null without the cluster network.
   };
 
   explicit Inquiries(Context context)
@@ -58,6 +61,8 @@ class Inquiries {
                        const volumes::Question& question) const;
   void ListSockets(const std::string& framework_id, const std::string& task_id,
                    const Reply& reply);
+  void ExamineRoutes(const volumes::Question& question,
+                     const Reply& reply) const;
   void ExaminePaths(const volumes::Question& question, const Reply& reply);
   void ReadOutput(const std::string& framework_id, const std::string& task_id,
                   size_t bytes, const Reply& reply);

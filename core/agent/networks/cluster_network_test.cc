@@ -137,7 +137,7 @@ TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
             "delete element ip quorate_t backends { 10.8.0.1 . 0 }\n"
             "add element ip quorate_t backends { 10.8.0.1 . 0 : 10.8.2.2 }\n"
             "tasks.db.quorate.internal.\n"
-            "tasks.db.quorate.internal. 2 A 10.8.2.2\n"
+            "tasks.db.quorate.internal. 0 A 10.8.2.2\n"
             "--orig-dst 10.8.0.1 --reply-src 10.8.1.2\n");
 }
 

@@ -133,6 +133,21 @@ void OverlayMember::Withdraw() {
   if (updater_.configured()) updater_.Update(nullptr);
 }
 
+void OverlayMember::FindUnrouted(
+    std::vector<overlay::Address> addresses,
+    std::function<void(std::vector<overlay::Address>)> done) {
+  std::erase_if(addresses, [this](overlay::Address each) {
+    return plan_.routing().IsBackend(each);
+  });
+  if (addresses.empty() || !started_) return;
+  if (!updater_.configured()) return done(std::move(addresses));
+  if (!following_ || !updater_.built()) return;
+  updater_.Update([addresses = std::move(addresses),
+                   done = std::move(done)](const absl::Status& status) {
+    if (status.ok()) done(addresses);
+  });
+}
+
 void OverlayMember::Admit(const std::string& id, overlay::Membership membership,
                           Done done) {
   const auto give_up = [this, id, key = KeyOf(membership)] {

@@ -70,6 +70,11 @@ class OverlayMember {
   // No container serves from now on.
   void Withdraw();
 
+  // Passes on those of `addresses` to which the host sends no new connections
+  // of any service. It calls nothing while the host's rules are in doubt.
+  void FindUnrouted(std::vector<overlay::Address> addresses,
+                    std::function<void(std::vector<overlay::Address>)> done);
+
   // Valid once a container has been admitted.
   const overlay::HostConfig& config() const { return updater_.config(); }
 

@@ -390,6 +390,11 @@ void Deployer::OnProgress(
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
     Report(Printable(app.id), Gist(line), line);
+    // An app with a warning may lack one of its routes.
+    if (app.answers_at.empty() || !app.warnings.empty()) continue;
+    const std::string answers = Printable(absl::StrCat(
+        app.id, " answers at ", absl::StrJoin(app.answers_at, ", ")));
+    Report(answers, "", answers);
   }
   const std::vector<client::AppSummary>& actions = progress.actions;
   const auto is_busy = [](const client::AppSummary& app) {

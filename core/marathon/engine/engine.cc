@@ -576,6 +576,16 @@ ImageLookups& Engine::image_lookups() { return core_->image_lookups; }
 
 PathLookups& Engine::path_lookups() { return core_->path_lookups; }
 
+std::set<int> Engine::AnsweringPorts(const Workload& workload) const {
+  return core_->sockets.AnsweringPorts(workload);
+}
+
+void Engine::OnBalancerReport(const std::string& name,
+                              std::set<std::string> dropped_task_ids) {
+  core_->sockets.withdrawals().OnBalancerReport(name,
+                                                std::move(dropped_task_ids));
+}
+
 bool Engine::RenewLease(const std::string& id) {
   return core_->leases.Renew(id);
 }

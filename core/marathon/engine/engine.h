@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -160,6 +161,13 @@ class Engine {
   // "2 instances wait for offers: InsufficientCpus on 3 agents". Empty if it
   // is.
   std::string WaitReason(const Workload& workload) const;
+
+  // The declared TCP ports on which a new instance of a Compose service listens
+  // and gets traffic. It is empty unless the service is being deployed.
+  std::set<int> AnsweringPorts(const Workload& workload) const;
+  // The load balancer `name` sends these stopping tasks no new connections.
+  void OnBalancerReport(const std::string& name,
+                        std::set<std::string> dropped_task_ids);
 
   // The name servers report their progress to this.
   NameServers& name_servers();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,20 @@ namespace {
 
 bool ReadsAllOf(const Call& call, const Change& change) {
   return MayAllOf(call.caller, rights::Right::kRead, change);
+}
+
+// A task that is left out only gets its whole drain time. The right to monitor
+// is not enough to shorten that.
+std::set<std::string> DroppedTasksIn(const Call& call) {
+  if (!call.caller.CheckFetchKeys().ok()) return {};
+  constexpr size_t kMaxTasks = 1000;
+  constexpr size_t kMaxIdBytes = 400;
+  std::set<std::string> ids;
+  for (const json::Value& id : call.body["dropped"].items()) {
+    if (ids.size() < kMaxTasks && id.AsString().size() <= kMaxIdBytes)
+      ids.emplace(id.AsString());
+  }
+  return ids;
 }
 
 const Deployment* FindDeployment(const Call& call) {
@@ -200,6 +215,8 @@ http::Response PutBalancer(const Call& call) {
         std::string("cannot take part without the right fetch_keys"));
   const absl::Status status =
       call.balancers.Put(call.name, json::Value(std::move(report)));
+  if (!absl::IsInvalidArgument(status))
+    call.engine.OnBalancerReport(call.name, DroppedTasksIn(call));
   if (absl::IsResourceExhausted(status))
     return MessageResponse(429, status.message());
   return status.ok() ? EmptyResponse(204) : ErrorResponse(status);

@@ -1,6 +1,8 @@
 #include "core/marathon/views/progress.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "core/marathon/engine/modes/agent_coverage.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/names.h"
@@ -138,6 +141,39 @@ void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
   out.PutIfSet("suspectedTaskIds", silent);
 }
 
+// Where clients reach `route`, or "". A route with TLS also takes plain HTTP,
+// and may have no certificate yet.
+std::string AddressOfRoute(const Engine& engine, const ServiceRoute& route) {
+  const auto first = [](const std::optional<std::string>& list) {
+    return list ? list->substr(0, list->find(',')) : "";
+  };
+  if (route.disabled) return "";
+  if (route.hosts)
+    return absl::StrCat("http://", first(route.hosts), first(route.paths));
+  const int port = route.port.service_port;
+  if (route.bind_address)
+    return absl::StrCat(*route.bind_address, ":", port,
+                        " on the load balancers");
+  std::string host = engine.floating_address();
+  if (host.empty() && engine.options().port_beside_balancers != 0)
+    host = engine.options().hostname;
+  return host.empty() ? absl::StrCat("port ", port, " of the load balancers")
+                      : absl::StrCat(host, ":", port);
+}
+
+void PutAddresses(const Engine& engine, const Workload& workload,
+                  const RunSpec& spec, ObjectWriter& out) {
+  const std::set<int> ports = engine.AnsweringPorts(workload);
+  if (ports.empty() || !UsesBalancers(spec)) return;
+  std::vector<std::string> addresses;
+  for (const ServiceRoute& route : DecodeService(spec).routes) {
+    const std::string address = AddressOfRoute(engine, route);
+    if (!address.empty() && ports.contains(route.port.container_port))
+      addresses.push_back(address);
+  }
+  out.PutIfSet("answersAt", addresses);
+}
+
 }  // namespace
 
 void WriteSummary(const Engine& engine, const Workload& workload,
@@ -179,6 +215,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
             }));
   }
   PutCanary(workload, out);
+  if (spec && own.obstacle.empty()) PutAddresses(engine, workload, *spec, out);
   if (const auto moving =
           std::ranges::count(instances, true, &Instance::evacuating)) {
     out.Put("moving", moving);

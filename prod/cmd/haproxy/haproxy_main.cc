@@ -285,6 +285,7 @@ struct Lifecycle {
   updater.on_problems = [&](const auto&, const auto& problems) {
     parts.reporter->Update(marathon.watcher()->services(), problems);
   };
+  updater.on_settled = [&](const auto& all) { parts.reporter->OnSettled(all); };
   haproxy::CertificateCopy certificates(
       environment, MakeCertificateDirectory(values),
       std::bind_front(&haproxy::Updater::SetCertificates, &updater));

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
+#include "absl/strings/str_split.h"
 #include "core/history/event.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/instances/tracker.h"
@@ -22,7 +22,11 @@
 namespace quorate::marathon {
 namespace {
 
-constexpr char kSocketQuestion[] = "sockets ";
+// A question's id is one of these, a blank and the task id.
+constexpr char kForReadiness[] = "sockets";
+constexpr char kForAddress[] = "opening";
+constexpr char kForKill[] = "connections";
+
 constexpr io::Duration kSocketPoll = std::chrono::milliseconds(250);
 // These three are counted in answers, so that an outage does not use them up.
 // The serving instance that is asked for its ports may be on a dead host.
@@ -36,8 +40,7 @@ constexpr io::Duration kMaxConnectionWait = std::chrono::minutes(1);
 constexpr int kFirstEphemeralPort = 32768;
 
 bool IsJudgedBySockets(const RunSpec& spec) {
-  return spec.app() && IsComposeService(spec) && !RunsOnce(spec) &&
-         spec.network_mode() != NetworkSpec::Mode::kHost;
+  return spec.app() && IsComposeService(spec) && !RunsOnce(spec);
 }
 
 std::set<int> DeclaredTcpPorts(const RunSpec& spec) {
@@ -67,9 +70,18 @@ bool MayHaveAvailable(const Workload& workload) {
          workload.instances.Count(Availability::kUnconfirmed) > 0;
 }
 
+bool HasPassed(const Context& context, std::optional<io::Instant> time) {
+  return time && *time <= context.clock.Now();
+}
+
+bool IsBeingDeployed(const Workload& workload, const Instance& instance) {
+  return workload.deploying && workload.instances.IsCurrent(instance) &&
+         instance.condition() == Condition::kRunning &&
+         !instance.decommissioned;
+}
+
 io::Duration ConnectionWaitOf(const RunSpec& spec) {
   const UpgradePolicy policy = UpgradePolicyOf(spec);
-  if (policy.drain_seconds) return io::Duration::zero();
   const io::Duration wait =
       std::min(FromSeconds(spec.app()->kill_grace_period_seconds.value_or(0)),
                kMaxConnectionWait);
@@ -109,9 +121,27 @@ bool SocketWatch::ExpectsPortsOf(const Instance& instance) const {
 }
 
 void SocketWatch::WatchStart(const Instance& instance) {
+  const Workload& workload = context_.state.WorkloadOf(instance);
+  const std::string& id = instance.tasks.front().id;
+  if (IsJudgedBySockets(*instance.spec) &&
+      IsBeingDeployed(workload, instance) &&
+      !DeclaredTcpPorts(*instance.spec).empty()) {
+    openings_.try_emplace(workload.id, Opening{.task_id = id});
+    PollSoon();
+  }
   if (!instance.awaits_ports) return;
-  starts_.try_emplace(instance.tasks.front().id);
+  starts_.try_emplace(id);
   PollSoon();
+}
+
+std::set<int> SocketWatch::AnsweringPorts(const Workload& workload) const {
+  const auto opening = openings_.find(workload.id);
+  if (opening == openings_.end() || !withdrawals_.has_balancers()) return {};
+  const Instance* instance = context_.state.FindByTask(opening->second.task_id);
+  if (instance == nullptr || !IsBeingDeployed(workload, *instance) ||
+      !instance->PassesChecks())
+    return {};
+  return opening->second.ports;
 }
 
 io::Duration SocketWatch::WatchStop(const Instance& instance) {
@@ -120,18 +150,29 @@ io::Duration SocketWatch::WatchStop(const Instance& instance) {
   const std::string& id = instance.tasks.front().id;
   const auto [stop, is_new] = stops_.try_emplace(id);
   if (!is_new) return least;
-  Ask(instance);
+  Ask(instance, kForReadiness);
   PollSoon();
-  // Without another instance, waiting would only prolong the outage.
   const Workload& workload = context_.state.WorkloadOf(instance);
-  const io::Duration wait = ConnectionWaitOf(*instance.spec);
-  if (wait == io::Duration::zero() || workload.Wanted() == 0 ||
-      !MayHaveAvailable(workload))
+  // Another app may take over the names of one that is no longer wanted.
+  if (UpgradePolicyOf(*instance.spec).drain_seconds || workload.Wanted() == 0)
     return least;
-  calls_.After([this, id, least] {
-    if (stops_.contains(id)) stops_.at(id).due = context_.clock.Now() + least;
+  const bool is_replaced = MayHaveAvailable(workload);
+  calls_.After([this, id, least, is_replaced] {
+    const Instance* withdrawn = context_.state.FindByTask(id);
+    if (withdrawn == nullptr || !stops_.contains(id)) return;
+    const io::Instant due = context_.clock.Now() + least;
+    stops_.at(id).due = due;
+    withdrawals_.Watch(*withdrawn, is_replaced, due);
   });
-  return least + wait;
+  // Without another instance, waiting would only prolong the outage.
+  return is_replaced ? least + ConnectionWaitOf(*instance.spec) : least;
+}
+
+void SocketWatch::OnOutOfUse(const std::string& task_id) {
+  const Instance* instance = context_.state.FindByTask(task_id);
+  if (instance == nullptr || !stops_.contains(task_id)) return;
+  stops_.at(task_id).out_of_use = true;
+  Ask(*instance, kForKill);
 }
 
 void SocketWatch::PollSoon() {
@@ -156,51 +197,89 @@ void SocketWatch::Poll() {
     const Instance& instance = *state.FindByTask(id);
     const Instance* model = AnyAvailable(state.WorkloadOf(instance));
     if (model && !start.has_model && asked.insert(model->spec->id).second)
-      Ask(*model);
-    Ask(instance);
+      Ask(*model, kForReadiness);
+    Ask(instance, kForReadiness);
   }
   for (const auto& [id, stop] : stops_) {
-    if (!stop.killed && stop.due && *stop.due <= context_.clock.Now())
-      Ask(*state.FindByTask(id));
+    if (!stop.killed && (stop.out_of_use || HasPassed(context_, stop.due)))
+      Ask(*state.FindByTask(id), kForKill);
   }
+  PollOpenings();
   polling_ = false;
-  if (!starts_.empty() || !stops_.empty()) PollSoon();
+  if (!starts_.empty() || !stops_.empty() || !openings_.empty()) PollSoon();
 }
 
-void SocketWatch::Ask(const Instance& instance) {
+void SocketWatch::PollOpenings() {
+  std::erase_if(openings_, [this](const auto& each) {
+    const auto& [id, ports] = each.second;
+    const Instance* instance = context_.state.FindByTask(id);
+    if (instance == nullptr ||
+        !IsBeingDeployed(context_.state.WorkloadOf(*instance), *instance))
+      return true;
+    if (!starts_.contains(id) && ports != DeclaredTcpPorts(*instance->spec))
+      Ask(*instance, kForAddress);
+    return false;
+  });
+}
+
+void SocketWatch::Ask(const Instance& instance, absl::string_view purpose) {
   if (instance.condition() != Condition::kRunning ||
       !instance.tasks.front().process.is_up())
     return;
   volumes::Question question;
   question.set_sockets_of(instance.tasks.front().id);
-  question.set_id(kSocketQuestion + question.sockets_of());
+  question.set_id(absl::StrCat(purpose, " ", question.sockets_of()));
   calls_.SendNow(PrivateMessage(instance.agent->id, volumes::kInquiryChannel,
                                 question.SerializeAsString()));
 }
 
 void SocketWatch::OnAnswer(const std::string& agent_id,
                            const volumes::Answer& answer) {
-  if (!answer.id().starts_with(kSocketQuestion)) return;
-  const std::string id(absl::StripPrefix(answer.id(), kSocketQuestion));
+  withdrawals_.OnAnswer(agent_id, answer);
+  const std::pair<std::string, std::string> words =
+      absl::StrSplit(answer.id(), absl::MaxSplits(' ', 1));
+  const auto& [purpose, id] = words;
+  if (purpose != kForReadiness && purpose != kForAddress && purpose != kForKill)
+    return;
   Instance* instance = context_.state.FindByTask(id);
   if (instance == nullptr || instance->agent->id != agent_id ||
       !instance->tasks.front().process.is_up())
     return;
   const volumes::Answer::Sockets& sockets = answer.sockets();
   const Ports open(sockets.listening().begin(), sockets.listening().end());
+  NoteOpening(*instance, open);
+  if (purpose == kForAddress) return;
   if (answer.has_sockets() && !instance->awaits_ports) Learn(*instance, open);
-  if (const auto found = stops_.find(id); found != stops_.end()) {
-    Stop& stop = found->second;
-    if (!stop.due || context_.clock.Now() < *stop.due ||
-        sockets.connections() > 0 || std::exchange(stop.killed, true))
-      return;
-    killer_.Forget(id);
-    killer_.Kill(id, agent_id);
+  if (stops_.contains(id)) {
+    if (purpose == kForKill) JudgeStop(*instance, answer);
   } else if (instance->awaits_ports && starts_.contains(id)) {
     if (!answer.has_sockets() || sockets.image_has_health_check())
       return tracker_.OnPortsOpen(*instance);
     JudgeStart(*instance, starts_.at(id), open);
   }
+}
+
+void SocketWatch::NoteOpening(const Instance& instance, Ports open) {
+  const auto opening = openings_.find(instance.spec->id);
+  if (opening == openings_.end() ||
+      opening->second.task_id != instance.tasks.front().id)
+    return;
+  const Ports declared = DeclaredTcpPorts(*instance.spec);
+  std::erase_if(open, [&](int port) { return !declared.contains(port); });
+  opening->second.ports = std::move(open);
+}
+
+// An instance whose connections are unknown gets the whole drain time.
+void SocketWatch::JudgeStop(const Instance& instance,
+                            const volumes::Answer& answer) {
+  const std::string& id = instance.tasks.front().id;
+  Stop& stop = stops_.at(id);
+  const bool is_done = answer.has_sockets()
+                           ? answer.sockets().connections() == 0
+                           : HasPassed(context_, stop.due);
+  if (!is_done || std::exchange(stop.killed, true)) return;
+  killer_.Forget(id);
+  killer_.Kill(id, instance.agent->id);
 }
 
 // What the active configuration has shown outweighs an older instance.
