@@ -134,6 +134,8 @@ struct MasterOptions {
   const io::System* system = nullptr;
   // The files of the web UI; outlives the master. Null serves none.
   const web::Bundle* web_ui = nullptr;
+  // Lets a master without logins pass requests on to Marathon and Chronos.
+  bool relay_without_logins = false;
   // Credentials and ACLs. Null allows everything.
   std::shared_ptr<const auth::Config> security;
   v0::Options v0;

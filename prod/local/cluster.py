@@ -290,7 +290,10 @@ class LocalCluster:
                     "--work_dir=%s" % (process.folder / "work"),
                     *self.access.flags("master"),
                     *self.layout.master_flags,
-                ]
+                ],
+                # Marathon and Chronos listen on the same address. This is no
+                # flag, since tests also start the masters of earlier releases.
+                {"MESOS_RELAY_WITHOUT_LOGINS": "true", **os.environ},
             )
         self._report("  %s    %s" % (process.name, self.access.url(port)))
 

@@ -121,7 +121,8 @@ class Backend::Core {
     const auth::Config& security =
         context_.security != nullptr ? context_.security->config() : open;
     const absl::StatusOr<http::Url> url =
-        ChooseFramework(std::move(named), program, security);
+        ChooseFramework(std::move(named), program, security,
+                        context_.options.relay_without_logins);
     if (!url.ok())
       return responder.Send(Response::Text(501, url.status().message()));
     if (!frameworks_) {

@@ -58,7 +58,8 @@ http::ProxiedRequest::Plan PlanForFrameworkResponse(
 
 absl::StatusOr<http::Url> ChooseFramework(std::vector<NamedFramework> named,
                                           const std::string& program,
-                                          const auth::Config& security) {
+                                          const auth::Config& security,
+                                          bool relay_without_logins) {
   const auto prefer = [&](const auto& is_better) {
     if (std::ranges::any_of(named, is_better))
       std::erase_if(named, [&](const auto& each) { return !is_better(each); });
@@ -82,6 +83,8 @@ absl::StatusOr<http::Url> ChooseFramework(std::vector<NamedFramework> named,
     return refuse(
         "without --authenticate_http_frameworks anyone could take that name");
   }
+  if (!security.frameworks && !relay_without_logins)
+    return refuse("it has neither logins nor --relay_without_logins");
   if (security.frameworks && only.principal != program)
     return refuse(absl::StrCat("its principal is not '", program, "'"));
   const std::optional<http::Url> url = http::ParseUrl(only.webui_url);

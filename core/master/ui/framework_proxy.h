@@ -40,10 +40,12 @@ struct NamedFramework {
 
 // Chooses the address of `program`, "marathon" or "chronos". Any framework can
 // take that name, so a master with logins needs it as an authenticated
-// principal.
+// principal. A master without logins would open a framework that only a
+// firewall protects, so it needs the operator's `relay_without_logins`.
 absl::StatusOr<http::Url> ChooseFramework(std::vector<NamedFramework> named,
                                           const std::string& program,
-                                          const auth::Config& security);
+                                          const auth::Config& security,
+                                          bool relay_without_logins);
 
 class FrameworkProxy {
  public:

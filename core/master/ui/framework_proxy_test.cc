@@ -20,7 +20,8 @@ using http::testing::RawPeer;
 
 std::string ChosenHost(std::vector<NamedFramework> named,
                        const auth::Config& security = {}) {
-  const auto url = ChooseFramework(std::move(named), "marathon", security);
+  const auto url = ChooseFramework(std::move(named), "marathon", security,
+                                   /*relay_without_logins=*/true);
   return url.ok() ? url->host : "none";
 }
 
@@ -35,6 +36,16 @@ TEST(ChooseFrameworkTest, OnlyItsAuthenticatedPrincipalGetsALogin) {
   EXPECT_EQ(ChosenHost({{"bob", "http://b"}, {"marathon", "http://a", false}},
                        security),
             "a");
+}
+
+TEST(ChooseFrameworkTest, AMasterWithoutLoginsRelaysOnlyIfItIsToldTo) {
+  const std::vector<NamedFramework> named = {{"marathon", "http://a"}};
+  auth::Config security;
+  EXPECT_TRUE(StrContains(
+      ChooseFramework(named, "marathon", security, false).status().message(),
+      "--relay_without_logins"));
+  security.frameworks = true;
+  EXPECT_TRUE(ChooseFramework(named, "marathon", security, false).ok());
 }
 
 TEST(ChooseFrameworkTest, NeedsOneUsableAddress) {

@@ -216,6 +216,10 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
              "Whether a master that does not lead forwards requests to the "
              "leader instead of redirecting them. Use it if clients reach only "
              "some of the masters.");
+  flags->Add(&relay_without_logins, "relay_without_logins",
+             "Whether a master without logins passes the web UI's requests on "
+             "to Marathon and Chronos. Whoever reaches a master can then use "
+             "them, even if a firewall closes their ports.");
   flags->Add(&cluster, "cluster",
              "A name for the cluster, shown in /state and the web UI.");
   AddHostFlags(this, flags);
@@ -507,6 +511,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   }
   options.zk_session_timeout = values.zk_session_timeout;
   options.proxy_to_leader = values.proxy_to_leader;
+  options.relay_without_logins = values.relay_without_logins;
   options.network = values.network;
   options.cluster = values.cluster.value_or("");
   options.registry_fetch_timeout = values.registry_fetch_timeout;

@@ -28,6 +28,7 @@ struct MasterFlags {
   bool log_auto_initialize = true;
   options::MembershipFlag log_membership;
   bool proxy_to_leader = false;
+  bool relay_without_logins = false;
   std::optional<std::string> cluster;
   std::string registry = "replicated_log";
   flags::Duration registry_fetch_timeout = std::chrono::minutes(1);

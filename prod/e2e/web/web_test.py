@@ -9,6 +9,7 @@ import unittest
 from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
 from prod.e2e.web import fixture
 from prod.local import cluster as local
+from prod.local import http_client
 
 MARKUP = "<img src=x onerror=alert(1)>"
 
@@ -72,6 +73,20 @@ class WebTest(fixture.BrowserTest):
         bare.up()
         self.walk("withoutFrameworks",
                   master=bare.access.url(layout.base_port) + "/")
+
+    def test_a_master_without_logins_need_not_open_marathon(self):
+        base = free_base_port(3)
+        layout = local.Layout(
+            masters=1, agents=1, base_port=base, marathon_port=base + 2,
+            master_flags=("--no-relay_without_logins",))
+        closed = local.LocalCluster(self.folder / "closed", RUNFILES / "prod",
+                                    layout, with_frameworks=("marathon",))
+        self.addCleanup(closed.down)
+        closed.up()
+        answer = http_client.request((HOST, base), "GET",
+                                     "/ui/marathon/v2/apps")
+        self.assertEqual(answer.status, 501)
+        self.assertIn("--relay_without_logins", answer.text)
 
     def test_names_and_reasons_fit_a_window_of_1200_pixels(self):
         self.walk("textFits", marathon=self.marathon, master=self.follower())
