@@ -68,10 +68,10 @@ void RateAgent(Context& context, const Instance& instance, const Task& task,
 }
 
 void CountFailure(Context& context, Workload& workload, const Task& task) {
-  workload.failures = std::max(workload.failures, task.process.failures);
+  workload.failures = std::max(workload.failures, task.process.failures) + 1;
   const std::optional<int> limit =
       RestartPolicyOf(*workload.active).max_failures;
-  if (!limit || workload.suspended || ++workload.failures < *limit) return;
+  if (!limit || workload.suspended || workload.failures < *limit) return;
   workload.suspended = true;
   std::string& message = workload.last_failure->message;
   message = absl::StrCat("Suspended after ", workload.failures,

@@ -11,6 +11,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
 
@@ -189,7 +190,7 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
                                   : "");
   }
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
-      workload.failures > 0)
+      (workload.failures > 0 && RestartPolicyOf(spec).max_failures))
     return reason;
   return absl::StrCat(reason, "; if that is drained, run 'mesos drain ", host,
                       " --reactivate' or 'mesos volume move'");
