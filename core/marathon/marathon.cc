@@ -140,7 +140,8 @@ class Marathon final : public framework_host::Framework {
     ApiOptions api{.rules = options_.rules,
                    .event_stream_max_outstanding_messages =
                        options_.event_stream_max_outstanding_messages,
-                   .issuer = issuer.get()};
+                   .issuer = issuer.get(),
+                   .store = &term.store};
     return std::make_unique<MarathonLeader>(
         *std::move(engine), std::move(issuer), host_, environment_.clock(),
         std::move(api));

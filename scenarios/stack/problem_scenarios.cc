@@ -135,6 +135,34 @@ SCENARIO(Problems, ADiskIsListedBeforeItIsFull) {
                     std::string(files.capacity / 100 * 91 - files.used(), 'x'));
   EXPECT_SOON(site.webhook.Fires("disk_filling"), 30s);
   EXPECT_NOW(!site.webhook.Fires("disk_full"));
+  // Nobody has made space while the host is down.
+  site.stack.outages.PowerOff(site.agent, 1h);
+  world.RunFor(2min);
+  EXPECT_NOW(site.webhook.Fires("host_down") &&
+             site.webhook.Fires("disk_filling"));
+}
+
+SCENARIO(Problems, AnAppThatRunsBetweenItsCrashesIsListed) {
+  WatchedSite site(world);
+  site.Pin(1, "sleep 50; exit 1");
+  EXPECT_SOON(site.webhook.Fires("app_failing:app:/app0"), 3min);
+}
+
+SCENARIO(Problems, ASilentBalancerIsMissedUntilItIsForgotten) {
+  WatchedSite site(world);
+  const std::string id = "balancer_silent:host:lb:lb-external";
+  REQUIRE_NOW(site.stack.mesos
+                  .Marathon({.method = "PUT",
+                             .target = "/v2/quorate/balancers/lb-external",
+                             .body = R"({"problems":[]})"})
+                  .ok());
+  EXPECT_SOON(site.webhook.Fires(id), 90s);
+  site.product.marathon.Leader()->LosePower();
+  world.RunFor(2min);
+  EXPECT_NOW(site.webhook.Fires(id) && !site.webhook.ended.contains(id));
+  EXPECT_NOW(site.Answers("balancer --forget=lb", 1, "lists no load balancer"));
+  EXPECT_NOW(site.Answers("balancer --forget=lb-external", 0, ""));
+  EXPECT_SOON(site.webhook.ended.contains(id), 90s);
 }
 
 SCENARIO(Problems, AnAgentThatADeploymentSkipsIsNamedAndListed) {

@@ -9,13 +9,14 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/client/deployments.h"
+#include "core/http/message.h"
 #include "core/json/writer.h"
 
 namespace quorate::cli::commands {
 namespace {
 
 constexpr char kBalancerUsage[] =
-    R"(usage: mesos balancer [--floating_address=IP]
+    R"(usage: mesos balancer [--floating_address=IP] [--forget=NAME]
 
 Lists the load balancers. If they have a floating address, the exit status is 3
 unless one holds it and all others stand by.
@@ -23,6 +24,7 @@ unless one holds it and all others stand by.
 flags
   --floating_address=IP  gives them an unused IPv4 address, which moves to
                          another one when its host fails; none removes it
+  --forget=NAME          stops missing one that is gone for good
 )";
 
 constexpr int kSecondsToFloat = 40;
@@ -54,17 +56,30 @@ void SetFloatingAddress(Session& session, const std::string& ip) {
   session.Check(answer);
 }
 
+void ForgetBalancer(Session& session, const client::BalancerList& list,
+                    const std::string& name) {
+  if (std::ranges::count(list.balancers, name, &client::Balancer::name) == 0) {
+    session.Fail(absl::StrCat("Marathon lists no load balancer '",
+                              Printable(name), "'; see 'mesos balancer'"));
+  }
+  session.Check(session.Marathon(
+      {.method = "DELETE",
+       .target = "/v2/quorate/balancers/" + http::PercentEncode(name)}));
+}
+
 }  // namespace
 
 void RunBalancerCommand(Session& session) {
-  std::optional<std::string> ip;
+  std::optional<std::string> ip, forgotten;
   session.AddFlag(&ip, "floating_address");
+  session.AddFlag(&forgotten, "forget");
   session.Parse({kBalancerUsage, 0, 0});
   if (ip) SetFloatingAddress(session, *ip);
   const auto read = [&session] {
     return session.Check(session.AskMarathon<client::BalancerList>(
         {.target = "/v2/quorate/balancers"}));
   };
+  if (forgotten) ForgetBalancer(session, read(), *forgotten);
   // Hosts that cannot hear each other take the address within two seconds.
   for (int waited = 0, settled = 0;
        ip && waited < kSecondsToFloat && settled < 4; ++waited) {

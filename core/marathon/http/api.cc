@@ -179,7 +179,7 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
           })),
       requests_(std::make_unique<RequestMetrics>(clock)),
       warnings_(std::make_unique<WarningCache>()),
-      balancers_(std::make_unique<BalancerReports>(clock)) {
+      balancers_(std::make_unique<BalancerReports>(clock, options_.store)) {
   engine_.AnswerMaster(problems::kChannel,
                        std::bind_front(&Api::ReportProblems, this));
   engine_.evacuations().set_hooks(

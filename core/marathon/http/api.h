@@ -17,6 +17,7 @@
 #include "core/http/server.h"
 #include "core/marathon/spec/rules.h"
 #include "core/marathon/views/metrics.h"
+#include "core/store/store.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -32,6 +33,7 @@ struct ApiOptions {
   SpecRules rules;
   size_t event_stream_max_outstanding_messages = 1024;
   Issuer* issuer = nullptr;  // Outlives the Api. Null without an ACME client.
+  store::Store* store = nullptr;  // Outlives the Api.
 };
 
 class Api {

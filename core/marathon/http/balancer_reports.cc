@@ -10,10 +10,15 @@
 #include "core/marathon/json/field.h"
 #include "core/marathon/json/text.h"
 #include "core/marathon/spec/problem.h"
+#include "core/marathon/storage/keys.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
+
+// The balancer's name follows. The value is empty or kRetiredBalancer.
+constexpr absl::string_view kBalancerPrefix = "balancer:";
+constexpr char kRetiredBalancer[] = "retired";
 
 bool IsBalancerName(const std::string& name) {
   return !name.empty() && name.size() <= BalancerReports::kMaxNameBytes &&
@@ -23,6 +28,44 @@ bool IsBalancerName(const std::string& name) {
 }
 
 }  // namespace
+
+BalancerReports::BalancerReports(io::Clock& clock, store::Store* store)
+    : clock_(clock), store_(store) {
+  if (store_ == nullptr) return;
+  const auto range = store::WithPrefix(store_->state(), kBalancerPrefix);
+  // A backup may be restored on other hosts.
+  const bool restored = store_->state().contains(keys::kRestored);
+  for (const auto& [key, value] : store::State(range.begin(), range.end())) {
+    const std::string name = key.substr(kBalancerPrefix.size());
+    if (restored) {
+      Save(name, std::nullopt);
+    } else if (value == kRetiredBalancer) {
+      IgnoreForAWhile(name);
+    } else {
+      last_report_[name] = {.time = clock_.Now(), .inherited = true};
+    }
+  }
+}
+
+void BalancerReports::Save(const std::string& name,
+                           std::optional<std::string> value) {
+  if (store_ == nullptr) return;
+  store::Transaction change;
+  std::string key = absl::StrCat(kBalancerPrefix, name);
+  value ? change.Put(std::move(key), *std::move(value))
+        : change.Delete(std::move(key));
+  store_->Commit(std::move(change), nullptr);
+}
+
+void BalancerReports::Remember(const std::string& name, Sighting seen) {
+  if (last_report_.insert_or_assign(name, std::move(seen)).second)
+    Save(name, "");
+  if (last_report_.size() <= kMaxListed) return;
+  const auto oldest = std::ranges::min_element(
+      last_report_, {}, [](const auto& entry) { return entry.second.time; });
+  Save(oldest->first, std::nullopt);
+  last_report_.erase(oldest);
+}
 
 absl::Status BalancerReports::Put(const std::string& name,
                                   const json::Value& body) {
@@ -56,11 +99,7 @@ absl::Status BalancerReports::Put(const std::string& name,
   if (!seen.address.empty() && !http::IsIpv4Address(seen.address))
     return InvalidField("/address", "must be an IPv4 address");
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
-  if (!retired_.contains(name)) last_report_[name] = std::move(seen);
-  if (last_report_.size() > kMaxListed) {
-    last_report_.erase(std::ranges::min_element(
-        last_report_, {}, [](const auto& entry) { return entry.second.time; }));
-  }
+  if (!retired_.contains(name)) Remember(name, std::move(seen));
   if (report.messages.empty()) {
     reports_.erase(name);
     return absl::OkStatus();
@@ -95,15 +134,34 @@ absl::Status BalancerReports::Retire(const std::string& name) {
         "minute.");
   }
   last_report_.erase(name);
-  retired_[name] = clock_.RunAfter(
-      kLifetime, [this, name] { retired_.erase(std::string(name)); });
+  Save(name, kRetiredBalancer);
+  IgnoreForAWhile(name);
   return absl::OkStatus();
+}
+
+void BalancerReports::IgnoreForAWhile(const std::string& name) {
+  retired_[name] = clock_.RunAfter(kLifetime, [this, name] {
+    Save(name, std::nullopt);
+    retired_.erase(std::string(name));
+  });
+}
+
+bool BalancerReports::IsAwaited(const Sighting& seen) const {
+  return seen.inherited && clock_.Now() - seen.time < kLifetime;
+}
+
+std::vector<std::string> BalancerReports::Awaited() const {
+  std::vector<std::string> names;
+  for (const auto& [name, seen] : last_report_) {
+    if (IsAwaited(seen)) names.push_back(name);
+  }
+  return names;
 }
 
 std::vector<BalancerReports::Balancer> BalancerReports::List() const {
   std::vector<Balancer> list;
   for (const auto& [name, seen] : last_report_) {
-    if (clock_.Now() - seen.time > kMemory) continue;
+    if (IsAwaited(seen)) continue;
     const auto report = reports_.find(name);
     list.push_back(
         {name, clock_.Now() - seen.time,
@@ -116,7 +174,8 @@ std::vector<BalancerReports::Balancer> BalancerReports::List() const {
 std::vector<std::string> BalancerReports::Addresses() const {
   std::vector<std::string> addresses;
   for (const Balancer& each : List()) {
-    if (!each.address.empty()) addresses.push_back(each.address);
+    if (!each.address.empty() && each.silence <= kAddressLifetime)
+      addresses.push_back(each.address);
   }
   return addresses;
 }

@@ -1,5 +1,7 @@
 // What load balancers have reported that they do not serve. The reports are
-// kept only in the leader's memory, and each balancer repeats its own.
+// kept only in the leader's memory, and each balancer repeats its own. The
+// names are stored, so a silent balancer is missed until it returns or is
+// retired.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
 #define QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
@@ -7,11 +9,13 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "core/json/value.h"
+#include "core/store/store.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -19,7 +23,7 @@ namespace quorate::marathon {
 class BalancerReports {
  public:
   static constexpr io::Duration kLifetime = std::chrono::seconds(60);
-  static constexpr io::Duration kMemory = std::chrono::hours(1);
+  static constexpr io::Duration kAddressLifetime = std::chrono::hours(1);
   static constexpr size_t kMaxListed = 1024;
   static constexpr size_t kMaxNameBytes = 260;
   static constexpr size_t kMaxProblems = 10'000;    // In one report.
@@ -28,8 +32,8 @@ class BalancerReports {
   static constexpr size_t kMaxTotalBytes = 32 << 20;  // Of ids and messages.
   static constexpr size_t kMaxNotes = 40;  // That are shown for one app.
 
-  // `clock` outlives this object.
-  explicit BalancerReports(io::Clock& clock) : clock_(clock) {}
+  // The arguments outlive this object. Without a store, no name is kept.
+  explicit BalancerReports(io::Clock& clock, store::Store* store = nullptr);
 
   // Replaces the report of the balancer `name` with
   // {"problems": [{"id": ..., "message": ...}]}. InvalidArgument if either is
@@ -52,8 +56,11 @@ class BalancerReports {
     std::string address = {};  // See client::Balancer for these two.
     std::string floating = {};
   };
-  // Those that have reported within kMemory, by name.
+  // All that are not retired or awaited, by name.
   std::vector<Balancer> List() const;
+  // Those that have reported only to an earlier leader, and may still be about
+  // to report to this one.
+  std::vector<std::string> Awaited() const;
 
   // The addresses of those that can take the floating address.
   std::vector<std::string> Addresses() const;
@@ -69,13 +76,20 @@ class BalancerReports {
 
   struct Sighting {
     io::Instant time;
-    std::string address;
-    std::string floating;
+    std::string address = {};
+    std::string floating = {};
+    bool inherited = false;  // `time` is that of this leader's election.
   };
 
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;
+  void Remember(const std::string& name, Sighting seen);
+  void IgnoreForAWhile(const std::string& name);
+  bool IsAwaited(const Sighting& seen) const;
+  // No value erases the balancer's record.
+  void Save(const std::string& name, std::optional<std::string> value);
 
   io::Clock& clock_;
+  store::Store* const store_;
   std::map<std::string, Report> reports_;  // By name. None is empty.
   std::map<std::string, Sighting> last_report_;
   std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/http/testing/fakes.h"
+#include "core/store/testing/memory_store.h"
 #include "gtest/gtest.h"
 
 namespace quorate::marathon {
@@ -83,6 +84,32 @@ TEST_F(BalancerReportsTest, ARetiredBalancerIsNotMissed) {
   EXPECT_TRUE(reports_.List().empty());
   ASSERT_TRUE(Put("one", "", /*count=*/0).ok());
   EXPECT_EQ(reports_.List().size(), 1);
+}
+
+TEST_F(BalancerReportsTest, TheNextLeaderMissesAllThatAreNotRetired) {
+  const json::Value empty = json::Parse(R"({"problems":[]})").value();
+  store::MemoryStore store;
+  {
+    BalancerReports first(clock_, &store);
+    for (const char* name : {"dead", "gone"})
+      ASSERT_TRUE(first.Put(name, empty).ok());
+    ASSERT_TRUE(first.Retire("gone").ok());
+    store.CompleteAll();
+  }
+  BalancerReports next(clock_, &store);
+  ASSERT_TRUE(next.Put("gone", empty).ok());
+  EXPECT_EQ(next.Awaited(), std::vector<std::string>{"dead"});
+  EXPECT_TRUE(next.List().empty());
+  clock_.Advance(std::chrono::hours(48));
+  ASSERT_EQ(next.List().size(), 1);
+  EXPECT_EQ(next.List()[0].name, "dead");
+  store.CompleteAll();
+  EXPECT_EQ(store.state().size(), 1);
+
+  store::State backup = store.state();
+  backup["restored"] = "";
+  store::MemoryStore restored(backup);
+  EXPECT_TRUE(BalancerReports(clock_, &restored).Awaited().empty());
 }
 
 TEST_F(BalancerReportsTest, LimitsTheBytes) {

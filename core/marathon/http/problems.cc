@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/http/balancer_reports.h"
@@ -141,17 +142,31 @@ void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {
   }
 }
 
+problems::Problem SilentBalancer(const std::string& name,
+                                 const std::string& address) {
+  // The default name is that of the host, followed by the groups.
+  const std::string host(
+      absl::StripSuffix(problems::WithoutPort(name), "-external"));
+  return {.kind = "balancer_silent",
+          .subject = "host:" + host,
+          .summary = "the load balancer " + name + " does not report",
+          .remedy =
+              "start marathon-haproxy there; if it is gone for good, run "
+              "'mesos balancer --forget=" +
+              name + "'",
+          .part = name,
+          .host = address.empty() ? host : address};
+}
+
 void AddBalancerProblems(const Call& call, Found& out) {
   for (const BalancerReports::Balancer& each : call.balancers.List()) {
-    if (each.silence < BalancerReports::kLifetime) continue;
-    const std::string host = problems::WithoutPort(each.name);
-    out.push_back(
-        {.kind = "balancer_silent",
-         .subject = "host:" + host,
-         .summary = "the load balancer " + each.name + " does not report",
-         .remedy = "check that marathon-haproxy runs there",
-         .part = each.name,
-         .host = each.address.empty() ? host : each.address});
+    if (each.silence >= BalancerReports::kLifetime)
+      out.push_back(SilentBalancer(each.name, each.address));
+  }
+  // The grace hides only a new problem, so a failover ends none.
+  for (const std::string& name : call.balancers.Awaited()) {
+    out.push_back(SilentBalancer(name, ""));
+    out.back().grace = BalancerReports::kLifetime;
   }
 }
 

@@ -291,7 +291,8 @@ HostStep::Result HostStep::RetireBalancer() {
   if (retired.ok() && (*retired || elapsed() < kMarathonPatience))
     return retired;
   Note(absl::StrCat(
-      "'mesos status' may miss the host's load balancer for an hour: ",
+      "'mesos status' may miss the host's load balancer until 'mesos balancer "
+      "--forget' is run: ",
       retired.ok() ? "Marathon does not answer" : retired.status().message()));
   return true;
 }

@@ -158,6 +158,25 @@ void AddClocks(Context& context, ProblemList& out) {
   }
 }
 
+// Only an agent can say that these have ended, so they stay while it is silent.
+void KeepReportsOfDeadHosts(const std::vector<problems::Entry>& known,
+                            ProblemList& out) {
+  constexpr absl::string_view kReportedKinds[] = {"disk_full", "disk_filling",
+                                                  "clock", "host_certificate"};
+  std::set<std::string> dead;
+  for (const Problem& each : out) {
+    if (each.kind == problems::kHostDown) dead.insert(each.host);
+  }
+  for (const problems::Entry& each : known) {
+    if (!dead.contains(each.host()) || !each.source().empty() ||
+        std::ranges::count(kReportedKinds, each.kind()) == 0)
+      continue;
+    out.push_back(AboutHost(each.kind().c_str(), each.host(), each.summary(),
+                            each.remedy()));
+    if (each.critical()) out.back().severity = kCritical;
+  }
+}
+
 void AddOverdueBackups(Context& context, ProblemList& out) {
   const registry::RegistryState& state = context.registry->state();
   for (const auto& [name, schedule] :
@@ -190,6 +209,7 @@ void AddHostProblems(Context& context,
                      const std::vector<problems::Entry>& known,
                      ProblemList& out) {
   AddDeadHosts(context, known, out);
+  KeepReportsOfDeadHosts(known, out);
   for (const auto& [id, agent] : context.cluster.agents())
     AddConditions(context, *agent, out);
   AddClocks(context, out);

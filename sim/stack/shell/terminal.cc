@@ -15,6 +15,7 @@
 #include "core/auth/secret.h"
 #include "core/cli/commands/account_commands.h"
 #include "core/cli/commands/alerts_command.h"
+#include "core/cli/commands/balancer_command.h"
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/deploy_command.h"
@@ -63,6 +64,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"start", commands::StartProject},
       {"status", commands::ShowStatus},
       {"alerts", commands::RunAlertsCommand},
+      {"balancer", commands::RunBalancerCommand},
       {"stop", commands::Stop},
       {"team", commands::RunTeamCommand},
       {"user", commands::RunUserCommand},

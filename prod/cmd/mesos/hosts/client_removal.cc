@@ -78,7 +78,7 @@ absl::Status CheckMastersKnown(Session& session, const std::string& leaving) {
   return absl::OkStatus();
 }
 
-// Otherwise `mesos status` would miss the host's load balancer for an hour.
+// Otherwise `mesos status` would miss the host's load balancer.
 void RetireBalancer(Session& session, const JoinedHost& host,
                     const std::vector<io::Endpoint>& masters) {
   std::vector<io::Endpoint> marathons;
@@ -95,9 +95,10 @@ void RetireBalancer(Session& session, const JoinedHost& host,
   const absl::Status retired = AwaitAvailable(
       session, [&] { return session.Send(marathon, request).status(); });
   if (retired.ok()) return;
-  session.Note(absl::StrCat(
-      "'mesos status' may miss the host's load balancer for an hour: ",
-      retired.message()));
+  session.Note(
+      absl::StrCat("'mesos status' may miss the host's load balancer until "
+                   "'mesos balancer --forget' is run: ",
+                   retired.message()));
 }
 
 void RemoveMaster(Session& session, const JoinedHost& host,
