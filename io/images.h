@@ -90,6 +90,18 @@ class Images {
                                        const OnDocument& /*done*/) {
     return nullptr;
   }
+
+  // Asks a registry whether it accepts a login, as `docker login` does. Does
+  // not block. Returns null if the backend cannot do this.
+  struct Login {
+    std::string registry;  // "HOST[:PORT]"
+    std::string user;
+    std::string password;
+    bool insecure = false;  // As in PullSpec.
+  };
+  virtual std::unique_ptr<Job> CheckLogin(const Login&, const Job::Done&) {
+    return nullptr;
+  }
 };
 
 }  // namespace quorate::io

@@ -210,7 +210,7 @@ void CredentialStore::Set(const std::string& principal,
   secrets.clear();
   for (const Verifier& verifier : verifiers) {
     secrets.emplace_back().verifier = verifier;
-    if (!decoy_) decoy_ = verifier;
+    if (!decoy_ && verifier.iterations <= kMaxIterations) decoy_ = verifier;
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/cross_site.h"
+#include "core/auth/password_checks.h"
 #include "core/flags/text.h"
 
 namespace quorate::auth {
@@ -131,6 +132,10 @@ bool HttpGuard::Requires(Realm realm) const {
 absl::Status HttpGuard::Verify(const Credential& credential) {
   CredentialStore& store = settings_.credentials();
   if (store.AcceptsQuickly(credential)) return absl::OkStatus();
+  absl::Status wrong =
+      absl::UnauthenticatedError("The principal or the secret is wrong");
+  // PasswordChecks has tried it.
+  if (HasSlowHash(store, credential.principal)) return wrong;
   if (clock_.Now() - budget_since_ >= std::chrono::seconds(1)) {
     budget_since_ = clock_.Now();
     spent_iterations_ = 0;
@@ -144,7 +149,7 @@ absl::Status HttpGuard::Verify(const Credential& credential) {
   if (store.AcceptsSlowly(credential)) return absl::OkStatus();
   spent_iterations_ +=
       static_cast<int64_t>(store.SlowCost(credential.principal));
-  return absl::UnauthenticatedError("The principal or the secret is wrong");
+  return wrong;
 }
 
 // A token alone must not open a server that its principal has no login for: an
@@ -289,7 +294,8 @@ void HttpGuard::WatchStream(const Request& request,
         return acls == settings_.acls() &&
                (!token || VerifyToken(*token).ok()) &&
                (!credential || store.AcceptsQuickly(*credential) ||
-                store.AcceptsSlowly(*credential));
+                (!HasSlowHash(store, credential->principal) &&
+                 store.AcceptsSlowly(*credential)));
       });
 }
 

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/crypto/password.h"
 
 namespace quorate::auth {
 namespace {
@@ -41,6 +42,33 @@ const EVP_MD* Digest() {
   return digest;
 }
 
+absl::StatusOr<Verifier> ParseHash(absl::string_view text,
+                                   uint32_t max_iterations) {
+  const bool prefixed = absl::ConsumePrefix(&text, kVerifierPrefix);
+  const std::vector<absl::string_view> parts =
+      absl::StrSplit(text, absl::ByAnyChar(":$"));
+  Verifier verifier;
+  if (!prefixed || parts.size() != 4 ||
+      !absl::SimpleAtoi(parts[0], &verifier.iterations) ||
+      !absl::Base64Unescape(parts[1], &verifier.salt) ||
+      !absl::Base64Unescape(parts[2], &verifier.stored_key) ||
+      !absl::Base64Unescape(parts[3], &verifier.server_key) ||
+      verifier.salt.empty() || verifier.salt.size() > kMaxSaltBytes ||
+      verifier.stored_key.size() != kDigestBytes ||
+      verifier.server_key.size() != kDigestBytes) {
+    return absl::InvalidArgumentError(
+        "expected SCRAM-SHA-256$ITERATIONS:SALT$STORED_KEY:SERVER_KEY, as "
+        "`mesos security hash` prints it");
+  }
+  if (verifier.iterations < kDefaultIterations ||
+      verifier.iterations > max_iterations) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the number of iterations must be between ",
+                     kDefaultIterations, " and ", max_iterations));
+  }
+  return verifier;
+}
+
 }  // namespace
 
 std::string Sha256(absl::string_view data) {
@@ -64,7 +92,7 @@ bool ConstantTimeEquals(absl::string_view a, absl::string_view b) {
 
 Keys DeriveKeys(absl::string_view secret, absl::string_view salt,
                 uint32_t iterations) {
-  CHECK(iterations >= 1 && iterations <= kMaxIterations) << iterations;
+  CHECK(iterations >= 1 && iterations <= kPasswordIterations) << iterations;
   std::string salted(kDigestBytes, '\0');
   CHECK(PKCS5_PBKDF2_HMAC(
       secret.empty() ? "" : secret.data(), static_cast<int>(secret.size()),
@@ -98,29 +126,11 @@ std::string VerifierText(const Verifier& verifier) {
 }
 
 absl::StatusOr<Verifier> ParseVerifier(absl::string_view text) {
-  const bool prefixed = absl::ConsumePrefix(&text, kVerifierPrefix);
-  const std::vector<absl::string_view> parts =
-      absl::StrSplit(text, absl::ByAnyChar(":$"));
-  Verifier verifier;
-  if (!prefixed || parts.size() != 4 ||
-      !absl::SimpleAtoi(parts[0], &verifier.iterations) ||
-      !absl::Base64Unescape(parts[1], &verifier.salt) ||
-      !absl::Base64Unescape(parts[2], &verifier.stored_key) ||
-      !absl::Base64Unescape(parts[3], &verifier.server_key) ||
-      verifier.salt.empty() || verifier.salt.size() > kMaxSaltBytes ||
-      verifier.stored_key.size() != kDigestBytes ||
-      verifier.server_key.size() != kDigestBytes) {
-    return absl::InvalidArgumentError(
-        "expected SCRAM-SHA-256$ITERATIONS:SALT$STORED_KEY:SERVER_KEY, as "
-        "`mesos security hash` prints it");
-  }
-  if (verifier.iterations < kDefaultIterations ||
-      verifier.iterations > kMaxIterations) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the number of iterations must be between ",
-                     kDefaultIterations, " and ", kMaxIterations));
-  }
-  return verifier;
+  return ParseHash(text, kMaxIterations);
+}
+
+absl::StatusOr<Verifier> ParsePasswordHash(absl::string_view text) {
+  return ParseHash(text, kPasswordIterations);
 }
 
 std::string BasicAuthorization(const Credential& credential) {

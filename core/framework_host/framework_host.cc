@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/credentials.h"
+#include "core/auth/password_checks.h"
 #include "core/auth/request_shares.h"
 #include "core/auth/security.h"
 #include "core/auth/stream_registry.h"
@@ -111,9 +112,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         address_(absl::StrCat(options_.hostname, ":", options_.advertise.port)),
         security_(environment, options_.security, options_.hostname),
         server_(environment.clock(), RequiringHost(options_.http),
-                [this](http::Request request, http::Responder responder) {
-                  Route(std::move(request), std::move(responder));
-                }),
+                passwords_.Before(std::bind_front(&Core::Route, this))),
         candidate_(environment, options_.store, options_.name,
                    {address_, options_.advertise}, this),
         dispatcher_(environment,
@@ -353,6 +352,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
 
   // Authenticates a request before its body.
   auth::Refusal CheckHead(http::Request head) {
+    if (auto answer = passwords_.CheckHead(head)) return answer;
     const auth::Refusal refusal =
         security_.guard().Authenticate(auth::Realm::kCalls, head);
     return refusal ? auth::Refusal(Reworded(*refusal)) : std::nullopt;
@@ -553,6 +553,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   auth::Security security_;
   rights::AccountView accounts_{environment_, security_};
   std::optional<auth::TokenSubscriber> tokens_;
+  auth::PasswordChecks passwords_{environment_, security_.settings()};
   http::Server server_;
   SessionRelay sessions_{environment_};
   store::Candidate candidate_;

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/http/gzip.h"
+#include "core/http/postponed_body.h"
 #include "core/http/server.h"
 #include "core/http/testing/fakes.h"
 
@@ -88,6 +89,27 @@ TEST_F(BudgetsTest, RefusalComesAtTheHeadAndKeepsTheConnection) {
   EXPECT_EQ(StatusAfter(peer, "12345"), "");
   EXPECT_EQ(handled_, 0);
   EXPECT_EQ(StatusAfter(peer, Whole("/", 1)), "200");
+}
+
+TEST_F(BudgetsTest, PostponedBodyWaitsForTheCheck) {
+  int status = kPostponeBody;
+  server_.CheckHeads([&](const Request& head) -> std::optional<Response> {
+    if (head.path == "/" && status != kPostponeBody) return std::nullopt;
+    return Response::Text(status, "");
+  });
+  const Peer right = Open(Whole("/", 5));
+  const Peer wrong = Open(Whole("/locked", 5));
+  const Peer asking = Open(Head("/", 5, "Expect: 100-continue\r\n"));
+  clock_.Advance(10 * kPostponeTime);
+  EXPECT_EQ(right->Take() + wrong->Take() + asking->Take(), "");
+  EXPECT_EQ(handled_, 0);
+  status = 401;
+  clock_.Advance(kPostponeTime);
+  EXPECT_EQ(StatusAfter(right), "200");
+  EXPECT_EQ(StatusAfter(wrong), "401");
+  EXPECT_EQ(StatusAfter(asking), "100");
+  EXPECT_EQ(StatusAfter(asking, "12345"), "200");
+  EXPECT_EQ(StatusAfter(wrong, Whole("/", 1)), "200");
 }
 
 TEST_F(BudgetsTest, RefusalReplaces100Continue) {

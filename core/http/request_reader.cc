@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/http/exchange_handles.h"
 #include "core/http/gzip.h"
+#include "core/http/postponed_body.h"
 #include "io/transport/transport.h"
 
 namespace quorate::http {
@@ -195,12 +196,18 @@ void RequestReader::OnHead(Head head) {
   request_.peer_identity = security.peer_identity;
   head_bytes_ = HeadBytes(request_);
   body_bytes_ = 0;
-  if (has_body && context_->check_head != nullptr) {
-    if (auto refusal = context_->check_head(request_)) {
-      return RefuseBody(*std::move(refusal));
-    }
-  }
-  AdmitBody(head.content_length);
+  if (!has_body || context_->check_head == nullptr)
+    return AdmitBody(head.content_length);
+  unchecked_length_ = head.content_length;
+  CheckHead();
+}
+
+void RequestReader::CheckHead() {
+  std::optional<Response> refusal = context_->check_head(request_);
+  if (refusal && refusal->status == kPostponeBody) return;
+  const uint64_t length =
+      std::exchange(unchecked_length_, std::nullopt).value();
+  refusal ? RefuseBody(*std::move(refusal)) : AdmitBody(length);
 }
 
 absl::Status RequestReader::ReadJsonp() {
@@ -316,6 +323,7 @@ void RequestReader::Fail(int status, absl::string_view error) {
   }
   pipeline_.Seal();
   continue_due_ = false;
+  unchecked_length_.reset();
   // A request that was refused at its head has had its answer.
   if (std::exchange(dropping_body_, false)) return pipeline_.Advance();
   incoming_ = nullptr;
@@ -332,7 +340,7 @@ void RequestReader::Fail(int status, absl::string_view error) {
 }
 
 void RequestReader::ContinueIfDue() {
-  if (!continue_due_ || !pipeline_.empty()) return;
+  if (!continue_due_ || is_postponed() || !pipeline_.empty()) return;
   continue_due_ = false;
   pipeline_.connection()->Write("HTTP/1.1 100 Continue\r\n\r\n");
 }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -34,6 +35,10 @@ class RequestReader {
   }
   // Whether a handler keeps a copy of Request::connection_open.
   bool is_held() const { return open_.use_count() > 1; }
+
+  // Whether the check of the current head has answered with kPostponeBody.
+  bool is_postponed() const { return unchecked_length_.has_value(); }
+  void CheckHead();
 
   // Consumes one part of a request, and may run a handler. Returns false if
   // more input is needed.
@@ -82,6 +87,7 @@ class RequestReader {
   size_t head_bytes_ = 0;      // The memory that its head takes.
   size_t body_bytes_ = 0;      // Received so far, even if dropped.
   bool continue_due_ = false;  // Its sender waits for 100 Continue.
+  std::optional<uint64_t> unchecked_length_;  // Its Content-Length.
   bool is_gzip_ = false;
   bool dropping_body_ = false;          // It was refused at its head.
   std::shared_ptr<Exchange> streamed_;  // Its body is being streamed.

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/http/postponed_body.h"
+
 namespace quorate::http {
 namespace {
 
@@ -56,10 +58,12 @@ void Session::OnClosed(const absl::Status&) { Cut(); }
 void Session::Read(absl::string_view input) {
   reading_ = true;
   const io::Instant end = context_->clock.Now() + kMaxTurn;
+  if (reader_.is_postponed() && !pipeline_.sealed()) reader_.CheckHead();
   while (connection_ != nullptr && !pipeline_.sealed()) {
-    if (reader_.between_requests() &&
-        (!pipeline_.HasRoom() ||
-         (!input.empty() && context_->clock.Now() >= end))) {
+    if (reader_.is_postponed() ||
+        (reader_.between_requests() &&
+         (!pipeline_.HasRoom() ||
+          (!input.empty() && context_->clock.Now() >= end)))) {
       paused_ = true;
       reader_.Defer(input);
       connection_->PauseReading();
@@ -81,7 +85,9 @@ void Session::Read(absl::string_view input) {
 void Session::ReadLater() {
   if (!paused_ || reading_ || connection_ == nullptr || !pipeline_.HasRoom())
     return;
-  next_turn_ = context_->clock.RunAfter(io::Duration::zero(), [this] {
+  const io::Duration delay =
+      reader_.is_postponed() ? kPostponeTime : io::Duration::zero();
+  next_turn_ = context_->clock.RunAfter(delay, [this] {
     const auto self = shared_from_this();
     ReadPaused();
   });
@@ -152,7 +158,8 @@ Session::Phase Session::CurrentPhase() const {
     if (reader_.awaits_head()) return Phase::kHead;
     if (reader_.awaits_body()) return Phase::kBody;
   }
-  return pipeline_.empty() ? Phase::kIdle : Phase::kOthers;
+  return pipeline_.empty() && !reader_.is_postponed() ? Phase::kIdle
+                                                      : Phase::kOthers;
 }
 
 void Session::UpdatePhase() {

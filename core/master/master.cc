@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/allocator/limits.h"
+#include "core/auth/password_checks.h"
 #include "core/auth/security.h"
 #include "core/base/mutation.h"
 #include "core/election/announcement.pb.h"
@@ -234,6 +235,7 @@ struct MasterComponents {
     AddCertificateProblems(context, authority, out);
     AddNetworkProblems(network.ReportJson(), out);
     AddKeyProblems(context, out);
+    account_routes->older_daemons().AddProblems(out);
     for (const auto& each : settings.Differences()) {
       if (!each.failed) continue;
       out.push_back({"settings_failed", "host:" + each.host,
@@ -314,10 +316,11 @@ class Master::Core final : public Leadership::Listener {
         proxy_(environment.clock(), environment.network(), options_.advertise),
         files_(environment),
         server_(environment.clock(), {.jsonp = true, .requires_host = true},
-                std::bind_front(&Core::Serve, this)) {
+                std::bind_front(&Core::Receive, this)) {
     server_.CheckHeads([this](const http::Request& head) {
       if (v0::IsMessage(head)) return components_->v0_gateway->CheckHead(head);
       registry_accounts_.Refresh();
+      if (auto answer = passwords_.CheckHead(head)) return answer;
       return components_->gate.CheckHead(components_->endpoints.router(), head);
     });
     if (!options_.log_file.empty()) {
@@ -405,7 +408,8 @@ class Master::Core final : public Leadership::Listener {
     components_->context.keyring = &keyring_;
     components_->context.accounts = &accounts_;
     components_->account_routes.emplace(
-        components_->context, components_->endpoints, registry_accounts_);
+        components_->context, components_->endpoints, components_->agents,
+        registry_accounts_);
     components_->endpoints.SetGate(&components_->gate);
     components_->endpoints.SetUiProxy(&proxy_);
     components_->v0_gateway.emplace(environment_, options_.v0,
@@ -440,12 +444,16 @@ class Master::Core final : public Leadership::Listener {
     context.cluster.Notify(&ClusterObserver::OnFrameworkChanged, *framework);
   }
 
-  void Serve(http::Request request, http::Responder responder) {
+  void Receive(http::Request request, http::Responder responder) {
     if (v0::IsMessage(request)) {
       return components_->v0_gateway->Receive(std::move(request),
                                               std::move(responder));
     }
     registry_accounts_.Refresh();
+    serve_(std::move(request), std::move(responder));
+  }
+
+  void Serve(http::Request request, http::Responder responder) {
     if (auto refusal = authority_.RefuseFormerMaster(request))
       return responder.Send(*std::move(refusal));
     components_->endpoints.Route(std::move(request), std::move(responder));
@@ -587,6 +595,9 @@ class Master::Core final : public Leadership::Listener {
   LeaderProxy proxy_;
   files::Files files_;
   std::unique_ptr<MasterComponents> components_;
+  auth::PasswordChecks passwords_{environment_, security_.settings()};
+  const http::Handler serve_ =
+      passwords_.Before(std::bind_front(&Core::Serve, this));
   http::Server server_;
   std::unique_ptr<wire::Port> port_;
   io::Timer recreate_timer_;

@@ -39,11 +39,13 @@ constexpr absl::string_view kConfinedBeginnings[] = {
     "ulimit=nofile=",
     "ulimit=nproc=",
     "ulimit=stack="};
-// Every container has these, unless it drops them.
+// A confined container has these, unless it drops them. It lacks Docker's
+// MKNOD.
 constexpr absl::string_view kUsualCapabilities[] = {
-    "AUDIT_WRITE", "CHOWN",   "DAC_OVERRIDE",     "FOWNER",    "FSETID",
-    "KILL",        "MKNOD",   "NET_BIND_SERVICE", "NET_RAW",   "SETFCAP",
-    "SETGID",      "SETPCAP", "SETUID",           "SYS_CHROOT"};
+    "AUDIT_WRITE", "CHOWN",  "DAC_OVERRIDE",     "FOWNER",
+    "FSETID",      "KILL",   "NET_BIND_SERVICE", "NET_RAW",
+    "SETFCAP",     "SETGID", "SETPCAP",          "SETUID",
+    "SYS_CHROOT"};
 // The runtime would also apply options such as "bind" and "remount".
 constexpr absl::string_view kTmpfsOptions[] = {
     "exec",   "gid",       "mode", "noatime", "nodev", "noexec",

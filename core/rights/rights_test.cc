@@ -147,6 +147,8 @@ TEST(RightsTest, AMistakeIsRefusedWithItsPlace) {
       {"{'teams': {'a': {'host_paths': ['/a/../b']}}}", "absolute path"},
       {"{'teams': {'a': {'host_names': ['*']}}}", "host name"},
       {"{'teams': {'a': {'privileges': ['root']}}}", "one of docker, "},
+      {"{'teams': {'a': {'privileges': ['containers'], 'users': ['a']}}}",
+       "amount to root on the hosts"},
       {"{'teams': {'a': {'groups': ['/a', '/a-b']}, 'b': {'groups': '/a/b'}}}",
        "'/a' of the team a includes '/a/b' of the team b"},
       {"{'teams': {'a': {'jobs': ['shop']}, 'b': {'jobs': ['shopping-']}}}",

@@ -94,6 +94,19 @@ absl::Status ReadOwned(const json::Value& value, const std::string& place,
   });
 }
 
+// Root in a container can leave a setuid program where the account finds it.
+absl::Status CheckStaysConfined(const Team& team) {
+  const std::set<std::string>& users = team.bounds.entries(Resource::kUser);
+  if (!team.bounds.Has(Privilege::kContainers) || users.empty() ||
+      users.contains("root")) {
+    return absl::OkStatus();
+  }
+  return InvalidAt(
+      "teams." + team.name,
+      "root in a container and an account on the hosts together amount to "
+      "root on the hosts; remove either \"users\" or the privilege containers");
+}
+
 absl::Status ReadTeam(const std::string& name, const json::Value& value,
                       Rules& rules) {
   RETURN_IF_ERROR(Expect(!name.empty() && IsJobPrefix(name), name,
@@ -119,6 +132,7 @@ absl::Status ReadTeam(const std::string& name, const json::Value& value,
   if (value[KeyOf(Resource::kBalancerGroup)].is_null()) {
     RETURN_IF_ERROR(team.bounds.Allow(Resource::kBalancerGroup, "*"));
   }
+  RETURN_IF_ERROR(CheckStaysConfined(team));
   rules.teams.push_back(std::move(team));
   return absl::OkStatus();
 }
@@ -210,14 +224,6 @@ std::vector<std::string> Rules::Warnings() const {
   std::vector<std::string> warnings;
   std::map<std::string, std::string> team_of_user;
   for (const Team& team : teams) {
-    if (team.bounds.Has(Privilege::kContainers) &&
-        !team.bounds.entries(Resource::kUser).empty()) {
-      warnings.push_back(absl::StrCat(
-          "the team ", team.name,
-          " has both \"users\" and the privilege containers, so a container "
-          "can "
-          "make device files for a task on the host; remove one of the two"));
-    }
     for (const std::string& user : team.bounds.entries(Resource::kUser)) {
       const auto [first, is_new] = team_of_user.emplace(user, team.name);
       if (user == "root") {

@@ -114,7 +114,7 @@ void OpenStandardStreams(const ForkPlan& plan) {
 }
 
 // Works on descriptors, so that each path is resolved exactly once.
-bool Bind(const io::Mount& bind) {
+bool Bind(const io::Mount& bind, bool is_for_runtime) {
   const int source = OpenGuarded(bind.source.c_str(), O_PATH);
   if (source < 0) return false;
   const int target = OpenGuarded(bind.target.c_str(), O_PATH);
@@ -123,11 +123,15 @@ bool Bind(const io::Mount& bind) {
   const int tree =
       static_cast<int>(syscall(SYS_open_tree, source, "",
                                OPEN_TREE_CLONE | AT_RECURSIVE | AT_EMPTY_PATH));
-  mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
+  mount_attr attributes = {};
+  if (bind.read_only) attributes.attr_set = MOUNT_ATTR_RDONLY;
+  // A volume may have been filled by root in a container, or from an archive.
+  if (!is_for_runtime && bind.source.find(io::kPathGuard) != std::string::npos)
+    attributes.attr_set |= MOUNT_ATTR_NODEV | MOUNT_ATTR_NOSUID;
   if (tree < 0 ||
-      (bind.read_only &&
+      (attributes.attr_set != 0 &&
        syscall(SYS_mount_setattr, tree, "", AT_RECURSIVE | AT_EMPTY_PATH,
-               &read_only, sizeof(read_only)) != 0) ||
+               &attributes, sizeof(attributes)) != 0) ||
       syscall(SYS_move_mount, tree, "", target, "",
               MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) != 0) {
     return false;
@@ -150,7 +154,8 @@ void MountFileSystems(const ForkPlan& plan) {
     Fail(plan, LaunchFailure::kNamespaces);
   }
   for (size_t i = 0; i < isolation.mounts.size(); ++i) {
-    if (!Bind(isolation.mounts[i])) Fail(plan, LaunchFailure::kMount, i);
+    if (!Bind(isolation.mounts[i], static_cast<bool>(isolation.runtime)))
+      Fail(plan, LaunchFailure::kMount, i);
   }
 }
 

@@ -136,6 +136,14 @@ class Images final : public io::Images, private Backend {
                  });
   }
 
+  std::unique_ptr<io::Job> CheckLogin(const Login& login,
+                                      const io::Job::Done& done) override {
+    Remote::Behavior behavior;
+    if (remote_.passwords[login.registry] != login.password)
+      behavior.error = absl::UnavailableError("invalid username/password");
+    return Start(behavior, absl::OkStatus, done);
+  }
+
   std::unique_ptr<io::Job> Unpack(const std::string& blob,
                                   const std::string& directory,
                                   io::Job::Done done) override {

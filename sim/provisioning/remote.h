@@ -51,6 +51,7 @@ struct Remote {
   // By host name. Only agents with an entry can join the cluster network.
   std::map<std::string, KernelNetwork> kernels;
   absl::Status registry_error;  // Every request for an image fails with this.
+  std::map<std::string, std::string> passwords;  // By registry.
 };
 
 }  // namespace quorate::sim

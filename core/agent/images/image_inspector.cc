@@ -28,14 +28,20 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
   if (lookups_.contains(id)) return lookups_.at(id).facts;
   ImageFacts facts;
   if (!backend_.CheckAvailable().ok()) return facts;
-  const auto reference =
-      ParseImageReference(image.name(), options_.default_registry);
+  const absl::StatusOr<ImageReference> reference =
+      image.has_name()
+          ? ParseImageReference(image.name(), options_.default_registry)
+          : ImageReference();
   facts.set_state(reference.ok() ? ImageFacts::PENDING : ImageFacts::REFUSED);
   facts.set_message(std::string(reference.status().message()));
   if (!reference.ok() || running_ >= kMaxRunning || lookups_.size() >= kMaxKept)
     return facts;
   ++running_;
   Lookup& lookup = lookups_[id] = {id, *reference, !image.force_pull(), facts};
+  if (!image.has_name()) {
+    CheckLogin(lookup, image.stored_logins());
+    return lookup.facts;
+  }
   lookup.credentials = StoredOrOwnCredentials(
       image.has_pull_config() ? image.pull_config() : image.stored_logins(),
       options_.docker_config, reference->registry);
@@ -48,6 +54,32 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
   return lookup.facts;
 }
 
+void ImageInspector::CheckLogin(Lookup& lookup, const std::string& logins) {
+  const json::Value all = json::Parse(logins).value_or(json::Value())["auths"];
+  if (all.members().empty())
+    return Finish(lookup, ImageFacts::REFUSED, "no image or login was named");
+  const auto& [registry, login] = *all.members().begin();
+  lookup.timer = clock_.RunAfter(kTimeout, [this, &lookup] {
+    Finish(lookup, ImageFacts::UNREACHABLE, "the registry does not answer");
+  });
+  lookup.request = backend_.CheckLogin(
+      {registry, std::string(login["username"].AsString()),
+       std::string(login["password"].AsString()), IsInsecure(registry)},
+      [this, &lookup](const absl::Status& status) {
+        if (status.ok()) return Finish(lookup, ImageFacts::FOUND);
+        Finish(lookup,
+               IsRegistryOutage(status) ? ImageFacts::UNREACHABLE
+                                        : ImageFacts::REFUSED,
+               ExplainLoginError(status));
+      });
+  if (lookup.request == nullptr) Finish(lookup, ImageFacts::UNSUPPORTED);
+}
+
+bool ImageInspector::IsInsecure(const std::string& registry) const {
+  return IsLoopbackRegistry(registry) ||
+         options_.insecure_registries.contains(registry);
+}
+
 void ImageInspector::Request(Lookup& lookup, ImageDocument document) {
   ImageReference reference = lookup.reference;
   // The tag may move between the two requests.
@@ -55,8 +87,7 @@ void ImageInspector::Request(Lookup& lookup, ImageDocument document) {
   lookup.request = backend_.Inspect(
       {.reference = reference.ToString(),
        .credentials = lookup.credentials,
-       .insecure = IsLoopbackRegistry(reference.registry) ||
-                   options_.insecure_registries.contains(reference.registry)},
+       .insecure = IsInsecure(reference.registry)},
       document,
       [this, &lookup, document](const absl::StatusOr<std::string>& text) {
         if (!text.ok()) return OnError(lookup, text.status());

@@ -29,7 +29,8 @@ class ImageInspector {
       : clock_(clock), backend_(backend), options_(options), store_(store) {}
 
   // Starts the lookup `id`, or returns its state. A result is kept for
-  // kTimeout.
+  // kTimeout. Without a name, it only checks the first of the stored logins,
+  // and FOUND means that its registry accepts it.
   volumes::ImageFacts Inspect(const std::string& id,
                               const volumes::Question::Image& image);
 
@@ -44,6 +45,8 @@ class ImageInspector {
     std::string credentials;
   };
 
+  void CheckLogin(Lookup& lookup, const std::string& logins);
+  bool IsInsecure(const std::string& registry) const;
   void Request(Lookup& lookup, io::Images::Document document);
   void OnManifest(Lookup& lookup, const std::string& text);
   void OnConfiguration(Lookup& lookup, const std::string& text);

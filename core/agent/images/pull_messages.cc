@@ -63,6 +63,16 @@ absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
                        : absl::StrCat(advice, " (", error.message(), ")")));
 }
 
+std::string ExplainLoginError(const absl::Status& error) {
+  const absl::string_view text = error.message();
+  if (absl::StrContains(text, "invalid username/password") ||
+      absl::StrContains(text, "unauthorized"))
+    return "the registry refused the username or the password";
+  const std::string advice = AdviceFor(text, {}, /*has_credentials=*/true);
+  return advice.empty() ? std::string(text)
+                        : absl::StrCat(advice, " (", text, ")");
+}
+
 bool IsRegistryOutage(const absl::Status& error) {
   for (const char* text :
        {"dial tcp", "connection refused", "connection reset", "timeout", "EOF",

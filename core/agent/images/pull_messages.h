@@ -22,6 +22,9 @@ std::string DownloadSizeText(uint64_t bytes);
 // Whether the error of a request says nothing about the image or the login.
 bool IsRegistryOutage(const absl::Status& error);
 
+// Says why a registry has not accepted a login.
+std::string ExplainLoginError(const absl::Status& error);
+
 }  // namespace quorate::agent
 
 #endif  // QUORATE_CORE_AGENT_IMAGES_PULL_MESSAGES_H_

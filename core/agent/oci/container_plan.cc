@@ -18,6 +18,7 @@
 #include "core/agent/gpus/device_edits.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/launch_spec/confinement.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 
@@ -32,9 +33,17 @@ constexpr char kDefaultPath[] =
 // Docker's: AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD,
 // NET_BIND_SERVICE, NET_RAW, SETFCAP, SETGID, SETPCAP, SETUID and SYS_CHROOT.
 constexpr uint64_t kDefaultCapabilities = 0xa80425fb;
+constexpr uint64_t kMknod = uint64_t{1} << 27;
 constexpr uint64_t kAll = ~uint64_t{0};
 // What containers inherit from the service unit of Docker.
 constexpr uint64_t kDockerOpenFiles = 1 << 20;
+
+bool IsConfined(const CommandInfo& command) {
+  return std::ranges::any_of(
+      command.environment().variables(), [](const auto& each) {
+        return each.name() == launch_spec::kConfinedVariable;
+      });
+}
 
 absl::Status PlanCapabilities(const io::Isolation& isolation,
                               const io::RuntimeHost& host,
@@ -46,7 +55,8 @@ absl::Status PlanCapabilities(const io::Isolation& isolation,
       isolation.capabilities.value_or(io::Capabilities{standard, standard});
   plan->oci.ambient_capabilities = isolation.capabilities.has_value();
   const uint64_t added = parameters.added_capabilities;
-  const uint64_t dropped = parameters.dropped_capabilities;
+  uint64_t dropped = parameters.dropped_capabilities;
+  if (added != kAll && IsConfined(plan->config.command)) dropped |= kMknod;
   // Capabilities that the operator or LinuxInfo have fixed are an upper bound.
   const uint64_t allowed =
       isolation.capabilities ? capabilities.bounding : host.capabilities;

@@ -104,6 +104,19 @@ TEST_F(ContainerPlanTest, ParametersCannotExceedTheAgentsCapabilities) {
   EXPECT_THAT(Error(), HasSubstr("cannot be privileged"));
 }
 
+TEST_F(ContainerPlanTest, AConfinedContainerHasMknodOnlyIfItAddsIt) {
+  const auto has_mknod = [this] {
+    const io::Capabilities sets = Plan().value().oci.capabilities;
+    return ((sets.effective | sets.bounding) >> 27 & 1) != 0;
+  };
+  EXPECT_TRUE(has_mknod());
+  launch_.config.command.mutable_environment()->add_variables()->set_name(
+      "QUORATE_CONFINED");
+  EXPECT_FALSE(has_mknod());
+  AddParameter("cap-add", "MKNOD");
+  EXPECT_TRUE(has_mknod());
+}
+
 TEST_F(ContainerPlanTest, APrivateParentIsNotConfusedWithTheHost) {
   Launch executor;
   launch_.parent = &executor;

@@ -126,7 +126,9 @@ class MountMaker {
     if (!files.ok()) return files.status();
     const bool takes = plan.initialize && files->empty() && !plan.read_only &&
                        !owner_.has_image;
-    return Result(volumes_.Protect(path, takes ? owner_.user : ""), path);
+    // On the host, a guarded source is mounted with nodev and nosuid.
+    return Result(volumes_.Protect(path, takes ? owner_.user : ""),
+                  owner_.has_image ? path : io::Guard({path, ""}));
   }
 
   absl::StatusOr<std::string> MakeSourceIn(

@@ -32,7 +32,7 @@ void TokenSubscriber::OnLeader(
 }
 
 void TokenSubscriber::Connect() {
-  http::Request request{.target = "/token-hashes"};
+  http::Request request{.target = "/token-hashes?accounts=true"};
   if (const std::string header = security_.Authorization(); !header.empty()) {
     request.headers.Set("Authorization", header);
   }

@@ -1,5 +1,6 @@
 #include "core/cli/commands/account_commands.h"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,7 +13,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/access_token.h"
 #include "core/cli/table.h"
-#include "core/http/client.h"
+#include "core/http/message.h"
 #include "core/json/copy.h"
 
 namespace quorate::cli::commands {
@@ -28,7 +29,7 @@ constexpr char kUserUsage[] = R"(usage: mesos user list
 The masters store users, and send each change to all hosts. add prints a random
 password, and so does passwd USER. passwd alone changes your own: it asks for
 the current and the new one, or reads them as two lines. remove also revokes the
-user's tokens.
+user's tokens, and those that the user has made for others.
 
 What is stored about a user overrides the files of --credentials and --rights.
 revert forgets it, so that the files decide again.
@@ -56,15 +57,16 @@ team overrides the file of --rights, and revert forgets it.
 )";
 
 constexpr char kRegistryUsage[] = R"(usage: mesos registry list
-       mesos registry login --username=USER [--team=TEAM] HOST[:PORT]
+       mesos registry login --username=USER [flags] HOST[:PORT]
        mesos registry logout [--team=TEAM] HOST[:PORT]
 
 Stores the login with which all hosts pull private images from a registry. login
-asks for the password, or reads it from standard input. The next deployment
-checks it. Docker Hub is docker.io.
+asks for the password, or reads it from standard input. It stores the login
+only if the registry accepts it from an agent. Docker Hub is docker.io.
 
   --username=USER  the name at the registry
   --team=TEAM      only for this team's apps and jobs, instead of all
+  --no_check       stores the login without asking the registry
 )";
 
 constexpr char kNoAccountRoutes[] =
@@ -79,30 +81,10 @@ json::Value FetchAccounts(Session& session, const std::string& path) {
   return session.Check(answer);
 }
 
-// An older master would go on accepting a removed user. The masters cannot tell
-// its release from their own.
-void RequireMastersWithAccounts(Session& session) {
-  FetchAccounts(session, auth::kSessionPath);
-  for (const StatusReport& report : session.leader().reports()) {
-    if (!report.status.ok()) continue;
-    http::ClientConnection connection(
-        session.clock(), session.environment().network(), report.master,
-        {session.timeout(), session.timeout()});
-    const auto response =
-        session.Await<absl::StatusOr<http::Response>>([&](auto done) {
-          connection.Send({.target = auth::kSessionPath}, done);
-        });
-    if (response.ok() && response->status == 404) {
-      session.Fail(absl::StrCat("the master at ", report.master.ToString(),
-                                kNoAccountRoutes));
-    }
-  }
-}
-
 void SendAccountChange(Session& session, const std::string& method,
                        const std::string& target,
                        const json::Value::Object& body = {}) {
-  RequireMastersWithAccounts(session);
+  FetchAccounts(session, auth::kSessionPath);  // It names an older leader.
   const json::Value answer = session.Check(
       session.MasterJson({.method = method,
                           .target = target,
@@ -292,7 +274,13 @@ void RunRegistryCommand(Session& session) {
   std::optional<std::string> team, username;
   session.AddFlag(&team, "team");
   session.AddFlag(&username, "username");
+  bool unchecked = false;
+  session.AddFlag(&unchecked, "no_check");
+  // The master waits up to 15 s for the registry.
+  session.set_default_timeout(std::chrono::seconds(20));
   const auto words = session.Parse({kRegistryUsage, 1, SIZE_MAX});
+  if (unchecked && !username)
+    session.FailUsage("only 'registry login --username=USER' takes --no_check");
   if (words.size() == 1 && words[0] == "list" && !team && !username)
     return ListStoredRegistries(session);
   if (words.size() != 2 || words[0] != (username ? "login" : "logout"))
@@ -304,7 +292,8 @@ void RunRegistryCommand(Session& session) {
       absl::StrCat("/ui/registries/",
                    http::PercentEncode(absl::StripSuffix(
                        absl::StripPrefix(words[1], "https://"), "/")),
-                   team ? "?team=" + http::PercentEncode(*team) : "");
+                   unchecked ? "?check=false" : "?check=true",
+                   team ? "&team=" + http::PercentEncode(*team) : "");
   if (!username) return SendAccountChange(session, "DELETE", target);
   const std::string password = ReadPasswords(
       session, {"type the registry's password"}, /*repeats_last=*/false)[0];

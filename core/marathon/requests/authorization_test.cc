@@ -203,6 +203,7 @@ TEST_F(NewTeamTest, WhatLeavesTheContainerOrTheTeamIsRefused) {
                                    {"v", "/:/a"},
                                    {"privileged", "true"},
                                    {"cap-add", "ALL"},
+                                   {"cap-add", "MKNOD"},
                                    {"device", "/dev/sda"},
                                    {"env-file", "/etc/a"},
                                    {"tmpfs", "/a:remount"},

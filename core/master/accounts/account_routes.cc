@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/strict_json.h"
+#include "core/crypto/password.h"
 #include "core/flags/text.h"
 #include "core/master/accounts/account_lists.h"
 #include "core/master/accounts/registry_routes.h"
@@ -44,31 +45,89 @@ absl::Status CheckNoSecretsAreTaken(const registry::RegistryState& state,
   return absl::OkStatus();
 }
 
-// Names the tokens that a change of the user leaves valid.
-std::string RemainingTokens(const registry::RegistryState& state,
-                            const std::string& name, bool removes) {
+bool ChangesOwnPassword(const AccountRequest& request) {
+  return request.name == request.caller && request.http.method == "PUT" &&
+         request.body["right"].is_null() && request.body["teams"].is_null();
+}
+
+absl::Status CheckPasswordKeys(const json::Value& body) {
+  const json::Value& chosen = body["password"];
+  const json::Value& generate = body["generate_password"];
+  if ((!generate.is_null() && !generate.is_bool()) ||
+      (generate.AsBool() && !chosen.is_null())) {
+    return absl::InvalidArgumentError(
+        "Give either `password`, or true in `generate_password`");
+  }
+  if (chosen.is_null()) return absl::OkStatus();
+  const absl::string_view text = chosen.AsString();
+  // The commands must be able to read it back.
+  const auto parsed = auth::ParseSecret("user", text);
+  if (text.size() >= AccountRoutes::kMinPasswordBytes && parsed.ok() &&
+      parsed->secret == text && flags::Printable(text) == text) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "A password is one line of ", AccountRoutes::kMinPasswordBytes, " to ",
+      auth::kMaxSecretBytes, " bytes, without a blank at an end"));
+}
+
+std::string StoredPassword(const rights::Accounts& accounts,
+                           const std::string& name) {
+  const rights::StoredUser* user = rights::FindNamed(accounts.users(), name);
+  return user == nullptr ? "" : user->password().SerializeAsString();
+}
+
+// Says which tokens a change of the user unexpectedly ends or leaves valid.
+std::string NoteOnTokens(const registry::RegistryState& state,
+                         const std::string& name, bool removes) {
   const auto count = std::ranges::count_if(state.tokens(), [&](const auto& it) {
     const registry::Registry::Token& token = it.second;
-    return removes ? token.creator() == name && token.principal() != name &&
-                         token.ancestors().empty()
+    return removes ? token.creator() == name && token.principal() != name
                    : token.principal() == name &&
                          token.description() != auth::kSessionDescription;
   });
   if (count == 0) return "";
-  return absl::StrCat("; the tokens ",
-                      removes ? "that it made for others" : "of this user",
-                      " stay valid (see `mesos security token list`)");
+  return removes ? absl::StrCat(
+                       "; also revoked the tokens that it made for "
+                       "other users (",
+                       count, ")")
+                 : "; the tokens of this user stay valid (see `mesos security "
+                   "token list`)";
 }
 
 }  // namespace
 
+// What a change of a user computes, which may be too slow for the event loop.
+struct AccountRoutes::PasswordWork {
+  void Run() {
+    is_authorized = !current || logins.AcceptsSlowly(*current);
+    if (!is_authorized || text.empty()) return;
+    // Nobody can guess a generated one, so more iterations would add nothing.
+    password.emplace().add_hashes(auth::VerifierText(auth::MakeVerifier(
+        text, salt,
+        is_generated ? auth::kDefaultIterations : auth::kPasswordIterations)));
+    if (is_generated) password->set_generated(true);
+  }
+
+  // The caller must know this password, which is checked against `logins`.
+  std::optional<auth::Credential> current;
+  auth::CredentialStore logins;
+  std::string replaced;  // The StoredPassword before the work.
+  std::string text;      // The new password, or empty.
+  std::string salt;
+  bool is_generated = false;
+
+  bool is_authorized = false;
+  std::optional<AccountEdit::Password> password;
+};
+
 AccountRoutes::AccountRoutes(Context& context, Dispatch& dispatch,
-                             RegistryAccounts& accounts)
-    : context_(context), accounts_(accounts) {
+                             Agents& agents, RegistryAccounts& accounts)
+    : context_(context), accounts_(accounts), login_checks_(context, agents) {
   const auto add = [&](const char* method, const char* path, const char* help,
                        auto handle) {
-    AddAccountRoute(dispatch, context, {method, path, Scope::kLeader, help},
-                    handle);
+    AddAccountRoute(dispatch, context, older_,
+                    {method, path, Scope::kLeader, help}, handle);
   };
   const auto list = [&context](auto json) {
     return [&context, json](AccountRequest& request) {
@@ -103,13 +162,15 @@ AccountRoutes::AccountRoutes(Context& context, Dispatch& dispatch,
       [&context](const http::Request& request, http::Responder responder) {
         responder.Send(http::Response::Json(SessionJson(context, request)));
       });
-  AddRegistryRoutes(dispatch, context);
+  AddRegistryRoutes(dispatch, context, older_, login_checks_);
 }
 
 void AccountRoutes::Start() {
   latest_ = ReadAccounts(context_.registry->state());
   accounts_.Refresh();
-  if (context_.security->config().credentials) Sweep();
+  if (!context_.security->config().credentials) return;
+  older_.Start();
+  Sweep();
 }
 
 // Revokes the tokens of a login that has left the file, and those that were on
@@ -121,9 +182,11 @@ void AccountRoutes::Sweep() {
       context_.security->settings().credentials();
   const absl::Status revoked = RevokeTokens([&](const Token& token) {
     const std::string& name = token.principal();
-    return !logins.Has(name) &&
-           (std::ranges::binary_search(swept_logins_, name) ||
-            rights::FindNamed(latest_.users(), name) != nullptr);
+    const auto* creator = rights::FindNamed(latest_.users(), token.creator());
+    return (creator != nullptr && creator->removed()) ||
+           (!logins.Has(name) &&
+            (std::ranges::binary_search(swept_logins_, name) ||
+             rights::FindNamed(latest_.users(), name) != nullptr));
   });
   if (revoked.ok()) swept_logins_ = logins.Names();
 }
@@ -152,107 +215,88 @@ AccountEdit AccountRoutes::NewEdit() const {
           context_.accounts->rights_of_file()};
 }
 
-absl::Status AccountRoutes::AdmitHash() {
-  if (context_.clock().Now() - hashes_since_ >= std::chrono::seconds(1)) {
-    hashes_since_ = context_.clock().Now();
-    hashes_ = 0;
-  }
-  if (++hashes_ <= kMaxHashesPerSecond) return absl::OkStatus();
-  return absl::UnavailableError(
-      "Too many passwords are being changed; try again in a second");
-}
-
-// A stolen token must not lead to a password, which would outlive it.
-absl::Status AccountRoutes::AuthorizeUserChange(const AccountRequest& request) {
+absl::Status AccountRoutes::ChangeUser(AccountRequest& request) {
   const json::Value& body = request.body;
   RETURN_IF_ERROR(auth::CheckKeys(
       body,
       {"password", "generate_password", "current_password", "right", "teams"},
       "the body"));
-  if (request.name != request.caller || request.http.method != "PUT" ||
-      !body["right"].is_null() || !body["teams"].is_null()) {
-    return RequireAdministrator(context_, request);
-  }
-  const json::Value& current = body["current_password"];
-  if (current.is_null() && (!auth::AccessTokenOf(request.http) ||
-                            RequireAdministrator(context_, request).ok())) {
-    return absl::OkStatus();
-  }
-  RETURN_IF_ERROR(AdmitHash());
-  const auth::Credential login{request.caller, std::string(current.AsString())};
-  auth::CredentialStore& logins = context_.security->settings().credentials();
-  if (logins.AcceptsQuickly(login) || logins.AcceptsSlowly(login))
-    return absl::OkStatus();
-  return rights::NotAuthorized(
-      "the current password is wrong or missing; `mesos user passwd` without "
-      "a name asks for it, and an administrator can reset it");
-}
-
-absl::StatusOr<std::optional<AccountEdit::Password>>
-AccountRoutes::ReadPassword(const json::Value& body, std::string& generated) {
-  const json::Value& chosen = body["password"];
-  const json::Value& generate = body["generate_password"];
-  if ((!generate.is_null() && !generate.is_bool()) ||
-      (generate.AsBool() && !chosen.is_null())) {
-    return absl::InvalidArgumentError(
-        "Give either `password`, or true in `generate_password`");
-  }
-  io::Random& random = context_.environment.random();
-  AccountEdit::Password password;
-  if (generate.AsBool()) {
-    // Nobody can guess it, so more iterations would add nothing.
-    generated = absl::BytesToHexString(random.UuidBytes());
-    password.set_generated(true);
-    password.add_hashes(
-        auth::VerifierText(auth::MakeVerifier(generated, random.UuidBytes())));
-    return password;
-  }
-  if (chosen.is_null()) return std::nullopt;
-  const absl::string_view text = chosen.AsString();
-  // The commands must be able to read it back.
-  const auto parsed = auth::ParseSecret("user", text);
-  if (text.size() < kMinPasswordBytes || !parsed.ok() ||
-      parsed->secret != text || flags::Printable(text) != text) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "A password is one line of ", kMinPasswordBytes, " to ",
-        auth::kMaxSecretBytes, " bytes, without a blank at an end"));
-  }
-  RETURN_IF_ERROR(AdmitHash());
-  password.add_hashes(auth::VerifierText(
-      auth::MakeVerifier(text, random.UuidBytes(), auth::kMaxIterations)));
-  return password;
-}
-
-absl::Status AccountRoutes::ChangeUser(AccountRequest& request) {
-  const std::string& name = request.name;
-  RETURN_IF_ERROR(AuthorizeUserChange(request));
-  if (IsServiceLogin(context_, name)) {
+  const absl::Status administers = RequireAdministrator(context_, request);
+  if (!ChangesOwnPassword(request)) RETURN_IF_ERROR(administers);
+  if (IsServiceLogin(context_, request.name)) {
     return absl::FailedPreconditionError(
-        absl::StrCat("The cluster's own programs log in as '", name,
+        absl::StrCat("The cluster's own programs log in as '", request.name,
                      "' with a secret from their files; name another user"));
   }
-  std::string generated;
-  const auto password = ReadPassword(request.body, generated);
-  RETURN_IF_ERROR(password.status());
+  RETURN_IF_ERROR(CheckPasswordKeys(body));
+  const auto work = std::make_shared<PasswordWork>();
+  // A stolen token must not lead to a password, which would outlive it.
+  if (ChangesOwnPassword(request) &&
+      (!body["current_password"].is_null() ||
+       (auth::AccessTokenOf(request.http) && !administers.ok()))) {
+    work->current = {request.caller,
+                     std::string(body["current_password"].AsString())};
+    auth::CredentialStore logins = context_.security->settings().credentials();
+    work->logins.Set(request.caller, logins.Verifiers(request.caller));
+  }
+  io::Random& random = context_.environment.random();
+  work->replaced = StoredPassword(latest_, request.name);
+  work->is_generated = body["generate_password"].AsBool();
+  work->text = work->is_generated ? absl::BytesToHexString(random.UuidBytes())
+                                  : std::string(body["password"].AsString());
+  if (!work->text.empty()) work->salt = random.UuidBytes();
+  if (!work->current && body["password"].is_null()) {
+    work->Run();
+    return StoreUser(request, *work);
+  }
+  // The users cannot keep an administrator from resetting a password.
+  if (hashing_ >= (administers.ok() ? kMaxHashing : kMaxHashing / 2)) {
+    return absl::UnavailableError(
+        "Too many passwords are being changed; try again in a second");
+  }
+  ++hashing_;
+  if (hashes_ == nullptr) hashes_ = context_.environment.NewWorkQueue("hashes");
+  hashes_->Run([work] { work->Run(); },
+               [this, work, kept = request.shared_from_this()] {
+                 --hashing_;
+                 kept->RefuseIfError(StoreUser(*kept, *work));
+               });
+  return absl::OkStatus();
+}
+
+// Other changes may have been made since ChangeUser.
+absl::Status AccountRoutes::StoreUser(AccountRequest& request,
+                                      const PasswordWork& work) {
+  const std::string& name = request.name;
+  if (!ChangesOwnPassword(request)) {
+    RETURN_IF_ERROR(RequireAdministrator(context_, request));
+  } else if (!work.is_authorized ||
+             work.replaced != StoredPassword(latest_, name)) {
+    return rights::NotAuthorized(
+        "the current password is wrong or missing; `mesos user passwd` without "
+        "a name asks for it, and an administrator can reset it");
+  }
   AccountEdit edit = NewEdit();
   const bool existed = edit.HasUser(name);
   const bool deletes = request.http.method == "DELETE";
   RETURN_IF_ERROR(
       deletes ? edit.RemoveUser(name, request.Parameter("revert") == "true")
               : edit.SetUser(name, request.http.method == "POST", request.body,
-                             *password));
+                             work.password));
   RETURN_IF_ERROR(edit.Finish());
   const bool stays = existed && edit.HasUser(name);
-  const bool ends_sessions = deletes || password->has_value();
-  RETURN_IF_ERROR(RevokeTokens([&](const Token& token) {
-    return token.principal() == name &&
-           (!stays || (ends_sessions &&
-                       token.description() == auth::kSessionDescription));
-  }));
+  const bool ends_sessions = deletes || work.password.has_value();
   std::string message = absl::StrCat("user ", name, ": ", edit.Summary());
   if (existed && ends_sessions)
-    message += RemainingTokens(context_.registry->state(), name, !stays);
-  Store(request, "user:" + name, edit, ChangeResponse(message, generated));
+    message += NoteOnTokens(context_.registry->state(), name, !stays);
+  // An administrator knows the tokens that it has made for others.
+  RETURN_IF_ERROR(RevokeTokens([&](const Token& token) {
+    if (!stays) return token.principal() == name || token.creator() == name;
+    return ends_sessions && token.principal() == name &&
+           token.description() == auth::kSessionDescription;
+  }));
+  Store(request, "user:" + name, edit,
+        ChangeResponse(message, work.is_generated ? work.text : ""));
   return absl::OkStatus();
 }
 

@@ -5,11 +5,14 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/master/accounts/account_edit.h"
+#include "core/master/accounts/login_checks.h"
+#include "core/master/accounts/older_daemons.h"
 #include "core/master/accounts/registry_accounts.h"
 #include "core/master/accounts/requests.h"
 
@@ -18,26 +21,26 @@ namespace quorate::master {
 class AccountRoutes {
  public:
   static constexpr size_t kMinPasswordBytes = 8;
-  // A chosen password is hashed on the event loop, for about 30 ms.
-  static constexpr int kMaxHashesPerSecond = 10;
+  // This many changes may wait for a hash, which is made off the event loop.
+  static constexpr int kMaxHashing = 8;
 
   // All arguments outlive this object.
-  AccountRoutes(Context& context, Dispatch& dispatch,
+  AccountRoutes(Context& context, Dispatch& dispatch, Agents& agents,
                 RegistryAccounts& accounts);
 
   // This master has begun to lead.
   void Start();
 
+  const OlderDaemons& older_daemons() const { return older_; }
+
  private:
   using Token = registry::Registry::Token;
 
+  struct PasswordWork;
+
   absl::Status ChangeUser(AccountRequest& request);
+  absl::Status StoreUser(AccountRequest& request, const PasswordWork& work);
   absl::Status ChangeTeam(AccountRequest& request);
-  absl::Status AuthorizeUserChange(const AccountRequest& request);
-  // Sets `generated` if the request asks for a random password.
-  absl::StatusOr<std::optional<AccountEdit::Password>> ReadPassword(
-      const json::Value& body, std::string& generated);
-  absl::Status AdmitHash();
   AccountEdit NewEdit() const;
   void Store(AccountRequest& request, const std::string& subject,
              const AccountEdit& edit, const http::Response& answer);
@@ -49,9 +52,11 @@ class AccountRoutes {
   RegistryAccounts& accounts_;
   rights::Accounts latest_;  // It includes the changes that are not durable.
   std::vector<std::string> swept_logins_;  // Sorted.
-  io::Instant hashes_since_;
-  int hashes_ = 0;
+  OlderDaemons older_{context_};
+  LoginChecks login_checks_;
   io::Timer sweep_;
+  int hashing_ = 0;
+  std::unique_ptr<io::WorkQueue> hashes_;  // Created on first use.
 };
 
 }  // namespace quorate::master

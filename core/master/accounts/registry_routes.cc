@@ -84,7 +84,33 @@ absl::Status SealLogin(Context& context, const AccountRequest& request,
                                context.environment.random(), secret);
 }
 
-absl::Status ChangeRegistryLogin(Context& context, AccountRequest& request) {
+absl::Status LoginNotStored(const absl::Status& cause) {
+  return absl::Status(
+      cause.code(),
+      absl::StrCat("The login was not stored: ", cause.message(),
+                   "; correct that, or store it unchecked with --no_check"));
+}
+
+void RecordAndAnswer(Context& context, AccountRequest& request,
+                     const std::string& host, const std::string& message) {
+  const bool deletes = request.http.method == "DELETE";
+  registry::Operation event;
+  RecordChange(context,
+               {"registry:" + host,
+                deletes ? history::kind::kDeleted : history::kind::kChanged,
+                message, request.caller},
+               event);
+  ApplyAndRespond(context, std::move(event), std::move(request.responder),
+                  [message](const absl::Status& outcome) {
+                    return outcome.ok() ? ChangeResponse(message)
+                                        : ErrorResponse(outcome);
+                  });
+}
+
+// Makes all other checks first, and again once the registry has answered.
+// `checks` is null from then on.
+absl::Status ChangeRegistryLogin(Context& context, LoginChecks* checks,
+                                 AccountRequest& request) {
   const std::string team = request.Parameter("team");
   if (RightOfCaller(context, request.http, team) < rights::Right::kDeploy) {
     return rights::NotAuthorized(
@@ -114,21 +140,24 @@ absl::Status ChangeRegistryLogin(Context& context, AccountRequest& request) {
     secret.set_name(name);
     RETURN_IF_ERROR(SealLogin(context, request, secret));
   }
+  const bool unchecked = request.Parameter("check") == "false";
+  if (!deletes && !unchecked && checks != nullptr) {
+    checks->Check(
+        *host, request.body,
+        [&context,
+         kept = request.shared_from_this()](const absl::Status& status) {
+          kept->RefuseIfError(status.ok()
+                                  ? ChangeRegistryLogin(context, nullptr, *kept)
+                                  : LoginNotStored(status));
+        });
+    return absl::OkStatus();
+  }
   RETURN_IF_ERROR(ApplyAhead(context, std::move(write)));
   const std::string message =
       absl::StrCat(deletes ? "removed" : "stored", " the login of the ",
-                   team.empty() ? "cluster" : "team " + team, " for ", *host);
-  registry::Operation event;
-  RecordChange(context,
-               {"registry:" + *host,
-                deletes ? history::kind::kDeleted : history::kind::kChanged,
-                message, request.caller},
-               event);
-  ApplyAndRespond(context, std::move(event), std::move(request.responder),
-                  [message](const absl::Status& outcome) {
-                    return outcome.ok() ? ChangeResponse(message)
-                                        : ErrorResponse(outcome);
-                  });
+                   team.empty() ? "cluster" : "team " + team, " for ", *host,
+                   unchecked && !deletes ? " without a check" : "");
+  RecordAndAnswer(context, request, *host, message);
   return absl::OkStatus();
 }
 
@@ -158,21 +187,25 @@ absl::Status ListRegistryLogins(Context& context, AccountRequest& request) {
 
 }  // namespace
 
-void AddRegistryRoutes(Dispatch& dispatch, Context& context) {
+void AddRegistryRoutes(Dispatch& dispatch, Context& context,
+                       OlderDaemons& older, LoginChecks& checks) {
   const auto add = [&](const char* method, const char* path, const char* help,
                        auto handle) {
-    AddAccountRoute(dispatch, context, {method, path, Scope::kLeader, help},
-                    std::bind_front(handle, std::ref(context)));
+    AddAccountRoute(dispatch, context, older,
+                    {method, path, Scope::kLeader, help}, handle);
   };
+  const auto change =
+      std::bind_front(ChangeRegistryLogin, std::ref(context), &checks);
   add("GET", "/ui/registries", "Lists the registry logins, without passwords.",
-      ListRegistryLogins);
+      std::bind_front(ListRegistryLogins, std::ref(context)));
   add("PUT", "/ui/registries/*",
       "Stores the login for this registry, for the cluster or for ?team=. The "
-      "body is a JSON object with `username` and `password`.",
-      ChangeRegistryLogin);
+      "body is a JSON object with `username` and `password`. An agent first "
+      "logs in with them, unless check=false.",
+      change);
   add("DELETE", "/ui/registries/*",
       "Removes the login of the cluster or of ?team= for this registry.",
-      ChangeRegistryLogin);
+      change);
 }
 
 absl::Status EraseRegistryLogins(Context& context, const std::string& team) {

@@ -48,11 +48,18 @@ std::string AccountRequest::Parameter(const std::string& key) const {
   return found == http.query.end() ? "" : found->second;
 }
 
-void AddAccountRoute(Dispatch& dispatch, Context& context,
+void AccountRequest::RefuseIfError(const absl::Status& status) {
+  if (status.ok()) return;
+  responder.Send(absl::IsPermissionDenied(status)
+                     ? http::Response::Text(403, status.message())
+                     : ErrorResponse(status));
+}
+
+void AddAccountRoute(Dispatch& dispatch, Context& context, OlderDaemons& older,
                      const RouteInfo& route,
                      std::function<absl::Status(AccountRequest&)> handle) {
   dispatch.AddRoute(
-      route, [&context, route, handle = std::move(handle)](
+      route, [&context, &older, route, handle = std::move(handle)](
                  const http::Request& given, http::Responder responder) {
         if (auto refusal = context.security->guard().Authorize(
                 given,
@@ -62,14 +69,14 @@ void AddAccountRoute(Dispatch& dispatch, Context& context,
                 responder)) {
           return responder.Send(*std::move(refusal));
         }
-        AccountRequest request{
-            given, given.principal.value_or(""), "", {}, responder};
-        absl::Status status = ReadAccountRequest(context, route, request);
-        if (status.ok()) status = handle(request);
-        if (status.ok()) return;
-        responder.Send(absl::IsPermissionDenied(status)
-                           ? http::Response::Text(403, status.message())
-                           : ErrorResponse(status));
+        const auto request =
+            std::make_shared<AccountRequest>(given, std::move(responder));
+        const auto proceed = [request, handle](const absl::Status& status) {
+          request->RefuseIfError(status.ok() ? handle(*request) : status);
+        };
+        const absl::Status read = ReadAccountRequest(context, route, *request);
+        if (!read.ok() || route.method == "GET") return proceed(read);
+        older.Check(proceed);
       });
 }
 

@@ -4,29 +4,41 @@
 #define QUORATE_CORE_MASTER_ACCOUNTS_REQUESTS_H_
 
 #include <functional>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "core/http/server.h"
 #include "core/json/value.h"
+#include "core/master/accounts/older_daemons.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
 
-struct AccountRequest {
-  const http::Request& http;
-  std::string caller;
-  std::string name;  // What the route's "*" stands for.
-  json::Value body;  // An object.
-  // The handler takes it unless it returns an error.
-  http::Responder& responder;
+// A handler that goes on later keeps a shared pointer to it.
+struct AccountRequest : std::enable_shared_from_this<AccountRequest> {
+  AccountRequest(const http::Request& given, http::Responder responder)
+      : http(given),
+        caller(given.principal.value_or("")),
+        responder(std::move(responder)) {}
 
   std::string Parameter(const std::string& key) const;
+  // Answers with `status`, unless that is OK.
+  void RefuseIfError(const absl::Status& status);
+
+  const http::Request http;
+  const std::string caller;
+  std::string name;  // What the route's "*" stands for.
+  json::Value body;  // An object.
+  // The handler uses it unless it returns an error.
+  http::Responder responder;
 };
 
-// The route needs a login. Unless it is a GET, its outcome is in the audit log.
-void AddAccountRoute(Dispatch& dispatch, Context& context,
+// The route needs a login. Unless it is a GET, its outcome is in the audit log,
+// and it is refused while `older` finds a daemon.
+void AddAccountRoute(Dispatch& dispatch, Context& context, OlderDaemons& older,
                      const RouteInfo& route,
                      std::function<absl::Status(AccountRequest&)> handle);
 

@@ -188,6 +188,8 @@ void Agents::OnRegisteredMessage(Agent& agent, wire::AgentMessage message) {
       const wire::FrameworkMessage& from = message.executor_message();
       if (from.executor_id().value() == wire::kPowerOff)
         return RelayPowerOff(agent, from.data(), context_.cluster, offers_);
+      if (from.framework_id().value().empty() && on_answer_)
+        return on_answer_(agent, from.data());
       Framework* framework =
           context_.cluster.FindFramework(from.framework_id().value());
       const bool valid = framework != nullptr && framework->connected();

@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/master/agents/agent_admission.h"
 #include "core/master/agents/agent_connection.h"
@@ -69,6 +70,11 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
     admission_.AddListener(listener);
   }
 
+  // `take` gets the answers to the master's own questions, which are framework
+  // messages with an empty framework id.
+  using OnAnswer = std::function<void(const Agent&, const std::string& data)>;
+  void OnAnswers(OnAnswer take) { on_answer_ = std::move(take); }
+
   // The highest generation above this master's that an agent has recently
   // reported as accepted. Such an agent refuses this master.
   std::optional<uint32_t> NewerGeneration() const {
@@ -109,6 +115,7 @@ class Agents : private AgentConnection::Handler, private AgentHealth::Delegate {
   Offers& offers_;
   Tasks& tasks_;
   Frameworks& frameworks_;
+  OnAnswer on_answer_;
 
   // Each part refers only to parts that are declared before it.
   AgentLinks links_;

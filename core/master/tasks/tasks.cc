@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -11,6 +12,7 @@
 #include "core/master/secrets/delivery.h"
 #include "core/master/state/events.h"
 #include "core/master/state/limits.h"
+#include "core/master/tasks/confinement.h"
 #include "core/master/tasks/reconciliation.h"
 #include "core/resources/roles.h"
 #include "core/wire/leader_term.h"
@@ -207,11 +209,12 @@ void Tasks::LaunchGroup(Framework& framework, Agent& agent,
 void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
                 TaskDemand demand, const std::string& role,
                 const wire::Launch& place) {
+  const std::optional<TaskInfo> marked = MarkedIfConfined(context_, task);
   api::LocalMessage<wire::AgentMessage> message;
   wire::RunTask& run = *message->mutable_run_task();
   run.unsafe_arena_set_allocated_term(api::Borrow(context_.term));
   run.unsafe_arena_set_allocated_framework_info(api::Borrow(framework.info));
-  run.unsafe_arena_set_allocated_task(api::Borrow(task));
+  run.unsafe_arena_set_allocated_task(api::Borrow(marked ? *marked : task));
   wire::Launch& launch = *run.mutable_launch() = place;
   launch.set_generation(context_.term.generation());
   launch.set_epoch(context_.term.epoch());

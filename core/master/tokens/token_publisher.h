@@ -13,6 +13,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/http/server.h"
 #include "core/master/state/context.h"
@@ -39,14 +40,20 @@ class TokenPublisher {
   http::Responder WithHeadStart(http::Responder responder);
 
   void Subscribe(const Agent& agent);
-  void Subscribe(std::string principal, http::Responder responder);
+  // The other end of a stream.
+  struct Reader {
+    std::string principal;
+    std::string ip;
+    bool takes_accounts = false;  // Version 3.1 does not.
+  };
+  void Subscribe(Reader reader, http::Responder responder);
+  std::vector<Reader> readers() const;
 
   TicketIssuer& tickets() { return tickets_; }
 
  private:
   class HeadStartSink;
-  struct Subscription {
-    std::string principal;
+  struct Subscription : Reader {
     std::unique_ptr<http::Stream> stream;
   };
 
@@ -57,7 +64,7 @@ class TokenPublisher {
   // Returns whether they have changed.
   bool TakeAccounts();
   const std::string& AccountsFor(const std::string& principal) const;
-  void AddStream(const std::string& principal, http::Responder& responder);
+  void AddStream(const Reader& reader, http::Responder& responder);
 
   Context& context_;
   const std::function<void()> on_confirmed_;

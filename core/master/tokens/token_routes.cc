@@ -138,7 +138,8 @@ TokenRoutes::TokenRoutes(Context& context, Dispatch& dispatch,
       {"GET", "/token-hashes", Scope::kLeader,
        "Streams the hashes of the access tokens to Marathon and Chronos."},
       [this](const Request& request, Responder responder) {
-        publisher_.Subscribe(request.principal.value_or(""),
+        publisher_.Subscribe({request.principal.value_or(""), request.peer.ip,
+                              request.query.contains("accounts")},
                              std::move(responder));
       });
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/auth/strict_json.h"
+#include "core/crypto/password.h"
 #include "core/json/copy.h"
 #include "core/rights/accounts/merge.h"
 #include "core/rights/rules.h"
@@ -157,7 +158,8 @@ void AccountView::AddUsers(auth::CredentialStore& store) const {
     }
     std::vector<auth::Verifier> verifiers;
     for (const std::string& hash : user.password().hashes()) {
-      const absl::StatusOr<auth::Verifier> verifier = auth::ParseVerifier(hash);
+      const absl::StatusOr<auth::Verifier> verifier =
+          auth::ParsePasswordHash(hash);
       LOG_IF(ERROR, !verifier.ok()) << "cannot use the password of " << name;
       if (verifier.ok()) verifiers.push_back(*verifier);
     }

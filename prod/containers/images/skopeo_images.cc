@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -59,6 +60,19 @@ absl::Status SyncFileSystemOf(const std::string& directory) {
   return fd && syncfs(fd.get()) == 0 ? absl::OkStatus()
                                      : ErrnoStatus(errno, directory);
 }
+
+// skopeo insists on storing a login that it has checked. It gets a private
+// directory in memory, which goes with the job.
+struct LoginJob final : io::Job {
+  ~LoginJob() override {
+    tool.reset();
+    const absl::Status removed = PosixDisk().RemoveTree(directory);
+    LOG_IF(ERROR, !removed.ok()) << removed;
+  }
+
+  std::string directory;
+  std::unique_ptr<io::Job> tool;
+};
 
 class SkopeoImages final : public io::Images {
  public:
@@ -122,6 +136,27 @@ class SkopeoImages final : public io::Images {
       if (result.status.ok()) return done(result.output);
       done(WithLoggedMessage(result.status, result.errors));
     });
+  }
+
+  std::unique_ptr<io::Job> CheckLogin(const Login& login,
+                                      const io::Job::Done& done) override {
+    const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
+    if (!skopeo.ok()) return tools_.Report(skopeo.status(), done);
+    std::string directory = "/dev/shm/mesos-login.XXXXXX";
+    if (mkdtemp(directory.data()) == nullptr)
+      return tools_.Report(ErrnoStatus(errno, directory), done);
+    auto job = std::make_unique<LoginJob>();
+    job->directory = directory;
+    ToolCall call{.arguments = {*skopeo, "login", "--username=" + login.user,
+                                "--password-stdin",
+                                "--authfile=" + directory + "/auth.json"},
+                  .input = login.password};
+    if (login.insecure) call.arguments.push_back("--tls-verify=false");
+    call.arguments.insert(call.arguments.end(), {"--", login.registry});
+    job->tool = tools_.Run(call, [done](const ToolResult& result) {
+      done(WithLoggedMessage(result.status, result.errors));
+    });
+    return job;
   }
 
   std::unique_ptr<io::Job> Unpack(const std::string& blob,

@@ -1,6 +1,7 @@
 """What a new team may do and reach, and which ports of a host are open."""
 
 import json
+import re
 import subprocess
 import time
 import unittest
@@ -123,11 +124,11 @@ class TeamsTest(unittest.TestCase):
                 self.assertNotIn("blog", output)
 
     def make_mistakes(self):
-        for name, keys in (("wide", "cap_add: [SYS_ADMIN], ports: ['80:80']"),
+        for name, keys in (("wide", "cap_add: [MKNOD], ports: ['80:80']"),
                            ("named", 'hostname: "a\\nb"')):
             founded.write(self.host, {f"shop-{name}/compose.yaml": (
                 f"services: {{a: {{image: {founded.BUSYBOX}, {keys}}}}}")})
-        self.refused("shop", "mesos deploy shop-wide", "SYS_ADMIN",
+        self.refused("shop", "mesos deploy shop-wide", "MKNOD",
                      "low_ports", "mesos team set shop")
         self.refused("shop", "mesos deploy --dry-run shop-named", "host name")
         self.refused("shop", "mesos deploy blog-eu", "/shop-*")
@@ -142,6 +143,43 @@ class TeamsTest(unittest.TestCase):
                     "ln -sf /root/private /mnt/mesos/sandbox/stdout")
         self.assertNotIn("not for teams",
                          self.member("shop", "mesos logs /shop/db || true"))
+
+    def keep_device_files_from_the_host(self):
+        def has_mknod(status):
+            return int(re.search(r"CapBnd:\s*(\w+)", status)[1], 16) >> 27 & 1
+
+        plain = container("/shop/plain", env={"QUORATE_CONFINED": "0"})
+        plain["container"]["type"] = "MESOS"
+        pod = {"id": "/shop/pod", "networks": plain["networks"],
+               "containers": [{
+                   "name": "main", "resources": {"cpus": 0.01, "mem": 32},
+                   "image": {"kind": "DOCKER", "id": founded.BUSYBOX},
+                   "exec": {"command": {"shell": "sleep 100000"}}}]}
+        for definition in plain, pod:
+            self.write(definition)
+            self.member("shop", "mesos deploy one.json")
+        status = "cat /proc/self/status"
+        for command in ("exec /shop/db --", "exec --user=0 /shop/web --",
+                        "exec /shop/plain --", "exec /shop/pod --",
+                        "run shop/db"):
+            with self.subTest(command):
+                self.assertFalse(has_mknod(
+                    self.member("shop", f"mesos {command} {status}")))
+        self.write(container("/own/app"))
+        self.assertTrue(has_mknod(self.root(
+            f"mesos deploy one.json; mesos exec /own/app -- {status}")))
+        self.assertIn("root on the hosts",
+                      self.root("! mesos team set shop users=nobody"))
+        self.write({
+            "id": "/own/bare", "cmd": "sleep 100000", "cpus": 0.01, "mem": 32,
+            "user": "nobody", "container": {"type": "MESOS", "volumes": [{
+                "containerPath": "data", "mode": "RW",
+                "external": {"name": "files"}}]}})
+        mounts = self.root("""
+            mesos deploy one.json
+            mesos exec /own/bare -- touch data/file
+            mesos exec /own/bare -- grep /data /proc/self/mounts""")
+        self.assertRegex(mounts, "/data .*nosuid,nodev")
 
     def run_a_job(self):
         def write_job(network):
@@ -228,6 +266,7 @@ class TeamsTest(unittest.TestCase):
         for step in (self.deploy_compose_files, self.use_daily_commands,
                      self.make_mistakes, self.download, self.run_a_job,
                      self.keep_logs_in_the_sandbox,
+                     self.keep_device_files_from_the_host,
                      self.await_the_foreign_download,
                      self.open_only_published_ports,
                      self.admit_a_host_with_a_public_address):

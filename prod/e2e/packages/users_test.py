@@ -53,12 +53,16 @@ class UsersTest(unittest.TestCase):
     def deploy_a_private_image(self):
         deploy = BOB + "mesos deploy shop"
         self.assertIn("mesos registry login", self.refused(deploy))
-        self.sh(BOB + f"echo typo | {LOGIN} --team=shop")
+        typo = BOB + f"echo typo | {LOGIN} --team=shop"
+        self.assertIn("refused the username or", self.refused(typo))
+        self.assertNotIn(PRIVATE, self.sh("mesos registry list"))
+        self.sh(typo + " --no_check")
         self.assertIn("refused the login", self.refused(deploy))
         self.sh(BOB + f"echo {registry.PASSWORD} | {LOGIN} --team=shop")
         self.sh(f"({deploy}) & mesos user add ann --right=administer; wait $!")
         self.assertIn("requires a login", self.refused("mesos deploy blog"))
         self.sh(f"echo {registry.PASSWORD} | {LOGIN}; mesos deploy blog")
+        self.assertNotIn("mesos-login", self.sh("ls /dev/shm"))
 
     def upgrade_with_a_wrong_pull_secret(self):
         for tag, password in (1, registry.PASSWORD), (2, "typo"):

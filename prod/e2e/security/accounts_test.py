@@ -1,12 +1,17 @@
 """Stored users, teams and registry logins, and the sessions of the web UI."""
+import concurrent.futures
 import contextlib
+import http.server
 import json
+import ssl
+import threading
+import time
 import unittest
 
-from prod.e2e.harness.harness import HOST, await_true
+from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.security.secured_cluster import (
     GUEST, VIEWER, SecuredClusterTest, basic, edit_json)
-from prod.local import http_client
+from prod.local import cluster, http_client
 
 
 def bearer(answer):
@@ -66,9 +71,14 @@ class AccountsTest(SecuredClusterTest):
                           {**self.servers(), self.agent: "/flags"})
         self.mesos(f"backup {self.folder}/ann.backup", login=ann)
         self.assertNotIn("refuses", self.mesos("status", login=ann))
+        for_other = bearer(self.ask(self.master, "/tokens", basic(*ann), "POST",
+                                    {"principal": "admin"}))
         self.mesos("user set ann --right=read")
         self.await_status(basic(*ann), 403, {self.master: "/flags"})
         self.await_status(basic(*ann), 401, {self.agent: "/flags"})
+        self.await_status(for_other, 200)
+        self.assertIn("for other users (1)", self.mesos("user remove ann"))
+        self.await_status(for_other, 401)
 
     def test_users_change_their_own_password(self):
         old = self.add("cat")
@@ -88,7 +98,75 @@ class AccountsTest(SecuredClusterTest):
             stream = http_client.send(self.connect(self.master), "GET",
                                       "/token-hashes", None, caller)
             update = stream.read(int(stream.readline()))
-            self.assertEqual(b"SCRAM-SHA-256$65536" in update, gets_hash)
+            self.assertEqual(b"SCRAM-SHA-256$600000" in update, gets_hash)
+
+    def test_a_slow_hash_delays_only_its_own_requests(self):
+        self.mesos("user add ivy --password_stdin", stdin="long enough")
+        ivy, master = basic("ivy", "long enough"), self.master
+        for port in master, self.layout.marathon_port:
+            for caller, status in (basic("ivy", "typo"), 401), (ivy, 200):
+                self.assertEqual(status, self.ask(
+                    port, "/ui/session", caller, "POST", {}).status)
+
+        def timed(caller):
+            start = time.monotonic()
+            return (self.ask(master, "/ui/session", caller).status,
+                    time.monotonic() - start)
+
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            typos = [pool.submit(timed, basic("ivy", f"typo {number}"))
+                     for number in range(6)]
+            next(concurrent.futures.as_completed(typos))
+            status, seconds = timed(ivy)
+        answers = sorted(each.result() for each in typos)
+        print(f"remembered: {seconds:.3f} s; wrong: {answers}")
+        self.assertEqual({code for code, _ in answers}, {401, 429})
+        self.assertEqual(status, 200)
+        self.assertLess(seconds, max(each for _, each in answers) / 2)
+
+    def test_a_framework_of_3_1_blocks_changes(self):
+        self.add("joe")
+        own = (self.files / "marathon/secret").read_text().strip()
+        for caller, blocks in (GUEST, False), (basic("marathon", own), True):
+            connection = self.connect(self.master)
+            stream = http_client.send(
+                connection, "GET", "/token-hashes", None, caller)
+            self.assertEqual(stream.status, 200)
+            answer = self.mesos("user passwd joe", int(blocks))
+        self.assertIn(f"{HOST} (marathon)", answer)
+        self.assertIn("Nothing has changed", self.mesos("user remove joe", 1))
+        await_true("it is a problem", lambda: "users_ignored" in self.ask(
+            self.master, "/ui/problems", self.admin).text)
+        connection.close()
+        self.mesos("user remove joe")
+
+    def test_a_master_of_3_1_blocks_changes(self):
+        class Older(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_error(404)
+
+        self.add("kim")
+        standby = (self.cluster.await_leader() + 1) % 3
+        self.cluster.masters[standby].stop(10)
+        port = self.layout.master_port(standby)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.files / f"master/{HOST}.pem",
+                            self.files / f"master/{HOST}.key")
+        with http.server.ThreadingHTTPServer((HOST, port), Older) as older:
+            older.socket = tls.wrap_socket(older.socket, server_side=True,
+                                           do_handshake_on_connect=False)
+            older.handle_error = lambda *_: None  # It speaks no log protocol.
+            threading.Thread(target=older.serve_forever, daemon=True).start()
+            try:
+                self.assertIn(f"{HOST} (master)",
+                              self.mesos("user remove kim", 1))
+            finally:
+                older.shutdown()
+        self.assertIn("(master)", self.mesos("user remove kim", 1))
+        self.cluster.start_master(standby)
+        await_true("it listens", lambda: not cluster.port_is_free(port))
+        self.await_status(self.admin, 200)
+        self.mesos("user remove kim")
 
     def test_sessions(self):
         dan = basic(*self.add("dan"))
@@ -132,6 +210,7 @@ class AccountsTest(SecuredClusterTest):
                 "team add backups": "backups/password",
                 "team set lab hostnames=a.test": "host_names",
                 "team set lab roles-=typo": "no entry",
+                "team set lab users=nobody": "root on the hosts",
                 "team set lab deploy=eve": "mesos user set",
                 "registry login a.test/app --username=u": "HOST[:PORT]",
                 "registry login a.test --username=u --team=x": "No such team",
@@ -152,14 +231,18 @@ class AccountsTest(SecuredClusterTest):
 
     def test_a_registry_login_ends_with_its_team(self):
         self.mesos("team add pay")
-        self.mesos("registry login b.test:5000 --username=robot --team=pay",
-                   stdin="pw", login=self.add("fay", "--team=pay"))
-        self.assertRegex(self.mesos("registry list"), "b.test:5000 +pay +robot")
-        self.assertNotIn("b.test", self.mesos("secret list") + self.ask(
+        closed = f"{HOST}:{free_base_port(1)}"
+        fay = self.add("fay", "--team=pay")
+        line = f"registry login {closed} --username=robot --team=pay"
+        self.assertRegex(self.mesos(line, 1, "pw", fay), "not stored.*no_check")
+        self.assertNotIn(closed, self.mesos("registry list"))
+        self.mesos(line + " --no_check", 0, "pw", fay)
+        self.assertRegex(self.mesos("registry list"), closed + " +pay +robot")
+        self.assertNotIn(closed, self.mesos("secret list") + self.ask(
             self.master, "/ui/registries", VIEWER).text)
         self.mesos("team remove pay")
         self.mesos("team add pay")
-        self.assertNotIn("b.test", self.mesos("registry list"))
+        self.assertNotIn(closed, self.mesos("registry list"))
         self.assertNotIn("fay", self.mesos("team list"))
 
     def test_files_are_edited_later(self):

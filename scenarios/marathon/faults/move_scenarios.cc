@@ -10,6 +10,7 @@
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/marathon.h"
+#include "io/guarded_path.h"
 #include "io/status_macros.h"
 #include "scenarios/marathon/faults/setup.h"
 #include "sim/containers/containers.h"
@@ -86,7 +87,7 @@ struct MoveSetup {
       writers[spec.id] = {&agent, spec.directory + "/data"};
       for (const io::Mount& mount : spec.isolation->mounts) {
         if (absl::StrContains(mount.source, "/named/"))
-          writers[spec.id].directory = mount.source;
+          writers[spec.id].directory = io::Unguard(mount.source);
       }
     };
     host.on_command_ended = [this, next = host.on_command_ended](

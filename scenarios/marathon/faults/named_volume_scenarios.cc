@@ -16,6 +16,7 @@
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/marathon.h"
 #include "core/marathon/storage/keys.h"
+#include "io/guarded_path.h"
 #include "scenarios/marathon/faults/setup.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/steps.h"
@@ -77,7 +78,7 @@ struct NamedSetup {
       if (start.owner.starts_with('/') && spec.isolation) {
         for (const io::Mount& mount : spec.isolation->mounts) {
           if (absl::StrContains(mount.source, "/named/"))
-            directories.insert(start.directory = mount.source);
+            directories.insert(start.directory = io::Unguard(mount.source));
         }
       }
       starts[spec.id] = start;

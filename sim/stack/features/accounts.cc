@@ -1,10 +1,13 @@
 // The administrator removes and adds the user dana, who begins in the files,
-// resets her password, and removes and adds her team. She logs in and out.
+// resets her password, and removes and adds her team. She logs in and out,
+// and makes a token. The administrator also stores a registry login.
 //
-// * In a calm cluster, every master, Marathon and Chronos accepts her password
-//   and her session, knows her team, and refuses all logins that have ended.
-// * The last administrator cannot be removed under any fault.
+// * In a calm cluster, every master, Marathon and Chronos accepts her password,
+//   session and token, knows her team, and refuses all logins that have ended.
+// * The last administrator cannot be removed under any fault, and no registry
+//   login with a wrong password is stored.
 
+#include <initializer_list>
 #include <optional>
 #include <utility>
 
@@ -22,7 +25,7 @@ class Accounts final : public Feature {
 
   std::vector<Operation> Operations() override {
     return {{"accounts", [this](io::Random& random) {
-               Change(random.Next() % 6);
+               Change(random.Next() % 8);
                Check();
              }}};
   }
@@ -46,13 +49,17 @@ class Accounts final : public Feature {
     if (password_.empty() || choice == 0) return SetPassword();
     if (choice == 1) {
       const bool removed = Admin("user remove dana").status.ok();
-      EndLogins(removed);
+      EndLogins(removed, {&password_, &session_, &token_});
       if (removed) is_member_ = false;
     } else if (choice == 2) {
       if (stack_.mesos.Run("user remove admin", {.user = "admin"}).status.ok())
         Fail("the last administrator was removed");
     } else if (choice == 3) {
       ChangeTeam();
+    } else if (choice == 4) {
+      StoreRegistryLogins();
+    } else if (choice == 5) {
+      MakeToken();
     } else {
       ChangeSession();
     }
@@ -63,7 +70,7 @@ class Accounts final : public Feature {
     if (absl::StrContains(exit.output, "exists"))
       exit = Admin("user passwd dana");
     ExpectSuccess(exit);
-    EndLogins(exit.status.ok());
+    EndLogins(exit.status.ok(), {&password_, &session_});
     if (!exit.status.ok()) return;
     const std::string last = exit.output.substr(exit.output.rfind(' ') + 1);
     password_ =
@@ -98,13 +105,41 @@ class Accounts final : public Feature {
     }
   }
 
-  void EndLogins(bool surely) {
-    for (std::string* login : {&password_, &session_}) {
+  // Unlike a session, it outlasts a new password.
+  void MakeToken() {
+    const std::string own = std::exchange(stack_.mesos.login, password_);
+    const auto body =
+        stack_.mesos.Master({.method = "POST", .target = "/tokens"}, "");
+    stack_.mesos.login = own;
+    if (body.ok())
+      token_ = absl::StrCat("Bearer ",
+                            json::Parse(*body).value()["token"].AsString());
+  }
+
+  void StoreRegistryLogins() {
+    stack_.product.remote.passwords["logins.test"] = "right";
+    const auto store = [this](const char* password) {
+      return stack_.mesos
+          .Master({.method = "PUT",
+                   .target = "/ui/registries/logins.test",
+                   .body = absl::StrCat(R"({"username": "u", "password": ")",
+                                        password, "\"}")})
+          .status();
+    };
+    const io::Instant began = now();
+    if (store("wrong").ok()) Fail("a wrong registry login was stored");
+    const absl::Status stored = store("right");
+    if (!stored.ok() && stack_.outages.CalmSince(began))
+      Fail("a right registry login was refused: ", stored.ToString());
+  }
+
+  void EndLogins(bool surely, std::initializer_list<std::string*> logins) {
+    for (std::string* login : logins) {
       if (surely && !login->empty()) ended_.push_back(*login);
       login->clear();
     }
     // The first is kept, since it is usually the password of the files.
-    while (ended_.size() > 3) ended_.erase(ended_.begin() + 1);
+    while (ended_.size() > 4) ended_.erase(ended_.begin() + 1);
   }
 
   void Check() {
@@ -139,12 +174,14 @@ class Accounts final : public Feature {
     };
     expect(password_, 200);
     expect(session_, 200);
+    expect(token_, 200);
     for (const std::string& login : ended_) expect(login, 401);
   }
 
   // These are Authorization headers, and empty unless they are surely valid.
   std::string password_ = LoginOf("dana");
   std::string session_;
+  std::string token_;
   std::vector<std::string> ended_;
   std::optional<bool> is_member_ = false;
   std::optional<ApiClient> client_;

@@ -5,6 +5,7 @@
 // * Every instance of the database starts with all acknowledged rows.
 // * After any commands, the operator can bring the database back with them.
 
+#include "io/guarded_path.h"
 #include "io/isolation.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
@@ -106,7 +107,7 @@ class Data final : public Feature {
 std::string DataDirectoryOf(const Instance& db) {
   if (db.spec.isolation != nullptr) {
     for (const io::Mount& mount : db.spec.isolation->mounts) {
-      if (mount.target.ends_with("/data")) return mount.source;
+      if (mount.target.ends_with("/data")) return io::Unguard(mount.source);
     }
   }
   return db.spec.directory + "/data";
