@@ -18,6 +18,7 @@ _MACROS = {
     "openssl/": "LIBSSL_DEV",
     "rapidjson/": "RAPIDJSON_DEV",
     "re2/": "LIBRE2_DEV",
+    "seccomp.h": "LIBSECCOMP_DEV",
     "xxhash.h": "LIBXXHASH_DEV",
     "yaml.h": "LIBYAML_DEV",
     "zlib.h": "ZLIB1G_DEV",

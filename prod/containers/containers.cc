@@ -276,7 +276,10 @@ absl::Status ProcessContainers::Begin(const io::ContainerSpec& spec,
 }
 
 CgroupPaths ProcessContainers::CgroupFor(const io::ContainerSpec& spec) {
-  const Container* const parent = Find(spec.parent);
+  const Container* parent = Find(spec.parent);
+  // A parent without a cgroup may share that of its own parent.
+  while (parent && !parent->has_cgroup() && Find(parent->record.parent))
+    parent = Find(parent->record.parent);
   if (parent != nullptr) return Cgroup::PathsOf(parent->record.cgroup, spec.id);
   return has_cgroups() ? Cgroup::PathsOf(root_->paths(), spec.id)
                        : CgroupPaths();
@@ -289,12 +292,21 @@ absl::Status ProcessContainers::CreateCgroup(const io::ContainerSpec& spec,
   const io::ContainerLimits limits =
       spec.isolation ? spec.isolation->limits : io::ContainerLimits();
   if (parent == nullptr && has_cgroups()) RETURN_IF_ERROR(root_->Create());
+  // The process of such a runtime moves into the parent's cgroups, so a cgroup
+  // of its own would only hold its supervisor.
+  const bool shares = parent != nullptr && parent->has_cgroup() &&
+                      container->record.runtime && spec.isolation->enter_parent;
   if (has_cgroups() && options_.cgroups->reserve_for_host) {
-    const absl::Status reserved = ReserveForHost(root_->paths());
+    const absl::Status reserved =
+        shares ? absl::OkStatus() : ReserveForHost(root_->paths());
     LOG_IF_EVERY_N(WARNING, !reserved.ok(), 100)
         << "the host lacks its reserve: " << reserved;
     // A check that cannot fork would count against its task.
     RETURN_IF_ERROR(CheckFreeThreads(root_->paths()));
+  }
+  if (shares) {
+    container->command.cgroup_files = parent->cgroup().JoinFiles();
+    return absl::OkStatus();
   }
   container->record.cgroup = CgroupFor(spec);
   const Cgroup cgroup = container->cgroup();

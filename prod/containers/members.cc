@@ -38,6 +38,13 @@ std::vector<ProcessStat> ProcessTreeOf(const ContainerRecord& record,
     for (auto it = begin; it != end; ++it) {
       if (seen.insert(it->second->pid).second) tree.push_back(*it->second);
     }
+    if (!record.runtime || tree[i].pid != record.main_pid) continue;
+    // The orphans of a check pass to the pid 1 of the container that it has
+    // entered, but stay in the check's session.
+    for (const auto& [parent, stat] : children) {
+      if (stat->session == record.main_pid && seen.insert(stat->pid).second)
+        tree.push_back(*stat);
+    }
   }
   std::sort(tree.begin(), tree.end(), [](const auto& a, const auto& b) {
     return std::tie(a.start_time, a.pid) < std::tie(b.start_time, b.pid);

@@ -23,6 +23,8 @@ _SYSTEM = re.compile(r"""
       # They also know its certificate authorities, and bring some forty other
       # libraries, several of which load the system's plugins.
       | archive | crypto | curl | ssl
+      # It must know the same system calls as the one that runc uses.
+      | seccomp
     )\.so""", re.X)
 
 

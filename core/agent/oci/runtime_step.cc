@@ -62,18 +62,18 @@ bool HasSecretVariables(const Launch& launch) {
 
 // The runtime reads a process's variables from a file in the bundle, which is
 // on a persistent disk. If some are secret, that file is a link to one below
-// --runtime_dir.
+// --runtime_dir. The files of checks and sessions are always there, which
+// keeps them off the disk.
 std::string SecretConfigsDir(const ProvisioningOptions& options,
                              const std::string& container_id) {
   return absl::StrCat(options.runtime_dir, "/secret-configs/", container_id);
 }
 
-// The link's target for `launch`, which runs in `container`. Empty if it needs
-// no link.
+// The link's target. Empty if `launch` needs no link.
 std::string SecretConfigOf(const ProvisioningOptions& options,
-                           const Launch& launch, const Launch& container) {
+                           const Launch& launch) {
   if (!HasSecretVariables(launch)) return "";
-  return absl::StrCat(SecretConfigsDir(options, container.config.id), "/",
+  return absl::StrCat(SecretConfigsDir(options, launch.config.id), "/",
                       launch.config.id);
 }
 
@@ -234,7 +234,7 @@ void RuntimeStep::Run(Launch& launch, Done done) {
   launch.isolation.mounts = plan->pins;
   queue_.Run(
       [this, bundle, plan = *std::move(plan), host = *host,
-       secret = SecretConfigOf(options_, launch, launch)](io::Disk& disk) {
+       secret = SecretConfigOf(options_, launch)](io::Disk& disk) {
         BundleWriter writer(disk, *runtime_, bundle);
         writer.set_work_dir(options_.work_dir);
         absl::Status linked =
@@ -307,11 +307,8 @@ void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
     if (!allowed.ok()) return done(allowed);
   }
   queue_.Run(
-      [this, bundle, directory, exec, user,
-       secret = SecretConfigOf(options_, launch, container)](io::Disk& disk) {
+      [this, bundle, directory, exec, user](io::Disk& disk) {
         RETURN_IF_ERROR(disk.MakeDirectories(directory));
-        RETURN_IF_ERROR(
-            LinkSecretConfig(disk, secret, directory + kProcessFile));
         return BundleWriter(disk, *runtime_, bundle)
             .WriteProcess(exec, user, directory + kProcessFile);
       },
@@ -327,7 +324,7 @@ void RuntimeStep::Join(Launch& launch, const Launch& container, Done done) {
 
 std::string RuntimeStep::ProcessDir(const Launch& launch,
                                     const Launch& container) const {
-  return absl::StrCat(options_.BundleDir(container.config.id), "/exec/",
+  return absl::StrCat(SecretConfigsDir(options_, container.config.id), "/",
                       launch.config.id);
 }
 
@@ -337,13 +334,9 @@ void RuntimeStep::Cleanup(const Launch& launch, Done done) {
   }
   const Launch* container = JoinedContainer(launch);
   if (container == nullptr) return done(absl::OkStatus());
-  queue_.Run(
-      [directory = ProcessDir(launch, *container),
-       secret = SecretConfigOf(options_, launch, *container)](io::Disk& disk) {
-        if (!secret.empty()) RETURN_IF_ERROR(RemoveIfPresent(disk, secret));
-        return RemoveIfPresent(disk, directory);
-      },
-      std::move(done));
+  queue_.Run([directory = ProcessDir(launch, *container)](
+                 io::Disk& disk) { return RemoveIfPresent(disk, directory); },
+             std::move(done));
 }
 
 // This is the first step of a cleanup. Without the call, the next agent cannot

@@ -41,7 +41,7 @@ class RuntimeStep final : public LaunchStep {
 
   void Run(Launch& launch, Done done);
   void Join(Launch& launch, const Launch& container, Done done);
-  // Holds the files of a debug container, inside the bundle that it joins.
+  // Holds the files of a debug container, below --runtime_dir.
   std::string ProcessDir(const Launch& launch, const Launch& container) const;
   void DeleteState(const std::string& id, Done done);
   void Delete(const std::string& id, Done done);

@@ -11,6 +11,9 @@
 // that waits for a server, the other processes get the signal too.
 //
 // With --idle, it is the command, and keeps the container of `mesos run` alive.
+//
+// With --enter, it runs on the host, and starts a check or another process in a
+// running container (enter.h).
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +23,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "prod/cmd/init/enter.h"
+#include "prod/containers/runc/exec_plan.h"
 #include "prod/runtime/helper_version.h"
 
 namespace {
@@ -104,6 +109,8 @@ int main(int argc, char** argv) {
   if (argc == 2 && strcmp(argv[1], "--idle") == 0) {
     while (true) pause();
   }
+  if (argc > 3 && strcmp(argv[1], quorate::prod::kEnterOption) == 0)
+    return quorate::prod::EnterContainer(argv[2], argv + 3);
   const bool forward = argc > 1 && strcmp(argv[1], "--forward") == 0;
   char** const arguments = argv + (forward ? 2 : 1);
   if (argc < 2 || arguments[0] == nullptr || getpid() != 1) {

@@ -1,6 +1,7 @@
 #include "prod/containers/runc/runc.h"
 
 #include <fcntl.h>
+#include <glog/logging.h>
 #include <linux/magic.h>
 #include <linux/openat2.h>
 #include <sys/fsuid.h>
@@ -16,6 +17,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -27,6 +29,7 @@
 #include "io/status_macros.h"
 #include "prod/containers/containers.h"
 #include "prod/containers/runc/access_list.h"
+#include "prod/containers/runc/direct_exec.h"
 #include "prod/containers/runc/fill_volume.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
@@ -182,7 +185,8 @@ class Runc final : public io::ContainerRuntime {
         crun_root_(absl::StrCat(runtime_dir, "/crun-", BootId())),
         containers_(containers),
         host_{Architecture(), BoundingSet(), std::move(init), Hostname(),
-              MaxOpenFiles()} {}
+              MaxOpenFiles()},
+        direct_(host_.init_program) {}
 
   absl::StatusOr<io::RuntimeHost> Host() override {
     absl::Status status = FindTool(choice_.program).status();
@@ -219,10 +223,18 @@ class Runc final : public io::ContainerRuntime {
                   io::ContainerSpec* spec, io::Isolation* isolation) override {
     Rewrite(bundle, {"exec", "--process", process_file}, process_file + ".pid",
             spec, isolation);
+    if (isolation->terminal) return;
+    const absl::Status direct =
+        direct_.Rewrite(bundle, process_file, *isolation, spec);
+    isolation->enter_parent = direct.ok();  // This saves it a cgroup.
+    LOG_IF(INFO, !direct.ok() && reported_.insert(bundle).second)
+        << "checks of container " << spec->parent << " start through "
+        << spec->program << ", which is slower, because " << direct.message();
   }
 
   std::unique_ptr<io::Job> Delete(const std::string& bundle,
                                   io::Job::Done done) override {
+    reported_.erase(bundle);
     const auto [root, name] = StateOf(bundle);
     if (access(absl::StrCat(root, "/", name).c_str(), F_OK) != 0) {
       return tools_.Report(
@@ -359,6 +371,8 @@ class Runc final : public io::ContainerRuntime {
   const std::string crun_root_;
   ProcessContainers* const containers_;  // May be null, except for crun.
   const io::RuntimeHost host_;
+  DirectExec direct_;
+  std::set<std::string> reported_;  // Bundles that need the runtime for exec.
 };
 
 }  // namespace

@@ -22,6 +22,17 @@ prints() {
   grep -q "$text" /tmp/printed
 }
 
+# is_entered_directly NAME: and the process is confined like the task.
+is_entered_directly() {
+  prints '^mesos-init ' "$1" /proc/self/exe --version && prints '^same' "$1" sh -c '
+    show() {
+      cat "$1/cgroup" "$1/limits"
+      readlink "$1/ns/cgroup"
+      grep -E "^(Cap|Seccomp|NoNew|Uid|Gid)" "$1/status"
+    }
+    show /proc/self >/tmp/own; show /proc/1 | diff - /tmp/own && echo same'
+}
+
 # ends_with NAME TEXT
 ends_with() {
   await grep -Eq 'TASK_(FINISHED|FAILED|ERROR)' "/tmp/$1"
@@ -50,6 +61,8 @@ check "crun runs the new task" crun_has 1
 check "both are inside the agent's cgroups" \
   test "$(grep -l . "$HOLDER"/mesos-*/c-*/runc-*/cgroup.procs | wc -l)" = 2
 check "the old task keeps runc" prints inside old echo inside
+check "runc's task is entered without it" is_entered_directly old
+check "crun's task is entered without it" is_entered_directly new
 check "the limits are visible" prints 67108864 new cat /sys/fs/cgroup/memory.max
 check "seccomp applies" prints 'Seccomp:.2' new grep Seccomp: /proc/1/status
 check "devices are closed" prints 'not permitted' new \
