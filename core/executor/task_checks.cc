@@ -1,6 +1,5 @@
 #include "core/executor/task_checks.h"
 
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,8 +14,6 @@ using mesos::v1::CheckStatusInfo;
 using mesos::v1::HealthCheck;
 using mesos::v1::NetworkInfo;
 using mesos::v1::TaskStatus;
-
-constexpr io::Duration kIntervalAtStart = std::chrono::seconds(1);
 
 // For a task that has run for `age`.
 template <typename Check>
@@ -110,10 +107,19 @@ void TaskChecks::Start(const TaskProgress& progress) {
   const io::Duration age = clock_.Now() - started;
   if (task_.has_health_check()) {
     const HealthCheck& check = task_.health_check();
-    health_.emplace(started + FromSeconds(check.grace_period_seconds()),
-                    check.consecutive_failures());
+    const io::Instant grace_end =
+        started + FromSeconds(check.grace_period_seconds());
+    health_.emplace(grace_end, check.consecutive_failures());
     if (progress.has_healthy()) {
       health_->Restore(progress.healthy(), progress.health_failures());
+    }
+    if (container_.ProbesOftenAtStart() && !progress.healthy() &&
+        progress.health_failures() == 0) {
+      start_phase_.emplace(
+          StartPhase::Options{.started = started,
+                              .grace_end = grace_end,
+                              .interval = FromSeconds(check.interval_seconds()),
+                              .fixed_pause = container_.StartInterval()});
     }
     health_loop_ = std::make_unique<CheckLoop>(
         clock_, ScheduleOf(check, age),
@@ -133,6 +139,7 @@ void TaskChecks::Stop() {
   health_loop_.reset();
   check_loop_.reset();
   health_.reset();
+  start_phase_.reset();
   if (task_.has_check())
     check_status_ = ToStatus(task_.check().type(), nullptr);
 }
@@ -154,6 +161,7 @@ void TaskChecks::Describe(TaskProgress* progress) const {
 
 std::unique_ptr<Probe> TaskChecks::ProbeHealth(Probe::Done done) {
   const HealthCheck& check = task_.health_check();
+  if (start_phase_.has_value()) start_phase_->OnProbeStarted(clock_.Now());
   switch (api::TypeOf(check)) {
     case HealthCheck::HTTP:
       if (NeedsCurl(check.http())) {
@@ -182,13 +190,25 @@ std::unique_ptr<Probe> TaskChecks::ProbeCheck(Probe::Done done) {
   }
 }
 
+Health::Action TaskChecks::Judge(bool passed) {
+  const io::Instant now = clock_.Now();
+  if (!start_phase_.has_value()) return health_->OnResult(now, passed);
+  const StartPhase::Verdict verdict = start_phase_->OnResult(now, passed);
+  const Health::Action action = verdict.counts ? health_->OnResult(now, passed)
+                                               : health_->OnUncountedFailure();
+  if (verdict.ends_phase || action == Health::Action::kKill ||
+      health_->failures() >= Health::kMaxReportedFailures) {
+    start_phase_.reset();
+  } else {
+    health_loop_->Hasten(verdict.pause);
+  }
+  return action;
+}
+
 void TaskChecks::OnHealthResult(const ProbeResult& result) {
   const std::string failure = Failure(task_.health_check(), result);
   if (!failure.empty() && container_.IsPaused()) return;
-  const Health::Action action =
-      health_->OnResult(clock_.Now(), failure.empty());
-  if (!health_->healthy().has_value() && container_.ProbesOftenAtStart())
-    health_loop_->Hasten(kIntervalAtStart);
+  const Health::Action action = Judge(failure.empty());
   if (action == Health::Action::kNone) return;
   // A task that is left running would report its failures without end.
   if (action != Health::Action::kKill ||

@@ -11,6 +11,7 @@
 #include "core/api/mesos.pb.h"
 #include "core/executor/checks/check_loop.h"
 #include "core/executor/checks/health.h"
+#include "core/executor/checks/start_phase.h"
 #include "core/executor/containers/task_container.h"
 #include "core/executor/task_record.pb.h"
 
@@ -49,6 +50,7 @@ class TaskChecks {
  private:
   std::unique_ptr<Probe> ProbeHealth(Probe::Done done);
   std::unique_ptr<Probe> ProbeCheck(Probe::Done done);
+  Health::Action Judge(bool passed);
   void OnHealthResult(const ProbeResult& result);
   void OnCheckResult(const ProbeResult& result);
 
@@ -57,6 +59,7 @@ class TaskChecks {
   TaskContainer& container_;
   Listener* const listener_;
   std::optional<Health> health_;
+  std::optional<StartPhase> start_phase_;  // Absent unless it lasts.
   mesos::v1::CheckStatusInfo check_status_;
   std::unique_ptr<CheckLoop> health_loop_;
   std::unique_ptr<CheckLoop> check_loop_;

@@ -95,6 +95,8 @@ CommandTask::CommandTask(const Context& context,
           .restart = [this] { return Restart(); },
           .run_hook = std::bind_front(&CommandTask::RunHook, this)},
       *settings);
+  if (task().info.has_health_check() && StartInterval() == io::Duration::zero())
+    record().mutable_task()->mutable_health_check()->set_delay_seconds(0);
 }
 
 CommandTask::~CommandTask() = default;
@@ -176,8 +178,17 @@ void CommandTask::UseImageHealth() {
 }
 
 bool CommandTask::ProbesOftenAtStart() const {
-  return launch_spec::UsesImageHealth(task().info) ||
-         (service_ && service_->was_restarted());
+  return launch_spec::UsesImageHealth(task().info) || service_ != nullptr;
+}
+
+// A service's delay is its `start_interval`. Only one above Docker's default
+// asks for fewer probes.
+io::Duration CommandTask::StartInterval() const {
+  const io::Duration delay =
+      executor::FromSeconds(task().info.health_check().delay_seconds());
+  const bool applies = service_ && !service_->was_restarted() &&
+                       delay > executor::StartPhase::kMaxPause;
+  return applies ? delay : io::Duration::zero();
 }
 
 void CommandTask::PrepareStandIn() {

@@ -85,6 +85,7 @@ class CommandTask final : public executor::RecordedTask {
   void Destroy() override;
   bool HasExited() const override;
   bool ProbesOftenAtStart() const override;
+  io::Duration StartInterval() const override;
   bool HandleUnhealthy(const std::string& message) override;
   bool IsPaused() const override {
     return context_.environment.clock().Now() < paused_until_;

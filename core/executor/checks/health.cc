@@ -19,4 +19,10 @@ Health::Action Health::OnResult(io::Instant now, bool passed) {
   return failures_ >= max_failures_ ? Action::kKill : Action::kReport;
 }
 
+Health::Action Health::OnUncountedFailure() {
+  if (healthy_ != true) return Action::kNone;
+  healthy_ = false;
+  return Action::kReport;
+}
+
 }  // namespace quorate::executor

@@ -30,6 +30,8 @@ class Health {
   }
 
   Action OnResult(io::Instant now, bool passed);
+  // A failure that does not count still takes back a success.
+  Action OnUncountedFailure();
 
   // Absent until a result has counted.
   std::optional<bool> healthy() const { return healthy_; }
