@@ -184,6 +184,32 @@ SCENARIO(Restarts, EachInstanceReturnsToTheHostWithItsFiles) {
   }
 }
 
+SCENARIO(Restarts, AnInstanceEndsBeforeItsSuccessorStartsWhileTheOthersRun) {
+  KioskSite s(world, /*agents=*/2);
+  size_t fewest = 0;
+  size_t most = 0;
+  s.stack.instances.on_started = s.stack.instances.on_ended = [&](const auto&) {
+    const size_t running = s.stack.instances.Running("/kiosk/web").size();
+    fewest = std::min(fewest, running);
+    most = std::max(most, running);
+  };
+  const auto ranges = [&](const std::string& line, size_t from, size_t to) {
+    fewest = most = s.stack.instances.Running("/kiosk/web").size();
+    s.Holds(s.kiosk.Run(line).status.ok(), line.c_str());
+    return fewest == from && most == to;
+  };
+  const std::string restart = "restart kiosk/web";
+  if (!s.Deploys("ports: ['8001:80']")) return;
+  s.Holds(ranges(restart, 0, 1), "a single instance stops first");
+  s.Deploys("ports: ['8001:80'], read_only: true");
+  s.Holds(ranges(restart, 1, 2), "one without files starts first");
+  s.Deploys("deploy: {replicas: 3, update_config: {order: start-first}}");
+  s.Holds(ranges(restart, 2, 3), "replicas take turns");
+  s.Deploys("");
+  s.Holds(ranges("scale kiosk/web 3", 1, 3) && ranges(restart, 2, 3),
+          "so do those of a service that was scaled");
+}
+
 SCENARIO(Restarts, WithoutAPolicyACrashOrADeployedWorkerComesBack) {
   KioskSite s(world);
   if (!s.Deploys("")) return;

@@ -39,6 +39,7 @@ label QUORATE_RESTARTED_AT.
 
 For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
+An instance of a service stops before it starts again, and keeps its files.
 
 )";
 

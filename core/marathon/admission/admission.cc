@@ -131,16 +131,15 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
 
 // These decide whether a valid change can be deployed now.
 constexpr AdmissionCheck kDeploymentChecks[] = {
-    CheckRightToForce,         // It cancels no deployment of another team.
-    CheckPersistentVolumes,    // It destroys no persistent volume.
-    CheckLocks,                // No deployment holds its apps, unless forced.
-    CheckConstraints,          // Its services have agents to run on.
-    CheckFullDisks,            // What it stops has the space to start again.
-    CheckOneShots,             // It skips no migration.
-    CheckIndexes,              // It stops no index that is still needed.
-    CheckOverlappingRestarts,  // A restart loses no file unannounced.
-    CheckDeploymentShare,      // The team may start another deployment,
-    CheckRunningDeployments,   // and so may Marathon.
+    CheckRightToForce,        // It cancels no deployment of another team.
+    CheckPersistentVolumes,   // It destroys no persistent volume.
+    CheckLocks,               // No deployment holds its apps, unless forced.
+    CheckConstraints,         // Its services have agents to run on.
+    CheckFullDisks,           // What it stops has the space to start again.
+    CheckOneShots,            // It skips no migration.
+    CheckIndexes,             // It stops no index that is still needed.
+    CheckDeploymentShare,     // The team may start another deployment,
+    CheckRunningDeployments,  // and so may Marathon.
 };
 
 // New settings finish an upgrade that was stopped halfway. A version with

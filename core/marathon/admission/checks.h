@@ -21,7 +21,6 @@ void CheckRestoredMounts(Review& review);
 void CheckEarlierWriters(Review& review);
 void CheckWritersTogether(Review& review);
 void CheckServicesLeftOut(Review& review);
-void CheckOverlappingRestarts(Review& review);
 
 // ports.cc
 void CheckHostPorts(Review& review);

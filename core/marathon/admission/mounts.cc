@@ -278,24 +278,6 @@ void CheckWritersTogether(Review& review) {
   }
 }
 
-// Only one of two containers can continue the files. Stopping first would fail
-// requests instead, so the user chooses.
-void CheckOverlappingRestarts(Review& review) {
-  for (const auto& [id, entry] : review.change.specs) {
-    if (!entry.before || !entry.after || !entry.Restarts()) continue;
-    const RunSpec& spec = *entry.after;
-    if (!FollowsDocker(spec) || !IsReplicated(spec) || spec.instances == 0 ||
-        HasReplicaVolumes(spec) || spec.upgrade.minimum_health_capacity < 1 ||
-        ConfigDiffers(*entry.before, spec))
-      continue;
-    review.Warn(
-        id,
-        "Its new instance starts first, and lacks what the old one then "
-        "writes outside volumes; to keep that, use a volume or "
-        "'update_config: {order: stop-first}'");
-  }
-}
-
 void CheckServicesLeftOut(Review& review) {
   if (!review.intent.project) return;
   const Catalog& catalog = review.state.catalog;

@@ -13,7 +13,7 @@ setUpModule = network_test.setUpModule
 
 # Each start adds a line to a file of its root, and shows that file on the host.
 SCRIPT = """
-trap 'echo signal >>/host/hooks; exit' TERM
+trap 'echo signal >>/host/hooks; echo stop >>/stops; exit' TERM
 echo $(hostname) $(hostname -i) $(cat /run/secrets/key) >>/kept
 cat /kept >/host/starts
 echo start $(wc -l </kept)
@@ -100,7 +100,7 @@ class RestartTest(unittest.TestCase):
         self.deploy("kept", "    tty: true\n")
         self.crash()
         self.await_starts(2)
-        self.assertNotIn("stop-first", self.mesos("restart web"))
+        self.mesos("restart web")
         self.await_starts(3)
         self.mesos("exec web rm /bin/vi")
         self.mesos("stop web")
@@ -108,7 +108,8 @@ class RestartTest(unittest.TestCase):
         self.await_starts(4)
         self.deploy("kept", "      update_config: {order: start-first}\n"
                     "    tty: true\n")
-        self.assertIn("order: stop-first", self.mesos("restart web"))
+        self.mesos("restart web")
+        self.assertEqual(self.mesos("exec web cat /stops"), "stop\n" * 3)
         self.assertEqual({line.split()[0] for line in self.await_starts(5)},
                          {"kept-web-1"})
         self.mesos("exec web test ! -e /bin/vi")

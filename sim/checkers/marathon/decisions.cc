@@ -6,6 +6,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/replacement.h"
 
 namespace quorate::sim {
 namespace {
@@ -136,7 +138,13 @@ void Decisions::CheckKill(const Workload& workload, const Instance& victim) {
     left += !other.decommissioned && Serves(other) &&
             truth_.HasStarted(other.tasks.front().id);
   }
-  const int minimum = MinimumHealthy(*workload.active);
+  const RunSpec& spec = *workload.active;
+  int minimum = MinimumHealthy(spec);
+  // A restarted service's instance must stop before its successor can have its
+  // files.
+  if (marathon::FollowsDocker(spec) && !workload.instances.IsCurrent(victim) &&
+      !marathon::NeedsNewInstances(*victim.spec, spec))
+    minimum = std::min(minimum, spec.instances - 1);
   if (left >= minimum) return;
   world_.Fail(absl::StrCat("killing ", victim.id, " leaves ", left,
                            " healthy instances; minimumHealthCapacity needs ",

@@ -3,7 +3,8 @@
 //
 // * The process is back in its container within two seconds.
 // * `mesos show` counts the restart.
-// * On the same host, `mesos restart` keeps the host name and the files.
+// * On the same host, `mesos restart` keeps the host name and the files, which
+//   the old process has ceased to write.
 //
 // After any faults, the service runs, and does not count as restarting.
 
@@ -26,7 +27,8 @@ class Restarts final : public Feature {
           Kiosk::Service("till", Kiosk::kForever,
                          "restart: always, healthcheck: {test: 'true', "
                          "interval: 10s}, post_start: [{command: /bin/sh -c "
-                         "true}], pre_stop: [{command: /bin/sh -c true}]")));
+                         "true}], pre_stop: [{command: /bin/sh -c true}], "
+                         "deploy: {update_config: {order: start-first}}")));
   }
 
   std::vector<Operation> Operations() override {
@@ -70,8 +72,12 @@ class Restarts final : public Feature {
     const Exit exit = kiosk_.Run("restart --force kiosk/till");
     ExpectSuccess(exit);
     const Instance* next = kiosk_.Only("till");
-    if (next != nullptr && next->host == till.host &&
-        IsUndisturbed(exit.began) && kiosk_.IdentityOf(*next) != identity)
+    if (next == nullptr || next == &till || next->host != till.host ||
+        !IsUndisturbed(exit.began))
+      return;
+    if (!till.ended || *till.ended > next->started)
+      return Fail(next->ToString(), " has started beside ", till.ToString());
+    if (kiosk_.IdentityOf(*next) != identity)
       Fail(next->ToString(), " is ", kiosk_.IdentityOf(*next), " instead of ",
            identity);
   }

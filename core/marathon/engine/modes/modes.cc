@@ -1,18 +1,65 @@
 #include "core/marathon/engine/modes/modes.h"
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <utility>
 
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/replacement.h"
 
 namespace quorate::marathon {
 namespace {
 
 Mode ModeOf(const Workload& workload) {
   return workload.replacing ? Mode::kReplace : Mode::kMaintain;
+}
+
+bool HasReadOnlyRoot(const RunSpec& service) {
+  return std::ranges::any_of(
+      service.app()->container->parameters, [](const auto& each) {
+        return each.first == "read-only" && each.second == "true";
+      });
+}
+
+// True while a Compose service is restarted, or its restart is undone. Each new
+// instance then continues the files of an old one.
+bool HandsOverFiles(const Workload& workload) {
+  const RunSpec& spec = *workload.active;
+  if (!workload.replacing || !FollowsDocker(spec) || HasReadOnlyRoot(spec))
+    return false;
+  auto previous = workload.versions.rbegin();
+  if (previous != workload.versions.rend() && previous->first == spec.version)
+    ++previous;
+  if (previous == workload.versions.rend() ||
+      previous->second->last_config_change_at == spec.last_config_change_at ||
+      NeedsNewInstances(*previous->second, spec))
+    return false;
+  // A restart may also finish an upgrade that was stopped halfway.
+  std::set<Version> compared = {previous->first};
+  return std::ranges::none_of(workload.instances.all(), [&](const auto& each) {
+    const Instance& instance = each.second;
+    return !workload.instances.IsCurrent(instance) &&
+           compared.insert(instance.spec->version).second &&
+           NeedsNewInstances(*instance.spec, spec);
+  });
+}
+
+// `spec`, with the strategy of the present rollout. Only a container that has
+// ended can hand over all of its files, so a restart stops each instance before
+// it starts the next, while the other replicas serve.
+RunSpecPtr WithPresentStrategy(const Workload& workload, RunSpecPtr spec) {
+  if (!spec || spec->instances == 0 || !HandsOverFiles(workload)) return spec;
+  auto restarted = std::make_shared<RunSpec>(*spec);
+  restarted->upgrade.maximum_over_capacity = 0;
+  const int minimum = CapacityOf(*spec).minimum_healthy;
+  if (minimum == 0 || minimum == spec->instances)
+    restarted->upgrade.minimum_health_capacity = 1 - 1.0 / spec->instances;
+  return restarted;
 }
 
 // Records how the active configuration's instances stand when `next`, which may
@@ -46,14 +93,17 @@ Launches LaunchesOf(const Workload& workload) {
   if (RunsOnEveryAgent(*spec))
     return {spec, static_cast<int>(workload.vacant.size())};
   if (!workload.AwaitsPromotion()) {
-    return {spec, LaunchesNeeded(workload.instances, *workload.Target(),
-                                 ModeOf(workload))};
+    return {spec,
+            LaunchesNeeded(workload.instances,
+                           *WithPresentStrategy(workload, workload.Target()),
+                           ModeOf(workload))};
   }
   // The canaries go first, since the upgrade may repair a stable definition
   // that cannot be launched.
   const RunSpecPtr& stable = workload.canary->stable;
+  const RunSpecPtr planned = WithPresentStrategy(workload, spec);
   const Hold missing =
-      LaunchesNeeded(workload.instances, *spec, HoldOf(*spec, *stable));
+      LaunchesNeeded(workload.instances, *planned, HoldOf(*planned, *stable));
   if (missing.canaries > 0) return {spec, missing.canaries};
   return {stable, missing.stable};
 }
@@ -64,11 +114,13 @@ std::vector<Instance*> VictimsOf(const Workload& workload) {
   if (spec && RunsOnEveryAgent(*spec) && spec->instances > 0)
     return ChooseKillsOnEveryAgent(workload);
   if (!workload.AwaitsPromotion()) {
-    return ChooseKills(workload.instances, workload.Target().get(),
+    return ChooseKills(workload.instances,
+                       WithPresentStrategy(workload, workload.Target()).get(),
                        ModeOf(workload));
   }
-  return ChooseKills(workload.instances, *spec,
-                     HoldOf(*spec, *workload.canary->stable));
+  const RunSpecPtr planned = WithPresentStrategy(workload, spec);
+  return ChooseKills(workload.instances, *planned,
+                     HoldOf(*planned, *workload.canary->stable));
 }
 
 void SwitchModeState(Workload& workload, const RunSpecPtr& next,

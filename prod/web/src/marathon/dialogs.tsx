@@ -53,7 +53,7 @@ export function askToRestart(id: string): void {
     body: (
       <p>
         All instances are replaced, as fast as the app's upgrade strategy allows. An app with a
-        volume is down while it restarts.
+        volume, or a Compose service with one replica, is down while it restarts.
       </p>
     ),
     verb: "Restart",

@@ -24,7 +24,7 @@ const CHANGES = {
   Restart: {
     doing: "Restarting",
     effect:
-      "All instances are replaced, step by step. A service with a volume is down while it restarts.",
+      "The instances restart one after another. A service with one replica is down meanwhile.",
   },
   Stop: {
     doing: "Stopping",
