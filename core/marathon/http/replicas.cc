@@ -91,6 +91,10 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
         "'"));
   }
   std::vector<std::string> names = NamedVolumesOf(*spec, index);
+  // The other replicas keep a volume that they have in common.
+  std::erase_if(names, [&](const std::string& name) {
+    return ReplicaOfVolume(*spec, name) != index;
+  });
   for (const std::string& name : names) {
     RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
     if (call.engine.transfers().UnfinishedOf(name)) {

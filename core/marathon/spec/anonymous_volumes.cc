@@ -16,15 +16,16 @@ bool MayReplicateVolumes(const RunSpec& spec) {
          LostHostPolicyOf(spec).on_suspicion !=
              LostHostPolicy::OnSuspicion::kReplace &&
          std::ranges::all_of(VolumesOf(spec), [&](const VolumeSpec& volume) {
-           return !IsNamed(volume) ||
-                  (IsExclusive(volume) && !IsPerReplica(volume) &&
+           return !IsPerReplica(volume) &&
+                  (!IsExclusive(volume) ||
                    volume.external->name.starts_with(spec.id + "/"));
          });
 }
 
 void ReplicateVolumes(Service& service) {
   for (Mount& mount : service.mounts) {
-    if (auto* volume = std::get_if<Mount::NamedVolume>(&mount.source))
+    auto* volume = std::get_if<Mount::NamedVolume>(&mount.source);
+    if (volume != nullptr && !volume->shared && !mount.read_only)
       volume->name += kReplicaSuffix;
   }
   service.task.indexed = true;
@@ -39,6 +40,18 @@ void ReplicateVolumesIfScaled(RunSpec& spec) {
   Service service = DecodeService(spec);
   ReplicateVolumes(service);
   spec = EncodeService(service);
+}
+
+bool HasOwnAndCommonVolumes(const RunSpec& spec) {
+  bool has_own = false;
+  bool has_common = false;
+  for (const VolumeSpec& volume : VolumesOf(spec)) {
+    if (!IsNamed(volume)) continue;
+    const bool is_own = volume.external->name.ends_with(kReplicaSuffix);
+    if (!is_own && (IsExclusive(volume) || IsPerReplica(volume))) return false;
+    (is_own ? has_own : has_common) = true;
+  }
+  return has_own && has_common;
 }
 
 }  // namespace quorate::marathon

@@ -13,13 +13,16 @@ namespace quorate::marathon {
 // scaled up from one instance, or back.
 inline constexpr char kReplicaSuffix[] = ".replica{{.Task.Slot}}";
 
-// False if the replicas share a volume or a network namespace, or if one of
-// them may run twice.
+// False if the replicas share a network namespace, if one of them may run
+// twice, or if the service has another volume that allows only one writer.
 bool MayReplicateVolumes(const RunSpec& spec);
-// Gives each replica its own copy of the service's volumes.
+// Gives each replica its own copy of the volumes that allow only one writer.
 void ReplicateVolumes(Service& service);
 // Does that if `spec` could not have its number of instances otherwise.
 void ReplicateVolumesIfScaled(RunSpec& spec);
+// True if the replicas have such copies, and also mount a volume together. All
+// of those volumes are then on one host.
+bool HasOwnAndCommonVolumes(const RunSpec& spec);
 
 }  // namespace quorate::marathon
 

@@ -1,7 +1,6 @@
 #include "core/marathon/spec/named_mounts.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -94,8 +93,13 @@ std::vector<std::string> NamedVolumesOf(const RunSpec& spec, int index) {
 std::vector<std::string> NamedVolumesOf(const RunSpec& spec) {
   std::vector<std::string> names = NamedVolumesOf(spec, 1);
   if (!HasReplicaVolumes(spec)) return names;
-  for (int index = 2; index <= std::min(spec.instances, kMaxReplicas); ++index)
-    std::ranges::move(NamedVolumesOf(spec, index), std::back_inserter(names));
+  for (int index = 2; index <= std::min(spec.instances, kMaxReplicas);
+       ++index) {
+    for (const VolumeSpec& volume : VolumesOf(spec)) {
+      if (IsPerReplica(volume))
+        names.push_back(FullName(spec, *volume.external, index));
+    }
+  }
   return names;
 }
 

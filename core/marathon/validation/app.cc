@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -92,7 +93,8 @@ void ValidateNamedVolume(const ExternalVolume& volume, const Scope& scope) {
           volume.name.find('/', slot) == std::string::npos,
       absl::StrCat("may have ", kSlotTemplate, " only once, in its last part"));
   scope["name"].Check(
-      slot != std::string::npos || !HasReplicaVolumes(scope.spec()),
+      slot != std::string::npos || !HasReplicaVolumes(scope.spec()) ||
+          HasOwnAndCommonVolumes(scope.spec()),
       absl::StrCat("needs ", kSlotTemplate,
                    " like the other volumes, because the replicas are on "
                    "different hosts"));

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/mutation.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
@@ -70,6 +71,20 @@ bool HasFailedOn(const State& state, const std::string& name,
     const VolumeCopy& copy = entry.second;
     return !copy.created && copy.name == name && copy.agent->id == agent_id;
   });
+}
+
+// The volumes that must be on one host for the replica `index`, or for all
+// instances if that is 0. Replicas that are scaled away may return.
+std::vector<std::string> VolumesBeside(const State& state, const RunSpec& spec,
+                                       int index) {
+  if (index > 0) return NamedVolumesOf(spec, index);
+  std::vector<std::string> names = NamedVolumesOf(spec);
+  if (!HasReplicaVolumes(spec)) return names;
+  for (const auto& [id, copy] : state.volume_copies) {
+    if (ReplicaOfVolume(spec, copy.name) > spec.instances)
+      names.push_back(copy.name);
+  }
+  return names;
 }
 
 // A sidecar and its owner count as users of each other's volumes.
@@ -221,10 +236,11 @@ VolumeSharers::VolumeSharers(const State& state, std::vector<std::string> names)
       if (!seen.insert(spec->id).second) continue;
       specs_.push_back(spec);
       matchers_.emplace_back(spec, MatchSettings());
-      const int index = ReplicaOfVolume(*spec, name);
+      const int index =
+          HasOwnAndCommonVolumes(*spec) ? 0 : ReplicaOfVolume(*spec, name);
       if (index > 0) replicas_.emplace_back(spec, index);
       const int count = index > 0 ? 1 : spec->instances;
-      std::ranges::copy(NamedVolumesOf(*spec, index),
+      std::ranges::copy(VolumesBeside(state, *spec, index),
                         std::back_inserter(names));
       for (const ResourceSpec& part : ResourceParts(*spec)) {
         cpus_ += part.cpus * count;
