@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/hosts/endpoints.h"
+#include "core/marathon/engine/transfers/movable_volume.h"
 #include "scenarios/marathon/marathon_cluster.h"
 #include "scenarios/scenario.h"
 #include "sim/disk/process_disk.h"
@@ -252,6 +253,32 @@ SCENARIO(Lookups, ScalingGivesEachReplicaTheVolumesOfItsImage) {
   expect("rollback shop", 1, 5);
   expect("scale shop/db 3", 3, 5);
   expect("scale shop/db 1", 1, 5);
+}
+
+SCENARIO(Lookups, ReplicasWithACommonVolumeKeepTheirOwnBesideIt) {
+  LookupSetup s(world);
+  const auto expect = [&](const std::string& line, int count, size_t volumes) {
+    s.Expect(line);
+    world.RunFor(15s);
+    std::set<std::string> agents;
+    for (const auto& [id, copy] : s.c.state().volume_copies)
+      agents.insert(copy.agent->id);
+    EXPECT_NOW(s.c.Count("/shop/db") == count && agents.size() == 1);
+    EXPECT_NOW(s.c.state().volume_copies.size() == volumes);
+  };
+  s.Push("one").volumes = {"/data"};
+  for (const char* release : {"1", "2"}) {
+    s.Write(LookupSetup::Service(
+        "db",
+        absl::StrCat("scale: 3, volumes: ['./all:/all'], environment: [A=",
+                     release, "]")));
+    expect("deploy /shop", 3, 4);
+  }
+  expect("scale shop/db 5", 5, 6);
+  expect("scale shop/db 2", 2, 6);
+  // A move of any of them takes all along, also those that are scaled away.
+  for (const auto& [id, copy] : s.c.state().volume_copies)
+    EXPECT_NOW(marathon::CompanionsOf(s.c.state(), copy.name).size() == 5);
 }
 
 SCENARIO(Lookups, ServicesWithoutResourcesSpreadWithTheirVolumes) {

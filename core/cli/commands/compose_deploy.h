@@ -54,7 +54,6 @@ class ComposeDeploy {
   void InspectMaster();
   void FailOnErrors();
   bool ChooseImports();
-  bool AskForImports();
   void CheckImportsAreMounted();
   std::vector<Definition> Definitions();
 
@@ -66,7 +65,6 @@ class ComposeDeploy {
   bool remove_orphans_ = false;
   bool print_ = false;
   bool dry_run_ = false;
-  bool has_asked_for_imports_ = false;
 
   compose::Report report_;
   compose::Project project_;

@@ -13,6 +13,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -45,10 +46,22 @@ bool IsDonor(const Project& project, const std::string& name) {
   return false;
 }
 
-bool MayHaveSeveralInstances(const App& app) {
-  return app.instances > 1 || app.mode == ServiceMode::kEveryAgent ||
-         app.labels.contains(marathon::kCanaryInstancesLabel) ||
-         HasLabelValue(app, marathon::kLostHostLabel, "replace");
+// What keeps the instances from having a volume each, or "".
+std::string ObstacleToVolumes(const App& app) {
+  if (app.mode == ServiceMode::kEveryAgent) return "the service is global";
+  if (HasLabelValue(app, marathon::kLostHostLabel, "replace"))
+    return absl::StrCat(marathon::kLostHostLabel, " is 'replace'");
+  if (app.instances <= 1 || app.has_replica_volumes ||
+      marathon::MayReplicateVolumes(app.ToSpec()))
+    return "";
+  if (app.labels.contains(marathon::kCanaryInstancesLabel))
+    return "its replicas have canaries";
+  if (app.instances > marathon::kMaxReplicas)
+    return absl::StrCat("it has more than ", marathon::kMaxReplicas,
+                        " replicas");
+  return app.mode == ServiceMode::kOnce
+             ? "it runs to an end several times"
+             : "its replicas share another service's network";
 }
 
 // Whether the agent is to refuse a VOLUME that this translation does not know.
@@ -60,7 +73,7 @@ bool GuardsUnknownVolumes(const Field& service, const App& app,
       !deployed->labels.contains(marathon::kImageVolumesLabel))
     return false;
   // The agent sees no mount for a volume without a name that replicas discard.
-  return app.instances <= 1 ||
+  return app.instances <= 1 || CanHaveAnonymousVolumes(app) ||
          std::ranges::none_of(service.node()["volumes"].items,
                               [](const Node& mount) {
                                 return mount["type"].text == "volume" &&
@@ -75,7 +88,32 @@ bool RunsWithoutMountAt(const DeployedApp* app, const std::string& path) {
          });
 }
 
+// A global service's files end with its instances in Swarm too. A running
+// service without the agent's guard has lost them in each upgrade of 3.1.
+void ReportVolumeWithoutMount(const Field& image, const std::string& path,
+                              const std::string& obstacle,
+                              const DeployedApp* deployed, App& app) {
+  const bool goes_on =
+      app.mode == ServiceMode::kEveryAgent ||
+      (RunsWithoutMountAt(deployed, path) &&
+       !deployed->labels.contains(marathon::kImageVolumesLabel));
+  const std::string text =
+      absl::StrCat("the files in its VOLUME ", path, goes_on ? "" : " would",
+                   " end with each instance, because ", obstacle,
+                   "; change that, mount the path, or set the label "
+                   "QUORATE_IMAGE_VOLUMES=discard");
+  if (!goes_on) return image.Refuse(text);
+  app.image_volumes = marathon::ImageVolumes::kWarn;
+  image.Warn(text);
+}
+
 }  // namespace
+
+bool CanHaveAnonymousVolumes(const App& app) {
+  return app.task.resolved_image &&
+         !HasLabelValue(app, marathon::kImageVolumesLabel, "discard") &&
+         ObstacleToVolumes(app).empty();
+}
 
 std::string AnonymousVolumeName(const App& app, const std::string& target) {
   std::string name = absl::StrCat(app.id, "/", UniqueSegment(target));
@@ -84,8 +122,7 @@ std::string AnonymousVolumeName(const App& app, const std::string& target) {
   return name;
 }
 
-void AddImageVolumes(const Context& context, const Field& service,
-                     bool is_pinned, App& app) {
+void AddImageVolumes(const Context& context, const Field& service, App& app) {
   const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
   if (GuardsUnknownVolumes(service, app, deployed))
     app.image_volumes = marathon::ImageVolumes::kRequireMount;
@@ -102,19 +139,11 @@ void AddImageVolumes(const Context& context, const Field& service,
         "has more than 100 VOLUMEs; set the label "
         "QUORATE_IMAGE_VOLUMES=discard");
   std::erase_if(paths, launch_spec::IsScratchPath);
-  const bool lacks_slots =
-      MayHaveSeveralInstances(app) && !app.has_replica_volumes;
-  const bool replicates =
-      lacks_slots && !is_pinned && marathon::MayReplicateVolumes(app.ToSpec());
+  const std::string obstacle = paths.empty() ? "" : ObstacleToVolumes(app);
   for (const std::string& path : paths) {
     if (IsCovered(path, service.node(), app)) continue;
-    if (lacks_slots && !replicates) {
-      app.image_volumes = marathon::ImageVolumes::kWarn;
-      service["image"].Warn(absl::StrCat(
-          "the files in its VOLUME ", path,
-          " end with each instance, because these instances cannot "
-          "have a volume each; mount it, "
-          "or set the label QUORATE_IMAGE_VOLUMES=discard"));
+    if (!obstacle.empty()) {
+      ReportVolumeWithoutMount(service["image"], path, obstacle, deployed, app);
       continue;
     }
     if (RunsWithoutMountAt(deployed, path))
@@ -126,7 +155,12 @@ void AddImageVolumes(const Context& context, const Field& service,
         app.mounts.begin(),
         {path, false, Mount::NamedVolume{AnonymousVolumeName(app, path)}});
   }
-  if (!replicates || !app.has_exclusive_volume) return;
+}
+
+void ReplicateAnonymousVolumes(App& app) {
+  if (app.instances <= 1 || app.has_replica_volumes ||
+      !app.has_exclusive_volume)
+    return;
   marathon::ReplicateVolumes(app);
   app.has_replica_volumes = true;
 }

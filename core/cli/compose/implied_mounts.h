@@ -13,11 +13,16 @@ namespace quorate::cli::compose {
 // The name of the volume for a mount without a source.
 std::string AnonymousVolumeName(const App& app, const std::string& target);
 
-// Gives each VOLUME of the image that nothing mounts an anonymous volume.
-// The agent guards those of an image that is not resolved, or is edited later.
-// `is_pinned` says that the service is about to get a Mount::HostPin.
-void AddImageVolumes(const Context& context, const Field& service,
-                     bool is_pinned, App& app);
+// Whether each instance of `app` can have anonymous volumes of its own.
+bool CanHaveAnonymousVolumes(const App& app);
+
+// Gives each VOLUME of the image that nothing mounts an anonymous volume, or
+// refuses the service. The agent guards those of an image that is not resolved,
+// or is edited later.
+void AddImageVolumes(const Context& context, const Field& service, App& app);
+
+// Gives each replica its own copy of the anonymous volumes that were added.
+void ReplicateAnonymousVolumes(App& app);
 
 // The mounts of the service that `item` of `volumes_from` names.
 std::vector<Mount> MountsOfDonor(const Context& context, const Field& item);

@@ -9,8 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/cli/compose/memory_files.h"
 #include "core/cli/compose/translate.h"
+#include "core/cli/definitions/compose_fixture.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
@@ -20,76 +20,6 @@
 
 namespace quorate::cli::compose {
 namespace {
-
-class ComposeTest : public testing::Test {
- protected:
-  // Returns the errors.
-  std::string Read(const std::string& yaml) {
-    files_["/shop/compose.yaml"] = yaml;
-    Report report;
-    const Project project = LoadProject(load_, files_, report);
-    result_ = report.ok() ? Translate(project, files_, options_, report)
-                          : Translation();
-    warnings_ = absl::StrJoin(report.warnings(), "\n");
-    return absl::StrJoin(report.errors(), "\n");
-  }
-
-  // The service web, with further keys in YAML's flow style.
-  std::string Web(const std::string& keys, const std::string& rest = "") {
-    return Read(
-        absl::StrCat("services:\n  web: {image: i, ", keys, "}\n", rest));
-  }
-
-  std::string Routed(const std::string& labels, const std::string& rest = "") {
-    return Web(absl::StrReplaceAll("expose: [80], labels: {" + labels + "}",
-                                   {{"R.", "traefik.http.routers."},
-                                    {"M.", "traefik.http.middlewares."}}),
-               rest);
-  }
-
-  // The JSON at a path such as "web.container.volumes.0", without its quotes.
-  std::string At(const std::string& path) const {
-    const std::vector<std::string> keys = absl::StrSplit(path, '.');
-    for (const json::Value& app : result_.apps) {
-      if (app["id"].AsString() != "/shop/" + keys[0]) continue;
-      const json::Value* value = &app;
-      for (size_t i = 1; i < keys.size(); ++i)
-        value = value->is_array() ? &(*value)[std::stoul(keys[i])]
-                                  : &(*value)[keys[i]];
-      if (value->is_string()) return std::string(value->AsString());
-      return absl::StrReplaceAll(json::ToText(*value), {{"\"", ""}});
-    }
-    return "no app";
-  }
-
-  // Makes the last result the state of the cluster.
-  void Deploy() {
-    options_.cluster.project.apps.clear();
-    options_.cluster.volumes.emplace();
-    for (const json::Value& value : result_.apps) {
-      auto app = client::As<DeployedApp>(value);
-      for (DeployedMount& mount : app.mounts) {
-        if (mount.source.starts_with("/shop/")) mount.provider = "local";
-        options_.cluster.volumes->insert(mount.source);
-      }
-      for (const json::Value& file : value["files"].items())
-        app.mounts.push_back(
-            {.target = std::string(file["containerPath"].AsString()),
-             .provider = "files"});
-      options_.cluster.project.apps.push_back(app);
-    }
-  }
-
-  MemoryFiles files_;
-  LoadOptions load_ = {.files = {"/shop/compose.yaml"},
-                       .working_directory = "/shop"};
-  TranslateOptions options_ = {.origin = "desk:/shop"};
-  Translation result_;
-  std::string warnings_;
-};
-
-#define EXPECT_HAS(text, part) \
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, part, text)
 
 TEST_F(ComposeTest, GivesEachReplicaAVolume) {
   const auto named = [this](const std::string& name,
@@ -395,71 +325,6 @@ TEST_F(ComposeTest, PublishesNoRouteThatTraefikWouldDrop) {
   EXPECT_HAS(Routed(guarded + "10.1.0.0/16", api), "middleware differently");
 }
 
-// Data is stored under these names.
-TEST_F(ComposeTest, VolumesKeepTheirNames) {
-  ASSERT_EQ(Web("volumes: ['pg_data:/a', 'old:/b', './data:/c', /d, '~/x:/e', "
-                "'/srv/x:/f']",
-                "volumes: {pg_data: , old: {name: blog_db}}"),
-            "");
-  std::vector<std::string> names;
-  for (const DeployedMount& mount :
-       client::As<DeployedApp>(result_.apps[0]).mounts)
-    names.push_back(mount.source);
-  EXPECT_EQ(absl::StrJoin(names, " "),
-            "/shop/pg_data /blog/db /shop/local.d/data /shop/web/d-4823e769 "
-            "/shop/home.d/x /srv/x /shop/host.anchor");
-}
-
-TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
-  options_.images["i"].image = {
-      .name = "i", .digest = "sha256:1", .volumes = {"/d/", "/tmp"}};
-  const std::string first = "web.container.volumes.0.external.name";
-  for (const char* keys : {"", "volumes: [/d]",
-                           "volumes: [/backups], environment: [TO=/backups]"}) {
-    ASSERT_EQ(Web(keys), "");
-    EXPECT_EQ(At(first), "/shop/web/d-4823e769") << keys;
-  }
-  for (const char* keys :
-       {"tmpfs: /d", "labels: [QUORATE_IMAGE_VOLUMES=discard]",
-        "deploy: {mode: global}"}) {
-    ASSERT_EQ(Web(keys), "");
-    EXPECT_EQ(At(first), "null") << keys;
-  }
-  EXPECT_HAS(warnings_, "VOLUME /d end with each instance");
-  ASSERT_EQ(Web("volumes_from: ['db:ro']", "  db: {image: i}"), "");
-  EXPECT_EQ(At(first) + At("web.container.volumes.0.mode"),
-            "/shop/db/d-4823e769RO");
-  ASSERT_EQ(Web("volumes: ['/usr/src/app/data:/d']"), "");
-  EXPECT_HAS(At("web.container.volumes"), "host.anchor");
-}
-
-TEST_F(ComposeTest, ReplicasKeepTheVolumesOfAnyImage) {
-  for (const std::string name : {"i", "redis"}) {
-    options_.images[name].image = {.name = name, .volumes = {"/d"}};
-    const std::string db = "services: {db: {scale: 2, image: " + name;
-    ASSERT_EQ(Read(db + "}}"), "");
-    EXPECT_EQ(warnings_, "");
-    EXPECT_EQ(At("db.container.volumes.0.external.name"),
-              "/shop/db/d-4823e769.replica{{.Task.Slot}}");
-    for (const char* keys : {"volumes: ['./b:/b']", "volumes: ['/srv/b:/b']",
-                             "labels: [QUORATE_LOST_HOST=replace]"}) {
-      ASSERT_EQ(Read(absl::StrCat(db, ", ", keys, "}}")), "");
-      EXPECT_HAS(warnings_, "VOLUME /d end with each instance");
-      EXPECT_EQ(At("db.labels.QUORATE_IMAGE_VOLUMES"), "null");
-    }
-  }
-}
-
-TEST_F(ComposeTest, AnUnresolvedServiceThatRunsUnguardedStaysSo) {
-  ASSERT_EQ(Web(""), "");
-  Deploy();
-  EXPECT_EQ(
-      options_.cluster.project.apps[0].labels.erase("QUORATE_IMAGE_VOLUMES"),
-      1U);
-  ASSERT_EQ(Web(""), "");
-  EXPECT_EQ(At("web.labels.QUORATE_IMAGE_VOLUMES"), "null");
-}
-
 TEST_F(ComposeTest, AHookCannotBeMorePrivilegedThanItsService) {
   const std::string hook = "post_start: [{command: id, privileged: true}]";
   EXPECT_HAS(Web(hook), "capabilities of its service");
@@ -537,15 +402,17 @@ TEST_F(ComposeTest, TakesRarerForms) {
 
 TEST_F(ComposeTest, ADirectoryStaysWhatItWas) {
   files_["/shop/conf/a"] = "";
-  const std::string mounts = "volumes: ['./data:/data', './conf:/conf']";
+  files_["/shop/up/a"] = "";
+  const std::string mounts =
+      "volumes: ['./data:/data', './conf:/conf:ro', './up:/up']";
   ASSERT_EQ(Web(mounts), "");
-  EXPECT_EQ(At("web.files"), "[{containerPath:/conf,source:/shop/conf}]");
+  EXPECT_HAS(At("web.files"), "{containerPath:/conf,source:/shop/conf}");
   const std::string first = At("web");
   Deploy();
   files_["/shop/data/from-a-local-run"] = "";
   ASSERT_EQ(Web(mounts), "");
   EXPECT_EQ(At("web"), first);
-  options_.cluster.volumes->insert("/shop/local.d/conf");
+  options_.cluster.volumes->insert({"/shop/local.d/conf", "/shop/local.d/up"});
   ASSERT_EQ(Web(mounts), "");
   EXPECT_EQ(At("web"), first);
 }

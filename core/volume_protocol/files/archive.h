@@ -5,7 +5,8 @@
 //    {"link": "a.conf", "path": "b.conf"}]
 //
 // The first entry has the empty path and is the file or directory itself. An
-// entry without `data` (in base64) and without `link` is a directory.
+// entry without `data` (in base64) and without `link` is a directory. A
+// file or directory may have an `owner` such as "33:33".
 
 #ifndef QUORATE_CORE_VOLUME_PROTOCOL_FILES_ARCHIVE_H_
 #define QUORATE_CORE_VOLUME_PROTOCOL_FILES_ARCHIVE_H_
@@ -31,6 +32,9 @@ struct FileEntry {
   Type type = Type::kFile;
   uint32_t mode = 0444;
   std::string data;  // The content of a file, or the target of a link.
+  // Only an upload that is merged into a volume uses these.
+  uint32_t uid = 0;
+  uint32_t gid = 0;
 };
 
 // By relative path, so a directory precedes what it holds.

@@ -193,6 +193,26 @@ class ComposeTest(unittest.TestCase):
         self.mesos("exec db test -e /data/key")
         self.mesos("delete --group keys")
 
+    def test_replicas_that_share_a_volume_keep_those_of_their_image(self):
+        def marked(path):
+            return sorted(
+                "mark" in self.mesos(f"exec {task['id']} ls {path}")
+                for task in self.net.tasks("/mixed/db"))
+
+        self.enter("mixed", DB % "db"
+                   + f"    image: {self.database}\n    scale: 2\n")
+        self.mesos("deploy .")
+        task = self.net.tasks("/mixed/db")[0]["id"]
+        self.mesos(f"exec {task} touch /data/mark /more/mark")
+        self.write(".env", "WORD=two")
+        self.mesos("deploy .")
+        self.assertEqual(marked("/more"), [False, True])
+        for index in (1, 2):
+            self.mesos(f"replace --force mixed/db-{index}")
+        self.assertEqual(marked("/more"), [False, False])
+        self.assertEqual(marked("/data"), [True, True])
+        self.mesos("delete --group mixed")
+
     def test_an_agent_refuses_an_image_for_another_architecture(self):
         image = self.push("foreign", architecture="s390x")
         service = (f"  app: {{<<: *common, image: '{image}',"

@@ -50,9 +50,7 @@ class Case:
 
     def names(self) -> list[str]:
         """What a pattern of the manual may call this case."""
-        starts_first = self.service.keys() & {"ports", "expose", "deploy"}
-        overlaps = bool(starts_first or self.top.get("services"))
-        return [self.name, *self.parts] + ["overlapping"] * overlaps
+        return [self.name, *self.parts]
 
     def further_files(self) -> dict[str, str]:
         return self._named(self.files)
@@ -184,7 +182,10 @@ CASES = [
     _case("bind-files", volumes=["./@:/data:ro"], files={"@/a": "text"},
           FILES="/data /data/a"),
     _case("bind-writable", volumes=["./@:/data"], files={"@/a": "text"},
-          KEEP="/data", FILES="/data/a", use="alone"),
+          KEEP="/data", FILES="/data /data/a", use="alone"),
+    _case("replicas-sharing", image=IMAGE + "-volume", scale=2, use="alone",
+          volumes=["@:/data", "/more"], top={"volumes": {"@": {}}},
+          KEEP="/seeded /more"),
     _case("bind-data", volumes=["./@:/seeded"], files={"@/a": "text"},
           image=IMAGE + "-volume", KEEP="/seeded", FILES="/seeded/a"),
     _case(volumes_from=["@-peer"], KEEP="/seeded", use="alone",
