@@ -73,6 +73,8 @@ constexpr char kNoAccountRoutes[] =
     " runs a release that ignores stored users, teams and registry logins; "
     "upgrade all hosts first";
 constexpr size_t kMaxPasswordInputBytes = 32 << 10;
+// The leader may wait for the other masters, a hash, or 15 s for a registry.
+constexpr io::Duration kAccountTimeout = std::chrono::seconds(25);
 
 json::Value FetchAccounts(Session& session, const std::string& path) {
   const auto answer = session.MasterJson({.target = path});
@@ -215,6 +217,7 @@ void RunUserCommand(Session& session) {
   session.AddFlag(&right, "right");
   bool reads_password = false;
   session.AddFlag(&reads_password, "password_stdin");
+  session.set_default_timeout(kAccountTimeout);
   // Parse would quote a word too many, which may be a password.
   const auto words = session.Parse({kUserUsage, 1, SIZE_MAX});
   const std::string& verb = words[0];
@@ -248,6 +251,7 @@ void RunUserCommand(Session& session) {
 }
 
 void RunTeamCommand(Session& session) {
+  session.set_default_timeout(kAccountTimeout);
   const auto words = session.Parse({kTeamUsage, 1, SIZE_MAX});
   const std::string& verb = words[0];
   if (words.size() == 1 && verb == "list") return ListStoredTeams(session);
@@ -276,8 +280,7 @@ void RunRegistryCommand(Session& session) {
   session.AddFlag(&username, "username");
   bool unchecked = false;
   session.AddFlag(&unchecked, "no_check");
-  // The master waits up to 15 s for the registry.
-  session.set_default_timeout(std::chrono::seconds(20));
+  session.set_default_timeout(kAccountTimeout);
   const auto words = session.Parse({kRegistryUsage, 1, SIZE_MAX});
   if (unchecked && !username)
     session.FailUsage("only 'registry login --username=USER' takes --no_check");
