@@ -283,6 +283,28 @@ class FilesTest(BackupTest):
         self.mesos(*restore, "--copy=" + copy, "--as=db/former")
         self.assertEqual((self.named("/db/former") / "log").read_text(), "+-")
 
+    def test_links_survive_a_backup_without_a_snapshot(self):
+        self.start(data=PERSISTENT)
+        below = self.directory() / "below"
+        below.mkdir()
+        targets = {"latin": b"/caf\xe9", "utf8": "\ufffd".encode(), "a": b".."}
+        for name, target in targets.items():
+            os.symlink(target, bytes(below / name))
+        os.lchown(below / "latin", 12, 34)
+        for mode in "live", "stop":
+            self.mesos("volume", "backup", "db/store", *self.flags,
+                       "--no-live" if mode == "stop" else "--no-stop",
+                       "--" + mode)
+            self.mesos("volume", "restore", "db/store", "--backup=latest",
+                       "--as=db/" + mode)
+            copy = self.named("/db/" + mode) / "below"
+            self.assertEqual(sorted(os.listdir(copy.parent)),
+                             sorted(os.listdir(below.parent)))
+            self.assertEqual({each.name: os.readlink(bytes(each))
+                              for each in copy.iterdir()}, targets)
+            self.assertEqual((copy / "latin").lstat().st_uid, 12)
+            self.assertEqual(copy.stat().st_mtime_ns, below.stat().st_mtime_ns)
+
     def test_a_single_backup_leaves_the_schedule_alone(self):
         self.start(data=NAMED)
         backup = "volume", "backup", "db/rows"

@@ -36,6 +36,7 @@ readonly SPARE_BYTES=$((16 << 20))
 readonly MAX_LIVE_PASSES=4
 readonly BOOT_ID=/proc/sys/kernel/random/boot_id
 readonly EXACT_TAR=(--format=posix --numeric-owner --xattrs '--xattrs-include=*')
+readonly WORK_BY_DESCRIPTOR=dev/fd/7
 exec 9>&1
 
 say() { echo "$*" >&9 || true; }
@@ -377,7 +378,10 @@ action_copy_frozen() {
   are_frozen || fail "the pause was ended early; try again"
 }
 
-archive() { tar -c "${EXACT_TAR[@]}" -C "$1" --no-recursion --null -T -; }
+archive() { tar -c "${EXACT_TAR[@]}" -C "$1" "${@:2}" --no-recursion --null -T -; }
+
+# Lists the links whose targets may not be UTF-8, which restic 0.14 would alter.
+odd_links() { env -C "$1" find . -ignore_readdir_race -lname '*[! -~]*' -print0; }
 
 # Restores what cp cannot, verifies, and notes what restic 0.14 would lose.
 complete_snapshot() {
@@ -392,8 +396,7 @@ complete_snapshot() {
     <(entries "$2/data" | cut -z -d ' ' -f 2- | sorted) ||
     fail "the local copy differs from the volume; check the disk"
   sparse_files "$1" >"$2/sparse"
-  env -C "$2/data" find . -lname '*[! -~]*' -print0 |
-    archive "$2/data" >"$2/links.tar"
+  odd_links "$2/data" | archive "$2/data" >"$2/links.tar"
 }
 
 # A pause copies without a sync, so its files may have changed unnoticed since.
@@ -517,6 +520,19 @@ upload() {
   cd "$VOLUME_WORK"
 }
 
+# Uploads the volume with the index $2 itself, with an archive of its odd links.
+# restic compares only backups of the same paths, so the archive needs one that
+# is the same in every task. restic reports what find and tar cannot read.
+upload_in_place() {
+  local notes=()
+  odd_links "${directories[$2]}" >links || true
+  if [[ -s links ]]; then
+    archive "${directories[$2]}" --ignore-failed-read <links >links.tar
+    notes=("/$WORK_BY_DESCRIPTOR/links.tar")
+  fi
+  upload "$1" "$2" "${directories[$2]}" "${notes[@]}" 7<"$VOLUME_WORK"
+}
+
 report_upload() {
   local directory bytes=0 path=${RESTIC_REPOSITORY#local:}
   [[ ! -e report ]] || head -n 1 report
@@ -555,7 +571,7 @@ action_upload_live() {
   touch began
   sleep 0.02
   settle "${directories[@]}"
-  for i in "${!directories[@]}"; do upload live "$i" "${directories[i]}"; done
+  for i in "${!directories[@]}"; do upload_in_place live "$i"; done
   [[ -n $(find "${directories[@]}" -cnewer began -print -quit 2>&1 || true) ]] ||
     say files unchanged
   report_upload
@@ -563,7 +579,7 @@ action_upload_live() {
 
 action_upload() {
   local i
-  for i in "${!directories[@]}"; do upload stopped "$i" "${directories[i]}"; done
+  for i in "${!directories[@]}"; do upload_in_place stopped "$i"; done
   report_upload
 }
 
@@ -586,8 +602,27 @@ action_seal() {
 
 action_forget() { run_restic forget --prune "${snapshots[@]}" >/dev/null; }
 
+# Lists the links that restic has given Unicode's replacement character.
+altered_links() { find "$1" -lname $'*\xef\xbf\xbd*' -printf '%P\0' | sorted; }
+
+# Corrects the links in $1 from the archive $2. Only paths that find has seen on
+# both sides are touched, so none leads through a link.
+restore_links() {
+  local link path exact
+  exact=$(mktemp -d "$2.XXXXXX")
+  tar -x "${EXACT_TAR[@]}" -C "$exact" -f "$2"
+  find "$exact" -type l -printf '%P\0' | sorted |
+    comm -z -12 - <(altered_links "$1") | while IFS= read -r -d '' link; do
+    path=$1/$link
+    touch -r "${path%/*}" "$VOLUME_WORK/time"
+    mv -T "$exact/$link" "$path"
+    touch -r "$VOLUME_WORK/time" "${path%/*}"
+  done
+  rm -r "$exact" "$2"
+}
+
 # A snapshot holds one directory, whose content becomes that of $2, and perhaps
-# the notes of complete_snapshot.
+# the notes of complete_snapshot or upload_in_place.
 download() {
   local total top reporter status=0 staging=$2/.restoring-$1
   run_restic stats --no-lock --json "$1" >size
@@ -601,13 +636,18 @@ download() {
     status=$?
   kill "$reporter"
   ((status == 0)) || fail_as restic "$status $errors"
+  if [[ -f $staging/$WORK_BY_DESCRIPTOR/links.tar ]]; then
+    chmod -R u+w "$staging/${WORK_BY_DESCRIPTOR%%/*}"
+    mv "$staging/$WORK_BY_DESCRIPTOR/links.tar" "$staging"
+    env -C "$staging" rmdir -p "$WORK_BY_DESCRIPTOR"
+  fi
   top=$(find "$staging" -mindepth 1 -maxdepth 1 -type d)
   if [[ -f $staging/sparse ]]; then
     find "$top" -type f -size +0 -printf '%P\0' | sorted |
       comm -z -12 - "$staging/sparse" | reallocate "$top" --dig-holes
-    tar -x "${EXACT_TAR[@]}" -C "$top" -f "$staging/links.tar"
-    rm "$staging/sparse" "$staging/links.tar"
+    rm "$staging/sparse"
   fi
+  [[ ! -f $staging/links.tar ]] || restore_links "$top" "$staging/links.tar"
   find "$top" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +
   rsync -aAX --super --numeric-ids "$top/" "$2/"
   rmdir "$top" "$staging"
