@@ -28,6 +28,11 @@ constexpr size_t kPasswordSaltBytes = 16;
 constexpr size_t kMaxPasswords = 4;
 constexpr size_t kMaxEncryptionKeys = 16;
 constexpr char kLinkSeparator[] = "# The next certificate links authorities.\n";
+// These two marks set the cluster's own keys apart from the operator's. The
+// first precedes a certificate, and the second begins a password's salt.
+constexpr char kOwnAuthorityMark[] =
+    "# `mesos keys rotate` replaces the next certificate.\n";
+constexpr char kOwnSaltMark[] = "keys:";
 constexpr char kLoginsFile[] = "users/credentials.json";
 
 // The logins whose passwords every master's host has in clear.
@@ -53,12 +58,39 @@ void PlaceKey(const std::string& key, KeyPhase phase, size_t limit,
   keys.insert(phase == KeyPhase::kAccept ? keys.end() : keys.begin(), key);
 }
 
-void PlaceAuthority(const KeyPlan& plan, std::string& bundle) {
-  const KeyPhase phase = PhaseOfKeys(plan.version);
-  absl::StrReplaceAll({{plan.authority, ""}}, &bundle);
-  if (phase == KeyPhase::kRetire) bundle.clear();
-  if (!bundle.empty() && !bundle.ends_with('\n')) bundle += '\n';
-  bundle.insert(phase == KeyPhase::kAccept ? bundle.size() : 0, plan.authority);
+// Returns the first certificate in `text`. One that is not in PEM has one line.
+std::string FirstAuthority(std::string text) {
+  absl::StrReplaceAll({{kOwnAuthorityMark, ""}}, &text);
+  const size_t begin = text.find("-----BEGIN");
+  if (begin == text.npos) return text.substr(0, text.find('\n')) + "\n";
+  const size_t end = text.find('\n', text.find("-----END", begin));
+  return text.substr(begin, end - begin) + "\n";
+}
+
+absl::Status PlaceAuthority(const KeyPlan& plan, const std::string& path,
+                            std::string& bundle) {
+  if (!bundle.ends_with('\n')) bundle += '\n';
+  const std::string marked = kOwnAuthorityMark + plan.predecessor;
+  absl::StrReplaceAll({{marked, marked}, {plan.predecessor, marked}}, &bundle);
+  std::vector<std::string> own = absl::StrSplit(bundle, kOwnAuthorityMark);
+  std::string added = own.front();
+  own.erase(own.begin());
+  // An authority that is not recognized would stay trusted.
+  if (own.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot find the cluster's authority in ", path,
+        "; copy the first certificate of the leader's ca.pem into it, in place "
+        "of any other copy"));
+  }
+  for (std::string& part : own) {
+    const std::string certificate = FirstAuthority(part);
+    added += absl::StrReplaceAll(part, {{certificate, ""}});
+    part = certificate;
+  }
+  PlaceKey(plan.authority, PhaseOfKeys(plan.version), own.size() + 1, own);
+  bundle = absl::StrCat(kOwnAuthorityMark,
+                        absl::StrJoin(own, kOwnAuthorityMark), added);
+  return absl::OkStatus();
 }
 
 // Old keys stay, since they admit nobody. A replica that has yet to catch up
@@ -113,6 +145,50 @@ absl::Status PlaceReplicaSecret(const std::string& secret, KeyPhase phase,
   return absl::OkStatus();
 }
 
+std::string OwnLoginEntry(const char* principal, const std::string& password) {
+  const std::string salt = kOwnSaltMark + auth::Sha256(password);
+  return CredentialEntry(principal, "secret_hash",
+                         auth::VerifierText(auth::MakeVerifier(
+                             password, salt.substr(0, kPasswordSaltBytes))));
+}
+
+// Returns the password that a master's host has in clear, or an empty string.
+std::string ClearPassword(const std::string& path, const std::string& text) {
+  if (!path.ends_with(".json"))
+    return std::string(absl::StripAsciiWhitespace(text));
+  const json::Value file = json::Parse(text).value_or(json::Value());
+  return std::string(file["secret"].AsString());
+}
+
+// Changes the entries of one login, except for those that the operator has
+// added. The one for `current`, which is in clear, gets the mark.
+absl::Status PlacePassword(const char* principal, const std::string& current,
+                           const std::string& next, KeyPhase phase,
+                           std::vector<std::string>& entries) {
+  std::vector<std::string> added;
+  for (const std::string& text : std::exchange(entries, {})) {
+    const json::Value entry = json::Parse(text).value();
+    const auto hash = auth::ParseVerifier(entry["secret_hash"].AsString());
+    if (hash.ok() && hash->salt.starts_with(kOwnSaltMark)) {
+      entries.push_back(text);
+    } else if (hash.ok() ? auth::Verifies(*hash, current)
+                         : entry["secret"].AsString() == current) {
+      entries.push_back(OwnLoginEntry(principal, current));
+    } else {
+      added.push_back(text);
+    }
+  }
+  if (added.size() + 2 > kMaxPasswords) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        kLoginsFile, " has no room for a new password of ", principal,
+        "; leave at most ", kMaxPasswords - 2, " of your own there"));
+  }
+  PlaceKey(OwnLoginEntry(principal, next), phase, kMaxPasswords - added.size(),
+           entries);
+  entries.insert(entries.end(), added.begin(), added.end());
+  return absl::OkStatus();
+}
+
 absl::Status PlaceLogins(const std::string& secrets, KeyPhase phase,
                          Files& files) {
   const auto parsed = CredentialEntries(kLoginsFile, files[kLoginsFile]);
@@ -125,12 +201,16 @@ absl::Status PlaceLogins(const std::string& secrets, KeyPhase phase,
   for (const auto& [principal, path] : kSharedLogins) {
     // A login that the operator has removed does not return.
     if (!by_principal.contains(principal) || !files.contains(path)) continue;
+    const std::string current = ClearPassword(path, files[path]);
+    if (current.empty()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("cannot read the password in ", path,
+                       "; write that file as `mesos init` does"));
+    }
     const std::string password =
         DeriveKey(secrets, path).substr(0, kPasswordDigits);
-    const std::string hash = auth::VerifierText(auth::MakeVerifier(
-        password, auth::Sha256(password).substr(0, kPasswordSaltBytes)));
-    PlaceKey(CredentialEntry(principal, "secret_hash", hash), phase,
-             kMaxPasswords, by_principal[principal]);
+    RETURN_IF_ERROR(PlacePassword(principal, current, password, phase,
+                                  by_principal[principal]));
     if (phase == KeyPhase::kAccept) continue;
     files[path] = std::string(path).ends_with(".json")
                       ? CredentialEntry(principal, "secret", password) + "\n"
@@ -183,7 +263,13 @@ absl::Status WriteKeys(const KeyDirectory& directory, const Pki& pki,
   const auto wanted = WithKeys(files, plan, secrets);
   RETURN_IF_ERROR(wanted.status());
   files = *wanted;
-  for (const auto& [path, text] : files) {
+  // The logins come first, because only its clear text identifies a password
+  // that has no mark yet.
+  std::vector<std::pair<std::string, std::string>> ordered(files.begin(),
+                                                           files.end());
+  std::ranges::stable_partition(
+      ordered, [](const auto& file) { return file.first == kLoginsFile; });
+  for (const auto& [path, text] : ordered) {
     // A secret file that is missing would be created with a public mode.
     const bool is_absent = !stored.contains(path) && path != kChainFile;
     if (is_absent || path == kKeyVersionFile || stored[path] == text) continue;
@@ -213,6 +299,7 @@ void KeyPlan::Read(const client::Field& field) {
   field.Required("authority", authority);
   field.Required("chain", chain);
   field.Required("envelope", envelope);
+  field.Required("predecessor", predecessor);
 }
 
 json::Value KeyPlan::ToJson() const {
@@ -220,7 +307,8 @@ json::Value KeyPlan::ToJson() const {
   return Value(Value::Object{{"version", Value(version)},
                              {"authority", Value(authority)},
                              {"chain", Value(chain)},
-                             {"envelope", Value(envelope)}});
+                             {"envelope", Value(envelope)},
+                             {"predecessor", Value(predecessor)}});
 }
 
 bool KeyPlan::Outdates(const std::string& certificate) const {
@@ -240,6 +328,7 @@ absl::StatusOr<NewKeys> MakeKeys(const Pki& pki, const SharedFiles& shared,
   PlaceKey(next->link, KeyPhase::kUse, kMaxMissedRotations, links);
   NewKeys keys{.plan = {version, next->authority.certificate,
                         kLinkSeparator + absl::StrJoin(links, kLinkSeparator)}};
+  keys.plan.predecessor = FirstAuthority(shared.authority.certificate);
   while (keys.secrets.size() < kSeedDigits)
     keys.secrets += NewHexSecret(random);
   keys.secrets += next->authority.key;
@@ -253,7 +342,7 @@ absl::StatusOr<Files> WithKeys(Files files, const KeyPlan& plan,
   files[kKeyVersionFile] = absl::StrCat(plan.version, "\n");
   for (auto& [path, text] : files) {
     if (path.ends_with(kAuthorityFile)) {
-      PlaceAuthority(plan, text);
+      RETURN_IF_ERROR(PlaceAuthority(plan, path, text));
     } else if (path.ends_with("/replica_credential.json")) {
       RETURN_IF_ERROR(
           PlaceReplicaSecret(DeriveKey(secrets, path), phase, path, text));

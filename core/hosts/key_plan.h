@@ -47,6 +47,9 @@ struct KeyPlan {
   // Follows each host's certificate, and leads to the earlier authorities.
   std::string chain;
   std::string envelope;  // Only a master's host gets one, in base64.
+  // The certificate of the authority that it replaces. This tells a host which
+  // of those that it trusts is the cluster's.
+  std::string predecessor = {};
 
   void Read(const client::Field& field);
   json::Value ToJson() const;
@@ -64,6 +67,7 @@ absl::StatusOr<NewKeys> MakeKeys(const Pki& pki, const SharedFiles& shared,
                                  io::Random& random, int64_t version);
 
 // Returns the shared files at the plan's version. An agent has no `secrets`.
+// Authorities and passwords that the operator has added stay.
 absl::StatusOr<Files> WithKeys(Files files, const KeyPlan& plan,
                                const std::string& secrets);
 

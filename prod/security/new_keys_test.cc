@@ -5,6 +5,8 @@
 #include <ctime>
 #include <string>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "core/auth/credentials.h"
 #include "core/auth/key_file.h"
 #include "core/hosts/key_plan.h"
@@ -93,6 +95,86 @@ TEST(NewKeysTest, AdjacentPhasesWorkTogetherAndTheLastRefusesOldKeys) {
         auth::ParseKeyFile(shared.files.at("master/secrets.key")).value()[1],
         auth::ParseKeyFile(removed.files.at("master/secrets.key")).value()[0]);
   }
+}
+
+class AddedKeysTest : public testing::Test {
+ protected:
+  hosts::SharedFiles Found() {
+    return hosts::SharedFiles::Parse(
+               FoundCluster(host_, now_).value().at(hosts::kSharedFile))
+        .value();
+  }
+  std::string Certify(const hosts::SharedFiles& shared) {
+    return shared
+        .Certify(OpenSslPki(), host_.enrollment, hosts::Role::kMaster, now_)
+        .value();
+  }
+  absl::StatusOr<hosts::NewKeys> NewKeys() {
+    return hosts::MakeKeys(OpenSslPki(), shared_, random_,
+                           ++plans_ * hosts::kKeyPhases);
+  }
+  // Takes the shared files straight to one phase of a new plan.
+  void Rotate(hosts::KeyPhase phase) {
+    hosts::NewKeys keys = NewKeys().value();
+    keys.plan.version += static_cast<int>(phase);
+    shared_ =
+        hosts::SharedFiles::From(
+            hosts::WithKeys(shared_.files, keys.plan, keys.secrets).value())
+            .value();
+  }
+  void AddPassword(const std::string& password) {
+    std::string& logins = shared_.files.at("users/credentials.json");
+    logins.insert(logins.find('[') + 1,
+                  R"({"principal": "admin", "secret": ")" + password + "\"},");
+  }
+  auth::CredentialStore Logins() {
+    return auth::CredentialStore::Parse(
+               shared_.files.at("users/credentials.json"))
+        .value();
+  }
+
+  io::SeededRandom random_{1};
+  const io::WallTime now_{std::chrono::seconds(std::time(nullptr))};
+  const hosts::Identity host_ =
+      hosts::Identity::New(OpenSslPki(), random_, "host", "10.0.0.1").value();
+  hosts::SharedFiles shared_ = Found();
+  int plans_ = 0;
+};
+
+TEST_F(AddedKeysTest, TheyStayAndAllOfTheClustersGo) {
+  const hosts::SharedFiles first = shared_;
+  const hosts::SharedFiles other = Found();
+  shared_.files.at("ca.pem") += other.authority.certificate;
+  shared_.files.at("agent/ca.pem").insert(0, other.authority.certificate);
+  AddPassword("mine");
+  Rotate(hosts::KeyPhase::kAccept);
+  Rotate(hosts::KeyPhase::kUse);
+  const hosts::SharedFiles second = shared_;
+  Rotate(hosts::KeyPhase::kRetire);
+  for (const char* path : {"ca.pem", "agent/ca.pem"}) {
+    const hosts::SharedFiles verifier{.authority = {shared_.files.at(path)}};
+    EXPECT_TRUE(Trusts(verifier, Certify(other)));
+    EXPECT_TRUE(Trusts(verifier, Certify(shared_)));
+    EXPECT_FALSE(Trusts(verifier, Certify(first)));
+    EXPECT_FALSE(Trusts(verifier, Certify(second)));
+    STACK_OF(X509)* const all = ReadCertificates(shared_.files.at(path));
+    EXPECT_EQ(sk_X509_num(all), 2);
+    sk_X509_pop_free(all, X509_free);
+  }
+  EXPECT_TRUE(Logins().AcceptsQuickly({"admin", "mine"}));
+  EXPECT_TRUE(AdmitsAdmin(shared_, shared_));
+  EXPECT_FALSE(AdmitsAdmin(shared_, first));
+  EXPECT_FALSE(AdmitsAdmin(shared_, second));
+}
+
+TEST_F(AddedKeysTest, TooManyPasswordsAreRefused) {
+  for (const char* password : {"a", "b", "c"}) AddPassword(password);
+  EXPECT_TRUE(absl::StrContains(NewKeys().status().message(), "has no room"));
+}
+
+TEST_F(AddedKeysTest, AnAuthorityThatIsNotRecognizedIsRefused) {
+  absl::StrReplaceAll({{"\n", "\r\n"}}, &shared_.files.at("agent/ca.pem"));
+  EXPECT_TRUE(absl::StrContains(NewKeys().status().message(), "agent/ca.pem"));
 }
 
 TEST(NewKeysTest, OnlyTheRecipientOpensAnEnvelope) {

@@ -114,6 +114,7 @@ void AddKeyPlan(const registry::RegistryState& state,
   for (const KeyRecord::Plan& stored : record.plans()) {
     if (stored.version() <= version) continue;
     hosts::KeyPlan plan{stored.version(), stored.authority(), stored.chain()};
+    plan.predecessor = stored.predecessor();
     for (const KeyRecord::Envelope& envelope : stored.envelopes()) {
       if (envelope.recipient() == recipient)
         plan.envelope = absl::Base64Escape(envelope.sealed());
@@ -240,6 +241,7 @@ absl::Status KeyRotation::AddPlan(KeyRecord& record) {
   plan.set_version(keys->plan.version);
   plan.set_authority(keys->plan.authority);
   plan.set_chain(keys->plan.chain);
+  plan.set_predecessor(keys->plan.predecessor);
   for (const auto& [recipient, request] : KeyRecipients(state())) {
     KeyRecord::Envelope& envelope = *plan.add_envelopes();
     envelope.set_recipient(recipient);

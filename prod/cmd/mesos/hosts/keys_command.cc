@@ -39,6 +39,7 @@ constexpr char kNotReplaced[] =
   * the values of secrets, among them the passwords of backup repositories;
   * registry logins, and the URLs of webhooks;
   * the keys of public certificates, and of the ACME account;
+  * passwords and authorities that you added to credentials.json or a ca.pem;
   * the environment of apps and jobs, and the hashes of all other passwords.
 Users' tokens stay valid; see 'mesos token list'.)";
 
@@ -153,11 +154,9 @@ void RotateKeys(Session& session, bool yes, io::Duration wait) {
     if (!yes) {
       cli::commands::RequireConsent(
           session,
-          "All join tokens will stop working, and so will the passwords of "
-          "admin "
-          "and prometheus in users/credentials.json, also any that you wrote "
-          "there. "
-          "Each ca.pem will hold only the new authority.");
+          "All join tokens will stop working, and so will the passwords in "
+          "admin/credential.json and prometheus/password, even if you chose "
+          "them.");
     }
     session.Check(AskAboutKeys(session, "POST"));
   }
