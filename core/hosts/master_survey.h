@@ -1,7 +1,8 @@
-// Asks every listed master for what a master's host must learn even without a
+// Asks every listed master for what a host must learn even without a
 // leader, or against the word of one:
 //
-// * new keys, without which its replicas could not help to elect a leader;
+// * new keys, without which a master's replicas could not help to elect a
+// leader;
 // * that `mesos recover` has begun a new generation of the log, so that the
 //   masters of the old one no longer speak for the cluster.
 

@@ -15,6 +15,9 @@
 namespace quorate::hosts {
 namespace {
 
+// Agents' hosts are many, so they ask all masters only once in so many rounds.
+constexpr int kRoundsPerAgentSurvey = 5;
+
 struct Renewal {
   static constexpr char kSubject[] = "the answer to the renewal";
   std::string masters;
@@ -23,6 +26,8 @@ struct Renewal {
   std::string marathons;
   std::optional<std::string> order;
   std::optional<KeyPlan> keys;
+  std::string former_masters;
+  std::string recovery;
 
   void Read(const client::Field& field) {
     field.Required("masters", masters);
@@ -31,6 +36,8 @@ struct Renewal {
     field.Optional("marathons", marathons);
     field.Optional("settings", order);
     field.Optional("keys", keys);
+    field.Optional("former_masters", former_masters);
+    field.Optional("recovery", recovery);
   }
 };
 
@@ -43,13 +50,15 @@ absl::Status InFile(const char* path, const absl::Status& error) {
 
 // With the default lifetime, 0.6 is six days before the programs begin to warn.
 Renewer::Renewer(io::Environment& environment, io::Network& network,
-                 const Pki& pki, std::string directory, Replace replace)
+                 io::Network& unverified, const Pki& pki, std::string directory,
+                 Replace replace)
     : environment_(environment),
       network_(network),
       pki_(pki),
       directory_(std::move(directory) + "/"),
       replace_(std::move(replace)),
       renewal_point_(0.5 + 0.1 * environment.random().Fraction()),
+      relay_(environment.clock(), unverified),
       work_queue_(environment.NewWorkQueue("renewal")) {
   Begin();
 }
@@ -64,7 +73,7 @@ absl::Status Renewer::ReadFiles() {
   round_.key_problem =
       AdoptKeys({environment_.disk(), directory_, replace_}, pki_, round_.keys);
   for (const char* path : {kIdentityFile, kMastersFile, kMarathonsFile,
-                           kCertificateFile, kSharedFile}) {
+                           kCertificateFile, kSharedFile, kRecoveryFile}) {
     const auto text = environment_.disk().ReadFile(directory_ + path);
     if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
     round_.stored[path] = text.value_or("");
@@ -102,14 +111,22 @@ absl::Status Renewer::ReadSharedFiles() {
 }
 
 void Renewer::SurveyMasters() {
-  survey_.Ask(round_.masters, round_.identity.enrollment, round_.keys.version);
+  const bool is_new =
+      std::exchange(surveyed_, round_.masters) != round_.masters;
+  if (is_new || round_.shared ||
+      ++rounds_since_survey_ >= kRoundsPerAgentSurvey) {
+    rounds_since_survey_ = 0;
+    survey_.Ask(round_.masters, round_.identity.enrollment,
+                round_.keys.version);
+  }
   round_.masters = survey_.CurrentMasters();
   if (const KeyPlan* plan = survey_.PlanAfter(round_.keys.version))
     round_.wanted[kKeyPlanFile] = json::ToText(plan->ToJson());
 }
 
 void Renewer::Ask() {
-  if (round_.shared) SurveyMasters();
+  SurveyMasters();
+  relay_.Tell(round_.stored[kRecoveryFile]);
   round_.problem.Update(round_.key_problem);
   const bool outdated = round_.keys.Outdates(round_.stored[kCertificateFile]);
   const std::string key_problem(outdated ? "it needs a new certificate"
@@ -168,6 +185,9 @@ absl::Status Renewer::TakeAnswer(const absl::StatusOr<std::string>& body) {
   if (!masters.ok()) return masters.status();
   if (!Mutated(NamedBug("hosts.masters_not_stored")))
     round_.wanted.merge(ListFiles(*masters));
+  round_.wanted[kRecoveryFile] = NextRecoveryFile(
+      round_.stored[kRecoveryFile], round_.stored[kMastersFile],
+      renewal->former_masters, renewal->recovery);
   if (renewal->keys)
     round_.wanted[kKeyPlanFile] = json::ToText(renewal->keys->ToJson());
   if (!renewal->marathons.empty())

@@ -20,6 +20,7 @@
 #include "core/client/channel.h"
 #include "core/hosts/files.h"
 #include "core/hosts/master_survey.h"
+#include "core/hosts/recovery_relay.h"
 #include "io/environment.h"
 
 namespace quorate::hosts {
@@ -35,9 +36,11 @@ class Renewer {
                                              const std::string& text)>;
 
   // `network` verifies servers with the cluster's authority, and presents no
-  // certificate. The references outlive the renewer, which starts at once.
-  Renewer(io::Environment& environment, io::Network& network, const Pki& pki,
-          std::string directory, Replace replace);
+  // certificate. `unverified` accepts any server. The references outlive the
+  // renewer, which starts at once.
+  Renewer(io::Environment& environment, io::Network& network,
+          io::Network& unverified, const Pki& pki, std::string directory,
+          Replace replace);
 
   // A problem of the last round, which is logged when it changes.
   const absl::Status& problem() const { return problem_; }
@@ -85,6 +88,9 @@ class Renewer {
   bool removed_ = false;  // As the last leader that answered has said.
   absl::Status problem_;
   MasterSurvey survey_{environment_.clock(), network_};
+  std::vector<io::Endpoint> surveyed_;
+  int rounds_since_survey_ = 0;
+  RecoveryRelay relay_;
   std::vector<io::Endpoint> channel_masters_;
   std::unique_ptr<client::Channel> channel_;
   io::Timer timer_;

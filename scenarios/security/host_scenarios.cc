@@ -361,6 +361,7 @@ sim::Plan DrawHostPlan(uint64_t seed) {
   plan.Add({"lost-majorities", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   plan.Add({"setting-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
   plan.Add({"address-changes", sim::Plan::Kind::kSize, random.Below(3), 0, 3});
+  plan.Add({"split-recoveries", sim::Plan::Kind::kSize, random.Below(2), 0, 3});
   return plan;
 }
 
@@ -392,12 +393,23 @@ void RejoinAll(JoinedCluster& c) {
   });
 }
 
-// All masters but one lose power. They return after the recovery, and have yet
-// to join again.
-void LoseMajority(JoinedCluster& c, io::Random& random) {
+// All masters but one lose power, or are cut off. They return after the
+// recovery, and have yet to join again.
+void LoseMajority(sim::World& world, const sim::Plan& plan, JoinedCluster& c,
+                  io::Random& random) {
+  const uint64_t chance = plan.at("split-recoveries");
+  const bool splits = chance > 0 && random.Below(3) < chance;
+  while (splits && c.Masters().size() < 3 && !world.failure())
+    c.Add(Role::kMaster);
+  if (splits && c.Masters().size() == c.members().size()) c.Add(Role::kAgent);
   c.AwaitHealthy();
   std::vector<JoinedHost*> lost = c.Masters();
   JoinedHost* const survivor = lost[random.Below(lost.size())];
+  if (splits && !world.failure()) {
+    return RecoverInPartition(
+        world, c, *survivor,
+        **std::ranges::find(c.members(), Role::kAgent, &JoinedHost::role));
+  }
   std::erase(lost, survivor);
   for (JoinedHost* host : lost) host->LosePower();
   RecoverOn(c, *survivor, /*may_force=*/true);
@@ -410,7 +422,7 @@ JoinedHost* RunHostRound(sim::World& world, const sim::Plan& plan,
   // These two knobs give the chance of a round, in thirds.
   const bool rotates = random.Below(3) < plan.at("key-rotations");
   const bool recovers = random.Below(3) < plan.at("lost-majorities");
-  if (recovers) LoseMajority(c, random);
+  if (recovers) LoseMajority(world, plan, c, random);
   std::optional<MovedHost> moved;
   if (const uint64_t chance = plan.at("address-changes");
       chance > 0 && !recovers && random.Below(3) < chance) {

@@ -13,6 +13,7 @@
 #include "core/crypto/secret.h"
 #include "core/hosts/calls.h"
 #include "core/hosts/key_plan.h"
+#include "core/hosts/recovery_relay.h"
 #include "core/registry/registrar.h"
 #include "core/wire/agent.pb.h"
 #include "scenarios/scenario.h"
@@ -26,6 +27,7 @@ using hosts::Role;
 using sim::HostFile;
 using sim::JoinedCluster;
 using sim::JoinedHost;
+using sim::SendFrom;
 
 constexpr char kReplicaSecrets[] = "master/replica_credential.json";
 
@@ -74,26 +76,6 @@ std::vector<JoinedHost*> GrowToThreeMasters(JoinedCluster& c) {
 void Separate(JoinedCluster& c, JoinedHost& one, JoinedHost& other) {
   c.network().Cut(one.ip(), other.ip());
   c.network().Cut(other.ip(), one.ip());
-}
-
-absl::StatusOr<std::string> SendFrom(JoinedHost& host, const JoinedHost& master,
-                                     const http::Request& request) {
-  absl::StatusOr<std::string> body;
-  const absl::Status status =
-      host.Run([&](sim::Process& process, const JoinedHost::Done& done) {
-        std::shared_ptr<client::Channel> channel =
-            hosts::NewLeaderChannel(process.clock(), process.network(),
-                                    {{master.ip(), hosts::kMasterPort}});
-        channel->Send(
-            request, client::Channel::Retry::kNever,
-            [&body, done](const client::Origin& from, const auto& response) {
-              body = hosts::BodyOf(from, response);
-              done(body.status());
-            });
-        return channel;
-      });
-  if (!status.ok()) return status;
-  return body;
 }
 
 // Returns the error with which `master` answers a Marathon on `host`.
@@ -150,7 +132,7 @@ SCENARIO(Recover, ASurvivorGoesOnAndTheOthersRejoin) {
 }
 
 // Two former masters return together and elect a leader. They reach the agent,
-// but at first not the survivor.
+// whose renewer has missed the recovery, but at first not the survivor.
 SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {
   JoinedCluster c(world);
   auto old = GrowToThreeMasters(c);
@@ -165,16 +147,15 @@ SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {
   EXPECT_SOON(agent.registered(), 3min);
   for (JoinedHost* host : c.members()) {
     if (host != &survivor) Separate(c, *host, survivor);
-    host->StartUnits();
   }
+  world.RunFor(10s);
   // Even an agent that looks for the old masters does not follow them.
-  EXPECT_NOW(
-      agent
-          .Install(hosts::ListFiles({{old[0]->ip(), hosts::kMasterPort},
-                                     {old[1]->ip(), hosts::kMasterPort}}))
-          .ok());
+  hosts::Files files = hosts::ListFiles(
+      {{old[0]->ip(), hosts::kMasterPort}, {old[1]->ip(), hosts::kMasterPort}});
+  files[hosts::kRecoveryFile] = "";
+  EXPECT_NOW(agent.Install(files).ok());
   agent.LosePower();
-  agent.StartUnits();
+  for (JoinedHost* host : c.members()) host->StartUnits();
   EXPECT_SOON(std::ranges::any_of(old, HostLeads), 3min);
   StoreMarker(c, "lost");
   EXPECT_NOW(!world.RunUntil([&] { return agent.registered(); }, 2min));
@@ -192,8 +173,26 @@ SCENARIO(Recover, AnOldMajorityGetsNoAgentAndYields) {
     EXPECT_NOW(HasMarker(*host, "new") && !HasMarker(*host, "lost"));
 }
 
+SCENARIO(Recover, AnAgentBetweenTheSidesPreventsOrEndsASplit) {
+  JoinedCluster c(world);
+  const auto masters = GrowToThreeMasters(c);
+  JoinedHost& agent = *c.members().back();
+  for (const JoinedHost* master : masters) {
+    const auto forged =
+        SendFrom(agent, *master,
+                 hosts::JsonPost("/join/recovery",
+                                 {{"recovery", json::Value("4000000000 00")}}));
+    EXPECT_NOW(absl::IsUnauthenticated(forged.status()));
+  }
+  RecoverInPartition(world, c, *masters[2], agent);
+  for (JoinedHost* host : masters) RecoverOn(c, *host, /*may_force=*/false);
+  c.AwaitHealthy();
+  EXPECT_SOON(HostFile(agent, hosts::kRecoveryFile).empty(), 3min);
+}
+
 // No link tells these two of the new generation, because they were removed and
-// their keys are void. They must stop all the same, and cannot be recovered.
+// their keys are void. They must stop all the same, first on the word of an
+// agent that has restarted meanwhile, and cannot be recovered.
 SCENARIO(Recover, ARemovedMajorityLearnsThatItMustStop) {
   JoinedCluster c(world);
   auto old = GrowToThreeMasters(c);
@@ -203,12 +202,17 @@ SCENARIO(Recover, ARemovedMajorityLearnsThatItMustStop) {
   RecoverOn(c, survivor, /*may_force=*/true);
   for (JoinedHost* host : old) c.Remove(*host, /*may_split=*/true);
   ExpectKeysReplaced(world, c, RotateKeys(c));
+  JoinedHost& agent = *c.members().back();
+  agent.LosePower();
+  Separate(c, agent, survivor);
   for (JoinedHost* host : old) {
     Separate(c, *host, survivor);
     host->StartUnits();
   }
   EXPECT_SOON(std::ranges::any_of(old, HostLeads), 3min);
   world.RunFor(30s);
+  agent.StartUnits();
+  EXPECT_SOON(std::ranges::none_of(old, HostLeads), 3min);
   c.network().ClearAllFaults();
   for (JoinedHost* host : old) EXPECT_SOON(host->knows_its_removal(), 3min);
   old[1]->LosePower();
@@ -401,6 +405,34 @@ std::string GenerationOn(JoinedHost& host) {
   const auto body =
       SendFrom(host, host, {.target = "/join/authority?key_version=0"});
   return body.ok() ? absl::StrCat(JsonOf(*body)["generation"].AsInt()) : "";
+}
+
+void RecoverInPartition(sim::World& world, JoinedCluster& c,
+                        JoinedHost& survivor, JoinedHost& agent) {
+  std::vector<JoinedHost*> old = c.Masters();
+  std::erase(old, &survivor);
+  const auto old_side_leads = [&] {
+    return std::ranges::any_of(old, HostLeads);
+  };
+  for (JoinedHost* host : old) Separate(c, *host, survivor);
+  world.RunFor(45s);
+  EXPECT_SOON(old_side_leads() && agent.registered(), 3min);
+  if (sim::RunRecovery(survivor, /*may_force=*/true).ok())
+    return world.Fail("a recovery has deposed a leader that an agent follows");
+  for (JoinedHost* host : c.members()) {
+    if (host != &survivor) Separate(c, *host, survivor);
+  }
+  RecoverOn(c, survivor, /*may_force=*/true);
+  EXPECT_SOON(HostLeads(&survivor) && old_side_leads(), 3min);
+  c.network().ClearFaults(agent.ip(), survivor.ip());
+  c.network().ClearFaults(survivor.ip(), agent.ip());
+  EXPECT_SOON(!old_side_leads(), 3min);
+  world.RunFor(10s);
+  if (world.RunUntil(old_side_leads, 30s))
+    return world.Fail(
+        "former masters lead, although an agent reaches both sides");
+  EXPECT_SOON(agent.registered(), 5min);
+  c.network().ClearAllFaults();
 }
 
 void RecoverOn(JoinedCluster& c, JoinedHost& host, bool may_force) {

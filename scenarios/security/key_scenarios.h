@@ -19,6 +19,13 @@ std::string GenerationOn(sim::JoinedHost& host);
 // Runs `mesos recover` until it succeeds.
 void RecoverOn(sim::JoinedCluster& c, sim::JoinedHost& host, bool may_force);
 
+// Cuts `survivor` off from the other masters, and recovers there while those
+// run. It needs three masters and the host `agent`, which prevents the recovery
+// while it reaches both sides, and later stops the old one. The network then
+// heals.
+void RecoverInPartition(sim::World& world, sim::JoinedCluster& c,
+                        sim::JoinedHost& survivor, sim::JoinedHost& agent);
+
 }  // namespace quorate::scenarios
 
 #endif  // QUORATE_SCENARIOS_SECURITY_KEY_SCENARIOS_H_

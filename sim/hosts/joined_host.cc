@@ -96,7 +96,7 @@ std::shared_ptr<void> JoinedHost::StartUnit(Unit unit, Process& process) {
   const std::shared_ptr<io::Network> tls =
       NewModelTls(process, kOwnAuthorities, /*mutual=*/false);
   auto renewer = MakeWith<hosts::Renewer>(
-      tls, process, *tls, ModelPki(), kHostDirectory,
+      tls, process, *tls, process.network(), ModelPki(), kHostDirectory,
       [&process](const std::string& path, const std::string& text) {
         return process.disk().WriteFileDurably(path, text);
       });

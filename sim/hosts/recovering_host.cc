@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
+#include "core/hosts/calls.h"
 #include "core/log/tool/offline.h"
 #include "io/status_macros.h"
 #include "sim/hosts/model_tls.h"
@@ -54,6 +55,16 @@ class SimulatedRecovery final : public log_tool::RecoveringHost {
           });
     }));
     return views;
+  }
+
+  absl::StatusOr<std::vector<std::string>> LeadersOfAgents() override {
+    const auto body = SendFrom(host_, host_, {.target = "/join/recovery"});
+    RETURN_IF_ERROR(body.status());
+    const json::Value answer = json::Parse(*body).value();
+    std::vector<std::string> leaders;
+    for (const json::Value& name : answer["leaders"].items())
+      leaders.emplace_back(name.AsString());
+    return leaders;
   }
 
   absl::Status Confirm(const std::string& consequences) override {
@@ -109,6 +120,26 @@ class SimulatedRecovery final : public log_tool::RecoveringHost {
 };
 
 }  // namespace
+
+absl::StatusOr<std::string> SendFrom(JoinedHost& host, const JoinedHost& master,
+                                     const http::Request& request) {
+  absl::StatusOr<std::string> body;
+  const absl::Status status =
+      host.Run([&](Process& process, const JoinedHost::Done& done) {
+        std::shared_ptr<client::Channel> channel =
+            hosts::NewLeaderChannel(process.clock(), process.network(),
+                                    {{master.ip(), hosts::kMasterPort}});
+        channel->Send(
+            request, client::Channel::Retry::kNever,
+            [&body, done](const client::Origin& from, const auto& response) {
+              body = hosts::BodyOf(from, response);
+              done(body.status());
+            });
+        return channel;
+      });
+  if (!status.ok()) return status;
+  return body;
+}
 
 absl::Status JoinMastersLog(JoinedHost& host,
                             std::vector<std::string> masters) {

@@ -19,6 +19,10 @@ absl::Status JoinMastersLog(JoinedHost& host, std::vector<std::string> masters);
 absl::StatusOr<std::vector<log_tool::RecoveryStep>> RunRecovery(
     JoinedHost& host, bool may_force);
 
+// Sends one request without a login. The result is that of hosts::BodyOf.
+absl::StatusOr<std::string> SendFrom(JoinedHost& host, const JoinedHost& master,
+                                     const http::Request& request);
+
 }  // namespace quorate::sim
 
 #endif  // QUORATE_SIM_HOSTS_RECOVERING_HOST_H_

@@ -14,6 +14,7 @@
 #include "core/build/git_sha.h"
 #include "core/json/writer.h"
 #include "core/monitoring/exposition.h"
+#include "core/wire/leader_header.h"
 
 namespace quorate::agent {
 namespace {
@@ -124,8 +125,11 @@ void Endpoints::Add(http::Router& router, const std::string& path,
 }
 
 void Endpoints::AddRoutes(http::Router& router) {
-  router.Add("GET", "/health", [](const Request&, Responder responder) {
-    responder.Send(http::Response());
+  router.Add("GET", "/health", [this](const Request&, Responder responder) {
+    http::Response response;
+    response.headers.Set(wire::kLeaderHeader,
+                         context_.snapshot().master_hostname);
+    responder.Send(std::move(response));
   });
   Add(router, "/version", VersionJson);
   Add(router, "/flags",

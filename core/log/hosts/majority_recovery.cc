@@ -27,11 +27,20 @@ constexpr char kForceWarning[] =
     "deployments, jobs and their runs, secrets, users, tokens and hosts go "
     "back to this host's state. Tasks that this state lacks are stopped, and "
     "a job may run again. A login that was removed meanwhile works again.\n"
-    "This host cannot tell whether those masters are down or only cut off. "
-    "If they run, repair the network instead: this recovery deposes them, "
-    "also if one of them was recovered earlier.\n"
-    "Until they reach this host, they may accept changes and report success, "
-    "and all those changes are lost. Keep them switched off until then.\n";
+    "No host within this one's reach reports those masters, but they may only "
+    "be "
+    "cut off. If they run, repair the network instead: this recovery deposes "
+    "them, also if one of them was recovered earlier.\n"
+    "Until they reach this host, or an agent that has followed it, they may "
+    "accept changes and report success. Those changes never apply here. They "
+    "stay on those hosts, where 'mesos recover' lists them. Keep those hosts "
+    "switched off until then.\n";
+
+std::string StillLeads(const std::string& witness, const std::string& leader) {
+  return absl::StrCat(witness, " still follows the leader ", leader,
+                      ", so its majority is only cut off from this host; "
+                      "repair the network, or switch those masters off");
+}
 
 Replicas NewestGeneration(const LogView& view, const std::string& cluster_id) {
   std::map<uint32_t, Replicas> by_generation;
@@ -104,6 +113,10 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
                     view.refusals.begin()->second,
                     "); see 'mesos status' there, or switch that host off");
     }
+    for (const auto& [other, status] : replicas) {
+      if (other != ip && !status.leader_address().empty())
+        return refuse(StillLeads(other, status.leader_address()));
+    }
     if (best_ip == ip) return ForcingStep(name, own, replicas);
     return refuse(best_ip, " has newer data; run 'mesos recover' there first");
   }
@@ -122,6 +135,19 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
   return step;
 }
 
+absl::Status CheckAgentsSeeNoLeader(RecoveringHost& host) {
+  const auto leaders = host.LeadersOfAgents();
+  if (!leaders.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat("this host's master cannot ask the agents whether the "
+                     "other masters run: ",
+                     leaders.status().message()));
+  }
+  return leaders->empty()
+             ? absl::OkStatus()
+             : absl::UnavailableError(StillLeads("an agent", leaders->front()));
+}
+
 absl::StatusOr<std::vector<RecoveryStep>> NextSteps(RecoveringHost& host,
                                                     const std::string& ip) {
   for (int survey = 1;; ++survey) {
@@ -133,6 +159,10 @@ absl::StatusOr<std::vector<RecoveryStep>> NextSteps(RecoveringHost& host,
       const absl::StatusOr<RecoveryStep> step = NextStep(name, view, ip);
       obstacle.Update(step.status());
       if (step.ok() && step->action != Action::kNone) steps.push_back(*step);
+    }
+    if (obstacle.ok() && !steps.empty() && steps[0].action == Action::kForce &&
+        steps[0].log == views->front().first) {
+      obstacle = CheckAgentsSeeNoLeader(host);
     }
     if (obstacle.ok()) return steps;
     if (survey == kMaxSurveys) return obstacle;

@@ -44,8 +44,11 @@ class RecoveringHost {
   virtual ~RecoveringHost() = default;
 
   // Returns each log's name and view, in the order in which to recover them.
+  // The first is the masters'.
   using Views = std::vector<std::pair<std::string, LogView>>;
   virtual absl::StatusOr<Views> Survey() = 0;
+  // Returns the leading masters that the agents within this host's reach see.
+  virtual absl::StatusOr<std::vector<std::string>> LeadersOfAgents() = 0;
   // Fails unless the operator accepts the consequences.
   virtual absl::Status Confirm(const std::string& consequences) = 0;
   // For kForce and kDiscard, this stops the replica and starts it again.
@@ -54,6 +57,7 @@ class RecoveringHost {
 };
 
 // Returns the steps that it has taken, once the host at `ip` votes in all logs.
+// It forces no log whose leader a replica or an agent still sees.
 absl::StatusOr<std::vector<RecoveryStep>> RecoverLogs(RecoveringHost& host,
                                                       const std::string& ip);
 

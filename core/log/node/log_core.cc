@@ -257,6 +257,10 @@ void LogNode::Core::OnMessage(absl::string_view payload, MemberId* from) {
 void LogNode::Core::Receive(LogMessage* message) {
   // A tool belongs to no cluster, so its requests bypass admission.
   if (message->has_admin_request()) {
+    if (replica_.active() && message->cluster_id().empty() &&
+        message->generation() > replica_.identity().generation()) {
+      gate_.OnOtherGeneration(message->generation());
+    }
     return admin_.OnRequest(message->from(), message->mutable_admin_request());
   }
   if (!message->to().empty() && message->to() != replica_.me()) return;

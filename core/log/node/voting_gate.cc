@@ -89,6 +89,7 @@ void VotingGate::Quarantine(const std::string& reason) {
 void VotingGate::OnOtherGeneration(uint32_t generation) {
   replica_.NoteGeneration(generation);
   if (replica_.outdated() && replica_.acceptor().voting()) {
+    LOG(ERROR) << replica_.OutdatedReason();
     Update();
     leadership_.StepDown(
         absl::FailedPreconditionError(replica_.OutdatedReason()));

@@ -123,7 +123,7 @@ void Client::OnUp(const wire::Handshake&) {
 void Client::Send() {
   log::LogMessage message;
   message.set_cluster_id("");
-  message.set_generation(0);
+  message.set_generation(options_.known_generation);
   message.set_from(id_);
   message.set_to("");
   message.set_incarnation(0);

@@ -31,6 +31,9 @@ class Client final : public wire::Dialer::Listener {
     io::Duration long_timeout = std::chrono::seconds(90);
     // May be null; outlives the client.
     wire::Authenticator* authenticator = nullptr;
+    // Unless it is 0, each request tells the replica that this generation of
+    // its log exists. A replica of an earlier one then stops voting.
+    uint32_t known_generation = 0;
   };
   using OnReply = std::function<void(absl::StatusOr<log::AdminReply>)>;
 

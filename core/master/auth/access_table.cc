@@ -74,7 +74,10 @@ constexpr RouteRule kRouteRules[] = {
     {"POST", "/join", kPublic},
     {"POST", "/join/check", kPublic},
     {"POST", "/join/renew", kPublic},
+    {"POST", "/join/recovery", kPublic},
     {"GET", "/join/authority", kPublic},
+    // It takes no input, and names only the leader and the hosts of 3.1.
+    {"GET", "/join/recovery", kPublic},
 
     // Each call is authorized when it has been parsed.
     {"*", "/api/v1", kCalls},

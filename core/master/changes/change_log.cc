@@ -9,15 +9,13 @@
 #include "core/auth/acls.h"
 #include "core/history/view.h"
 #include "core/master/changes/change.pb.h"
+#include "core/master/changes/change_records.h"
 #include "core/master/state/events.h"
 #include "core/registry/records.h"
 
 namespace quorate::master {
 namespace {
 
-// A key continues with a number, since clocks differ between leaders. The time
-// and a random part tell apart the changes that are written together.
-constexpr char kChangePrefix[] = "change/";
 constexpr int kNumberDigits = 12;
 
 http::Response ListChanges(const Context& context,

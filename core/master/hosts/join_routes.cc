@@ -44,7 +44,9 @@ JoinRoutes::JoinRoutes(Context& context, Dispatch& dispatch,
     : context_(context),
       authority_(authority),
       table_(table),
-      keys_(context, dispatch, authority, table) {
+      keys_(context, dispatch, authority, table),
+      recovery_(context, dispatch, authority),
+      inquiry_(context, dispatch) {
   dispatch.AddRoute(
       {"GET", "/join/authority", Scope::kLocal,
        "The certificate of the cluster's authority, and this master's time."},
@@ -261,6 +263,7 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
       {"pause_seconds",
        Value(static_cast<int64_t>(all.size() / kRenewalsPerSecond))}};
   keys_.OnRenewal(host, body, answer);
+  recovery_.OnRenewal(answer);
   if (on_renewal) on_renewal(host, body, answer);
   if (body["wants_certificate"].AsBool()) {
     const auto certificate =

@@ -13,6 +13,8 @@
 
 #include "core/master/hosts/host_table.h"
 #include "core/master/hosts/key_rotation.h"
+#include "core/master/hosts/leader_inquiry.h"
+#include "core/master/hosts/recovery_notice.h"
 #include "core/master/http/dispatch.h"
 
 namespace quorate::master {
@@ -67,6 +69,8 @@ class JoinRoutes {
   const HostAuthority& authority_;
   HostTable& table_;
   KeyRotation keys_;
+  RecoveryNotice recovery_;
+  LeaderInquiry inquiry_;
   std::list<PortCheck> checks_;
 };
 

@@ -601,6 +601,10 @@ void AdviseJoinedHosts(QuorumReport& report) {
       remedy =
           "start the master hosts that are down; if they are lost, run 'mesos "
           "recover' on one that is left";
+    } else if (absl::StrContains(remedy, "move its directory away, start")) {
+      remedy =
+          "the cluster was recovered without this host; run 'mesos recover' "
+          "here once it reaches the new masters";
     } else if (absl::StrContains(remedy, kReplace)) {
       remedy = absl::StrCat(
           problem.kind == "missing" ? "start it; if its host is lost, " : "",

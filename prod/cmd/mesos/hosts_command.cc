@@ -126,10 +126,13 @@ void RevokeJoinToken(Session& session, const std::string& given) {
   const auto network = session.Check(NewTlsNetwork(
       environment.clock(), io::WithoutTls(environment.network()),
       {.enabled = true, .ca_file = directory + "/" + hosts::kAuthorityFile}));
+  const auto unverified = session.Check(
+      NewTlsNetwork(environment.clock(), io::WithoutTls(environment.network()),
+                    {.enabled = true, .verify_server_cert = false}));
   SystemdDaemons daemons(&session.loop(), directory);
   std::optional<settings::Updater> updater;
-  hosts::Renewer renewer(environment, *network, OpenSslPki(), directory,
-                         ReplaceFile);
+  hosts::Renewer renewer(environment, *network, *unverified, OpenSslPki(),
+                         directory, ReplaceFile);
   // The units read only the default directory.
   if (directory == hosts::kDefaultDirectory) {
     updater.emplace(environment, daemons, directory, ReplaceFile);

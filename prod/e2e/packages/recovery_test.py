@@ -3,6 +3,8 @@ docs/operating/recover.md and keys.md say."""
 
 import contextlib
 import re
+import sys
+import time
 import unittest
 
 from prod.e2e.harness import hosts
@@ -52,10 +54,29 @@ class RecoveryTest(unittest.TestCase):
     @contextlib.contextmanager
     def serving(self, during):
         with self.subTest(during):
+            began = time.monotonic()
             with support.Load(URL) as load:
                 yield
+            print(f"{during} took {time.monotonic() - began:.0f} s, with "
+                  f"{len(load.answers)} requests", file=sys.stderr)
             self.assertEqual(load.failures, [])
             self.assertEqual(set(load.answers), {"sesame"})
+
+    def cut(self, some, others):
+        network = self.site.network
+        network.cut(*([network.hosts[host.name] for host in side]
+                      for side in (some, others)))
+
+    def refuse_while_an_agent_sees_the_majority(self):
+        first, second, third = self.hosts
+        self.cut([third], [first, second])
+        try:
+            self.await_output(first, "mesos agents && echo led", "led")
+            self.assertIn("an agent still follows the leader",
+                          run(third, "sleep 20; ! mesos recover --yes"))
+        finally:
+            self.site.network.heal()
+        self.await_output(third, "mesos status && echo sound", "sound")
 
     def recover(self):
         first, second, third = self.hosts
@@ -66,31 +87,57 @@ class RecoveryTest(unittest.TestCase):
         self.await_output(third, "mesos status", "mesos recover")
         refused = run(third, "! mesos recover")
         with self.serving("the recovery"):
-            self.assertIn("mesos leave host1 --dead",
-                          run(third, "mesos recover --yes"))
+            output = run(third, "mesos recover --yes")
+        self.assertIn("mesos leave host1 --dead", output)
+        self.assertNotIn("host4", output)
         self.assertEqual(refused.count("has 1 of 3 members"), 3)
         self.assertIn("add --yes", refused)
         run(third, "mesos apps; mesos jobs; mesos status || true")
         run(third, REDEPLOY)
 
+    def name_an_agent_that_does_not_follow(self):
+        third = self.hosts[2]
+        self.agent.run(f"""systemctl stop mesos-renew
+            echo 10.0.0.1:5050 >{KEYS}/masters
+            systemctl restart mesos-agent mesos-renew""")
+        self.assertRegex(run(third, "mesos recover || echo status=$?"),
+                         "do not follow .* host4.*\nstatus=3")
+        self.agent.run(f"echo 10.0.0.3:5050 >{KEYS}/masters")
+        self.assertNotIn("host4", run(third, "mesos recover"))
+
     def let_the_old_majority_return(self):
         first, second, third = self.hosts
         network = self.site.network
-        network.isolate(network.hosts["host3"])
+        self.cut([first, second], [third, self.agent])
         try:
             self.site.power_on(first)
             self.site.power_on(second)
             self.await_output(first, """timeout 20 mesos delete --group /shop
                 mesos apps >apps && ! grep /shop apps && echo forked""",
                               "forked")
+            run(first, "echo x | mesos secret set forked/word; "
+                "mesos label set host1 forked=yes")
+            self.agent.run("systemctl stop mesos-renew")
+            network.heal()
+            self.cut([first, second], [third])
+            self.agent.run("systemctl start mesos-renew")
+            for host in first, second:
+                for unit in "mesos-master", "marathon", "chronos":
+                    self.await_output(host, f"journalctl -b -u {unit}",
+                                      "has taken its place")
         finally:
             network.heal()
         with self.serving("the return"):
             for host in first, second:
                 self.await_output(host, "mesos apps", "/shop/web")
             run(third, "mesos status || true")
-            for host in first, second:
-                self.assertIn("is a master", run(host, "mesos recover --yes"))
+            outputs = [run(host, "mesos recover --yes")
+                       for host in (first, second)]
+        for output in outputs:
+            for text in ("is a master", "/shop/web deleted by admin",
+                         "the secret forked/word", "set forked=yes"):
+                self.assertIn(text, output)
+            self.assertNotRegex(output, "created by|cannot be compared")
         self.await_output(first, "mesos status && echo sound", "sound")
 
     def rotate_while_a_master_is_off(self):
@@ -143,10 +190,15 @@ class RecoveryTest(unittest.TestCase):
         hosts.require()
         self.site = self.enterContext(founded.Site(layers))
         self.hosts = self.site.found(packages, masters=3)
+        self.agent = self.site.boot(4, packages)
+        token = self.hosts[0].run("mesos hosts token agent")
+        self.agent.run("mesos join " + token)
         self.hosts[1].run(f"cp {KEYS}/ca.pem first.pem")
         founded.write(self.hosts[2], FILES)
         run(self.hosts[2], "mesos deploy shop")
-        for step in (self.recover, self.let_the_old_majority_return,
+        for step in (self.refuse_while_an_agent_sees_the_majority,
+                     self.recover, self.name_an_agent_that_does_not_follow,
+                     self.let_the_old_majority_return,
                      self.rotate_while_a_master_is_off,
                      self.rotate_after_a_removal):
             with self.subTest(step.__name__):

@@ -8,6 +8,7 @@
 #include "core/auth/security.h"
 #include "core/cli/setup/settings.h"
 #include "core/client/refusal.h"
+#include "core/hosts/calls.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/security/secret_files.h"
@@ -112,6 +113,23 @@ absl::StatusOr<std::string> OwnCluster::Ask(const http::Request& request) {
     return body.status();
   }));
   return body;
+}
+
+absl::StatusOr<std::string> OwnCluster::AskServer(
+    const io::Endpoint& server, const http::Request& request) {
+  client::Channel channel(
+      client::TransportOver(environment_.clock(), environment_.network(),
+                            kCheckTimeout),
+      {.origins = {{true, server.ip, server.port}},
+       .authorization = login_,
+       .follows_redirects = true,
+       .max_body_bytes = 1 << 30});
+  return session_.Await<absl::StatusOr<std::string>>([&](auto done) {
+    channel.Send(request, client::Channel::Retry::kNever,
+                 [done](const client::Origin& from, const auto& response) {
+                   done(hosts::BodyOf(from, response));
+                 });
+  });
 }
 
 }  // namespace quorate::prod

@@ -36,6 +36,9 @@ class OwnCluster {
                           const std::string& ip);
   // Asks the leader as the administrator, also through a failover.
   absl::StatusOr<std::string> Ask(const http::Request& request);
+  // Asks one master, Marathon or Chronos once, and follows its redirection.
+  absl::StatusOr<std::string> AskServer(const io::Endpoint& server,
+                                        const http::Request& request);
 
  private:
   // Returns whether root's login has changed.

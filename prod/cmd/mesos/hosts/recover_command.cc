@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,8 +15,11 @@
 #include "core/client/hosts.h"
 #include "core/log/hosts/majority_recovery.h"
 #include "core/log/tool/offline.h"
+#include "core/settings/values.h"
 #include "io/status_macros.h"
+#include "io/transport/transport.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/outdated_logs.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 #include "prod/cmd/mesos/hosts/units.h"
 
@@ -28,15 +32,28 @@ constexpr char kRecoverUsage[] = R"(usage: mesos recover [--yes]
 
 Revives a cluster that has lost a majority of its masters. Run it as root on ONE
 surviving master host, which becomes the only member of the logs of the masters,
-Marathon and Chronos. It first says what may be lost. Tasks keep running.
+Marathon and Chronos. It first says what may be lost. Tasks keep running. It
+refuses while a host that it reaches still sees the other masters lead, and exits
+with 3 if a running host does not follow the recovered master.
 
 On a former master of a cluster that was recovered elsewhere, it sets the
-outdated logs aside, and makes the host a master again.
+outdated logs aside, lists the changes that only they have, and makes the host a
+master again.
 
 It leaves a log alone that has a majority. If it is interrupted, run it again.
 
   --yes   do not ask; without a terminal, nothing is given up without this
 )";
+
+struct SeenLeaders {
+  static constexpr char kSubject[] = "the leaders that the agents see";
+  std::vector<std::string> names;
+  std::vector<std::string> old_hosts;
+  void Read(const client::Field& field) {
+    field.Required("leaders", names);
+    field.Required("old_hosts", old_hosts);
+  }
+};
 
 class LocalRecovery final : public log_tool::RecoveringHost {
  public:
@@ -83,10 +100,24 @@ class LocalRecovery final : public log_tool::RecoveringHost {
   // Returns the masters that did not answer the last survey.
   const std::set<std::string>& silent_ips() const { return silent_ips_; }
 
+  absl::StatusOr<std::vector<std::string>> LeadersOfAgents() override {
+    const auto answer = client::DecodeText<SeenLeaders>(cluster_.AskServer(
+        {ip_, hosts::kMasterPort}, {.target = "/join/recovery"}));
+    RETURN_IF_ERROR(answer.status());
+    old_hosts_ = answer->old_hosts;
+    return answer->names;
+  }
+
   absl::Status Confirm(const std::string& consequences) override {
     for (const absl::string_view line :
          absl::StrSplit(consequences, '\n', absl::SkipEmpty())) {
       session_.Progress(line);
+    }
+    if (!old_hosts_.empty()) {
+      session_.Progress(absl::StrCat(
+          "The agents of ", absl::StrJoin(old_hosts_, ", "),
+          " are of release 3.1. They cannot tell whether they still follow "
+          "those masters, and will not stop them; see their journals first."));
     }
     if (yes_ || session_.shell().Confirm("Continue?") == true)
       return absl::OkStatus();
@@ -118,9 +149,9 @@ class LocalRecovery final : public log_tool::RecoveringHost {
                                   session_.loop().WallNow(), ip_, step)})
           .status();
     }
-    const std::string aside =
-        log + absl::FormatTime(".outdated-%Y%m%d-%H%M%S", absl::Now(),
-                               absl::UTCTimeZone());
+    const std::string aside = absl::StrCat(
+        work_dir, "/", kOutdatedLogPrefix,
+        absl::FormatTime("%Y%m%d-%H%M%S", absl::Now(), absl::UTCTimeZone()));
     session_.Progress(absl::StrCat("moving ", step.log, " to ", aside));
     RETURN_IF_ERROR(InstallSettings(
         {.role = hosts::Role::kMaster,
@@ -151,6 +182,7 @@ class LocalRecovery final : public log_tool::RecoveringHost {
   std::vector<log_tool::HostLog> logs_;
   std::vector<std::string> ips_ = {ip_};
   std::set<std::string> silent_ips_;
+  std::vector<std::string> old_hosts_;
 };
 
 LocalMember SurvivingMaster(Session& session) {
@@ -206,6 +238,107 @@ absl::StatusOr<std::vector<std::string>> FormerMasters(Session& session,
   return names;
 }
 
+// Returns the addresses of those hosts whose agents accept a connection.
+std::set<std::string> RunningAgents(
+    Session& session, const std::vector<client::JoinedHost>& hosts) {
+  constexpr size_t kAtOnce = 256;
+  std::set<std::string> ips;
+  for (size_t next = 0; next < hosts.size();) {
+    std::vector<std::unique_ptr<io::Connector>> probes;
+    size_t ended = 0;
+    while (next < hosts.size() && probes.size() < kAtOnce) {
+      const std::string& ip = hosts[next++].ip;
+      probes.push_back(io::WithoutTls(session.environment().network())
+                           .Connect({ip, settings::FindProgram("agent")->port},
+                                    std::chrono::seconds(2),
+                                    [&ips, &ended, ip](const auto& connection) {
+                                      if (connection.ok()) ips.insert(ip);
+                                      ++ended;
+                                    }));
+    }
+    session.shell().RunLoopUntil([&] { return ended == probes.size(); });
+  }
+  return ips;
+}
+
+// The names of the hosts that do not follow the recovered masters.
+struct Strays {
+  std::vector<std::string> running;
+  std::vector<std::string> silent;  // They are off, or cut off.
+};
+
+Strays AwaitHosts(Session& session, const std::string& ip) {
+  OwnCluster cluster(session, {{ip, hosts::kMasterPort}});
+  Strays strays;
+  const absl::Status waited = AwaitAvailable(session, [&] {
+    auto others = session
+                      .Check(client::DecodeText<client::HostList>(
+                          cluster.Ask({.target = "/hosts"})))
+                      .hosts;
+    std::erase_if(others, [](const client::JoinedHost& host) {
+      return host.connected && host.knows_masters;
+    });
+    const std::set<std::string> running = RunningAgents(session, others);
+    strays = {};
+    for (const client::JoinedHost& host : others)
+      (running.contains(host.ip) ? strays.running : strays.silent)
+          .push_back(host.name);
+    if (strays.running.empty()) return absl::OkStatus();
+    session.Sleep(std::chrono::seconds(1));
+    return absl::UnavailableError("not every host follows the masters");
+  });
+  if (!waited.ok()) session.Progress(waited.message());
+  return strays;
+}
+
+json::Value NameList(const std::vector<std::string>& names) {
+  json::Value::Array list;
+  for (const std::string& name : names) list.emplace_back(name);
+  return json::Value(std::move(list));
+}
+
+// Ends the command with an error if a running host has not followed.
+void ShowOutcome(Session& session, const hosts::Enrollment& self, bool changed,
+                 const std::vector<std::string>& former) {
+  const Strays strays = AwaitHosts(session, self.ip);
+  std::vector<std::string> lines = {
+      !changed ? "All three logs have a majority; nothing was changed."
+      : strays.running.empty()
+          ? "The cluster works, and " + self.name + " is a master."
+          : "The three logs work, and " + self.name + " is a master."};
+  for (const std::string& name : former) {
+    lines.push_back(absl::StrCat(
+        name,
+        " has no vote. If it returns, run 'mesos recover' there; if not, "
+        "'mesos leave ",
+        name, " --dead'."));
+  }
+  for (const std::string& name : strays.silent) {
+    if (std::ranges::count(former, name) > 0) continue;
+    lines.push_back(name +
+                    " does not answer. If it is only cut off, it may follow "
+                    "other masters until it reaches this host.");
+  }
+  const std::vector<std::string> lost = DescribeOutdatedLogs(session, self.ip);
+  lines.insert(lines.end(), lost.begin(), lost.end());
+  session.Show(
+      json::Value(json::Value::Object{{"changed", json::Value(changed)},
+                                      {"former_masters", NameList(former)},
+                                      {"silent_hosts", NameList(strays.silent)},
+                                      {"stray_hosts", NameList(strays.running)},
+                                      {"outdated_logs", NameList(lost)}}),
+      lines);
+  if (strays.running.empty()) return;
+  session.Fail(
+      absl::StrCat(
+          "these hosts run, but do not follow this cluster's masters: ",
+          absl::StrJoin(strays.running, ", "),
+          ". On each, start mesos-renew, and see that ",
+          KeyPath(hosts::kMastersFile), " names ", self.ip, ":",
+          hosts::kMasterPort, "; then run this command again"),
+      Session::kFailed);
+}
+
 }  // namespace
 
 void RecoverCluster(Session& session) {
@@ -229,28 +362,13 @@ void RecoverCluster(Session& session) {
                               former.status().message(),
                               "; see 'mesos status'"));
   }
-  std::vector<std::string> lines = {
-      steps.empty() ? "All three logs have a majority; nothing was changed."
-                    : "The cluster works, and " + self.name + " is a master."};
   if (steps.empty() && !host.silent_ips().empty()) {
     session.Note(absl::StrCat(
         "no answer came from ", absl::StrJoin(host.silent_ips(), ", "),
         ". If the cluster was recovered there, all changes that you make here "
-        "will be lost; repair the network, and run this command again"));
+        "will not apply; repair the network, and run this command again"));
   }
-  json::Value::Array names;
-  for (const std::string& name : *former) {
-    names.emplace_back(name);
-    lines.push_back(absl::StrCat(
-        name,
-        " has no vote. If it returns, run 'mesos recover' there; if not, "
-        "'mesos leave ",
-        name, " --dead'."));
-  }
-  session.Show(json::Value(json::Value::Object{
-                   {"changed", json::Value(!steps.empty())},
-                   {"former_masters", json::Value(std::move(names))}}),
-               lines);
+  ShowOutcome(session, self, !steps.empty(), *former);
 }
 
 }  // namespace quorate::prod

@@ -1,0 +1,15 @@
+// The place of the masters' events in the registry.
+
+#ifndef QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_
+#define QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_
+
+namespace quorate::master {
+
+// Each record is a RecordedChange. A key continues with a number, since clocks
+// differ between leaders. The time and a random part tell apart the changes
+// that are written together.
+inline constexpr char kChangePrefix[] = "change/";
+
+}  // namespace quorate::master
+
+#endif  // QUORATE_CORE_MASTER_CHANGES_CHANGE_RECORDS_H_

@@ -1,0 +1,43 @@
+#include "core/master/hosts/host_logs.h"
+
+#include "core/client/framework_client.h"
+#include "core/master/settings/stored.h"
+#include "io/status_macros.h"
+
+namespace quorate::master {
+namespace {
+
+constexpr struct {
+  const char* name;
+  uint16_t port;
+  const char* credential;
+} kFrameworkLogs[] = {
+    {"Chronos' log", client::kChronos.port, "chronos/replica_credential.json"},
+    {"Marathon's log", hosts::kMarathonPort,
+     "marathon/replica_credential.json"},
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<log_tool::HostLog>> MasterHostLogs(
+    Context& context, const HostAuthority& authority,
+    std::list<ReplicaLogin>& logins) {
+  const hosts::Files& files = authority.shared().files;
+  std::vector<log_tool::HostLog> logs;
+  for (const auto& [name, port, credential] : kFrameworkLogs) {
+    if (!files.contains(credential)) continue;
+    ReplicaLogin& login =
+        logins.emplace_back(files.at(credential), context.environment.random());
+    RETURN_IF_ERROR(login.settings.Load());
+    const bool is_marathon = port == hosts::kMarathonPort;
+    logs.push_back(
+        {name, is_marathon ? MarathonPortOf(context.registry->state()) : port,
+         &login.links});
+  }
+  // This comes last, because a change may end this master's own replica.
+  logs.push_back(
+      {"the masters' log", hosts::kMasterPort, context.security->links()});
+  return logs;
+}
+
+}  // namespace quorate::master
