@@ -12,6 +12,9 @@ namespace {
 constexpr int kMaxKeptChanges = 20;
 // A host that has lost the leader has ended its trial by then.
 constexpr io::Duration kMaxSilentTurn = std::chrono::minutes(3);
+// The masters notice a power cut at most this much later than a silence of
+// mesos-renew.
+constexpr io::Duration kMaxPingDelay = std::chrono::seconds(20);
 constexpr io::Duration kFirstRetry = std::chrono::seconds(30);
 constexpr uint32_t kMaxDoublings = 7;
 
@@ -84,6 +87,36 @@ std::string MissingHosts(const Stored& stored, const Survey& survey) {
   return any_master ? "" : "no master host reports; start mesos-renew";
 }
 
+// A host that runs without mesos-renew would not get the change.
+struct SilentHosts {
+  bool any = false;
+  std::string error;  // Is empty while they may yet report, or prove to be off.
+};
+
+SilentHosts FindSilentHosts(const Stored& stored, const Survey& survey) {
+  const Values before = ParseValues(stored.values());
+  const Values after = ParseValues(RunningChange(stored)->values());
+  SilentHosts silent;
+  for (const auto& [name, host] : survey.hosts) {
+    if (!host.up_since || survey.Answers(host)) continue;
+    const Values wanted = ValuesOfHost(after, name, host.is_master);
+    if (host.heard ? host.report.values() == ValuesText(wanted)
+                   : wanted.empty() &&
+                         ValuesOfHost(before, name, host.is_master).empty())
+      continue;
+    silent.any = true;
+    const io::Instant since =
+        std::max({*host.up_since, host.heard.value_or(survey.elected),
+                  survey.stored_at});
+    if (survey.now - since > survey.patience + kMaxPingDelay) {
+      silent.error = name +
+                     " runs, but its mesos-renew does not report; start that "
+                     "there, or see 'journalctl -u mesos-renew'";
+    }
+  }
+  return silent;
+}
+
 std::optional<Stored> EndTurn(Stored stored, const Survey& survey) {
   const std::string name = stored.turn();
   const auto host = survey.hosts.find(name);
@@ -132,7 +165,12 @@ std::optional<Stored> EndChecks(const Stored& stored, const Survey& survey) {
     }
   }
   if (waits) return std::nullopt;
-  const std::string missing = MissingHosts(stored, survey);
+  std::string missing = MissingHosts(stored, survey);
+  if (const SilentHosts silent = FindSilentHosts(stored, survey);
+      missing.empty() && silent.any) {
+    if (silent.error.empty()) return std::nullopt;
+    missing = silent.error;
+  }
   return WithState(stored, missing.empty() ? Change::APPLYING : Change::FAILED,
                    missing);
 }
@@ -159,6 +197,10 @@ std::optional<Stored> BeginTurn(Stored stored, const Survey& survey,
     if (!survey.Answers(host) || host.report.values() == ValuesText(wanted) ||
         AwaitsRetry(stored, survey, name))
       continue;
+    // A removal waits for a change, and all other restarts wait for a removal.
+    if (host.is_master && survey.master_leaves &&
+        RunningChange(stored) == nullptr)
+      continue;
     const std::string own = RestartObstacle(survey, host, wanted);
     if (own.empty()) ready.emplace(host.is_master + host.leads, name);
     if (obstacle.empty()) obstacle = own;
@@ -173,6 +215,11 @@ std::optional<Stored> BeginTurn(Stored stored, const Survey& survey,
       (!obstacle.empty() && survey.now - survey.stored_at < survey.patience))
     return std::nullopt;
   if (!applying) return WithState(stored, Change::FAILED);
+  if (const SilentHosts silent = FindSilentHosts(stored, survey);
+      obstacle.empty() && silent.any) {
+    if (silent.error.empty()) return std::nullopt;
+    obstacle = silent.error;
+  }
   return WithState(stored, obstacle.empty() ? Change::DONE : Change::UNDOING,
                    obstacle);
 }

@@ -27,8 +27,10 @@ namespace quorate::settings {
 struct HostState {
   bool is_master = false;
   bool leads = false;
-  bool is_old = false;  // Its mesos-renew is of version 3.1.
-  std::optional<io::Instant> heard;
+  bool is_old = false;               // Its mesos-renew is of version 3.1.
+  std::optional<io::Instant> heard;  // From its mesos-renew.
+  // Since when its agent or its master has answered without a break.
+  std::optional<io::Instant> up_since;
   Report report;  // Without its flags.
   std::string flags_hash;
   std::map<std::string, Flags::Flag> flags;  // By name.
@@ -41,7 +43,9 @@ struct Survey {
   io::Instant now;
   io::Instant elected;
   io::Instant stored_at;  // The election, or the last write since.
-  // A host that has been silent for longer counts as off.
+  // A master host is leaving, which may take a member out of the logs.
+  bool master_leaves = false;
+  // A host that has been silent for longer counts as off, unless it is up.
   io::Duration patience = std::chrono::seconds(20);
 
   bool Answers(const HostState& host) const {

@@ -192,6 +192,42 @@ SCENARIO(Settings, AHostThatCannotFollowIsNamed) {
   EXPECT_NOW(RunningValue(host, kAgentSetting) == "good");
 }
 
+// Only a host that is off may miss a change that is reported as done.
+SCENARIO(Settings, AHostThatRunsWithoutItsRenewerFailsAChange) {
+  JoinedCluster c(world);
+  JoinedHost& host = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  sim::Process* const renewer = host.process(JoinedHost::kRenewer);
+  REQUIRE_NOW(renewer != nullptr);
+  renewer->Pause();
+  EXPECT_NOW(SetAndWait(c, kMasterSetting, "blue").empty());
+  EXPECT_NOW(SetAndWait(c, kAgentSetting, "a").starts_with("host2 runs, but"));
+  EXPECT_NOW(RunningValue(*c.members().front(), kAgentSetting).empty());
+  host.LosePower();
+  EXPECT_NOW(SetAndWait(c, kAgentSetting, "a").empty());
+}
+
+SCENARIO(Settings, AChangeAndAMastersRemovalTakeTurns) {
+  JoinedCluster c(world);
+  GrowToFour(c);
+  AskUntilAnswered(c, SetRequest("/ui/settings", kMasterSetting, "hangs"));
+  c.Remove(*c.Masters().back());
+  EXPECT_NOW(
+      LastChangeOf(AskUntilAnswered(c, {.target = "/ui/settings"}))["state"]
+          .AsString() == "failed");
+  c.AwaitHealthy();
+  JoinedHost& next = *c.Masters().back();
+  sim::Process* const agent = next.process(JoinedHost::kAgent);
+  REQUIRE_NOW(agent != nullptr);
+  agent->Pause();  // This holds up its drain.
+  c.Ask({.method = "POST",
+         .target = "/maintenance/drains",
+         .body = absl::StrCat(R"({"leave": ")", next.name(), "\"}")});
+  EXPECT_NOW(absl::StrContains(
+      c.Ask(SetRequest("/ui/settings", kMasterSetting, "blue")).body,
+      "is leaving"));
+}
+
 // A label needs no restart, outlasts one, and ends with its host.
 SCENARIO(Settings, ALabelAppliesAtOnce) {
   JoinedCluster c(world);

@@ -9,9 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "core/auth/security.h"
 #include "core/log/hosts/replica_change.h"
-#include "core/master/hosts/host_authority.h"
+#include "core/master/hosts/host_logs.h"
 #include "core/master/state/context.h"
 
 namespace quorate::master {
@@ -19,25 +18,14 @@ namespace quorate::master {
 class LogRemoval {
  public:
   // With `only_check`, it changes nothing. `done` is as for ReplicaChange, but
-  // may be called at once.
+  // may be called at once. It gets Unavailable while hosts restart for their
+  // settings, because the logs could then lose two members together.
   LogRemoval(Context& context, const HostAuthority& authority,
              const std::string& ip, bool only_check,
              log_tool::ReplicaChange::OnDone done);
 
-  // Opens links to the replicas of a framework, after `settings.Load()`.
-  struct Login {
-    Login(const std::string& credential, io::Random& random)
-        : config{.replica_credential = auth::Source{credential},
-                 .replicas = true},
-          links(settings, random) {}
-
-    const auth::Config config;
-    auth::Settings settings{config};
-    auth::LinkPolicy links;
-  };
-
  private:
-  std::list<Login> logins_;
+  std::list<ReplicaLogin> logins_;
   std::optional<log_tool::HostLogsChange> change_;
 };
 

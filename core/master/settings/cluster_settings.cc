@@ -2,11 +2,13 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/master/changes/change_log.h"
+#include "core/master/host_operations/operation_store.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/hosts/key_rotation.h"
 #include "core/master/settings/stored.h"
@@ -33,6 +35,25 @@ void RecordStep(Context& context, const settings::Stored& before,
     absl::StrAppend(&event.message, ": ", change.error());
   }
   RecordChange(context, event, write);
+}
+
+// Returns the running removal of a master host, if there is one.
+std::optional<HostOperation> MasterRemoval(
+    const registry::RegistryState& state) {
+  for (const auto& [number, operation] : ReadOperations(state)) {
+    if (operation.host_is_master() &&
+        operation.state() == HostOperation::RUNNING)
+      return operation;
+  }
+  return std::nullopt;
+}
+
+bool AnyAnswersPings(Cluster& cluster, const std::vector<std::string>& ids) {
+  return std::ranges::any_of(ids, [&cluster](const std::string& id) {
+    const Agent* agent = cluster.FindAgent(id);
+    return agent != nullptr && agent->connected() && !agent->suspected &&
+           agent->missed_pings == 0;
+  });
 }
 
 }  // namespace
@@ -68,13 +89,23 @@ void ClusterSettings::UpdateSurvey() {
   std::erase_if(survey_.hosts, [&](const auto& each) {
     return !all.contains(each.first) || all.at(each.first).has_removed();
   });
+  survey_.now = context_.clock().Now();
+  survey_.master_leaves = MasterRemoval(context_.registry->state()).has_value();
+  // Only a change needs this, which takes a while in a large cluster.
+  const bool changes = settings::RunningChange(stored_) != nullptr;
+  std::map<std::string, std::vector<std::string>> agents;
+  if (changes) agents = AgentsByHost(context_.registry->state());
   for (const auto& [name, host] : all) {
     if (host.has_removed()) continue;
     settings::HostState& state = survey_.hosts[name];
     state.is_master = host.master();
     state.leads = host.ip() == context_.options.advertise.ip;
+    const bool is_up =
+        changes && (AnyAnswersPings(context_.cluster, agents[name]) ||
+                    (host.master() && authority_.HearsMaster(host.ip())));
+    state.up_since = is_up ? std::optional(state.up_since.value_or(survey_.now))
+                           : std::nullopt;
   }
-  survey_.now = context_.clock().Now();
   survey_.patience =
       settings::Survey().patience +
       std::chrono::seconds(3 * all.size() / JoinRoutes::kRenewalsPerSecond);
@@ -112,6 +143,12 @@ void ClusterSettings::Begin(settings::Change change, const Done& done) {
     return done(absl::FailedPreconditionError(
         "The cluster's keys are being replaced; try again when 'mesos keys' "
         "shows that this has ended"));
+  }
+  if (const auto removal = MasterRemoval(context_.registry->state())) {
+    return done(absl::FailedPreconditionError(absl::StrCat(
+        "The master ", removal->subject(),
+        " is leaving; try again when 'mesos operations' shows that ",
+        IdOf(*removal), " has ended, or cancel it")));
   }
   if (writing_)
     return done(

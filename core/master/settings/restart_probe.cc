@@ -50,7 +50,7 @@ std::string RestartProbe::ReplicaObstacle(const std::string& program,
     const hosts::Files& files = authority_.shared().files;
     const std::string path = program + "/replica_credential.json";
     if (!files.contains(path)) return "the leader lacks " + path;
-    replica.login = std::make_unique<LogRemoval::Login>(
+    replica.login = std::make_unique<ReplicaLogin>(
         files.at(path), context_.environment.random());
     const absl::Status loaded = replica.login->settings.Load();
     if (!loaded.ok()) return std::string(loaded.message());

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "core/master/host_operations/log_removal.h"
+#include "core/master/hosts/host_logs.h"
 #include "core/master/hosts/host_table.h"
 #include "core/settings/rollout.h"
 
@@ -31,7 +31,7 @@ class RestartProbe {
  private:
   struct Replica {
     std::string obstacle = "a replica has not answered yet";
-    std::unique_ptr<LogRemoval::Login> login;
+    std::unique_ptr<ReplicaLogin> login;
     std::optional<log_tool::ReplicaChange> inquiry;
   };
 

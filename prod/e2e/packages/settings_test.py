@@ -3,6 +3,8 @@
 import concurrent.futures
 import json
 import re
+import sys
+import time
 import unittest
 
 from prod.e2e.harness import hosts
@@ -38,14 +40,16 @@ class SettingsTest(unittest.TestCase):
 
     def under_load(self, command):
         """The same container must answer every request."""
-        replies = set()
+        replies, began = [], time.monotonic()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             change = pool.submit(run, self.first, command)
             while not concurrent.futures.wait([change], 0.3).done:
                 reply = call()
-                replies.add((reply.status, reply.text))
+                replies.append((reply.status, reply.text))
         change.result()
-        self.assertEqual([status for status, _ in replies], [200], replies)
+        print(f"It took {time.monotonic() - began:.0f} s, with {len(replies)} "
+              "requests", file=sys.stderr)
+        self.assertEqual([status for status, _ in set(replies)], [200], replies)
 
     def add_host(self, number):
         host = self.site.boot(number, self.packages)
@@ -81,6 +85,15 @@ class SettingsTest(unittest.TestCase):
         self.assertEqual(call().status, 200)
         self.assertNotIn("9111", self.second.run(
             "ss -ltn; cat /etc/mesos-security/settings"))
+
+    def a_host_without_its_renewer_fails_a_change(self):
+        self.second.run("systemctl stop mesos-renew")
+        try:
+            self.fails("sleep 20; mesos settings set agent.gc_delay=4days", 3,
+                       "host2 runs, but its mesos-renew does not report")
+        finally:
+            self.second.run("systemctl start mesos-renew")
+        self.assertNotIn("4days", run(self.first, "mesos settings show agent"))
 
     def a_file_wins(self):
         self.second.run("echo 3days > /etc/mesos-agent/gc_delay; "
@@ -120,7 +133,13 @@ class SettingsTest(unittest.TestCase):
                   "host1,host2,host3 +mesos settings +5080")
         self.under_load("mesos settings set master.cluster=shop & "
                         "sleep 5; mesos drain host3; wait $!")
-        run(self.third, "mesos leave")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            change = pool.submit(self.under_load,
+                                 "mesos settings set master.cluster=store")
+            self.says("mesos settings", "ing: set master.cluster=store")
+            self.assertIn("waiting for the end of a change of settings",
+                          run(self.third, "mesos leave"))
+        change.result()
 
     def a_restored_host_has_the_settings(self):
         run(self.first, "mesos backup /root/cluster.backup")
@@ -158,7 +177,9 @@ class SettingsTest(unittest.TestCase):
             "old/compose.yaml": WEB % (founded.BUSYBOX, 8080)})
         for step in (self.a_host_gets_what_a_file_gave_another,
                      self.labels_place_a_service,
-                     self.wrong_values_change_nothing, self.a_file_wins,
+                     self.wrong_values_change_nothing,
+                     self.a_host_without_its_renewer_fails_a_change,
+                     self.a_file_wins,
                      self.marathon_moves, self.a_master_joins_and_leaves,
                      self.encryption_is_switched,
                      self.a_restored_host_has_the_settings,
