@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -174,6 +175,16 @@ class WorkQueue {
   // Runs `work` off the event loop, then `done` on it. Nothing else may access
   // the data that `work` uses until `done` runs.
   virtual void Run(std::function<void()> work, std::function<void()> done) = 0;
+
+  // Like Run, for work that reads the files at `paths` again and again. The
+  // queue may hold the work back while none of them has changed since the last
+  // such work began, but for a minute at most. Later work can overtake it.
+  // Call it again only after `done` has run.
+  virtual void RunAfterChange(const std::vector<std::string>& /*paths*/,
+                              std::function<void()> work,
+                              std::function<void()> done) {
+    Run(std::move(work), std::move(done));
+  }
 };
 using Lane [[deprecated]] = WorkQueue;
 

@@ -127,24 +127,31 @@ void Settings::ReadLater() {
 void Settings::Read() {
   const auto texts =
       std::make_shared<std::vector<absl::StatusOr<std::string>>>();
-  work_queue_->Run(
-      [this, texts] {
-        for (const File& file : files_) {
-          const Source& source = file.source;
-          texts->push_back(
-              source.path.empty()
-                  ? source.text
-                  : ReadSettingFile(environment_->disk(), source.path));
-        }
-      },
-      [this, texts] {
-        ReadLater();
-        bool changed = false;
-        for (size_t i = 0; i < files_.size(); ++i) {
-          changed |= OnRead(files_[i], std::move((*texts)[i]));
-        }
-        if (changed) on_change_();
-      });
+  const auto read = [this, texts] {
+    for (const File& file : files_) {
+      const Source& source = file.source;
+      texts->push_back(
+          source.path.empty()
+              ? source.text
+              : ReadSettingFile(environment_->disk(), source.path));
+    }
+  };
+  const auto done = [this, texts] {
+    ReadLater();
+    bool changed = false;
+    for (size_t i = 0; i < files_.size(); ++i) {
+      changed |= OnRead(files_[i], std::move((*texts)[i]));
+    }
+    if (changed) on_change_();
+  };
+  std::vector<std::string> paths;
+  for (const File& file : files_) {
+    // A new text needs its second read, and an error can pass by itself.
+    if (!file.read.ok() || file.read != file.handled)
+      return work_queue_->Run(read, done);
+    if (!file.source.path.empty()) paths.push_back(file.source.path);
+  }
+  work_queue_->RunAfterChange(paths, read, done);
 }
 
 bool Settings::OnRead(File& file, absl::StatusOr<std::string> text) {

@@ -1,9 +1,9 @@
 // The credentials and ACLs that are in force now.
 //
-// Files are read again every kReloadInterval. A new text takes effect when two
-// reads in a row have returned it, so that a half-written file is not used. If
-// a file becomes unreadable or invalid, its last valid content stays in force
-// and the error is logged.
+// A changed file is read again within kReloadInterval. A new text takes effect
+// when two reads in a row have returned it, so that a half-written file is not
+// used. If a file becomes unreadable or invalid, its last valid content stays
+// in force and the error is logged.
 
 #ifndef QUORATE_CORE_AUTH_SETTINGS_H_
 #define QUORATE_CORE_AUTH_SETTINGS_H_

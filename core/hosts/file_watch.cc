@@ -17,8 +17,11 @@ FileWatch::FileWatch(io::Environment& environment, std::string path,
 }
 
 void FileWatch::Read() {
-  work_queue_->Run([this] { read_ = environment_.disk().ReadFile(path_); },
-                   [this] { OnRead(); });
+  const auto read = [this] { read_ = environment_.disk().ReadFile(path_); };
+  const auto done = [this] { OnRead(); };
+  // An error can pass without a change of the file.
+  if (!read_.ok()) return work_queue_->Run(read, done);
+  work_queue_->RunAfterChange({path_}, read, done);
 }
 
 void FileWatch::OnRead() {

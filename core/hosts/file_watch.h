@@ -1,4 +1,4 @@
-// Reads a small file every second, and reports its text whenever that is new.
+// Reports the text of a small file within a second whenever that is new.
 
 #ifndef QUORATE_CORE_HOSTS_FILE_WATCH_H_
 #define QUORATE_CORE_HOSTS_FILE_WATCH_H_

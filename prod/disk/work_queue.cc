@@ -1,5 +1,6 @@
 #include <pthread.h>
 
+#include <chrono>
 #include <condition_variable>
 #include <csignal>
 #include <deque>
@@ -7,11 +8,16 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "prod/disk/disk.h"
+#include "prod/disk/file_events.h"
 
 namespace quorate::prod {
 namespace {
+
+// inotify reports neither a new mount nor a write through mmap.
+constexpr io::Duration kMaxWaitForChange = std::chrono::minutes(1);
 
 struct Job {
   std::function<void()> work;
@@ -62,6 +68,25 @@ class ThreadWorkQueue final : public io::WorkQueue {
     changed_.notify_one();
   }
 
+  void RunAfterChange(const std::vector<std::string>& paths,
+                      std::function<void()> work,
+                      std::function<void()> done) override {
+    const auto watch_and_work = [this, paths, work = std::move(work)] {
+      watched_ = events_.Watch(paths) ? paths : std::vector<std::string>();
+      work();
+    };
+    if (watched_.empty() || watched_ != paths)
+      return Run(watch_and_work, std::move(done));
+    const auto release = [this, watch_and_work, done = std::move(done)] {
+      change_.reset();
+      end_of_wait_.Cancel();
+      Run(watch_and_work, done);
+    };
+    change_ = std::make_unique<FdWatch>(loop_, events_.fd(), EPOLLIN,
+                                        [release](uint32_t) { release(); });
+    end_of_wait_ = loop_->RunAfter(kMaxWaitForChange, release);
+  }
+
  private:
   void Work() {
     while (true) {
@@ -85,6 +110,11 @@ class ThreadWorkQueue final : public io::WorkQueue {
   EventLoop* const loop_;
   // Whether `done` may still run. Only the loop's thread uses it.
   const std::shared_ptr<bool> alive_;
+  // These two are the thread's while the work of RunAfterChange runs.
+  FileEvents events_;
+  std::vector<std::string> watched_;
+  std::unique_ptr<FdWatch> change_;
+  io::Timer end_of_wait_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::shared_ptr<Job>> jobs_;  // Guarded by mutex_.
