@@ -2,7 +2,9 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -26,6 +28,13 @@ void LogHostVerdicts(const overlay::ReachMap& before,
   log(before, after, "is no longer avoided");
 }
 
+bool HasOtherHosts(const overlay::Table& table, overlay::Address own_subnet) {
+  return std::ranges::any_of(table.WithPrefix(overlay::kHostPrefix),
+                             [&](const overlay::Entry* entry) {
+                               return entry->host().subnet() != own_subnet;
+                             });
+}
+
 }  // namespace
 
 void PeerWatch::Start() {
@@ -39,7 +48,12 @@ void PeerWatch::Start() {
 }
 
 absl::Status PeerWatch::RunRound() {
-  const auto called = host_.Called(updater_.config().table());
+  // Listing even an empty set takes the kernel long, and only calls to other
+  // hosts matter.
+  absl::StatusOr<std::vector<uint32_t>> called = std::vector<uint32_t>();
+  if (!reachability_.empty() ||
+      HasOtherHosts(plan_.table(), updater_.config().subnet))
+    called = host_.Called(updater_.config().table());
   // The updater restores a table that has gone.
   if (!absl::IsNotFound(called.status())) RETURN_IF_ERROR(called.status());
   auto answers = host_.TakeAnswers();

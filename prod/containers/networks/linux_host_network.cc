@@ -3,10 +3,13 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "io/status_macros.h"
+#include "prod/containers/networks/network_changes.h"
 #include "prod/containers/networks/nftables_reader.h"
 #include "prod/containers/networks/probe_socket.h"
 #include "prod/containers/tools/files.h"
@@ -34,12 +37,22 @@ class LinuxHostNetwork final : public io::HostNetwork {
                                OnOutput done) override {
     if (absl::Status status = Install(); !status.ok())
       return tools_.Report(std::move(status), std::move(done));
+    const std::optional<std::string> inputs = changes_.InputsOf(call);
+    std::optional<std::string>& passed = passed_with_[call.action];
+    if (inputs && inputs == passed) {
+      return tools_.Report(
+          absl::OkStatus(),
+          [done = std::move(done)](const auto&) { done(std::string()); });
+    }
+    passed.reset();
     ToolCall tool{.arguments = {"/bin/sh", script_, call.action},
                   .environment = {"RESOLVER=" + resolver_},
                   .input = call.input};
     tool.arguments.insert(tool.arguments.end(), call.arguments.begin(),
                           call.arguments.end());
-    return tools_.Run(tool, [done = std::move(done)](const ToolResult& result) {
+    return tools_.Run(tool, [&passed, inputs,
+                             done = std::move(done)](const ToolResult& result) {
+      if (result.status.ok() && result.output.empty()) passed = inputs;
       if (result.status.ok()) return done(result.output);
       if (result.errors.empty()) return done(result.status);
       done(absl::UnavailableError(absl::StripAsciiWhitespace(result.errors)
@@ -78,6 +91,9 @@ class LinuxHostNetwork final : public io::HostNetwork {
   const std::string script_;
   const std::string resolver_;
   bool installed_ = false;
+  NetworkChanges changes_{directory_, nftables_};
+  // For each action, its inputs if its last run had nothing to report.
+  std::map<std::string, std::optional<std::string>> passed_with_;
 };
 
 }  // namespace

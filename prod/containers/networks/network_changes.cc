@@ -1,0 +1,80 @@
+#include "prod/containers/networks/network_changes.h"
+
+#include <fcntl.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace quorate::prod {
+namespace {
+
+UniqueFd SubscribeToRouting() {
+  UniqueFd fd(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
+                     NETLINK_ROUTE));
+  const sockaddr_nl groups = {
+      .nl_family = AF_NETLINK,
+      .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE};
+  // One event says enough, so the kernel need not keep many.
+  const int buffer_bytes = 4096;
+  if (!fd ||
+      setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes,
+                 sizeof(buffer_bytes)) != 0 ||
+      bind(fd.get(), reinterpret_cast<const sockaddr*>(&groups),
+           sizeof(groups)) != 0)
+    return {};
+  return fd;
+}
+
+// The kernel announces no change of these rules.
+bool MayHaveLegacyRules() {
+  const auto tables = ReadSmallFile("/proc/net/ip_tables_names");
+  return tables.ok() ? absl::StrContains(*tables, "filter")
+                     : !absl::IsNotFound(tables.status());
+}
+
+}  // namespace
+
+std::optional<std::string> NetworkChanges::InputsOf(const io::HostCall& call) {
+  if (call.action != "check" && call.action != "firewall") return std::nullopt;
+  const absl::StatusOr<uint32_t> rules = nftables_.Generation();
+  if (!rules.ok()) return std::nullopt;
+  if (call.action == "firewall") {
+    if (MayHaveLegacyRules() ||
+        access((directory_ + "/reset.passed").c_str(), F_OK) != 0)
+      return std::nullopt;
+    return absl::StrCat(*rules, " ", absl::StrJoin(call.arguments, " "));
+  }
+  const std::optional<uint64_t> routing = RoutingGeneration();
+  const auto forwards = ReadSmallFile("/proc/sys/net/ipv4/ip_forward");
+  if (!routing || !forwards.ok() || !Runs("guard") || !Runs("resolver"))
+    return std::nullopt;
+  return absl::StrCat(*rules, " ", *routing, " ", *forwards);
+}
+
+std::optional<uint64_t> NetworkChanges::RoutingGeneration() {
+  if (!routing_events_) routing_events_ = SubscribeToRouting();
+  if (!routing_events_) return std::nullopt;
+  // ENOBUFS stands for events that did not fit.
+  char first_byte;
+  while (recv(routing_events_.get(), &first_byte, 1, 0) >= 0 ||
+         errno == ENOBUFS)
+    ++routing_generation_;
+  if (errno != EAGAIN) return std::nullopt;
+  return routing_generation_;
+}
+
+// A daemon of the script holds a lock on its pid file.
+bool NetworkChanges::Runs(const char* daemon) const {
+  const std::string path = absl::StrCat(directory_, "/", daemon, ".pid");
+  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  return file && flock(file.get(), LOCK_SH | LOCK_NB) != 0 &&
+         errno == EWOULDBLOCK;
+}
+
+}  // namespace quorate::prod
