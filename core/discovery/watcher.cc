@@ -27,6 +27,10 @@ constexpr char kOriginalEvents[] =
     "&event_type=status_update_event&event_type=health_status_changed_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
+// The only instance of a Marathon without apps is probed less often: there is
+// nothing to keep current, and no instance to turn to. An event ends the wait.
+constexpr io::Duration kEmptyProbeInterval = std::chrono::seconds(2);
+
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
 constexpr size_t kMaxEventBytes = 1 << 20;
@@ -310,9 +314,14 @@ class Watcher::Session {
   void OnPauseEnded() {
     if (HasWork()) return Read();
     idle_ = true;
-    next_read_ =
-        clock_.RunAfter(original_ ? kOriginalProbeInterval : kProbeInterval,
-                        [this] { Read(); });
+    next_read_ = clock_.RunAfter(ProbeInterval(), [this] { Read(); });
+  }
+
+  io::Duration ProbeInterval() const {
+    if (original_) return kOriginalProbeInterval;
+    return watcher_.services_.empty() && watcher_.options_.marathons.size() == 1
+               ? kEmptyProbeInterval
+               : kProbeInterval;
   }
 
   Watcher& watcher_;

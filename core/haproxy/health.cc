@@ -68,6 +68,19 @@ std::vector<std::string> DeadServers(absl::string_view servers,
   return dead;
 }
 
+bool HasServers(absl::string_view servers) {
+  enum Column { kBackendId = 0, kBackend = 1, kAdminState = 6 };
+  for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
+    const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+    int id = 0;
+    if (words.size() > kAdminState &&
+        absl::SimpleAtoi(words[kBackendId], &id) &&
+        words[kBackend] != "successor")
+      return true;
+  }
+  return false;
+}
+
 bool CanServe(absl::string_view servers, bool follows_marathon, bool was_fit) {
   enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };
   constexpr int kInMaintenance = 1;

@@ -30,6 +30,9 @@ inline constexpr char kStartingUntil[] = "QUORATE_STARTING_UNTIL";
 bool CanServe(absl::string_view servers, bool follows_marathon,
               bool was_fit = true);
 
+// Whether that output lists a server of any app, even a retired one.
+bool HasServers(absl::string_view servers);
+
 // Returns BACKEND/SERVER for each server that is down or retired, and whose
 // host has acknowledged nothing on a connection for about 25 s. `sockets` is
 // the text of /proc/net/tcp.

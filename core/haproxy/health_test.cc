@@ -34,6 +34,13 @@ TEST(BalancerHealth, FailsOnlyIfAnotherBalancerMayDoBetter) {
   EXPECT_TRUE(serves("ummm", "d", false));
 }
 
+TEST(BalancerHealth, OnlyTheServersOfAppsNeedWatching) {
+  const std::string head = "# be_id be_name srv_id srv_name srv_addr a b c\n";
+  EXPECT_FALSE(HasServers(head + ServerStates("web", "")));
+  EXPECT_TRUE(HasServers(head + ServerStates("web", "d")));
+  EXPECT_TRUE(HasServers(head + ServerStates("web", "m")));
+}
+
 TEST(BalancerHealth, AServerIsDeadOnlyIfItIsDownAndAcknowledgesNothing) {
   const auto dead = [](int server_state, const char* socket_state,
                        int retransmissions) {

@@ -207,8 +207,7 @@ struct Lifecycle {
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
-    health.emplace(&loop, process->socket_path(),
-                   [&watcher] { return watcher.following(); });
+    health.emplace(&loop, *process, [&watcher] { return watcher.following(); });
     floating.emplace(environment, values.work_dir(),
                      values.settings().http_port, watcher, *reporter);
     if (!CanFloat(values.settings())) floating->Stop();
@@ -240,6 +239,12 @@ struct Lifecycle {
   std::optional<FloatingAddress> floating;
 };
 
+std::string FindHaproxy(const HaproxyFlags& values) {
+  return std::filesystem::absolute(
+      bridge::ValueOrFail(kName, FindTool(values.program()),
+                          "install the package haproxy, or set --haproxy"));
+}
+
 [[noreturn]] void Run(int argc, char** argv) {
   bridge::Invocation invocation(argc, argv);
   flags::FlagSet flags(Describe());
@@ -249,9 +254,7 @@ struct Lifecycle {
   logging.AddTo(&flags);
   flags.AddConfigFlags();
   invocation.Load(Describe(), &flags);
-  const std::string program = std::filesystem::absolute(
-      bridge::ValueOrFail(kName, FindTool(values.program()),
-                          "install the package haproxy, or set --haproxy"));
+  const std::string program = FindHaproxy(values);
 
   EventLoop loop;
   Lifecycle parts;

@@ -33,24 +33,40 @@ void HealthFlag::Poll() {
           : absl::StrCat("@1 set var ", haproxy::kUnfitVariable, " int(",
                          fit_ == true && !withdrawn_ ? 0 : 1, ");");
   call_ = CallMasterCli(
-      loop_, socket_,
+      loop_, haproxy_.socket_path(),
       absl::StrCat("experimental-mode on;", verdict, "@1 get var ",
                    haproxy::kProbedVariable, ";@1 show servers state"),
-      [this](const absl::StatusOr<std::string>& result) {
-        const std::string output = result.value_or("");
-        io::Duration pause =
-            kHealthPause + kHealthPausePerByte * std::ssize(output);
-        probed_ |= absl::StrContains(output, "value=<1>");
-        const bool fit = haproxy::CanServe(output, follows_marathon_(),
-                                           fit_.value_or(false));
-        if (absl::StrContains(output, "# be_id") && fit != fit_) {
-          fit_ = fit;
-          pause = io::Duration::zero();
-          LOG(INFO) << haproxy::kHealthPath << " answers " << (fit ? 200 : 503);
-        }
-        EndDeadSessions(output);
-        poll_ = loop_->RunAfter(pause, [this] { Poll(); });
+      [this, changes = haproxy_.changes()](const auto& result) {
+        OnListing(result.value_or(""), changes);
       });
+}
+
+void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
+  io::Duration pause = kHealthPause + kHealthPausePerByte * std::ssize(output);
+  probed_ |= absl::StrContains(output, "value=<1>");
+  const bool fit =
+      haproxy::CanServe(output, follows_marathon_(), fit_.value_or(false));
+  empty_at_.reset();
+  if (absl::StrContains(output, "# be_id")) {
+    if (fit != fit_) {
+      fit_ = fit;
+      pause = io::Duration::zero();
+      LOG(INFO) << haproxy::kHealthPath << " answers " << (fit ? 200 : 503);
+    } else if (fit && !withdrawn_ && !haproxy::HasServers(output)) {
+      empty_at_ = changes;
+    }
+  }
+  EndDeadSessions(output);
+  PollAfter(pause);
+  if (after_listing_) AwaitNotice(std::exchange(after_listing_, nullptr));
+}
+
+void HealthFlag::PollAfter(io::Duration pause) {
+  poll_ = loop_->RunAfter(pause, [this] {
+    empty_at_ == haproxy_.changes() && follows_marathon_()
+        ? PollAfter(kHealthPause)
+        : Poll();
+  });
 }
 
 void HealthFlag::EndDeadSessions(const std::string& servers) {
@@ -69,17 +85,28 @@ void HealthFlag::EndDeadSessions(const std::string& servers) {
                     "@1 shutdown sessions server ", server);
   }
   if (commands.empty()) return;
-  sweep_ = CallMasterCli(loop_, socket_, commands, [](const auto& result) {
-    LOG_IF(WARNING, !result.ok())
-        << "cannot end those sessions yet: " << result.status();
-  });
+  sweep_ = CallMasterCli(
+      loop_, haproxy_.socket_path(), commands, [](const auto& result) {
+        LOG_IF(WARNING, !result.ok())
+            << "cannot end those sessions yet: " << result.status();
+      });
 }
 
 void HealthFlag::Withdraw(const std::function<void()>& done) {
-  if (std::exchange(withdrawn_, true) || !probed_) return done();
+  if (std::exchange(withdrawn_, true)) return done();
+  // While no listing was taken, a first probe may have gone unnoticed.
+  if (probed_ || !empty_at_) {
+    AwaitNotice(done);
+  } else {
+    after_listing_ = done;
+  }
+  if (probed_ || after_listing_) Poll();
+}
+
+void HealthFlag::AwaitNotice(const std::function<void()>& done) {
+  if (!probed_) return done();
   LOG(INFO) << "serving for another 10 s while " << haproxy::kHealthPath
             << " answers 503";
-  Poll();
   notice_ = loop_->RunAfter(kTimeToNotice, done);
 }
 

@@ -4,23 +4,25 @@
 #ifndef QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 #define QUORATE_PROD_CMD_HAPROXY_HEALTH_FLAG_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "prod/cmd/haproxy/managed_haproxy.h"
 #include "prod/cmd/haproxy/master_socket.h"
 
 namespace quorate::prod {
 
 class HealthFlag {
  public:
-  // `socket` is HAProxy's master CLI.
-  HealthFlag(EventLoop* loop, std::string socket,
+  // `haproxy` outlives this object.
+  HealthFlag(EventLoop* loop, const ManagedHaproxy& haproxy,
              std::function<bool()> follows_marathon)
       : loop_(loop),
-        socket_(std::move(socket)),
+        haproxy_(haproxy),
         follows_marathon_(std::move(follows_marathon)) {
     Poll();
   }
@@ -31,14 +33,21 @@ class HealthFlag {
 
  private:
   void Poll();
+  void OnListing(const std::string& output, uint64_t changes);
+  // Polls after `pause`, or later if that could not tell anything new.
+  void PollAfter(io::Duration pause);
+  void AwaitNotice(const std::function<void()>& done);
   void EndDeadSessions(const std::string& servers);
 
   EventLoop* const loop_;
-  const std::string socket_;
+  const ManagedHaproxy& haproxy_;
   const std::function<bool()> follows_marathon_;
   std::optional<bool> fit_;
   bool probed_ = false;
   bool withdrawn_ = false;
+  // ManagedHaproxy::changes, while HAProxy is fit and has no servers.
+  std::optional<uint64_t> empty_at_;
+  std::function<void()> after_listing_;
   std::unique_ptr<io::Job> call_;
   io::Timer poll_;
   io::Timer notice_;

@@ -285,6 +285,7 @@ void ManagedHaproxy::Check(const std::string& config, const Done& done) {
 void ManagedHaproxy::Reload(const std::string& config, const Done& done) {
   const io::Instant deadline = loop_->Now() + kLoadTimeout;
   const OnCounts on_reloaded = [=, this](const auto& counts) {
+    ++changes_;
     if (!counts.ok()) return done(counts.status());
     if (counts->failed > 0) {
       Save(loaded_);
@@ -339,6 +340,7 @@ void ManagedHaproxy::SendCommands(const Done& done) {
   }
   job_ =
       CallMasterCli(loop_, socket_path_, line, [=, this](const auto& output) {
+        ++changes_;
         const absl::Status status =
             output.ok() ? CheckOutput(*output, count) : output.status();
         if (!status.ok() || commands_.empty()) return done(status);

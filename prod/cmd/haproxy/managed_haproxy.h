@@ -47,6 +47,8 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   std::function<void(const std::function<void()>& exit)> on_failed_start;
   // For CallMasterCli.
   const std::string& socket_path() const { return socket_path_; }
+  // This number grows after each reload and each change of the servers.
+  uint64_t changes() const { return changes_; }
 
   absl::Status CanListen(const io::Endpoint& address) override;
   void Load(std::string config, Done done) override;
@@ -90,6 +92,7 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   std::string saved_;               // The content of haproxy.cfg at the start.
   std::function<void()> on_ready_;  // Null once it has been called.
   bool stopping_ = false;
+  uint64_t changes_ = 0;
   std::string loaded_;
   // The IP addresses that `loaded_` binds, by port.
   std::map<uint16_t, std::set<std::string>> ports_;
