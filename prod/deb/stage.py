@@ -1,5 +1,6 @@
 """Lays out the files of each package, as they are installed on Debian."""
 
+import hashlib
 import pathlib
 import shutil
 import time
@@ -71,10 +72,25 @@ def _add_command(program: programs.Program, binary: pathlib.Path,
         completion.with_name(alias).symlink_to(name)
 
 
+def _libraries_link(stage: pathlib.Path) -> pathlib.Path:
+    """The link to the libraries of the package quorate, which is named after
+    their content."""
+    directory = stage / "quorate/usr/lib/quorate"
+    digest = hashlib.sha256()
+    for library in sorted(directory.iterdir()):
+        digest.update(library.read_bytes())
+    return directory.with_suffix("." + digest.hexdigest()[:16])
+
+
 def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
                   built: version.Version) -> None:
     """Each package has its own copy of the libraries, so that it can be
-    installed, upgraded and downgraded alone."""
+    installed, upgraded and downgraded alone. To save memory, its programs
+    prefer those of the package quorate, if that has the same ones."""
+    directories = [package]
+    if package != "quorate":
+        directories.insert(0, _libraries_link(root.parent).name)
+    runpath = ":".join("$ORIGIN/../../lib/" + each for each in directories)
     bundled = []
     for program in programs.PROGRAMS:
         if program.package != package:
@@ -82,8 +98,7 @@ def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
         binary = binaries / program.name
         copy = new_file(root / programs.DIRECTORY / program.name)
         programs.copy_with_git_sha(binary, copy, built.git_sha)
-        bundled += libraries.bundle(copy, root / "usr/lib" / package,
-                                    "$ORIGIN/../../lib/" + package)
+        bundled += libraries.bundle(copy, root / "usr/lib" / package, runpath)
         if program.path:
             _add_command(program, binary, root, built)
     names = [*libraries.owners(bundled), *_LINKED_IN.get(package, ())]
@@ -108,6 +123,7 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
                 shutil.copyfile(file, new_file(stage / package / path))
         for path in _SETTINGS[package]:
             (stage / package / "etc" / path).mkdir(parents=True)
+    _libraries_link(stage).symlink_to("quorate")
     (stage / "quorate/lib/systemd/system/mesos-slave.service").symlink_to(
         "mesos-agent.service")
     shutil.copy(source / "prod/cmd/haproxy/floating_address.sh",
