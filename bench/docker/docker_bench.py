@@ -1,0 +1,238 @@
+"""Measures the same Compose files under Docker and Quorate, by turns.
+
+Each engine has a systemd host of its own, and default settings. Needs root.
+"""
+
+import argparse
+import collections
+import concurrent.futures
+import io
+import re
+import socket
+import statistics
+import subprocess
+import sys
+import tarfile
+import time
+import uuid
+from collections.abc import Callable
+from typing import Any
+
+from bench.docker import systems
+from prod.e2e.harness import hosts
+from prod.e2e.packages import debian_trees, founded, support
+from prod.local import http_client
+
+Figures = dict[str, float]  # By the name of the row, which ends with the unit.
+
+PORT = 8001
+ROLL_CALL_PORT = 8002
+REPLICAS = 30
+PATIENCE_SECONDS = 180
+NGINX = b"""daemon off; user root; events { worker_connections 1000; }
+http { access_log off; server { listen 80; return 200 ok; } }"""
+
+
+class Bench:
+    """Each public method is one round of some rows, on an empty host."""
+
+    def __init__(self, site: founded.Site, layer: bytes,
+                 flags: argparse.Namespace) -> None:
+        self._site = site
+        self._layer = layer
+        self._flags = flags
+        self._pool = site.enter_context(concurrent.futures.ThreadPoolExecutor())
+        self._nginx = self._push_new_image()
+
+    def _push_new_image(self) -> str:
+        """Returns an image of nginx whose only layer no host has seen."""
+        name = "nginx-" + uuid.uuid4().hex
+        layer = io.BytesIO(self._layer)
+        with tarfile.open(fileobj=layer, mode="a") as archive:
+            member = tarfile.TarInfo(name)
+            member.size = len(NGINX)
+            archive.addfile(member, io.BytesIO(NGINX))
+        self._site.registry.push(name, [layer.getvalue()], StopSignal="SIGQUIT",
+                                 Cmd=["/usr/sbin/nginx", "-c", "/" + name])
+        return f"{founded.REGISTRY}/{name}"
+
+    def _web(self, image: str = "", release: int = 1) -> dict[str, Any]:
+        return {"image": image or self._nginx, "ports": [f"{PORT}:80"],
+                "restart": "always", "environment": [f"RELEASE={release}"]}
+
+    def _answer_time(self, system: systems.System) -> float:
+        deadline = time.time() + PATIENCE_SECONDS
+        while http_client.try_request(
+                (system.ip, PORT), "GET", "/", timeout=0.1).status != 200:
+            assert time.time() < deadline, system.name + " does not answer"
+            time.sleep(0.005)
+        return time.time()
+
+    def _start(self, system: systems.System,
+               service: dict[str, Any]) -> tuple[float, float]:
+        """The seconds until the first answer, and until the command ends."""
+        system.write(service)
+        system.take_overhead()
+        answered = self._pool.submit(self._answer_time, system)
+        timing = system.time(system.commands.deploy)
+        began = timing.began + system.take_overhead()
+        return answered.result() - began, timing.ended - began
+
+    def _crash(self, system: systems.System) -> float:
+        system.take_overhead()
+        killed = system.time("""pids=$(pgrep -x nginx); kill -KILL $pids
+            echo $EPOCHREALTIME >/run/killed""")
+        answered = self._answer_time(system)
+        assert answered > killed.ended
+        return (answered - float(system.host.run("cat /run/killed"))
+                - system.take_overhead())
+
+    def _duration(self, system: systems.System, command: str) -> float:
+        system.take_overhead()
+        timing = system.time(command)
+        return timing.ended - timing.began - system.take_overhead()
+
+    def prepare(self, system: systems.System) -> None:
+        for service in self._web(), self._worker("exec sleep 1d"):
+            system.write(service)
+            system.time(f"{system.commands.deploy}; {system.commands.remove}")
+
+    def idle(self, system: systems.System) -> Figures:
+        seconds = self._flags.seconds
+        return {"CPU of an empty host, %":
+                100 * system.cpu_seconds(seconds) / seconds,
+                "memory of an empty host, MiB": system.memory()}
+
+    def deploy(self, system: systems.System) -> Figures:
+        answered, returned = self._start(system, self._web())
+        figures = {
+            "a first deployment answers, s": answered,
+            "a first deployment returns, s": returned,
+            "exec, s": statistics.median(
+                self._duration(system, system.commands.execute)
+                for _ in range(5))}
+        system.write(self._web(release=2))
+        figures["an upgrade returns, s"] = self._duration(
+            system, system.commands.deploy)
+        self._answer_time(system)
+        # Both engines restart a container sooner if it has run for 10 s.
+        time.sleep(11)
+        figures["a killed container answers again, s"] = self._crash(system)
+        system.time(system.commands.remove)
+        return figures
+
+    def pull(self, system: systems.System) -> Figures:
+        answered, _ = self._start(system, self._web(self._push_new_image()))
+        system.time(system.commands.remove)
+        return {"a first deployment with a cold pull answers, s": answered}
+
+    def _rate(self, system: systems.System, *flags: str) -> float:
+        output = subprocess.check_output(
+            ["wrk", "--threads=1", "--connections=32", "--duration=5s", *flags,
+             f"http://{system.ip}:{PORT}/"], text=True)
+        assert "errors" not in output and "Non-2xx" not in output, output
+        return float(re.findall(r"Requests/sec: +(\S+)", output)[0])
+
+    def port(self, system: systems.System) -> Figures:
+        self._start(system, self._web())
+        figures = {
+            "requests through a published port, 1/s": self._rate(system),
+            "the same with new connections, 1/s":
+            self._rate(system, "--header=Connection: close")}
+        system.time(system.commands.remove)
+        return figures
+
+    def _worker(self, script: str, **keys: Any) -> dict[str, Any]:
+        return {"image": founded.BUSYBOX, "command": ["sh", "-c", script],
+                "stop_signal": "SIGKILL", "restart": "always", **keys}
+
+    def scale(self, system: systems.System) -> Figures:
+        """A replica counts when it has connected to this process."""
+        def await_replicas(count: int) -> float:
+            for _ in range(count):
+                server.accept()[0].close()
+            return time.time()
+
+        system.write(self._worker(
+            f"nc {hosts.OPERATOR_IP} {ROLL_CALL_PORT}; exec sleep 1d"))
+        address = hosts.OPERATOR_IP, ROLL_CALL_PORT
+        with socket.create_server(address) as server:
+            server.settimeout(PATIENCE_SECONDS)
+            system.time(system.commands.deploy)
+            await_replicas(1)
+            system.take_overhead()
+            arrived = self._pool.submit(await_replicas, REPLICAS - 1)
+            timing = system.time(system.commands.scale.format(REPLICAS))
+            seconds = arrived.result() - timing.began - system.take_overhead()
+        system.time(system.commands.remove)
+        return {f"scale from 1 to {REPLICAS}, until all run, s": seconds}
+
+    def checks(self, system: systems.System) -> Figures:
+        system.write(self._worker(
+            "exec sleep 1d", deploy={"replicas": REPLICAS},
+            healthcheck={"test": "true", "interval": "5s"}))
+        system.time(system.commands.deploy)
+        time.sleep(5)
+        system.take_overhead()
+        seconds = self._flags.seconds
+        used = system.cpu_seconds(seconds) - system.take_overhead()
+        system.time(system.commands.remove)
+        return {f"CPU with {REPLICAS} health checks every 5 s, %":
+                100 * used / seconds}
+
+
+# The first needs hosts that have never run a container.
+MEASURES: dict[str, Callable[[Bench, systems.System], Figures]] = {
+    each.__name__: each for each in (Bench.idle, Bench.deploy, Bench.pull,
+                                     Bench.port, Bench.scale, Bench.checks)}
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser("./dev bench docker", description=__doc__)
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=20,
+                        help="for which each round measures CPU use")
+    parser.add_argument("--only", nargs="+", choices=MEASURES,
+                        default=list(MEASURES))
+    return parser.parse_args()
+
+
+def measure(bench: Bench, both: list[systems.System],
+            flags: argparse.Namespace) -> None:
+    rows: dict[str, dict[str, list[float]]] = collections.defaultdict(
+        lambda: collections.defaultdict(list))
+    for name, method in MEASURES.items():
+        for system in both * flags.rounds if name in flags.only else ():
+            for row, figure in method(bench, system).items():
+                print(f"{system.name}: {row}: {figure:.3f}", file=sys.stderr)
+                rows[row][system.name].append(figure)
+        if method is Bench.idle:
+            for system in both:
+                bench.prepare(system)
+    print("| work | Docker | Quorate | Quorate / Docker |\n|---|---|---|---|")
+    for row, samples in rows.items():
+        theirs, ours = (statistics.median(samples[each.name]) for each in both)
+        print(f"| {row} | {theirs:.5g} | {ours:.5g} | {ours / theirs:.2f} |")
+
+
+def main() -> None:
+    flags = parse()
+    layers = founded.layers_with_docker()
+    image = debian_trees.image_layer("nginx-light")
+    with debian_trees.scratch_directory() as directory:
+        packages = support.build_packages(directory)
+        hosts.require()
+        with founded.Site(layers) as site:
+            both = [systems.Docker(site, 1), systems.Quorate(site, 2, packages)]
+            for system in both:
+                system.note_bare_memory()
+            for system in both:
+                system.start()
+            bench = Bench(site, image, flags)
+            # The daemons finish their start.
+            time.sleep(10)
+            measure(bench, both, flags)
+
+
+if __name__ == "__main__":
+    main()
