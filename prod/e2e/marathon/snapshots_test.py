@@ -283,7 +283,7 @@ class FilesTest(BackupTest):
         self.mesos(*restore, "--copy=" + copy, "--as=db/former")
         self.assertEqual((self.named("/db/former") / "log").read_text(), "+-")
 
-    def test_links_survive_a_backup_without_a_snapshot(self):
+    def test_links_survive_every_kind_of_backup(self):
         self.start(data=PERSISTENT)
         below = self.directory() / "below"
         below.mkdir()
@@ -291,10 +291,11 @@ class FilesTest(BackupTest):
         for name, target in targets.items():
             os.symlink(target, bytes(below / name))
         os.lchown(below / "latin", 12, 34)
-        for mode in "live", "stop":
-            self.mesos("volume", "backup", "db/store", *self.flags,
-                       "--no-live" if mode == "stop" else "--no-stop",
-                       "--" + mode)
+        # Marathon remembers the flags, so the default comes last.
+        for mode, flags in (("stop", ["--stop"]),
+                            ("live", ["--no-stop", "--live"]),
+                            ("default", ["--no-live"])):
+            self.mesos("volume", "backup", "db/store", *self.flags, *flags)
             self.mesos("volume", "restore", "db/store", "--backup=latest",
                        "--as=db/" + mode)
             copy = self.named("/db/" + mode) / "below"
