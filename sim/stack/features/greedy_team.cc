@@ -1,5 +1,6 @@
-// The team lab takes all that Marathon gives it, and keeps it to the end:
-// deployments that wait forever, the memory for definitions, and event streams.
+// The team lab takes all that Marathon gives it, and keeps it until the final
+// repair: deployments that wait forever, the memory for definitions, and event
+// streams.
 //
 // * The promises of all other features hold for the shop.
 // * The lab never has more than half of the memory.
@@ -37,6 +38,17 @@ class GreedyTeam final : public Feature {
 
   std::vector<Operation> Operations() override {
     return {{"greedy-team", [this](io::Random&) { TakeMore(); }}};
+  }
+
+  // Apps that can never start are rightly listed as problems.
+  void Repair() override {
+    if (!client_) return;
+    const std::string own = std::exchange(stack_.mesos.login, LoginOf("admin"));
+    const Terminal::Answer answer = stack_.mesos.Marathon(
+        {.method = "DELETE", .target = "/v2/groups/lab?force=true"});
+    stack_.mesos.login = own;
+    if (!answer.ok())
+      Fail("the lab's apps cannot be deleted: ", answer.status().message());
   }
 
  private:
