@@ -10,7 +10,6 @@
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
-#include "core/volume_protocol/files/merged_uploads.h"
 #include "core/volume_protocol/mount.h"
 #include "io/status_macros.h"
 
@@ -87,10 +86,8 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
   if (source.docker_volume().driver() == volumes::kFilesDriver) {
     volumes::FileOptions& access = plan->access.emplace();
     for (const auto& option :
-         source.docker_volume().driver_options().parameter()) {
-      if (option.key() != volumes::kMergeOption)
-        RETURN_IF_ERROR(access.Set(option.key(), option.value()));
-    }
+         source.docker_volume().driver_options().parameter())
+      RETURN_IF_ERROR(access.Set(option.key(), option.value()));
     plan->kind = SourceKind::kFiles;
     plan->source = source.docker_volume().name();
     if (!source.has_secret()) return absl::OkStatus();

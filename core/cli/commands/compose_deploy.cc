@@ -60,7 +60,7 @@ becomes the app /shop/web. No volume is ever deleted.
   --pull                  upgrades the services whose images' tags have moved
   --skip-docker-socket    leaves out the services that need Docker's socket
   --import=DIRECTORY      copies this mounted directory into a volume, once,
-                          instead of uploading it each time; may be repeated
+                          instead of uploading it read-only; may be repeated
   --registry=HOST[/PATH]  builds images, and pushes them there
   --builder=PROGRAM       buildah or docker; by default the first that exists
   --print                 prints the apps as JSON, without asking the cluster
@@ -190,6 +190,24 @@ bool ComposeDeploy::ChooseImports() {
   return true;
 }
 
+// Nothing in a file tells ./uploads from ./html, whose edits each deployment
+// must upload. A script gets the upload, as in 3.1. Returns whether any was
+// chosen.
+bool ComposeDeploy::AskForImports() {
+  if (dry_run_ || std::exchange(has_asked_for_imports_, true)) return false;
+  const size_t named = options_.imported.size();
+  for (const auto& [path, covers_volume] : translation_.writable_uploads) {
+    const std::string question =
+        Printable(absl::StrCat("Does a service write to ",
+                               compose::RelativePath(project_.directory, path),
+                               "? Yes copies it into a volume, once; no "
+                               "uploads it read-only at each deployment."));
+    if (session_.shell().Confirm(question).value_or(false))
+      options_.imported.push_back(path);
+  }
+  return options_.imported.size() > named;
+}
+
 void ComposeDeploy::InspectCluster() {
   compose::ClusterState& cluster = options_.cluster;
   const auto group = session_.AskMarathon<compose::DeployedProject>(
@@ -283,11 +301,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
     if (!report_.ok()) options_.imported.resize(named);
     if (!report_.ok()) translate();
   }
-  if (!print_ && report_.ok() &&
-      !CanMergeUploads(session_, group, translation_)) {
-    options_.merges_uploads = false;
-    translate();
-  }
+  if (!print_ && report_.ok() && AskForImports()) translate();
   if (!print_ && report_.ok() && !translation_.path_questions.empty()) {
     LookUpHostPaths(session_, group, translation_, options_);
     translate();

@@ -54,6 +54,7 @@ class ComposeDeploy {
   void InspectMaster();
   void FailOnErrors();
   bool ChooseImports();
+  bool AskForImports();
   void CheckImportsAreMounted();
   std::vector<Definition> Definitions();
 
@@ -65,6 +66,7 @@ class ComposeDeploy {
   bool remove_orphans_ = false;
   bool print_ = false;
   bool dry_run_ = false;
+  bool has_asked_for_imports_ = false;
 
   compose::Report report_;
   compose::Project project_;

@@ -13,7 +13,6 @@
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "core/marathon/spec/networking.h"
-#include "core/volume_protocol/files/merged_uploads.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -105,26 +104,6 @@ void WarnOfClosedUdpPorts(Session& session) {
   }
 }
 
-// These two leave any other error of their requests to the deployment itself.
-bool IsRelease31(Session& session, const std::string& group) {
-  return absl::IsNotFound(
-      session.Marathon({.target = client::ProjectList::kPath + group})
-          .status());
-}
-
-bool LacksPrivilegeFor(Session& session, const json::Value& app,
-                       const char* privilege) {
-  json::Value::Object plain = app.members();
-  plain.erase("files");
-  const auto trial = session.Marathon(
-      {.method = "PUT",
-       .target = "/v2/apps?partialUpdate=false&dryRun=true",
-       .body = absl::StrCat("[", json::ToText(json::Value(plain)), "]")});
-  return client::IsDenied(trial.status()) &&
-         absl::StrContains(trial.status().message(),
-                           absl::StrCat("'", privilege, "'"));
-}
-
 }  // namespace
 
 void LookUpImages(Session& session, const std::string& group,
@@ -166,6 +145,7 @@ void LookUpHostPaths(Session& session, const std::string& group,
   }
 }
 
+// The deployment itself reports any other error of these requests.
 bool CanPublishUdp(Session& session, const std::string& group,
                    const compose::Translation& draft) {
   const auto app =
@@ -186,27 +166,19 @@ bool CanPublishUdp(Session& session, const std::string& group,
                      remedy));
     return false;
   };
-  if (IsRelease31(session, group))
+  if (absl::IsNotFound(
+          session.Marathon({.target = client::ProjectList::kPath + group})
+              .status()))
     return fall_back("upgrade the cluster first");
-  if (LacksPrivilegeFor(session, *app, "udp_ports"))
+  const auto trial =
+      session.Marathon({.method = "PUT",
+                        .target = "/v2/apps?partialUpdate=false&dryRun=true",
+                        .body = absl::StrCat("[", json::ToText(*app), "]")});
+  if (client::IsDenied(trial.status()) &&
+      absl::StrContains(trial.status().message(), "'udp_ports'"))
     return fall_back("your team needs the privilege udp_ports");
   WarnOfClosedUdpPorts(session);
   return true;
-}
-
-bool CanMergeUploads(Session& session, const std::string& group,
-                     const compose::Translation& draft) {
-  const auto app =
-      std::ranges::find_if(draft.apps, [](const json::Value& each) {
-        return std::ranges::any_of(
-            each["files"].items(), [](const json::Value& file) {
-              return !volumes::MergeTargetOf(file["containerPath"].AsString())
-                          .empty();
-            });
-      });
-  return app == draft.apps.end() ||
-         (!IsRelease31(session, group) &&
-          !LacksPrivilegeFor(session, *app, "unsized_volumes"));
 }
 
 }  // namespace quorate::cli::commands

@@ -24,11 +24,6 @@ void LookUpHostPaths(Session& session, const std::string& group,
 bool CanPublishUdp(Session& session, const std::string& group,
                    const compose::Translation& draft);
 
-// False if `draft` merges an upload into a volume, and Marathon would ignore or
-// forbid that.
-bool CanMergeUploads(Session& session, const std::string& group,
-                     const compose::Translation& draft);
-
 }  // namespace quorate::cli::commands
 
 #endif  // QUORATE_CORE_CLI_COMMANDS_COMPOSE_LOOKUPS_H_

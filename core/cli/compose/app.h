@@ -52,7 +52,6 @@ struct App : marathon::Service {
 
   bool has_replica_volumes = false;
   bool has_exclusive_volume = false;
-  bool has_merged_upload = false;
   bool has_host_port = false;
 };
 

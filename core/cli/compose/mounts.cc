@@ -12,7 +12,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "core/cli/compose/implied_mounts.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
@@ -20,9 +19,7 @@
 #include "core/crypto/secret.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
-#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
-#include "core/volume_protocol/files/merged_uploads.h"
 
 namespace quorate::cli::compose {
 namespace {
@@ -37,11 +34,6 @@ bool IsDockersPath(const std::string& path) {
   return IsOneOf(BaseName(path),
                  {"docker.sock", "podman.sock", "containerd.sock"}) ||
          IsWithin(path, "/var/lib/docker");
-}
-
-bool IsReadOnly(const Node& mount) {
-  return IsOneOf(absl::AsciiStrToLower(mount["read_only"].text),
-                 {"true", "yes", "y", "on"});
 }
 
 class MountTranslator {
@@ -239,18 +231,13 @@ class MountTranslator {
   }
 
   // The name is the same wherever the project's directory is.
-  std::string VolumeFor(const Node& mount, const char* kind = ".d/") const {
+  std::string VolumeFor(const Node& mount) const {
     const bool is_in_home = mount[kRelativeMark].text == "~";
     const Project& project = context_.project;
-    return absl::StrCat(context_.group(), is_in_home ? "/home" : "/local", kind,
+    return absl::StrCat(context_.group(), is_in_home ? "/home.d/" : "/local.d/",
                         UniqueSegment(RelativePath(
                             is_in_home ? project.home : project.directory,
                             mount["source"].text)));
-  }
-
-  // The other name lets a directory stay what it was after `mesos down`.
-  std::string MergedVolumeFor(const Node& mount) const {
-    return VolumeFor(mount, ".merged/");
   }
 
   // A directory stays a volume when files appear in it on the user's machine.
@@ -259,8 +246,6 @@ class MountTranslator {
     if (kind != Files::Kind::kDirectory) return kind != Files::Kind::kFile;
     return IsImported(mount["source"].text) ||
            (Exists(VolumeFor(mount)) && !WasUploaded(mount) &&
-            std::ranges::count(Deployed(), MergedVolumeFor(mount),
-                               &DeployedMount::source) == 0 &&
             !context_.options.replace_volumes);
   }
 
@@ -348,7 +333,9 @@ class MountTranslator {
   // That needs a mount point, and must hide no data.
   bool CanNest(const std::string& service, const Node& outer,
                const Node& inner) const {
-    if (IsReadOnly(outer)) return false;
+    if (IsOneOf(absl::AsciiStrToLower(outer["read_only"].text),
+                {"true", "yes", "y", "on"}))
+      return false;
     const std::string volume = VolumeFor(outer);
     if (!Exists(volume)) return true;
     const DeployedApp* app = context_.options.cluster.project.Find(
@@ -419,91 +406,16 @@ class MountTranslator {
     }
   }
 
-  // A running service keeps its upload, with which it can move between agents.
-  bool MustStayUpload(const Node& mount) const {
-    const auto lost_host = app_.labels.find(marathon::kLostHostLabel);
-    // An agent that cannot look an image up cannot merge either.
-    const bool may_have_old_agents =
-        !app_.task.resolved_image &&
-        context_.options.images.contains(app_.image().name);
-    return NeedsSeveralAgents() || WasUploaded(mount) || may_have_old_agents ||
-           !mount["target"].text.starts_with('/') ||
-           (lost_host != app_.labels.end() && lost_host->second == "replace");
-  }
-
-  bool IsWrittenByAnyService(const std::string& path) const {
-    for (const auto& [name, service] :
-         context_.project.root["services"].members) {
-      for (const Node& each : service["volumes"].items) {
-        if (each["source"].text == path && !IsReadOnly(each)) return true;
-      }
-    }
-    return false;
-  }
-
-  void RecordDirectoryUse(const Node& mount) {
-    const std::string& path = mount["source"].text;
-    const bool is_new = !Exists(MergedVolumeFor(mount));
-    DirectoryUse& use = context_.result.directories[path];
-    // Its writer need not be selected in each deployment.
-    use.is_written |= is_new ? !read_only_ : IsWrittenByAnyService(path);
-    use.must_stay_upload |= MustStayUpload(mount);
-    std::vector<std::string> constraints;
-    for (const Node& each :
-         service_.node()["deploy"]["placement"]["constraints"].items)
-      constraints.push_back(absl::StrReplaceAll(each.text, {{" ", ""}}));
-    if (!constraints.empty()) use.constraints.insert(constraints);
-    if (read_only_ || !is_new || WasUploaded(mount) ||
-        HasMountsInside(mount["target"].text))
-      return;
-    const auto& image = app_.task.resolved_image;
-    context_.result.writable_uploads[path] |=
-        image && app_.instances == 1 &&
-        std::ranges::any_of(image->volumes, [&](const std::string& volume) {
-          return AbsolutePath("/", volume) ==
-                 AbsolutePath("/", mount["target"].text);
-        });
-  }
-
-  bool HasMountsInside(const std::string& target) const {
-    const auto next = by_target_.lower_bound(target + "/");
-    return next != by_target_.end() && IsWithin(next->first, target);
-  }
-
-  // Nothing in a file tells ./uploads from ./html, so the volume keeps both the
-  // service's writes and the user's edits. It is shared, so that the service
-  // can be scaled.
-  void AddMergedUpload(const Field& mount, const std::string& shown) {
-    const std::string name = MergedVolumeFor(mount.node());
-    const std::string target = mount["target"].Text();
-    if (!read_only_ && !Exists(name)) {
-      mount.Warn(absl::StrCat(
-          shown, " becomes the volume ", name,
-          ", which keeps the service's writes and gets your edits at each "
-          "deployment. All instances stay on one agent, and each stops before "
-          "its upgrade; if the service only reads, add ':ro' to avoid that"));
-    }
-    app_.has_merged_upload = true;
-    app_.mounts.push_back(
-        {target, read_only_,
-         Mount::NamedVolume{.name = name, .shared = true, .nocopy = true}});
-    app_.mounts.push_back(
-        {volumes::kMergePrefix + AbsolutePath("/", target), true,
-         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text()}});
-  }
-
-  // Writing to a plain upload fails, rather than succeed and be lost. The
-  // exception is a directory in which mount points must be made.
+  // Writing fails, rather than succeed and be lost. The exception is a
+  // directory in which mount points must be made.
   void AddUpload(const Field& mount, const std::string& shown) {
     RefuseImplicitSecrets(mount);
-    const std::string path = mount["source"].Text();
     const std::string target = mount["target"].Text();
-    const bool is_directory =
-        context_.files.KindOf(path) == Files::Kind::kDirectory;
-    if (is_directory) RecordDirectoryUse(mount.node());
-    if (context_.result.merged_directories.contains(path))
-      return AddMergedUpload(mount, shown);
-    const bool is_copy = !read_only_ && HasMountsInside(target);
+    const bool is_directory = context_.files.KindOf(mount["source"].Text()) ==
+                              Files::Kind::kDirectory;
+    const auto next = by_target_.lower_bound(target + "/");
+    const bool is_copy = !read_only_ && next != by_target_.end() &&
+                         IsWithin(next->first, target);
     if (!read_only_) {
       mount.Warn(absl::StrCat(
           shown,
@@ -512,8 +424,17 @@ class MountTranslator {
           "use a named volume for data",
           is_directory ? " (--import=" + shown + " copies it into one)" : ""));
     }
+    if (is_directory && !read_only_ && !is_copy && !WasUploaded(mount.node())) {
+      const auto& image = app_.task.resolved_image;
+      context_.result.writable_uploads[mount["source"].Text()] |=
+          image && app_.instances == 1 &&
+          std::ranges::any_of(image->volumes, [&](const std::string& volume) {
+            return AbsolutePath("/", volume) == AbsolutePath("/", target);
+          });
+    }
     app_.mounts.push_back(
-        {target, !is_copy, Mount::Upload{UploadKind::kLocalPath, path}});
+        {target, !is_copy,
+         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text()}});
   }
 
   void AddHostPath(const Field& mount, const std::string& path) {

@@ -202,7 +202,7 @@ bool TakesRequests(const Project& project, const Field& service,
 bool MayRunTwice(const Node& service, const App& app) {
   return app.mode == ServiceMode::kReplicated && !app.has_host_port &&
          service["devices"].items.empty() && app.task.resources.gpus == 0 &&
-         !HasSlots(app) && !app.has_merged_upload &&
+         !HasSlots(app) &&
          std::ranges::all_of(app.mounts, [](const Mount& mount) {
            return mount.read_only || mount.is_files();
          });
@@ -225,10 +225,8 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
   if (action == "pause")
     app.upgrade.on_failure = marathon::UpgradePolicy::OnFailure::kStop;
   if (uptime > 0) app.upgrade.min_uptime_seconds = uptime;
-  // A rollback restores merged files by starting the old version again.
-  if (starts_first &&
-      (app.has_exclusive_volume || app.has_merged_upload || app.has_host_port ||
-       app.mode == ServiceMode::kEveryAgent)) {
+  if (starts_first && (app.has_exclusive_volume || app.has_host_port ||
+                       app.mode == ServiceMode::kEveryAgent)) {
     update["order"].Warn(
         "has no effect on a service that is global, has a host port or writes "
         "to a volume, which stops first; remove it");

@@ -344,33 +344,16 @@ class Translator {
   size_t bytes_ = 0;
 };
 
-Translation TranslateWith(const Project& project, const Files& files,
-                          const TranslateOptions& options,
-                          std::set<std::string> merged, Report& report) {
+}  // namespace
+
+Translation Translate(const Project& project, const Files& files,
+                      const TranslateOptions& options, Report& report) {
   Reading reading = {.report = report};
-  Translation result = {.merged_directories = std::move(merged)};
+  Translation result;
   const Context context = {project, files, options,
                            Field(project.root, reading), result};
   Translator(context, report).Run();
   return result;
-}
-
-}  // namespace
-
-// All services of a directory must see the same files, so a draft first shows
-// what each of them needs.
-Translation Translate(const Project& project, const Files& files,
-                      const TranslateOptions& options, Report& report) {
-  const Report earlier = report;
-  Translation draft = TranslateWith(project, files, options, {}, report);
-  std::set<std::string> merged;
-  for (const auto& [path, use] : draft.directories) {
-    if (use.is_written && !use.must_stay_upload && use.constraints.size() <= 1)
-      merged.insert(path);
-  }
-  if (merged.empty() || !options.merges_uploads) return draft;
-  report = earlier;
-  return TranslateWith(project, files, options, std::move(merged), report);
 }
 
 }  // namespace quorate::cli::compose

@@ -36,8 +36,6 @@ struct TranslateOptions {
   bool replace_volumes = false;
   // The mounted directories that the user wants copied into volumes.
   std::vector<std::string> imported;
-  // Unless this is set, a directory with files is read-only or imported.
-  bool merges_uploads = true;
   // Unless this is set, a service keeps its digest while its image keeps its
   // name.
   bool pull = false;
@@ -59,13 +57,6 @@ struct Import {
   std::optional<std::string> host;  // Set if its service is tied to one.
 };
 
-// What the services ask of a directory with files.
-struct DirectoryUse {
-  bool is_written = false;
-  bool must_stay_upload = false;
-  std::set<std::vector<std::string>> constraints;  // Those that are not empty.
-};
-
 struct Translation {
   std::vector<json::Value> apps;
   std::map<std::string, Build> builds;         // By repository.
@@ -80,9 +71,6 @@ struct Translation {
   // The directories that are uploaded for the first time although their mounts
   // are writable, and whether each covers a VOLUME of its image.
   std::map<std::string, bool> writable_uploads;
-  std::map<std::string, DirectoryUse> directories;  // By path.
-  // The paths of those that become volumes into which their uploads are merged.
-  std::set<std::string> merged_directories;
   std::vector<std::string> build_order;  // An image follows its bases.
   // What `images` and `path_holders` of the options lack, under the same keys.
   // The caller asks Marathon about these apps, and translates again.

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
 #include "core/volume_protocol/files/file_options.h"
-#include "core/volume_protocol/files/merged_uploads.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli {
@@ -117,20 +116,12 @@ class FilePacker {
 
   absl::StatusOr<std::string> NameOf(const FileItem& item) {
     if (item.secret) return volumes::kSecretFilePrefix + *item.secret;
-    absl::StatusOr<volumes::Archive> archive =
+    const absl::StatusOr<volumes::Archive> archive =
         item.source ? read_(*item.source)
                     : volumes::Archive{{"",
                                         {.mode = item.writable ? 0644U : 0444U,
                                          .data = item.content.value_or("")}}};
     if (!archive.ok()) return archive.status();
-    // Checkouts of other users, or with the umask 002, must give the same
-    // digest. In a volume, owners and modes decide who can write.
-    if (volumes::MergeTargetOf(item.container_path).empty()) {
-      for (auto& [path, entry] : *archive) {
-        entry.mode &= 0755;
-        entry.uid = entry.gid = 0;
-      }
-    }
     std::string text = volumes::EncodeArchive(*archive);
     RETURN_IF_ERROR(volumes::DecodeArchive(text).status());
     std::string digest = volumes::DigestOfArchive(text);

@@ -88,56 +88,6 @@ TEST_F(ComposeTest, AVolumeOfAnImageIsKeptOrTheServiceIsRefused) {
   EXPECT_HAS(warnings_, "VOLUME /d end with each instance");
 }
 
-TEST_F(ComposeTest, AWritableDirectoryIsMergedIntoAVolumeForAllItsUsers) {
-  files_["/shop/up/a"] = "";
-  const std::string writer = "ports: ['80:80'], volumes: ['./up:/up/']";
-  const std::string reader = "  db: {image: i, volumes: ['./up:/r:ro']";
-  for (const bool is_new : {true, false}) {
-    ASSERT_EQ(Web(writer, reader + "}"), "");
-    EXPECT_EQ(warnings_.find("becomes the volume") != warnings_.npos, is_new);
-    EXPECT_EQ(At("web.files"),
-              "[{containerPath:/.quorate-upload/up,source:/shop/up}]");
-    EXPECT_EQ(
-        At("web.container.volumes.0.mode") + At("db.container.volumes.0.mode"),
-        "RWRO");
-    for (const std::string name : {"web", "db"}) {
-      EXPECT_EQ(At(name + ".container.volumes.0.external.name"),
-                "/shop/local.merged/up");
-    }
-    EXPECT_EQ(At("web.upgradeStrategy.minimumHealthCapacity"),
-              At("db.upgradeStrategy.minimumHealthCapacity"));
-    Deploy();
-  }
-  load_.services = {"db"};
-  ASSERT_EQ(Web(writer, reader + "}"), "");
-  EXPECT_HAS(At("db.container.volumes"), "/shop/local.merged/up");
-}
-
-TEST_F(ComposeTest, AWritableDirectoryStaysAnUploadIfNoVolumeCanServe) {
-  files_["/shop/up/a"] = "";
-  const std::string up = "volumes: ['./up:/up']";
-  const auto on = [&](const std::string& host) {
-    return up +
-           ", deploy: {placement: {constraints: [node.hostname == " + host +
-           "]}}";
-  };
-  const auto is_upload = [&](const std::string& keys,
-                             const std::string& other) {
-    EXPECT_EQ(Web(keys, "  db: {image: i, " + other + "}"), "");
-    return At("web.files") == "[{containerPath:/up,source:/shop/up}]" &&
-           warnings_.find("--import=up") != warnings_.npos;
-  };
-  EXPECT_FALSE(is_upload(on("a"), on("a")));
-  EXPECT_TRUE(is_upload(on("a"), on("b")));
-  EXPECT_TRUE(is_upload(up, up + ", deploy: {mode: global}"));
-  EXPECT_TRUE(is_upload(up + ", labels: [QUORATE_LOST_HOST=replace]", ""));
-  options_.merges_uploads = false;
-  EXPECT_TRUE(is_upload(up, ""));
-  Deploy();
-  options_.merges_uploads = true;
-  EXPECT_TRUE(is_upload(up, ""));
-}
-
 TEST_F(ComposeTest, AnUnresolvedServiceThatRunsUnguardedStaysSo) {
   ASSERT_EQ(Web(""), "");
   Deploy();

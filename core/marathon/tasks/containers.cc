@@ -9,7 +9,6 @@
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/resolved_image.h"
 #include "core/volume_protocol/files/file_options.h"
-#include "core/volume_protocol/files/merged_uploads.h"
 #include "core/volume_protocol/mount.h"
 
 namespace quorate::marathon {
@@ -160,10 +159,7 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
     out.mutable_source()->set_type(Volume::Source::SECRET);
     SetSecret(spec, volume.secret, out.mutable_source()->mutable_secret());
   } else if (mount.is_files()) {
-    ExternalVolume files = *volume.external;
-    if (!volumes::MergeTargetOf(path).empty())
-      files.options[volumes::kMergeOption] = "true";
-    SetFilesSource(spec, files, out.mutable_source());
+    SetFilesSource(spec, *volume.external, out.mutable_source());
   } else if (named != nullptr || mount.As<Mount::HostPin>()) {
     volumes::SetSource({.name = FullName(spec, *volume.external),
                         .lock = IsExclusive(volume) ? spec.id : "",

@@ -6,9 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/crypto/secret.h"
 #include "core/json/value.h"
@@ -26,21 +24,10 @@ bool IsPathText(absl::string_view text) {
          text.find('\0') == text.npos;
 }
 
-bool ReadOwner(absl::string_view text, FileEntry& entry) {
-  const std::pair<absl::string_view, absl::string_view> ids =
-      absl::StrSplit(text, absl::MaxSplits(':', 1));
-  return absl::SimpleAtoi(ids.first, &entry.uid) &&
-         absl::SimpleAtoi(ids.second, &entry.gid) && entry.uid != UINT32_MAX &&
-         entry.gid != UINT32_MAX;
-}
-
 // These two return the problem, or "".
 const char* ReadEntry(const json::Value& item, FileEntry& entry) {
   const size_t keys = item["data"].is_string() ? 3 : 2;
-  const bool has_owner = item["owner"].is_string();
-  if (has_owner && !ReadOwner(item["owner"].AsString(), entry))
-    return R"(must have an 'owner' such as "33:33")";
-  if (!item["path"].is_string() || item.members().size() != keys + has_owner)
+  if (!item["path"].is_string() || item.members().size() != keys)
     return "must have 'path' and either 'link', 'mode', or 'mode' and 'data'";
   if (item["link"].is_string() && keys == 2) {
     entry.type = FileEntry::Type::kLink;
@@ -99,8 +86,6 @@ std::string EncodeArchive(const Archive& archive) {
       out.Key("mode").String(absl::StrCat("0", entry.mode >> 6 & 7,
                                           entry.mode >> 3 & 7, entry.mode & 7));
     }
-    if (entry.uid != 0 || entry.gid != 0)
-      out.Key("owner").String(absl::StrCat(entry.uid, ":", entry.gid));
     out.Key("path").String(path).EndObject();
   }
   out.EndArray();

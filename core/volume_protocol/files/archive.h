@@ -5,8 +5,7 @@
 //    {"link": "a.conf", "path": "b.conf"}]
 //
 // The first entry has the empty path and is the file or directory itself. An
-// entry without `data` (in base64) and without `link` is a directory. A
-// file or directory may have an `owner` such as "33:33".
+// entry without `data` (in base64) and without `link` is a directory.
 
 #ifndef QUORATE_CORE_VOLUME_PROTOCOL_FILES_ARCHIVE_H_
 #define QUORATE_CORE_VOLUME_PROTOCOL_FILES_ARCHIVE_H_
@@ -32,9 +31,6 @@ struct FileEntry {
   Type type = Type::kFile;
   uint32_t mode = 0444;
   std::string data;  // The content of a file, or the target of a link.
-  // Only an upload that is merged into a volume uses these.
-  uint32_t uid = 0;
-  uint32_t gid = 0;
 };
 
 // By relative path, so a directory precedes what it holds.

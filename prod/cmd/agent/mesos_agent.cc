@@ -14,7 +14,6 @@
 #include "prod/cmd/agent/task_flags.h"
 #include "prod/containers/permissions/permission_step.h"
 #include "prod/containers/stdio/pipe_stdio.h"
-#include "prod/containers/volumes/merge_step.h"
 #include "prod/containers/volumes/mount_disk_step.h"
 #include "prod/disk/disk.h"
 #include "prod/environment.h"
@@ -81,10 +80,6 @@ void ProtectFiles(agent::AgentOptions* options) {
       [work_dir = options->work_dir,
        resources = options->resources](io::Environment& environment) {
         return prod::NewMountDiskStep(environment, work_dir, resources);
-      });
-  options->launch_steps.push_back(
-      [work_dir = options->work_dir](io::Environment& environment) {
-        return prod::NewMergeStep(environment, work_dir);
       });
 }
 

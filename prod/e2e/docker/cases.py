@@ -182,7 +182,7 @@ CASES = [
     _case("bind-files", volumes=["./@:/data:ro"], files={"@/a": "text"},
           FILES="/data /data/a"),
     _case("bind-writable", volumes=["./@:/data"], files={"@/a": "text"},
-          KEEP="/data", FILES="/data /data/a", use="alone"),
+          KEEP="/data", FILES="/data/a", use="alone"),
     _case("replicas-sharing", image=IMAGE + "-volume", scale=2, use="alone",
           volumes=["@:/data", "/more"], top={"volumes": {"@": {}}},
           KEEP="/seeded /more"),

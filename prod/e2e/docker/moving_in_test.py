@@ -142,9 +142,8 @@ class VolumeTest(Case):
         founded.write(HOST, {"pics/up/a": "a", "pics/compose.yaml": f"""
             services:
               web: {{image: "{founded.BUSYBOX}", command: sleep 999, init: true,
-                    volumes: ["./up:/up:ro", "../tree:/large"]}}"""})
+                    volumes: ["./up:/up", "../tree:/large"]}}"""})
         self.directory = "pics"
-        self.sh("mesos deploy .; sed -i s/:ro// compose.yaml")
         self.assertIn("--import=up", self.sh("mesos deploy ."))
         self.sh("mesos exec web rm /large/large")
         self.fails("mesos deploy . --import=typo", 1, "no service mounts")
@@ -160,35 +159,17 @@ class VolumeTest(Case):
         self.assertIn("nothing to", self.sh("mesos deploy . --import=up"))
         self.gives("mesos exec web ls /up", "b")
 
-    def test_a_directory_keeps_the_writes_and_gets_the_edits(self):
-        founded.write(HOST, {
-            "both/up/page": "one", "both/up/old": "", "both/up/in/a": "",
-            "both/compose.yaml": f"""
+    def test_a_terminal_asks_whether_a_directory_is_written(self):
+        founded.write(HOST, {"ask/up/a": "a", "ask/compose.yaml": f"""
             services:
-              web: {{image: "{founded.BUSYBOX}", init: true, user: "70",
-                    command: sh -c 'test ! -e /up/bad && sleep 999',
-                    volumes: ["./up:/up"]}}
-              reader: {{image: "{founded.BUSYBOX}", command: sleep 999,
-                       init: true, volumes: ["./up:/up:ro"]}}"""})
-        self.directory = "both"
-
-        def has(page, names):
-            self.gives("mesos exec reader sh -c 'cd /up; "
-                       "echo $(cat page in/b) *'", f"{page} written {names}")
-
-        self.sh("""chown 70 up/in; mesos deploy .
-            mesos exec web sh -c 'echo " written" > /up/in/b'""")
+              web: {{image: "{founded.BUSYBOX}", command: sleep 999, init: true,
+                    volumes: ["./up:/up"]}}"""})
+        self.directory = "ask"
+        self.sh("""script -qefc 'env -u CI mesos deploy .' log < <(
+              timeout 60 sh -c 'until grep -qs y/N log; do sleep 0.2; done'
+              echo y)
+            mesos exec web mv /up/a /up/b""")
         self.assertIn("nothing to change", self.sh("mesos deploy ."))
-        self.sh("echo two > up/page; mv up/old up/new; mesos deploy .")
-        has("two", "in new page")
-        self.fails("touch up/bad; mesos deploy .", 3, "")
-        has("two", "in new page")
-        self.sh("rm up/bad; mesos rollback both; mesos scale web 2")
-        has("one", "in old page")
-        self.sh("mesos down; mesos deploy .")
-        has("two", "in new page")
-        self.fails("sed -i 's|:/up\"|:/up:ro\"|' compose.yaml; mesos deploy .",
-                   1, "--replace-volumes")
 
 
 class HabitsTest(Case):

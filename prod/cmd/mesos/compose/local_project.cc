@@ -1,7 +1,6 @@
 #include "prod/cmd/mesos/compose/local_project.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -60,16 +59,12 @@ class SourceReader {
                    "directories; put more into the image, or use 'fetch'");
     }
     volumes::FileEntry& entry = archive_[name];
+    // Checkouts with the umasks 002 and 022 must give the same digest.
+    entry.mode = static_cast<uint32_t>(status.permissions()) & 0755;
     if (fs::is_symlink(status)) {
       entry = {.type = Type::kLink, .data = target};
       return absl::OkStatus();
     }
-    struct stat info;
-    if (stat(path.c_str(), &info) != 0)
-      return Error(path, std::strerror(errno));
-    entry = {.mode = info.st_mode & ACCESSPERMS,
-             .uid = info.st_uid,
-             .gid = info.st_gid};
     if (fs::is_directory(status)) {
       entry.type = Type::kDirectory;
       return AddChildren(path, name);
