@@ -207,10 +207,18 @@ struct Lifecycle {
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
-    health.emplace(&loop, *process, [&watcher] { return watcher.following(); });
+    // Before the first services are loaded, an empty HAProxy is not fit.
+    health.emplace(&loop, *process, [this, &watcher] {
+      return has_settled && watcher.following();
+    });
     floating.emplace(environment, values.work_dir(),
                      values.settings().http_port, watcher, *reporter);
     if (!CanFloat(values.settings())) floating->Stop();
+  }
+
+  void OnSettled(const haproxy::Services& services) {
+    has_settled = true;
+    reporter->OnSettled(services);
   }
 
   // Tells the apps of a taken port before the program ends, or their
@@ -231,6 +239,7 @@ struct Lifecycle {
     end_of_report = environment.clock().RunAfter(std::chrono::seconds(5), exit);
   }
 
+  bool has_settled = false;
   io::Timer end_of_report;
   std::optional<SystemdNotifier> systemd;
   std::optional<ManagedHaproxy> process;
@@ -288,7 +297,7 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   updater.on_problems = [&](const auto&, const auto& problems) {
     parts.reporter->Update(marathon.watcher()->services(), problems);
   };
-  updater.on_settled = [&](const auto& all) { parts.reporter->OnSettled(all); };
+  updater.on_settled = [&](const auto& all) { parts.OnSettled(all); };
   haproxy::CertificateCopy certificates(
       environment, MakeCertificateDirectory(values),
       std::bind_front(&haproxy::Updater::SetCertificates, &updater));
