@@ -92,9 +92,10 @@ absl::Status Renewer::ReadFiles() {
 // The copy stands in for a file that is missing or invalid, so that a mistake
 // in it cannot let the certificate expire.
 absl::Status Renewer::ReadSharedFiles() {
-  auto copy = SharedFiles::Parse(round_.stored[kSharedFile]);
+  const auto& copy =
+      shared_copy_.Of(round_.stored[kSharedFile], SharedFiles::Parse);
   if (!copy.ok()) return InFile(kSharedFile, copy.status());
-  round_.shared = *std::move(copy);
+  round_.shared = *copy;
   Files files = round_.shared->files;
   absl::Status status;
   for (auto& [path, text] : files) {
@@ -136,7 +137,10 @@ void Renewer::Ask() {
   }
   // A certificate that cannot be read counts as one that has expired.
   const Validity validity =
-      pki_.ValidityOf(round_.stored[kCertificateFile]).value_or(Validity());
+      validity_
+          .Of(round_.stored[kCertificateFile],
+              [this](const std::string& text) { return pki_.ValidityOf(text); })
+          .value_or(Validity());
   const io::WallTime now = environment_.clock().WallNow();
   const io::WallTime issued = validity.begin + kBackdating;
   const double point =

@@ -64,6 +64,21 @@ class Renewer {
     absl::Status problem;
   };
 
+  // Keeps the last result, because parsing took much of an idle round.
+  template <typename T>
+  class Parsed {
+   public:
+    template <typename Parse>
+    const absl::StatusOr<T>& Of(const std::string& text, Parse parse) {
+      if (!result_.ok() || text != text_) result_ = parse(text_ = text);
+      return result_;
+    }
+
+   private:
+    std::string text_;
+    absl::StatusOr<T> result_;
+  };
+
   void Begin();
   absl::Status ReadFiles();
   absl::Status ReadSharedFiles();
@@ -84,6 +99,8 @@ class Renewer {
   const double renewal_point_;
 
   Round round_;
+  Parsed<SharedFiles> shared_copy_;  // Like `round_`, the work queue uses it.
+  Parsed<Validity> validity_;
   io::Duration pause_ = kMinPause;
   bool removed_ = false;  // As the last leader that answered has said.
   absl::Status problem_;
