@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,14 @@
 #include "core/log/paxos/messages.h"
 
 namespace quorate::log {
+namespace {
+
+// The only member of a log has nobody to send heartbeats to or to watch. After
+// this many ticks without an event, it ticks slowly until the next one.
+constexpr int kTicksBeforeRest = 25;
+constexpr io::Duration kRestingTick = std::chrono::seconds(5);
+
+}  // namespace
 
 LogNode::Core::Core(io::Environment& environment, LogOptions options,
                     LogNode::Listener* application)
@@ -89,6 +98,7 @@ void LogNode::Core::SetPeers(const std::vector<io::Endpoint>& addresses) {
       std::remove(addresses_.begin(), addresses_.end(), options_.address),
       addresses_.end());
   bootstrap_.SetHasPeers(!addresses_.empty());
+  if (!addresses_.empty()) EndRest();
   // A link needs the member id, which is not known before the disk is open.
   if (applier_.recovered()) DialPeers();
 }
@@ -204,6 +214,8 @@ void LogNode::Core::OnConfig(uint64_t position) {
 
 void LogNode::Core::Tick() {
   tick_ = clock_.RunAfter(TickInterval(options_), [this] { Tick(); });
+  resting_ = false;
+  const int quiet_ticks = std::min(quiet_ticks_ + 1, kTicksBeforeRest);
   running_time_.OnTick();
   if (!replica_.ready()) return;
   const io::Instant now = clock_.Now();
@@ -228,6 +240,22 @@ void LogNode::Core::Tick() {
   catch_up_.FetchMissing();
   Settle();
   if (replica_.ready() && !replica_.failed()) applier_.StoreConfig();
+  quiet_ticks_ = quiet_ticks;
+  resting_ = MayRest();
+  if (resting_) tick_ = clock_.RunAfter(kRestingTick, [this] { Tick(); });
+}
+
+bool LogNode::Core::MayRest() const {
+  return quiet_ticks_ == kTicksBeforeRest && addresses_.empty() &&
+         replica_.ready() && !replica_.failed() &&
+         !replica_.disk().disk_full() && proposer_.CanPropose() &&
+         applier_.config().members_size() == 1 && !changes_.changing();
+}
+
+void LogNode::Core::EndRest() {
+  quiet_ticks_ = 0;
+  if (!std::exchange(resting_, false)) return;
+  tick_ = clock_.RunAfter(TickInterval(options_), [this] { Tick(); });
 }
 
 // Events from the network.
@@ -336,6 +364,7 @@ void LogNode::Core::DispatchReply(const LogMessage& message) {
 
 // Runs until every part waits for the disk, the network or a timer.
 void LogNode::Core::Settle() {
+  EndRest();
   if (settling_ || replica_.failed() || !replica_.ready()) return;
   settling_ = true;
   while (!replica_.failed() && replica_.ready()) {

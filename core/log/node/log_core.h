@@ -64,6 +64,9 @@ class LogNode::Core final : private Peers::Listener,
   void WatchMembers(OnMembers callback) { on_members_ = std::move(callback); }
   wire::Handshake MyHandshake() const;
 
+  // Returns to the usual tick. Every event that ends in Settle does that.
+  void EndRest();
+
   // These parts implement the other methods of LogNode.
   Peers& peers() { return peers_; }
   EntryReader& reader() { return reader_; }
@@ -92,6 +95,8 @@ class LogNode::Core final : private Peers::Listener,
   void OnConfig(uint64_t position);
   void DialPeers();
   void Tick();
+  // Whether a tick has nothing to do until the next event.
+  bool MayRest() const;
 
   void Receive(LogMessage* message);
   void Dispatch(LogMessage* message);
@@ -135,6 +140,8 @@ class LogNode::Core final : private Peers::Listener,
   AdminService admin_;
 
   bool settling_ = false;  // While this is set, Settle returns at once.
+  int quiet_ticks_ = 0;    // The ticks since the last other event.
+  bool resting_ = false;   // The next tick comes late.
   io::Timer tick_;
 };
 

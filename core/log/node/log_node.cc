@@ -32,7 +32,10 @@ wire::Handshake LogNode::MyHandshake() const { return core_->MyHandshake(); }
 void LogNode::Elect(OnElected done) {
   core_->leadership().Elect(std::move(done));
 }
-void LogNode::Resign() { core_->leadership().Resign(); }
+void LogNode::Resign() {
+  core_->EndRest();
+  core_->leadership().Resign();
+}
 void LogNode::TransferLeadership() { core_->leadership().TransferLeadership(); }
 void LogNode::TransferLeadershipTo(const std::string& address) {
   core_->leadership().TransferLeadership(address);
