@@ -45,6 +45,28 @@ async function inProject(button, service, inputs) {
   await deployed();
 }
 
+const NOTES = "volumes/blog/notes";
+
+/** Presses a button of the volume's page, and waits for the end of the transfer that it starts. */
+async function transfer(kind, begin) {
+  await visit(NOTES);
+  const url = new URL("/ui/marathon/v2/quorate/transfers/blog/notes", page.url()).href;
+  const headers = { Authorization: await token() };
+  const ended = async () => {
+    const { transfers } = await (await page.request.get(url, { headers })).json();
+    return transfers.filter(({ finishedAt }) => finishedAt).length;
+  };
+  const before = await ended();
+  await begin();
+  for (let seconds = 0; (await ended()) === before; seconds++) {
+    assert.ok(seconds < 180, `the ${kind} does not end`);
+    await page.waitForTimeout(1000);
+  }
+  await page.reload();
+  await see(`The latest ${kind} has succeeded`);
+  await shoot(`volume after a ${kind}`);
+}
+
 export const clusterWalks = {
   async login({ url, password }) {
     await page.goto(url);
@@ -278,6 +300,90 @@ export const clusterWalks = {
     await press("Reactivate");
     await visit("projects/shop");
     await seeStatus("Running");
+  },
+
+  async backUp({ repository }) {
+    await go("Volumes");
+    await follow("/blog/notes");
+    await see("It has no backup");
+    await shoot("volume");
+    const inputs = { Repository: repository, "Secret with its password": "blog/restic" };
+    await transfer("backup", () => confirm("Back up", inputs));
+  },
+
+  async schedule() {
+    await transfer("backup", () => confirm("Schedule", { "Hours between backups": "6" }));
+    await see(/Every 6/, card("Backups"));
+  },
+
+  async unschedule() {
+    await confirm("End schedule");
+    await see("None", card("Backups"));
+  },
+
+  restoreBackup: () =>
+    transfer("restore", () =>
+      confirm("Restore", {}, "Restore", card("Backups").getByRole("listitem").last()),
+    ),
+
+  restoreCopy: () =>
+    transfer("restore", () => confirm("Restore", {}, "Restore", card("Kept copies"))),
+
+  async destroyCopy() {
+    await confirm("Destroy", {}, "Destroy", card("Kept copies"));
+    await card("Kept copies").waitFor({ state: "detached" });
+  },
+
+  async moveVolume({ to }) {
+    await transfer("move", async () => {
+      await press("Move");
+      await dialog.getByLabel("Destination").selectOption({ label: to });
+      await shoot("dialog move");
+      await press("Move", dialog);
+    });
+    await see(to, card("Details"));
+    await go("Volumes");
+    await see("Succeeded", card("Transfers"));
+    await shoot("volumes");
+  },
+
+  async deleteUsedVolume() {
+    await visit(NOTES);
+    await press("Delete");
+    await press("Delete", dialog);
+    await see("A task is using /blog/notes", dialog);
+    await shoot("dialog delete a used volume");
+    await press("Cancel", dialog);
+  },
+
+  async deleteVolume() {
+    await confirm("Delete");
+    await seeStatus("Deleted");
+    await shoot("volume deleted");
+  },
+
+  async undeleteVolume() {
+    await go("Volumes");
+    await follow("/blog/notes");
+    await confirm("Undelete");
+    await seeStatus("Idle");
+  },
+
+  async turnOnHttps({ server, authority }) {
+    await go("Certificates");
+    await see("Not issued", row("news.test"));
+    await confirm("Turn on", {
+      "ACME server": server,
+      Contact: "ops@news.test",
+      "Authority of a private server": authority,
+    });
+    await see("Valid", row("news.test"));
+    await shoot("certificates");
+  },
+
+  async turnOffHttps() {
+    await confirm("Turn off");
+    await see("Automatic HTTPS is off");
   },
 
   async deadHost() {

@@ -5,16 +5,21 @@ The test's outputs have a screenshot of each page and dialog, at two widths.
 
 import concurrent.futures
 import os
+import pathlib
+import socket
+import tempfile
 import unittest
 
 from prod.e2e.harness import hosts
 from prod.e2e.images import registry
+from prod.e2e.marathon_haproxy.acme import Pebble
 from prod.e2e.packages import debian_trees, founded, support
 from prod.e2e.packages.founded import run
 from prod.e2e.web import fixture
 from prod.local import http_client
 
 MASTER = "10.0.0.1"
+REPOSITORY = "/srv/backups"
 IMAGES = f"{founded.REGISTRY}/shop"
 FILES = {
     "shop/compose.yaml": f"""
@@ -57,8 +62,19 @@ services:
   site:
     image: {founded.BUSYBOX}
     init: true
-    command: httpd -f
+    command: httpd -f -h /www
     ports: ['8003:80']
+    volumes: ['notes:/www']
+volumes: {{notes: }}
+""",
+    "news/compose.yaml": f"""
+services:
+  site:
+    image: {founded.BUSYBOX}
+    init: true
+    command: httpd -f
+    expose: [80]
+    labels: {{HAPROXY_0_VHOST: news.test, HAPROXY_0_ACME: "true"}}
 """,
 }
 
@@ -86,6 +102,9 @@ class ProjectTest(fixture.WalkTest):
         cls.site = cls.enterClassContext(founded.Site(layers))
         for name in "web", "api", "cache", "db":
             cls.site.registry.push("shop-" + name, [registry.busybox_layer()])
+        # A repository must not be on the disk of its volume.
+        cls.site.shared[REPOSITORY] = pathlib.Path(cls.enterClassContext(
+            tempfile.TemporaryDirectory(dir="/dev/shm")))
         [cls.first] = cls.site.found(packages)
         cls.second = cls.site.boot(2, packages)
         run(cls.second,
@@ -160,6 +179,74 @@ class ProjectTest(fixture.WalkTest):
     def change_users(self):
         self.under_load("users", password=self.password)
 
+    def write_note(self, text):
+        script = f"mesos exec blog/site sh -c 'echo {text} > /www/index.html'"
+        support.eventually(lambda: run(self.first, script))
+
+    def expect_note(self, text):
+        support.eventually(lambda: self.assertEqual(http_client.request(
+            (MASTER, 8003), "GET", "/").text.strip(), text))
+
+    def back_up_and_restore(self):
+        run(self.first, "printf restic | mesos secret set blog/restic")
+        self.write_note("first")
+        self.under_load("backUp", repository=REPOSITORY)
+        self.write_note("second")
+        self.under_load("restoreBackup")
+        self.expect_note("first")
+        self.under_load("restoreCopy")
+        self.expect_note("second")
+        self.assertIn("replaced", run(self.first, "mesos volume list"))
+        self.under_load("destroyCopy")
+        self.assertNotIn("replaced", run(self.first, "mesos volume list"))
+        self.expect_note("second")
+
+    def schedule_backups(self):
+        self.under_load("schedule")
+        self.assertIn("every 6hrs", run(self.first, "mesos volume backups"))
+        self.under_load("unschedule")
+        self.assertNotIn("every", run(self.first, "mesos volume backups"))
+
+    def move_a_volume(self):
+        self.write_note("moved")
+        was_first = "host1" in run(self.first, "mesos volume show blog/notes")
+        to = "host2" if was_first else "host1"
+        self.under_load("moveVolume", to=to)
+        self.expect_note("moved")
+        self.assertIn(to, run(self.first, "mesos ps blog"))
+
+    def delete_and_undelete(self):
+        self.write_note("kept")
+        self.under_load("deleteUsedVolume")
+        self.expect_note("kept")
+        run(self.first, "mesos delete --group /blog")
+        support.eventually(lambda: self.assertIn(
+            "idle", run(self.first, "mesos volume show blog/notes")))
+        self.under_load("deleteVolume")
+        self.assertNotIn("/blog/notes", run(self.first, "mesos volume list"))
+        self.under_load("undeleteVolume")
+        run(self.first, "mesos deploy blog")
+        self.expect_note("kept")
+
+    def turn_https_on_and_off(self):
+        pebble = Pebble(self.addCleanup, self.site.directory / "pebble",
+                        (MASTER, 80), ip=hosts.OPERATOR_IP)
+        run(self.first, f"echo {MASTER} news.test >> /etc/hosts\n"
+                        "mesos deploy news")
+        self.under_load("turnOnHttps", server=pebble.url,
+                        authority=pebble.ca_file.read_text())
+
+        def shake_hands():
+            with socket.create_connection((MASTER, 443), 5) as plain:
+                pebble.trust.wrap_socket(
+                    plain, server_hostname="news.test").close()
+
+        support.eventually(shake_hands)
+        self.under_load("turnOffHttps")
+        self.assertIn("no certificates are ordered",
+                      run(self.first, "mesos https || true"))
+        shake_hands()
+
     def lose_a_host(self):
         self.site.cut_power(self.second)
         self.walk("deadHost")
@@ -178,6 +265,9 @@ class ProjectTest(fixture.WalkTest):
                      self.roll_back, self.replace_a_secret, self.edit,
                      self.kill, self.scale,
                      self.restart, self.drain, self.reactivate,
+                     self.back_up_and_restore, self.schedule_backups,
+                     self.move_a_volume, self.delete_and_undelete,
+                     self.turn_https_on_and_off,
                      self.change_users, self.stop_and_start, self.destroy,
                      self.lose_a_host):
             with self.subTest(step.__name__):

@@ -16,6 +16,7 @@ import { AppPage } from "../marathon/app";
 import { AppsPage } from "../marathon/apps";
 import { DeploymentsPage } from "../marathon/deployments";
 import { EditPage, NewAppPage } from "../marathon/edit";
+import { VolumePage } from "../marathon/volume";
 import { VolumesPage } from "../marathon/volumes_page";
 import { AgentPage } from "../master/agent";
 import { AgentsPage } from "../master/agents";
@@ -56,6 +57,10 @@ function apps(rest: string[]) {
 
 function projects(rest: string[]) {
   return rest.length === 0 ? <ProjectsPage /> : <ProjectPage id={idOf(rest)} />;
+}
+
+function volumes(rest: string[]) {
+  return rest.length === 0 ? <VolumesPage /> : <VolumePage name={idOf(rest)} />;
 }
 
 function jobs([name, part, task]: string[]) {
@@ -100,7 +105,7 @@ export const SECTIONS = [
   section("deployments", "marathon", ["Work", "deployments"], () => <DeploymentsPage />),
   section("events", HOME, ["Work", "tasks"], ([task]) => <EventsPage task={task} />),
   section("hosts", "master", ["Cluster", "agents"], hosts),
-  section("volumes", "marathon", ["Cluster", "volumes", "Volumes, backups"], () => <VolumesPage />),
+  section("volumes", "marathon", ["Cluster", "volumes", "Volumes, backups"], volumes),
   section("secrets", "master", ["Cluster", "key"], () => (
     <WithLogin title="Secrets">
       <SecretsPage />

@@ -1,6 +1,10 @@
 import * as format from "../lib/format";
+import { send } from "../lib/http";
 import { useLive } from "../lib/live";
+import { useAdministers } from "../lib/rights";
+import { ask, Button } from "../ui/actions";
 import { text, time } from "../ui/columns";
+import { Input } from "../ui/fields";
 import { Empty, Notice, Page, Status } from "../ui/parts";
 import { Column, LocalTable } from "../ui/table";
 
@@ -9,6 +13,56 @@ interface Certificate {
   apps: string[];
   problem?: string;
   validUntil?: string;
+}
+
+const SETTINGS = "v2/quorate/acme";
+const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
+
+function askToTurnOn(): void {
+  ask({
+    title: "Turn on automatic HTTPS",
+    body: (
+      <>
+        <p>
+          You accept the terms of service of this server. Each host name must lead to port 80 of the
+          load balancers. For wildcards, use <code>mesos https enable</code>.
+        </p>
+        <Input name="server" label="ACME server" initial={LETS_ENCRYPT} code required />
+        <Input name="email" label="Contact" placeholder="ops@example.com" required />
+        <Input
+          name="ca"
+          label="Authority of a private server"
+          hint="In PEM. A public server needs none."
+          lines={2}
+          code
+        />
+      </>
+    ),
+    verb: "Turn on",
+    done: "Turned on automatic HTTPS",
+    run: (input) =>
+      send("PUT", SETTINGS, {
+        server: input("server").trim(),
+        email: input("email").trim(),
+        serverCa: input("ca").trim() || undefined,
+      }),
+  });
+}
+
+function askToTurnOff(): void {
+  ask({
+    title: "Turn off automatic HTTPS?",
+    body: (
+      <p>
+        The certificates are served until they expire, and none is renewed. The settings are
+        forgotten, also those of wildcards.
+      </p>
+    ),
+    verb: "Turn off",
+    danger: true,
+    done: "Turned off automatic HTTPS",
+    run: () => send("DELETE", SETTINGS),
+  });
 }
 
 function CertificateStatus({ validUntil, problem }: Certificate) {
@@ -31,16 +85,24 @@ export function CertificatesPage() {
     "v2/quorate/certificates",
     { every: 5000, gap: 1000 },
   );
+  const toggle = data?.server ? (
+    <Button kind="danger" onClick={askToTurnOff}>
+      Turn off
+    </Button>
+  ) : (
+    <Button kind="primary" onClick={askToTurnOn}>
+      Turn on
+    </Button>
+  );
+  const administers = useAdministers();
   return (
-    <Page title="Certificates">
+    <Page title="Certificates" actions={data && administers && toggle}>
       {data && (
         <Notice tone="idle" title={`Automatic HTTPS is ${data.server ? "on" : "off"}`}>
           {data.server ? (
             <p>Certificates come from {data.server}.</p>
           ) : (
-            <p>
-              With <code>mesos https</code>, the cluster obtains and renews certificates.
-            </p>
+            <p>The cluster obtains and renews no certificates.</p>
           )}
         </Notice>
       )}

@@ -109,11 +109,12 @@ function askToRestore({ name, version }: Secret): void {
 const COMMON: Column<Secret>[] = [
   text("Name", (row) => (row.readable ? row.name : `${row.name} (its key is missing)`)),
   text("By", (row) => row.updater, true),
-  time("Changed", (row) => row.updated),
 ];
+const CHANGED = time("Changed", (row: Secret) => row.updated);
 
 const CURRENT = [
   ...COMMON,
+  CHANGED,
   actions(11, ({ name }: Secret) => (
     <>
       <Button kind="small" onClick={() => askToSet(name)}>
@@ -128,6 +129,8 @@ const CURRENT = [
 
 const EARLIER = [
   ...COMMON,
+  // Only this tells two values of one secret apart.
+  { ...CHANGED, width: 7, minor: false },
   time("Expires", (row: Secret) => row.expires),
   actions(7, (row: Secret) => (
     <Button kind="small" onClick={() => askToRestore(row)}>

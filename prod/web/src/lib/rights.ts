@@ -7,7 +7,13 @@ interface Rights {
   teams: { right: string; groups?: string[]; jobs?: string[] }[];
 }
 
-/** `name` is the ID of an app or a pod, or the name of a job. */
+/** Whether the user may change the settings of the whole of Marathon. */
+export function useAdministers(): boolean {
+  const { data, error } = useLive<Rights>("marathon/quorate/rights", { gap: 30_000 });
+  return data ? data.right === "administer" : !!error;
+}
+
+/** `name` is the ID of an app or a pod, or the name of a volume or a job. */
 export function useMayChange(kind: "app" | "job", name: string): boolean {
   const program = kind === "app" ? "marathon" : "chronos";
   const { data, error } = useLive<Rights>(`${program}/quorate/rights`, { gap: 30_000 });

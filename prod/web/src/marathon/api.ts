@@ -79,6 +79,7 @@ export const links = {
   app: (id: string, tab?: string) => href(["apps", id], { tab }),
   logs: (id: string, task: string) => href(["apps", id], { tab: "logs", task }),
   project: (id: string) => href(["projects", ...id.split("/").filter(Boolean)]),
+  volume: (name: string) => href(["volumes", ...name.split("/").filter(Boolean)]),
   edit: (id: string) => href(["apps", id, "edit"]),
   group: (id: string) => href(["apps"], { group: id === "/" ? "" : id }),
 };

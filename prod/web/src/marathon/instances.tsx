@@ -29,7 +29,7 @@ export function Instances({ kind, id }: { kind: Kind; id: string }) {
         </a>
       ),
     },
-    { key: "state", title: "State", width: 8, cell: (row) => <Status state={row.state} /> },
+    { key: "state", title: "State", width: 7.25, cell: (row) => <Status state={row.state} /> },
     {
       key: "health",
       title: "Health",

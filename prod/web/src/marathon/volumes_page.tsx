@@ -12,6 +12,8 @@ export interface Volume {
   appId?: string;
   apps?: string[];
   instanceId?: string;
+  /** Tells apart the copies of a named volume. */
+  copyId?: string;
   /** Set if the volume belongs to one of several replicas. */
   replica?: string;
   agentId: string;
@@ -22,10 +24,12 @@ export interface Volume {
   /** In MiB. A named volume has none. */
   size?: number;
   usedBytes?: number;
+  createdAt: string;
   expiresAt?: string;
+  laterWrites?: boolean;
 }
 
-interface Transfer {
+export interface Transfer {
   kind: string;
   volume: string;
   from: string;
@@ -35,11 +39,19 @@ interface Transfer {
   bytesDone: number;
   bytesTotal: number;
   error: string;
+  warnings?: string[];
+  newVolumes?: string[];
+  undoneBy?: string;
   startedAt: string;
+  finishedAt?: string;
 }
 
-interface Backups {
+export interface Backups {
   volume: string;
+  /** It is empty for a named volume. */
+  instanceId: string;
+  keep: number;
+  stopsUsers: boolean;
   repository: string;
   everySeconds: number;
   overdue: boolean;
@@ -61,23 +73,31 @@ const TONES: Partial<Record<string, Tone>> = {
   failed: "bad",
 };
 
+export function VolumeStatus({ state }: { state: string }) {
+  return <Status state={state.replace("-", " ")} tone={TONES[state] ?? "idle"} />;
+}
+
 function state<Row>(value: (row: Row) => string): Column<Row> {
-  const cell = (row: Row) => (
-    <Status state={value(row).replace("-", " ")} tone={TONES[value(row)] ?? "idle"} />
-  );
+  const cell = (row: Row) => <VolumeStatus state={value(row)} />;
   return { key: "state", title: "State", width: 9, value, cell };
 }
 
 /** False for a copy that is only kept, or is still being written. */
-export const isCurrent = ({ state }: Volume) => !["kept", "replaced", "incomplete"].includes(state);
+export const isCurrent = ({ state }: Volume) =>
+  !["kept", "replaced", "incomplete", "deleted"].includes(state);
 export const appsOf = (row: Volume) => row.apps ?? [row.appId ?? ""];
+/** The last report of a silent host may still say that the volume is in use. */
+export const stateOf = (row: Volume) =>
+  row.hostSilent && isCurrent(row) ? "unreachable" : row.state;
+export const scheduleOf = ({ everySeconds }: Backups) =>
+  everySeconds > 0 ? `Every ${format.duration(everySeconds)}` : "None";
 
-function usageOf({ usedBytes, size }: Volume): string {
+export function usageOf({ usedBytes, size }: Volume): string {
   const used = usedBytes === undefined ? "–" : format.bytes(usedBytes);
   return size === undefined ? used : `${used} of ${format.amount("disk", size)}`;
 }
 
-function progressOf(row: Transfer): string {
+export function progressOf(row: Transfer): string {
   if (row.state !== "running" || row.bytesTotal === 0) return row.error || row.step;
   return `${row.step}: ${format.bytes(row.bytesDone)} of ${format.bytes(row.bytesTotal)}`;
 }
@@ -90,7 +110,12 @@ function healthOf(row: Backups): string {
 }
 
 const VOLUMES: Column<Volume>[] = [
-  text("Volume", (row) => row.name),
+  {
+    ...text("Volume", (row: Volume) => row.name),
+    cell: ({ kind, name }) => (
+      <Clipped text={name} href={kind === "named" ? links.volume(name) : undefined} />
+    ),
+  },
   text("Kind", (row) => format.sentence(row.kind), true),
   {
     key: "apps",
@@ -105,32 +130,30 @@ const VOLUMES: Column<Volume>[] = [
   },
   host("Host", (row) => row.host),
   { key: "usedBytes", title: "Used", width: 11, numeric: true, minor: true, cell: usageOf },
-  state((row) => row.state),
+  state(stateOf),
   time("Expires", (row) => row.expiresAt),
 ];
 
 const TRANSFERS: Column<Transfer>[] = [
   text("Volume", (row) => row.volume),
   text("Action", (row) => format.sentence(row.kind)),
-  host("From", (row) => row.from),
-  host("To", (row) => row.to),
-  text("Progress", progressOf),
+  { ...host("From", (row: Transfer) => row.from), minor: true },
+  { ...host("To", (row: Transfer) => row.to), minor: true },
+  text("Progress", (row) => (row.finishedAt ? row.error : progressOf(row)), true),
   state((row) => row.state),
   time("Started", (row) => row.startedAt),
 ];
 
 const BACKUPS: Column<Backups>[] = [
   text("Volume", (row) => row.volume),
-  text("Repository", (row) => row.repository),
-  text("Schedule", (row) =>
-    row.everySeconds > 0 ? `Every ${format.duration(row.everySeconds)}` : "None",
-  ),
-  text("Result", (row) => row.lastError || format.plural(row.ids.length, "backup")),
+  text("Result", (row) => row.lastError || format.plural(row.ids.length, "backup"), true),
+  text("Schedule", scheduleOf, true),
+  text("Repository", (row) => row.repository, true),
   state(healthOf),
   time("Latest", (row) => row.lastSuccess),
 ];
 
-const LIVE = { gap: 1000, every: 2000 };
+export const LIVE = { gap: 1000, every: 2000 };
 const MAX_NOTICES = 3;
 
 /** The volumes of an app or a group. */
@@ -158,7 +181,10 @@ export function VolumeUsage({ id }: { id: string }) {
 }
 
 export function VolumesPage() {
-  const { data, error } = useLive<{ volumes: Volume[] }>("v2/quorate/volumes?usage=true", LIVE);
+  const { data, error } = useLive<{ volumes: Volume[] }>(
+    "v2/quorate/volumes?usage=true&deleted=true",
+    LIVE,
+  );
   const work = useLive<{ transfers: Transfer[]; backups: Backups[] }>("v2/quorate/transfers", LIVE);
   const failed = data?.volumes.filter((one) => one.state === "failed").slice(0, MAX_NOTICES);
   return (
@@ -194,7 +220,7 @@ export function VolumesPage() {
         loaded={{ data: work.data?.transfers, error: work.error }}
         empty={
           <Empty title="Nothing has been moved, backed up or restored">
-            <code>mesos volume move</code> takes a volume to another agent.
+            Open a volume to move it to another host.
           </Empty>
         }
       />
@@ -208,7 +234,7 @@ export function VolumesPage() {
         loaded={{ data: work.data?.backups, error: work.error }}
         empty={
           <Empty title="No volume has a backup">
-            <code>mesos volume backup</code> takes or schedules one.
+            Open a volume to back it up, once or on a schedule.
           </Empty>
         }
       />

@@ -62,6 +62,13 @@ export function stateOf({ status, available, instances, deploymentId }: Service)
   return { state: status === "Suspended" ? "Stopped" : status, tone: toneOf(status) };
 }
 
+/** A project of which nothing serves is more than degraded. */
+export function stateOfProject({ status, available }: Project): { state: string; tone?: Tone } {
+  return status === "Degraded" && available === 0
+    ? { state: "Down", tone: "bad" }
+    : { state: status };
+}
+
 export function routesOf({ routes = [] }: Service): Route[] {
   return routes.flatMap(({ hosts, paths, https, port }): Route[] => {
     if (!hosts) return port ? [{ label: `Port ${port}`, kind: "Published" }] : [];

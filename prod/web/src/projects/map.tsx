@@ -37,13 +37,13 @@ function useIsPhone(): boolean {
   return matches;
 }
 
-function volumeNode({ name, host, usedBytes, state, hostSilent }: Volume): Node {
+function volumeNode({ kind, name, host, usedBytes, state, hostSilent }: Volume): Node {
   return {
     icon: "volumes",
     title: baseName(name),
     detail: `${usedBytes === undefined ? "Volume" : format.bytes(usedBytes)} on ${hostName(host)}`,
     tone: hostSilent || state === "failed" || state === "unreachable" ? "bad" : "idle",
-    link: href(["volumes"], { q: name }),
+    link: kind === "named" ? links.volume(name) : href(["volumes"], { q: name }),
   };
 }
 

@@ -12,7 +12,15 @@ import { actions, text } from "../ui/columns";
 import { Events } from "../ui/events";
 import { Empty, Notice, Page, Status, Tabs, When } from "../ui/parts";
 import { Clipped, Column, LocalTable } from "../ui/table";
-import { baseName, Project, Service, stateOf, subjectsOf, useProjects } from "./api";
+import {
+  baseName,
+  Project,
+  Service,
+  stateOf,
+  stateOfProject,
+  subjectsOf,
+  useProjects,
+} from "./api";
 import { ProjectMap } from "./map";
 import { ProjectVersions } from "./versions";
 
@@ -177,7 +185,7 @@ export function ProjectPage({ id }: { id: string }) {
     <Page
       title={id.slice(1)}
       crumbs={[{ label: "Projects", href: href(["projects"]) }]}
-      status={project && <Status state={project.status} />}
+      status={project && <Status {...stateOfProject(project)} />}
       actions={project && <Actions project={project} />}
     >
       <When loaded={loaded}>

@@ -7,7 +7,15 @@ import { links } from "../marathon/api";
 import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
 import { Card, Empty, Page, Search, Status, Time, When } from "../ui/parts";
-import { baseName, Project, routesOf, stateOf, subjectsOf, useProjects } from "./api";
+import {
+  baseName,
+  Project,
+  routesOf,
+  stateOf,
+  stateOfProject,
+  subjectsOf,
+  useProjects,
+} from "./api";
 
 const PAGE_SIZE = 24;
 
@@ -26,7 +34,7 @@ function Tile({ project }: { project: Project }) {
         {problems.length > 0 && (
           <Status state={format.plural(problems.length, "problem")} tone="bad" />
         )}
-        <Status state={project.status} />
+        <Status {...stateOfProject(project)} />
       </header>
       <ul>
         {services.map((service) => {

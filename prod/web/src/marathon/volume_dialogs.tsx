@@ -1,0 +1,256 @@
+/** The changes of a named volume. Marathon guards each, and a dialog shows its refusal. */
+
+import { useState } from "preact/hooks";
+import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
+import { HttpError, open, Params, send, withQuery } from "../lib/http";
+import { useLive } from "../lib/live";
+import { AgentRow } from "../master/api";
+import { ask } from "../ui/actions";
+import { Input, Select } from "../ui/fields";
+import { RemotePage } from "../ui/table";
+import type { Backups, Volume } from "./volumes_page";
+
+type Inputs = (name: string) => string;
+
+const HOUR_SECONDS = 3600;
+const MAX_DESTINATIONS = 500;
+
+const urlOf = (list: string, name: string) => `v2/quorate/${list}${encodeURI(name)}`;
+const copiesUrl = (name: string, params: Params) => withQuery(urlOf("named-volumes", name), params);
+const start = (name: string, request: object) => send("POST", urlOf("transfers", name), request);
+
+/** Marathon keeps the settings that are left out. */
+function repositoryOf(input: Inputs) {
+  return {
+    repository: input("repository").trim() || undefined,
+    secret: input("secret").trim() || undefined,
+  };
+}
+
+function RepositoryInputs({ known }: { known?: Backups }) {
+  return (
+    <>
+      <Input
+        name="repository"
+        label="Repository"
+        initial={known?.repository}
+        hint="A restic location, or a directory that all hosts share."
+        code
+        required
+      />
+      <Input
+        name="secret"
+        label="Secret with its password"
+        hint={
+          known
+            ? "Leave it empty to keep the present one."
+            : "Keep a copy of the password outside the cluster."
+        }
+        code
+        required={!known}
+      />
+    </>
+  );
+}
+
+export function askToBackUp(name: string, known?: Backups): void {
+  ask({
+    title: `Back up ${name}`,
+    body: (
+      <>
+        <p>
+          {known?.stopsUsers && known.lastSuccess
+            ? "Its services may be stopped until the backup has ended."
+            : "Its services may pause briefly. The backup also holds their other volumes."}
+        </p>
+        {!known && <RepositoryInputs />}
+      </>
+    ),
+    verb: "Back up",
+    done: "Started the backup",
+    run: (input) =>
+      start(name, { kind: "backup", settings: known ? undefined : repositoryOf(input) }),
+  });
+}
+
+export function askToSchedule(name: string, known?: Backups): void {
+  const seconds = known?.everySeconds || 24 * HOUR_SECONDS;
+  ask({
+    title: `Schedule backups of ${name}`,
+    body: (
+      <>
+        <p>The first backup starts now. Each one deletes those beyond the number to keep.</p>
+        <RepositoryInputs known={known} />
+        <div class="pair">
+          <Input
+            name="hours"
+            label="Hours between backups"
+            type="number"
+            initial={seconds / HOUR_SECONDS}
+            required
+          />
+          <Input
+            name="keep"
+            label="Backups to keep"
+            type="number"
+            step={1}
+            initial={known?.keep || 7}
+            required
+          />
+        </div>
+      </>
+    ),
+    verb: "Schedule",
+    done: "Scheduled the backups",
+    run: (input) => {
+      const everySeconds = Math.round(Number(input("hours")) * HOUR_SECONDS);
+      const settings = { ...repositoryOf(input), everySeconds, keep: Number(input("keep")) };
+      return start(name, { kind: "backup", settings });
+    },
+  });
+}
+
+export function askToUnschedule(name: string): void {
+  ask({
+    title: `End the scheduled backups of ${name}?`,
+    body: <p>The existing backups are kept.</p>,
+    verb: "End schedule",
+    danger: true,
+    done: "Ended the schedule",
+    run: () => send("DELETE", urlOf("backup-schedules", name)),
+  });
+}
+
+function Destination({ from }: { from: string }) {
+  const [value, setValue] = useState("");
+  const { data } = useLive<RemotePage<AgentRow>>(`ui/agents?limit=${MAX_DESTINATIONS}`, {
+    gap: Infinity,
+  });
+  const others = (data?.rows ?? [])
+    .filter(({ id, state }) => id !== from && state === "active")
+    .map(({ id, hostname }): [string, string] => [id, hostName(hostname)]);
+  return (
+    <Select
+      name="to"
+      label="Destination"
+      value={value}
+      onChange={setValue}
+      options={[["", "Any host that fits"], ...others]}
+    />
+  );
+}
+
+export function askToMove({ name, host, agentId }: Volume): void {
+  ask({
+    title: `Move ${name}`,
+    body: (
+      <>
+        <p>
+          Its services run during the copy, stop for the last changes, and then start on the new
+          host. The data on {hostName(host)} is kept for a time.
+        </p>
+        <Destination from={agentId} />
+      </>
+    ),
+    verb: "Move",
+    done: "Started the move",
+    run: (input) => start(name, { kind: "move", to: input("to") || undefined }),
+  });
+}
+
+/** `source` names the backup or the copy for Marathon, and `label` for the user. */
+export function askToRestore(name: string, label: string, source: object): void {
+  ask({
+    title: `Restore ${name}?`,
+    body: (
+      <>
+        <p>
+          Its services stop, and start again with {label}. Their other volumes return to the same
+          moment. The present data is kept for a time, as a copy.
+        </p>
+        <Input
+          name="as"
+          label="Restore as a new volume instead"
+          placeholder={`${name}-restored`}
+          hint="With a name here, nothing is stopped or replaced."
+          code
+        />
+      </>
+    ),
+    verb: "Restore",
+    danger: true,
+    done: "Started the restore",
+    run: (input) => {
+      const other = input("as").trim();
+      return start(name, { ...source, as: other ? other.replace(/^\/?/, "/") : undefined });
+    },
+  });
+}
+
+export function askToCancel(name: string, kind: string): void {
+  ask({
+    title: `End the ${kind} of ${name}?`,
+    body: <p>If it has already replaced the volume, that is not undone.</p>,
+    verb: `End the ${kind}`,
+    danger: true,
+    done: `Ending the ${kind}`,
+    run: () => send("DELETE", urlOf("transfers", name)),
+  });
+}
+
+/** A second click is needed if Marathon would not keep all of the data. */
+export function askToDelete(name: string): void {
+  ask({
+    title: `Delete ${name}?`,
+    body: <p>It can be undeleted until it expires. Its scheduled backups end.</p>,
+    verb: "Delete",
+    danger: true,
+    done: `Deleted ${name}`,
+    forcible: ({ body }) => (body as { loss?: string } | undefined)?.loss,
+    run: async (_, confirmed) => {
+      const trial = await open(copiesUrl(name, { keep: true, dryRun: true }), { method: "DELETE" });
+      const { volumes } = (await trial.json()) as { volumes: (Volume & { restorable: boolean })[] };
+      const lost = volumes
+        .filter(({ restorable }) => !restorable)
+        .map(({ host }) => hostName(host));
+      if (lost.length > 0 && !confirmed) {
+        const loss = `The data on ${lost.join(", ")} is destroyed at once, and cannot be undeleted.`;
+        throw new HttpError(loss, 409, { loss });
+      }
+      await send("DELETE", copiesUrl(name, { keep: true }));
+    },
+  });
+}
+
+export function askToUndelete(name: string): void {
+  ask({
+    title: `Undelete ${name}?`,
+    body: <p>It returns with the data that it had when it was last deleted.</p>,
+    verb: "Undelete",
+    done: `Undeleted ${name}`,
+    run: () => send("POST", `${urlOf("named-volumes", name)}::restore`),
+  });
+}
+
+export function askToDestroy({ name, host, copyId, state, usedBytes, laterWrites }: Volume): void {
+  ask({
+    title: `Destroy the copy on ${hostName(host)}?`,
+    body: (
+      <p>
+        {state === "deleted" && <strong>It may hold the last data of {name}. </strong>}
+        {laterWrites && <strong>It may have writes that the volume lacks. </strong>}
+        This frees {usedBytes === undefined ? "its space" : format.bytes(usedBytes)}, and cannot be
+        undone.
+      </p>
+    ),
+    verb: "Destroy",
+    danger: true,
+    done: "Destroying the copy",
+    run: async () => {
+      // Without an ID, the request would destroy every copy.
+      if (!copyId) throw new Error("Marathon has not named this copy; use 'mesos volume delete'.");
+      await send("DELETE", copiesUrl(name, { copy: copyId }));
+    },
+  });
+}
