@@ -210,7 +210,7 @@ export const clusterWalks = {
 
   async killInstance() {
     await visit("apps/shop/web");
-    const victim = row(await card("Instances").getByRole("link").first().innerText());
+    const victim = row(await card("Instances").getByRole("cell").first().innerText());
     await confirm("Kill", {}, "Kill", victim);
     await victim.waitFor({ state: "detached" });
     await see("2 healthy");
