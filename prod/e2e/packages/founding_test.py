@@ -301,6 +301,10 @@ class FoundingTest(unittest.TestCase):
         self.timed(agent, self.join_command(last, "agent"))
         self.timed(last, "mesos leave host5 --dead --leave_volumes")
         self.timed(agent, self.join_command(last, "master"))
+        # The schedule was lost with its host.
+        eventually(lambda: self.refused(
+            last, "mesos status", "backup on host5 is overdue"))
+        last.run("mkdir daily; mesos backup daily --every=1days")
         eventually(lambda: self.assert_masters(last, agent))
         self.assertIn("+++", last.run("mesos logs /shop/db").split())
 
