@@ -89,7 +89,7 @@ class RecoveryTest(unittest.TestCase):
         with self.serving("the recovery"):
             output = run(third, "mesos recover --yes")
         self.assertIn("mesos leave host1 --dead", output)
-        self.assertNotIn("host4", output)
+        self.assertNotRegex(output, "host4|release 3.1")
         self.assertEqual(refused.count("has 1 of 3 members"), 3)
         self.assertIn("add --yes", refused)
         run(third, "mesos apps; mesos jobs; mesos status || true")
