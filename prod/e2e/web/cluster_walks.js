@@ -307,7 +307,7 @@ export const clusterWalks = {
     await follow("/blog/notes");
     await see("It has no backup");
     await shoot("volume");
-    const inputs = { Repository: repository, "Secret with its password": "blog/restic" };
+    const inputs = { Repository: repository, "Secret with its password": "backups/password" };
     await transfer("backup", () => confirm("Back up", inputs));
   },
 
