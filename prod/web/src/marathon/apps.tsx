@@ -65,6 +65,9 @@ function rowsOf(apps: Summary[], group: string, flat: boolean): Row[] {
   return [...rows.values()];
 }
 
+// A cell has three lines, and the reason names the resource already.
+const SHORTFALL = /; an instance needs [^;]*/g;
+
 const COLUMNS: Column<Row>[] = [
   {
     key: "name",
@@ -90,7 +93,7 @@ const COLUMNS: Column<Row>[] = [
             <Icon name="alert" /> {format.plural(row.warnings.length, "warning")}{" "}
           </strong>
         )}
-        {row.note}
+        {row.note.replace(SHORTFALL, "")}
       </span>
     ),
   },
