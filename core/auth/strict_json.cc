@@ -58,7 +58,7 @@ absl::Status CheckKeys(const json::Value& value,
   }
   for (const auto& [key, member] : value.members()) {
     if (std::ranges::count(known, key) > 0) continue;
-    std::string hint = "; see docs/operating/secure.md for the keys";
+    std::string hint = "; see docs/mesos/secure.md for the keys";
     if (const auto nearest =
             flags::Nearest(key.substr(0, kMaxKeyBytes), known, 2)) {
       hint = absl::StrCat("; did you mean \"", *nearest, "\"?");

@@ -4,7 +4,7 @@
 //
 // It exits with 0 when that many tasks have finished, and with 1 when a task
 // fails. A task that is lost is launched again, so the command may run more
-// often than requested. See docs/using/writing-a-framework.md.
+// often than requested. See docs/mesos/writing-a-framework.md.
 
 #include <pwd.h>
 #include <unistd.h>

@@ -13,7 +13,7 @@ _INTRODUCTION = """\
 # Flags
 
 `./dev docs` generates this page from the programs' `--help`.
-[Configuration](../operating/configuration.md) explains how to give a flag as a
+[Configuration](../mesos/configuration.md) explains how to give a flag as a
 variable or a file, and what happens to Mesos flags that are not listed here."""
 
 

@@ -279,7 +279,7 @@ SCENARIO(Builtin, ManyClientsLearnOfTheNewLeaderSoon) {
 
 // A cluster under load moves from ZooKeeper to the built-in election, one
 // process at a time, runs without ZooKeeper for a while, and moves back.
-// docs/operating/masters.md describes the same steps.
+// docs/mesos/masters.md describes the same steps.
 SCENARIO(Builtin, AClusterMovesAwayFromZooKeeperAndBack) {
   Cluster c(
       world,

@@ -115,7 +115,7 @@ SCENARIO(Links, ARogueReplicaLearnsNothing) {
       60s);
 }
 
-// The procedure of docs/operating/tls.md.
+// The procedure of docs/mesos/secure.md.
 SCENARIO(Links, ARollingMoveToAuthenticationKeepsATask) {
   const auto random = world.NewRandom("scenario");
   Cluster c(world, DrawOptions(world, *random));

@@ -27,7 +27,7 @@ class Members:
 
     @staticmethod
     def flags(cluster):
-        """As docs/operating/masters.md tells: an odd number of --masters needs no
+        """As docs/mesos/masters.md tells: an odd number of --masters needs no
         --quorum."""
         majority = len(cluster.masters) // 2 + 1
         return {**cluster.election_flags(),

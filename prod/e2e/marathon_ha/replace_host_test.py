@@ -1,4 +1,4 @@
-"""A Marathon instance is replaced as docs/operating/replace-host.md says."""
+"""A Marathon instance is replaced as docs/mesos/masters.md says."""
 
 import os
 import pathlib

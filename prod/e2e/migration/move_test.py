@@ -1,4 +1,4 @@
-"""The whole procedure of docs/operating/migrate.md, with one old agent."""
+"""The whole procedure of docs/mesos/migrate.md, with one old agent."""
 
 import unittest
 

@@ -5,7 +5,7 @@ import pathlib
 import re
 
 PAGE = pathlib.Path("docs/tutorial.md")
-BY_HAND = pathlib.Path("docs/operating/by-hand.md")
+BY_HAND = pathlib.Path("docs/mesos/by-hand.md")
 PLACES = ("each host", "each master", "each agent", "any master",
           "the first host", "the other hosts")
 

@@ -1,4 +1,4 @@
-"""docs/operating/by-hand.md on six hosts with systemd, from the apt repository.
+"""docs/mesos/by-hand.md on six hosts with systemd, from the apt repository.
 
 Every command is read from the page and run in its order. The test adds only
 what a reader does between the commands: it waits, looks, and cuts the power.

@@ -1,4 +1,4 @@
-"""The procedure of docs/operating/tls.md keeps a running task."""
+"""The procedure of docs/mesos/secure.md keeps a running task."""
 import os
 import signal
 
