@@ -213,7 +213,6 @@ void Leader::OnReplaced(const std::string& message) {
 
 std::string Leader::RoleOfJob(const std::string& name,
                               const std::string& usual) {
-  if (Mutated(NamedBug("chronos.jobs_escape_quota"))) return usual;
   return process_.shell.CallerOf({}).RoleOfJob(name, usual);
 }
 

@@ -8,7 +8,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/base/mutation.h"
 #include "core/crypto/secret.h"
 #include "core/hosts/key_plan.h"
 #include "core/http/url.h"
@@ -139,8 +138,7 @@ absl::StatusOr<SharedFiles> SharedFiles::Parse(absl::string_view text) {
 }
 
 Files SharedFiles::For(Role role) const {
-  if (role == Role::kMaster || Mutated(NamedBug("hosts.agent_gets_all_files")))
-    return files;
+  if (role == Role::kMaster) return files;
   Files allowed;
   for (const auto& [path, text] : files) {
     if (path == kAuthorityFile || path.starts_with("agent/"))

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/client/hosts.h"
 #include "core/hosts/calls.h"
 
@@ -106,8 +105,7 @@ void Joiner::FetchAuthority(size_t master) {
 absl::Status Joiner::Accept(const absl::StatusOr<std::string>& answer) {
   const auto authority = client::DecodeText<client::ClusterAuthority>(answer);
   if (!authority.ok()) return authority.status();
-  if (HexHash(authority->certificate) != token_.authority_hash &&
-      !Mutated(NamedBug("hosts.authority_unchecked"))) {
+  if (HexHash(authority->certificate) != token_.authority_hash) {
     return absl::UnauthenticatedError(
         absl::StrCat("the token is for another cluster than the one at ",
                      channel_->origin().Address(),

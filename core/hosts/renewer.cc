@@ -7,7 +7,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/build/release.h"
 #include "core/hosts/calls.h"
 #include "core/json/copy.h"
@@ -143,10 +142,8 @@ void Renewer::Ask() {
           .value_or(Validity());
   const io::WallTime now = environment_.clock().WallNow();
   const io::WallTime issued = validity.begin + kBackdating;
-  const double point =
-      Mutated(NamedBug("hosts.renewed_at_expiry")) ? 1 : renewal_point_;
   const bool due = outdated || now < validity.begin ||
-                   now - issued >= (validity.end - issued) * point;
+                   now - issued >= (validity.end - issued) * renewal_point_;
   const int64_t expires =
       validity.end.time_since_epoch() / std::chrono::seconds(1);
   channel_->Send(
@@ -172,8 +169,7 @@ void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
   if (body.ok() || absl::IsPermissionDenied(body.status()))
     removed_ = !body.ok();
   const absl::Status taken = TakeAnswer(body);
-  if (!taken.ok() && due && round_.shared && !removed_ &&
-      !Mutated(NamedBug("hosts.master_needs_leader"))) {
+  if (!taken.ok() && due && round_.shared && !removed_) {
     round_.problem.Update(TakeCertificate(
         round_.shared->Certify(pki_, round_.identity.enrollment, Role::kMaster,
                                environment_.clock().WallNow())));
@@ -187,8 +183,7 @@ absl::Status Renewer::TakeAnswer(const absl::StatusOr<std::string>& body) {
   if (!renewal.ok()) return renewal.status();
   const auto masters = ParseEndpoints(renewal->masters);
   if (!masters.ok()) return masters.status();
-  if (!Mutated(NamedBug("hosts.masters_not_stored")))
-    round_.wanted.merge(ListFiles(*masters));
+  round_.wanted.merge(ListFiles(*masters));
   round_.wanted[kRecoveryFile] = NextRecoveryFile(
       round_.stored[kRecoveryFile], round_.stored[kMastersFile],
       renewal->former_masters, renewal->recovery);

@@ -7,7 +7,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/base/crc32c.h"
-#include "core/base/mutation.h"
 #include "core/overlay/names.h"
 
 namespace quorate::overlay {
@@ -314,7 +313,6 @@ void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
 void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
   const std::string address = AddressText(task.address);
   const auto mark = [this](const std::string& key) {
-    if (Mutated(NamedBug("network.one_mark_for_all"))) return std::string("1");
     return absl::StrCat(table_[key].membership().number());
   };
   rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];

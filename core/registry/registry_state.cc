@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/registry/registrar.h"
 
 namespace quorate::registry {
@@ -500,11 +499,9 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
         maintenance_;
   }
   for (Registry::Token& token : *whole.mutable_tokens()) {
-    if (Mutated(NamedBug("tokens.not_in_snapshots"))) break;
     *parts.RoomFor(token.ByteSizeLong()).add_tokens() = std::move(token);
   }
   for (Registry::Secret& secret : *whole.mutable_secrets()) {
-    if (Mutated(NamedBug("secrets.not_in_snapshots"))) break;
     *parts.RoomFor(secret.ByteSizeLong()).add_secrets() = std::move(secret);
   }
   for (NetworkEntry& entry : *whole.mutable_network()) {
@@ -514,7 +511,6 @@ std::vector<Snapshot> RegistryState::ToParts(size_t bytes) const {
     *parts.RoomFor(limit.ByteSizeLong()).add_reservation_limits() = limit;
   }
   for (Registry::Host& host : *whole.mutable_hosts()) {
-    if (Mutated(NamedBug("hosts.not_in_snapshots"))) break;
     *parts.RoomFor(host.ByteSizeLong()).add_hosts() = std::move(host);
   }
   for (Registry::JoinToken& token : *whole.mutable_join_tokens()) {

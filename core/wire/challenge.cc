@@ -4,7 +4,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/wire/authenticator.h"
 #include "core/wire/handshake.pb.h"
 #include "io/status_macros.h"
@@ -71,7 +70,7 @@ absl::StatusOr<std::string> Challenge::Answer(absl::string_view offer,
   const AuthenticationFrame offered = Parse(offer);
   if (!offered.has_nonce() || authenticator_ == nullptr ||
       !authenticator_->Checks(purpose_)) {
-    if (Required() && !Mutated(Bug::kLinkNotAuthenticated)) {
+    if (Required()) {
       return absl::UnauthenticatedError(
           absl::StrCat("authentication is required; give the connecting "
                        "program a valid ",
@@ -112,7 +111,7 @@ absl::StatusOr<std::string> Challenge::OnFrame(absl::string_view payload) {
 absl::StatusOr<std::string> Challenge::OnAnswer(absl::string_view payload) {
   const AuthenticationFrame answer = Parse(payload);
   if (!credential_ || !answer.has_nonce()) {
-    if (Required() && !Mutated(Bug::kLinkNotAuthenticated)) {
+    if (Required()) {
       return absl::UnauthenticatedError(
           "the peer does not authenticate itself; give it the credentials of "
           "this cluster");

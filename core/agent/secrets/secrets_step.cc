@@ -9,7 +9,6 @@
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/secrets/secrets.h"
 #include "core/auth/secret_name.h"
-#include "core/base/mutation.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -172,11 +171,9 @@ absl::Status SecretsStep::ReadAll(io::Disk& disk,
   absl::Status status;
   for (const std::string& id : *ids) {
     if (!live.contains(id)) {
-      if (Mutated(NamedBug("secrets.stale_files_kept"))) continue;
       status.Update(RemoveIfPresent(disk, PathOf(id)));
       continue;
     }
-    if (Mutated(NamedBug("secrets.not_recovered"))) continue;
     absl::StatusOr<StoredSecrets> secrets = ReadHeld(disk, PathOf(id));
     status.Update(secrets.status());
     held[id] = std::move(secrets).value_or(StoredSecrets());

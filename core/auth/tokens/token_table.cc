@@ -3,14 +3,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/wire/agent.pb.h"
 
 namespace quorate::auth {
 
 void TokenTable::Apply(const wire::TokenUpdate& update) {
   if (update.complete()) {
-    if (!Mutated(NamedBug("tokens.resync_keeps_revoked"))) grants_.clear();
+    grants_.clear();
     interruption_.clear();
   }
   if (!interruption_.empty()) return;
@@ -34,9 +33,6 @@ absl::StatusOr<std::optional<TokenGrant>> TokenTable::Find(
     if (found != grants_.end()) return found->second;
     // During an interruption, the token may be a new one.
     if (interruption_.empty()) return std::optional<TokenGrant>();
-  }
-  if (!valid_until_ && Mutated(NamedBug("tokens.unknown_after_restart"))) {
-    return std::optional<TokenGrant>();
   }
   return absl::UnavailableError(absl::StrCat(
       "This server cannot check tokens now: ",

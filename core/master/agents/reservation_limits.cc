@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
-#include "core/base/mutation.h"
 #include "core/master/agents/registration_request.h"
 
 namespace quorate::master {
@@ -187,8 +186,6 @@ absl::Status CheckReportedReservations(Context& context,
                                        AgentConnection& connection,
                                        const wire::AgentMessage& request,
                                        const std::string& claimed_id) {
-  if (Mutated(NamedBug("reservations.claims_believed")))
-    return absl::OkStatus();
   if (request.has_register_agent()) {
     return CheckReported(context, connection, request.register_agent(),
                          claimed_id);

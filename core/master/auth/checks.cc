@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
-#include "core/base/mutation.h"
 #include "core/master/auth/resource_needs.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/context.h"
@@ -114,8 +113,7 @@ absl::Status AuthorizeAgent(Context& context, const Principal& principal,
     // Its join token was the permission to register.
     intent.needs.clear();
     // An agent that is gone proceeds only to be shut down.
-    if (host->has_removed() && !state.gone().contains(claimed_id) &&
-        !Mutated(NamedBug("hosts.removed_agent_registers"))) {
+    if (host->has_removed() && !state.gone().contains(claimed_id)) {
       intent.objection =
           "Not authorized: this host was removed from the cluster; it needs a "
           "new token to join again";

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/state/events.h"
 #include "core/registry/records.h"
@@ -216,8 +215,7 @@ void HostTable::Remove(const std::string& name, const Done& done) {
     }
     *host.mutable_removed() = MakeTime(context_.clock().WallNow());
     for (const auto& [id, token] : state().join_tokens()) {
-      if (!Mutated(NamedBug("hosts.old_token_readmits")))
-        host.add_barred_tokens(id);
+      host.add_barred_tokens(id);
     }
   }
   Put(host, [this, name, done](const absl::Status& outcome) {

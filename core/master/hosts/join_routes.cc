@@ -5,7 +5,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/address_request.h"
@@ -110,10 +109,7 @@ const JoinRoutes::Token* JoinRoutes::FindToken(const Request& request,
   if (found != tokens.end() && found->second.hash() == hosts::HexHash(secret) &&
       body["role"].AsString() == RoleName(HostRole(found->second.master()))) {
     const Token& token = found->second;
-    if (context_.clock().WallNow() < ToWallTime(token.expires()) ||
-        Mutated(NamedBug("hosts.token_never_expires"))) {
-      return &token;
-    }
+    if (context_.clock().WallNow() < ToWallTime(token.expires())) return &token;
     problem = "expired at " + TimeText(token.expires());
   }
   responder.Send(context_.security->guard().Deny(
@@ -237,7 +233,7 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
         "The masters do not know this host; run `mesos join` on it again"));
   }
   const HostRecord& host = found->second;
-  if (host.has_removed() && !Mutated(NamedBug("hosts.removed_host_renews"))) {
+  if (host.has_removed()) {
     return responder.Send(Response::Text(
         410, absl::StrCat("This host was removed from the cluster at ",
                           TimeText(host.removed()),

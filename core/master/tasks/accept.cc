@@ -67,8 +67,7 @@ class Acceptance {
     for (const mesos::v1::OfferID& id : call_.offer_ids()) {
       const std::string& value = id.value();
       const Offer* offer = context_.cluster.FindOffer(value);
-      if (offer == nullptr || (offer->framework_id != framework_.id &&
-                               !Mutated(Bug::kForeignOfferAccepted))) {
+      if (offer == nullptr || offer->framework_id != framework_.id) {
         return absl::InvalidArgumentError(
             absl::StrCat("Offer ", value, " is no longer valid"));
       }

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/auth/security.h"
-#include "core/base/mutation.h"
 #include "core/json/value.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
@@ -187,8 +186,7 @@ class Backend::Core {
       proxy_.emplace(context_.clock(), context_.environment.network());
     }
     if (context_.tokens == nullptr ||
-        !context_.tokens->tickets().replaces_logins() ||
-        Mutated(NamedBug("tickets.password_forwarded"))) {
+        !context_.tokens->tickets().replaces_logins()) {
       return proxy_->Forward(agent->address, path, request,
                              std::move(responder));
     }
