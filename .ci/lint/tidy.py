@@ -20,6 +20,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import imports  # pylint: disable=wrong-import-position
+import mutations  # pylint: disable=wrong-import-position
 import owners  # pylint: disable=wrong-import-position
 import source  # pylint: disable=wrong-import-position
 
@@ -391,7 +392,7 @@ def main(argv):
     update = "--update" in argv
     names = [a for a in argv if not a.startswith("-")]
     baseline = parse_baseline(BASELINE.read_text(encoding="utf-8"))
-    findings, functions = [], []
+    findings, functions, calls = [], [], []
     for path in names or our_files():
         file = pathlib.Path(path)
         if not file.exists():
@@ -401,6 +402,7 @@ def main(argv):
             findings.append((path, *finding))
         if path.endswith((".cc", ".h")) and not imports.is_outside(path):
             functions += long_functions(path, text)
+            calls += mutations.calls_of(path, text, source.strip(text))
             findings += [(path, *finding) for finding in
                          check_former_paths(text, source.Lines(text))]
     if update:
@@ -411,6 +413,7 @@ def main(argv):
         baseline = {k: v for k, v in baseline.items()
                     if k.split(" ", 1)[0] in names}
     findings += check_functions(functions, baseline)
+    findings += mutations.check_calls(calls, mutations.read_allowed())
     for finding in sorted(findings):
         print("%s:%d: %s: %s" % finding)
     return 1 if findings else 0

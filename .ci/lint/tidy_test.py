@@ -7,6 +7,7 @@ import unittest
 from unittest import mock
 
 import clang_tidy
+import mutations
 import source
 import tidy
 
@@ -351,6 +352,31 @@ class ClangTidyTest(unittest.TestCase):
         self.is_checked(meanwhile=lambda: header.write_text("two"))
         header.write_text("one")
         self.assertTrue(self.is_checked())
+
+
+class MutationsTest(unittest.TestCase):
+    def refused(self, text, path="core/log/replica.cc"):
+        calls = mutations.calls_of(path, text, source.strip(text))
+        allowed = {"kOld": 1, "log.old": 1}
+        return [line for _, line, _, _ in mutations.check_calls(calls, allowed)]
+
+    def test_the_listed_calls_stay(self):
+        self.assertEqual(self.refused(
+            'Mutated(Bug::kOld);\nMutated(\n  NamedBug("log.old"));'), [])
+
+    def test_a_new_call_is_refused(self):
+        for call in ("Mutated(Bug::kNew)", 'Mutated(NamedBug("log.new"))',
+                     "Planted(Bug::kNew)", "Mutated(bug)"):
+            with self.subTest(call):
+                self.assertEqual(self.refused("\n" + call), [2])
+
+    def test_another_call_of_a_listed_mutation_is_refused(self):
+        self.assertEqual(self.refused("Mutated(Bug::kOld);\n" * 2), [1, 2])
+
+    def test_comments_and_the_definitions_are_no_calls(self):
+        self.assertEqual(self.refused("// Mutated(Bug::kNew)"), [])
+        self.assertEqual(self.refused("bool Mutated(Bug bug);",
+                                      "core/base/mutation.h"), [])
 
 
 if __name__ == "__main__":
