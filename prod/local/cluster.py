@@ -506,7 +506,7 @@ _HOW_TO_TRY_FRAMEWORK = {
           -d '{"name":"tick","command":"date","schedule":"R//PT1M"}'
 """,
     "marathon-haproxy": """\
-  Deploy web.json of docs/tutorial.md, and reach it through HAProxy:
+  Deploy web.json of docs/mesos/by-hand.md, and reach it through HAProxy:
       curl -H 'Host: web.example.com' %(url)s
 """,
     "marathon-dns": """\

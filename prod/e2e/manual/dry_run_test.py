@@ -51,7 +51,7 @@ class DryRunTest(unittest.TestCase):
                 self.assertLessEqual({each.kind[0] for each in found},
                                      {"sh", "yaml", "json", "text"})
                 # by-hand.md is one long example, which tutorial_test runs.
-                if page.name not in ("by-hand.md", "reservations.md"):
+                if page.name != "by-hand.md":
                     self.assertTrue(found and found[0].opens_page)
 
     def test_commands_and_flags_exist(self):
@@ -110,7 +110,7 @@ class DryRunTest(unittest.TestCase):
             files = example.files()
             deploys = [command for command in example.commands()
                        if command[:2] == ["mesos", "deploy"]
-                       and files.keys() & command] if files else []
+                       and {*files, "."} & {*command}] if files else []
             if example.kind in (["yaml"], ["json"]):
                 files = {"example." + example.kind[0]: example.text}
                 deploys = [["mesos", "deploy", *files]]

@@ -12,6 +12,7 @@ from prod.e2e.harness.harness import RUNFILES
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
 from prod.e2e.images.single_agent import isolate
 from prod.e2e.manual import examples
+from prod.e2e.packages import tutorial
 
 
 def setUpModule():
@@ -48,22 +49,38 @@ class RunTest(unittest.TestCase):
                   PYTHONPATH=str(RUNFILES),
                   MESOS_DOCKER_REGISTRY="http://" + self.registry.address)
 
-    def follow(self, blocks):
+    def follow(self, script, secure=False):
         self.folder = self.enterContext(tempfile.TemporaryDirectory(dir="/tmp"))
         os.chmod(self.folder, 0o755)
-        secure = "secure" in blocks[0].kind
         self.addCleanup(self.dev, "down", "--wipe")
         self.dev("up", "--dns-forwarders=none",
                  "--secure" if secure else "--no-secure")
-        script = "".join(block.text for block in blocks)
         login = ". .local/security/admin/variables\n" if secure else ""
-        print(self.call("bash", "-exc", login + script))
+        output = self.call("bash", "-exc", login + script)
+        print(output)
+        return output
+
+    def test_readme(self):
+        script = examples.of_page(pathlib.Path("README.md"))[0].text
+        # The cluster is up already, and this test's files stay in its folder.
+        script = script.split("\n\n", 1)[1].replace("/tmp/", "")
+        self.assertIn("\nhello\n", self.follow(script))
+
+    def test_tutorial(self):
+        """The steps for its Compose file. founding_test has those for hosts."""
+        output = self.follow("".join(
+            block.script for block in tutorial.blocks()
+            if block.heading.startswith(("3.", "6.", "7."))))
+        self.assertEqual(output.count("version 1 on hello-web-"), 3)
+        self.assertIn("version 2 on hello-web-", output)
 
 
 def add_test(page):
     if blocks := [b for b in examples.of_page(page) if "run" in b.kind]:
-        setattr(RunTest, "test_" + re.sub(r"\W", "_", page.stem),
-                lambda self: self.follow(blocks))
+        script = "".join(block.text for block in blocks)
+        name = re.sub(r"\W", "_", f"test_{page.parent.name}_{page.stem}")
+        setattr(RunTest, name,
+                lambda self: self.follow(script, "secure" in blocks[0].kind))
 
 
 for each in examples.pages():

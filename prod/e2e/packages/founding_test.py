@@ -169,8 +169,13 @@ class FoundingTest(unittest.TestCase):
             host.upload([served / "quorate" / repository.PUBLIC_KEY])
 
     def follow_the_tutorial(self, first, *others):
-        (install, init, deploy, fetch, job, runs, join, spread, upgrade,
-         survive, *_) = (block.script for block in tutorial.blocks())
+        install, init, _, _, job, runs, join, spread, *_ = (
+            block.script for block in tutorial.blocks())
+        # These hosts have no registry, so a plain process stands in for the
+        # tutorial's service, which //prod/e2e/manual:run_test runs.
+        _, deploy, fetch, upgrade, _, survive = (
+            block.script for block in tutorial.blocks(tutorial.BY_HAND)
+            if block.heading.startswith(("6.", "7.", "8.")))
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.run(install), (first, *others)))
         founded = self.timed(first, init)
@@ -181,7 +186,7 @@ class FoundingTest(unittest.TestCase):
                          "https://10.0.0.1:%d/%s" % (port, path), "error: 401")
         self.timed(first, deploy)
         self.start_requests(first)
-        self.assertEqual(first.run(fetch).count("version 1 on"), 2)
+        self.assertEqual(first.run(fetch).count("version 1 on"), 4)
         first.run(job)
         eventually(lambda: self.assertIn("succeeded", first.run(runs)))
         token = re.search(r"mesos join (\S+)", founded)[1]

@@ -6,7 +6,7 @@
 `packages` runs `apt install ./*.deb` on the packages in DIRECTORY (dist), and
 then `mesos-local` as an ordinary user. `clone` clones the committed state of
 this repository and runs `./dev up`; unless --cold is given, its build reads
-this user's Bazel disk cache. Both then deploy the tutorial's service and
+this user's Bazel disk cache. Both then deploy the manual's web.json and
 request it through HAProxy. They need root and the network.
 
 Incremental builds leave gaps in that cache, because they skip files whose

@@ -1,4 +1,4 @@
-"""Runs the tutorial's service from the container image, with runc."""
+"""Runs the manual's web.json from the container image, with runc."""
 
 import json
 import subprocess

@@ -1,5 +1,5 @@
 """Systemd hosts recover from a lost majority and replace their keys, as
-docs/operating/recover.md and keys.md say."""
+docs/operating/failures.md and security.md say."""
 
 import contextlib
 import re

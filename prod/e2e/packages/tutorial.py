@@ -36,7 +36,7 @@ def blocks(page: pathlib.Path = PAGE) -> list[Block]:
 
 
 def file_content(name: str) -> str:
-    """What the tutorial writes to the file of that name."""
+    """What the set-up by hand writes to the file of that name."""
     pattern = r"cat > %s <<'EOF'\n(.*?)^EOF$" % re.escape(name)
-    content: str = re.findall(pattern, PAGE.read_text(), re.M | re.S)[0]
+    content: str = re.findall(pattern, BY_HAND.read_text(), re.M | re.S)[0]
     return content

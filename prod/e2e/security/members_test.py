@@ -33,7 +33,7 @@ class MembersTest(SecuredClusterTest):
 
     @classmethod
     def _add_users(cls):
-        """The recipe of teams.md, with an agent that has no logins."""
+        """The recipe of secure.md, with an agent that has no logins."""
         for program in "master", "marathon", "chronos":
             content, save = edit_json(cls.files / program / (
                 "credentials.json" if program == "master"

@@ -54,7 +54,7 @@ class UpTest(unittest.TestCase):
         for listing in (["ip", "link"], ["/usr/sbin/nft", "list", "tables"]):
             self.assertNotIn(b"quorate", subprocess.check_output(listing))
 
-    def test_the_readmes_service_runs_beside_an_installed_agent(self):
+    def test_the_overviews_app_runs_beside_an_installed_agent(self):
         if not all(map(local.port_is_free, (5050, 5051, 8080))):
             self.skipTest("the default ports need a network namespace")
         self.directory = pathlib.Path(
@@ -64,7 +64,7 @@ class UpTest(unittest.TestCase):
         self.cluster("up", "--dns-forwarders=none")
         post, read = re.search(
             r"read its output:\n\n(.*\n.*\n)((?:    .*\n)+)",
-            (RUNFILES / "README.md").read_text()).groups()
+            (RUNFILES / "docs/mesos/overview.md").read_text()).groups()
         subprocess.run(["bash", "-ec", post], check=True)
         await_true("the output shows", lambda: subprocess.run(
             ["bash", "-ec", read], cwd=self.directory, text=True,

@@ -1,5 +1,5 @@
 # PostgreSQL on three hosts. It survives the loss of any one of them with every
-# committed transaction. docs/using/postgres.md describes it.
+# committed transaction. docs/using/databases.md describes it.
 #
 #   include: [postgres/compose.yaml]
 #
