@@ -1,7 +1,7 @@
 #!/bin/bash
 # The checks of `./dev lint`, and `./dev fmt`. Run from the repository's root.
 #
-# usage: lint.sh [format|build|shell|python|go|web|links|tidy|clang-tidy]...   (all by default)
+# usage: lint.sh [format|build|shell|python|go|web|links|manual|tidy|clang-tidy]...   (all by default)
 #        lint.sh fix
 set -euo pipefail
 
@@ -124,19 +124,26 @@ check_web() {
 }
 
 check_links() { ours '*.md' | xargs -r python3 .ci/lint/links.py; }
+
+check_manual() {
+  ours docs/tutorial.md docs/concepts.md 'docs/using/*.md' \
+    'docs/operating/*.md' docs/reference/{compose,docker-differences}.md |
+    xargs -r python3 .ci/lint/manual.py
+}
+
 check_tidy() { .ci/lint/tidy.py; }
 check_clang_tidy() { .ci/lint/clang_tidy.py; }
 
 main() {
   local name bad=() names=("$@")
-  [ $# -gt 0 ] || names=(format build shell python go web links tidy clang-tidy)
+  [ $# -gt 0 ] || names=(format build shell python go web links manual tidy clang-tidy)
   for name in "${names[@]}"; do
     case $name in
       fix)
         fix
         return
         ;;
-      format | build | shell | python | go | web | links | tidy | clang-tidy) ;;
+      format | build | shell | python | go | web | links | manual | tidy | clang-tidy) ;;
       *)
         echo "lint: no check named $name" >&2
         exit 2
