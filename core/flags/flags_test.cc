@@ -33,9 +33,15 @@ TEST(FlagValuesTest, Durations) {
   EXPECT_EQ(Reparsed<Duration>("1.5hrs"), "90mins");
   EXPECT_EQ(Reparsed<Duration>("0.5ms"), "500us");
   EXPECT_EQ(Reparsed<Duration>("0weeks"), "0ns");
+  EXPECT_EQ(Reparsed<Duration>("1d"), "1days");
+  EXPECT_EQ(Reparsed<Duration>("1week"), "1weeks");
+  EXPECT_EQ(Reparsed<Duration>("24h"), "1days");
+  EXPECT_EQ(Reparsed<Duration>("1h30m"), "90mins");
+  EXPECT_EQ(Reparsed<Duration>("1m0.5s"), "60500ms");
   EXPECT_EQ(ValueToText(-seconds(5)), "-5secs");
-  for (const char* bad : {"", "10", "secs", "10 secs", "-1secs", "1.2.3secs",
-                          "1s", "1secs ", ".secs", "99999999999999weeks"}) {
+  for (const char* bad :
+       {"", "10", "secs", "10 secs", "-1secs", "1.2.3secs", "1y", "1h30",
+        "9999w9999w", "1secs ", ".secs", "99999999999999weeks"}) {
     EXPECT_EQ(Reparsed<Duration>(bad).substr(0, 26),
               "expected a duration like 5")
         << bad;

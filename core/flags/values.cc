@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -30,6 +31,20 @@ constexpr std::array<Unit, 8> kDurationUnits = {{
     {"hrs", 60 * 60 * kSecond},
     {"days", kDay},
     {"weeks", 7 * kDay},
+}};
+
+// These are read, but not written. The letters are those of Compose.
+constexpr std::array<Unit, 10> kShortDurationUnits = {{
+    {"s", kSecond},
+    {"sec", kSecond},
+    {"m", 60 * kSecond},
+    {"min", 60 * kSecond},
+    {"h", 60 * 60 * kSecond},
+    {"hr", 60 * 60 * kSecond},
+    {"d", kDay},
+    {"day", kDay},
+    {"w", 7 * kDay},
+    {"week", 7 * kDay},
 }};
 
 // In bytes, smallest first.
@@ -67,6 +82,23 @@ std::string WithUnit(int64_t count, const std::array<Unit, N>& units) {
     if (count != 0 && count % unit.size == 0) best = &unit;
   }
   return absl::StrCat(count / best->size, best->name);
+}
+
+// The nanoseconds of one number with its unit.
+std::optional<int64_t> NanosOf(absl::string_view text) {
+  absl::string_view number;
+  const Unit* unit = SplitUnit(text, kDurationUnits, &number);
+  if (unit == nullptr) unit = SplitUnit(text, kShortDurationUnits, &number);
+  if (unit == nullptr) return std::nullopt;
+  if (int64_t count; absl::SimpleAtoi(number, &count)) {
+    if (__builtin_mul_overflow(count, unit->size, &count)) return std::nullopt;
+    return count;
+  }
+  double fraction;
+  if (!absl::SimpleAtod(number, &fraction) ||
+      fraction * unit->size >= std::ldexp(1, 62))
+    return std::nullopt;
+  return std::llround(fraction * unit->size);
 }
 
 template <typename Integer>
@@ -126,25 +158,20 @@ absl::Status ParseValue(absl::string_view text, double* value) {
 }
 
 absl::Status ParseValue(absl::string_view text, Duration* value) {
-  absl::string_view number;
-  const Unit* unit = SplitUnit(text, kDurationUnits, &number);
-  int64_t count;
-  int64_t nanos;
-  double fraction;
-  if (unit == nullptr) {
-    // Falls through to the error.
-  } else if (absl::SimpleAtoi(number, &count)) {
-    if (!__builtin_mul_overflow(count, unit->size, &nanos)) {
-      *value = Duration(nanos);
-      return absl::OkStatus();
-    }
-  } else if (absl::SimpleAtod(number, &fraction) &&
-             fraction * unit->size < std::ldexp(1, 62)) {
-    *value = Duration(std::llround(fraction * unit->size));
-    return absl::OkStatus();
-  }
-  return Expected(
-      "a duration like 500ms, 15secs, 10mins, 2hrs, 1days or 2weeks", text);
+  int64_t sum = 0;
+  absl::string_view rest = text;
+  // Several parts add up, as in 1h30m.
+  do {
+    const absl::string_view part = rest.substr(
+        0, rest.find_first_of("0123456789",
+                              rest.find_first_not_of("0123456789.")));
+    const std::optional<int64_t> nanos = NanosOf(part);
+    if (!nanos || __builtin_add_overflow(sum, *nanos, &sum))
+      return Expected("a duration like 500ms, 15s, 10m, 1h30m, 1d or 2w", text);
+    rest.remove_prefix(part.size());
+  } while (!rest.empty());
+  *value = Duration(sum);
+  return absl::OkStatus();
 }
 
 absl::Status ParseValue(absl::string_view text, Bytes* value) {

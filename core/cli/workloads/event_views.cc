@@ -31,10 +31,7 @@ absl::StatusOr<absl::Time> ParseSince(const std::string& text, absl::Time now,
                                       absl::TimeZone zone) {
   if (text.find_first_of("0123456789") == 0) {
     flags::Duration age;
-    if (flags::ParseValue(text.ends_with('d') ? text + "ays" : text, &age).ok())
-      return now - absl::FromChrono(age);
-    if (absl::Duration brief; absl::ParseDuration(text, &brief))
-      return now - brief;
+    if (flags::ParseValue(text, &age).ok()) return now - absl::FromChrono(age);
     const std::string date = absl::StrReplaceAll(text, {{" ", "T"}});
     for (const char* format : {"%Y-%m-%dT%H:%M:%E*S%Ez", "%Y-%m-%dT%H:%M:%S",
                                "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
