@@ -195,12 +195,17 @@ SCENARIO(Restarts, AnInstanceEndsBeforeItsSuccessorStartsWhileTheOthersRun) {
   };
   const auto ranges = [&](const std::string& line, size_t from, size_t to) {
     fewest = most = s.stack.instances.Running("/kiosk/web").size();
-    s.Holds(s.kiosk.Run(line).status.ok(), line.c_str());
+    const sim::stack::Exit exit = s.kiosk.Run(line);
+    s.Holds(exit.status.ok(), line.c_str());
+    s.Holds(
+        absl::StrContains(exit.output, "it is down meanwhile") == (from == 0),
+        "the command announces an outage, and only a real one");
     return fewest == from && most == to;
   };
   const std::string restart = "restart kiosk/web";
   if (!s.Deploys("ports: ['8001:80']")) return;
   s.Holds(ranges(restart, 0, 1), "a single instance stops first");
+  s.Holds(ranges("restart kiosk", 0, 1), "also in a restart of its project");
   s.Deploys("ports: ['8001:80'], read_only: true");
   s.Holds(ranges(restart, 1, 2), "one without files starts first");
   s.Deploys("deploy: {replicas: 3, update_config: {order: start-first}}");

@@ -7,10 +7,12 @@
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/preconditions.h"
+#include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/state/shortages.h"
 
 namespace quorate::marathon {
@@ -105,6 +107,20 @@ void CheckRunningDeployments(Review& review) {
                            review.engine.options().max_running_deployments));
 }
 
+void CheckLoneRestarts(Review& review) {
+  for (const auto& [id, entry] : review.change.specs) {
+    if (!entry.Restarts()) continue;
+    const RunSpec& spec = *entry.after;
+    if (!FollowsDocker(spec) || !IsReplicated(spec) || spec.instances != 1 ||
+        entry.before->instances != 1 || ConfigDiffers(*entry.before, spec))
+      continue;
+    if (KeepsFilesInRestart(spec) || spec.upgrade.minimum_health_capacity == 0)
+      review.Warn(id,
+                  "Its only instance stops before it starts again, so it is "
+                  "down meanwhile");
+  }
+}
+
 using AdmissionCheck = void (*)(Review&);
 
 // These follow the validation and the caller's rights. They also run if the
@@ -138,6 +154,7 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
     CheckFullDisks,           // What it stops has the space to start again.
     CheckOneShots,            // It skips no migration.
     CheckIndexes,             // It stops no index that is still needed.
+    CheckLoneRestarts,        // A restart causes no outage unannounced.
     CheckDeploymentShare,     // The team may start another deployment,
     CheckRunningDeployments,  // and so may Marathon.
 };

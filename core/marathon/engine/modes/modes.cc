@@ -30,8 +30,7 @@ bool HasReadOnlyRoot(const RunSpec& service) {
 // instance then continues the files of an old one.
 bool HandsOverFiles(const Workload& workload) {
   const RunSpec& spec = *workload.active;
-  if (!workload.replacing || !FollowsDocker(spec) || HasReadOnlyRoot(spec))
-    return false;
+  if (!workload.replacing || !KeepsFilesInRestart(spec)) return false;
   auto previous = workload.versions.rbegin();
   if (previous != workload.versions.rend() && previous->first == spec.version)
     ++previous;
@@ -85,6 +84,10 @@ void SwitchFinishedRuns(Workload& workload, const RunSpecPtr& next,
 }
 
 }  // namespace
+
+bool KeepsFilesInRestart(const RunSpec& spec) {
+  return FollowsDocker(spec) && !HasReadOnlyRoot(spec);
+}
 
 Launches LaunchesOf(const Workload& workload) {
   const RunSpecPtr& spec = workload.active;
