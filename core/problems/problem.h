@@ -35,6 +35,9 @@ struct Problem {
   std::string host = {};
   // The condition is normal, and is not listed, until it has lasted this long.
   io::Duration grace{};
+  // Who has told the framework of it. The problem stays while that reporter is
+  // among Findings::silent.
+  std::string reporter = {};
 };
 
 }  // namespace quorate::problems

@@ -21,6 +21,7 @@ Entry EntryOf(const Problem& problem) {
   entry.set_remedy(problem.remedy.substr(0, kMaxTextBytes));
   entry.set_owner(problem.owner);
   entry.set_host(problem.host);
+  entry.set_reporter(problem.reporter);
   entry.set_grace_seconds(
       static_cast<uint32_t>(problem.grace / std::chrono::seconds(1)));
   return entry;
@@ -31,7 +32,7 @@ void Sanitize(Entry& entry) {
   for (std::string* each :
        {entry.mutable_id(), entry.mutable_kind(), entry.mutable_subject(),
         entry.mutable_summary(), entry.mutable_remedy(), entry.mutable_owner(),
-        entry.mutable_host()}) {
+        entry.mutable_host(), entry.mutable_reporter()}) {
     *each = text::ValidUtf8(text::Escaped(*each).substr(0, kMaxTextBytes));
   }
 }
@@ -71,6 +72,7 @@ std::string EncodeReport(const std::string& question, Findings findings) {
   report.set_question(question);
   report.set_program(findings.program);
   for (const std::string& each : findings.addresses) report.add_addresses(each);
+  for (const std::string& each : findings.silent) report.add_silent(each);
   for (const Problem& each : findings.problems) {
     if (report.entries_size() < kMaxReported) {
       *report.add_entries() = EntryOf(each);

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_PROBLEMS_REPORT_H_
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct Findings {
   std::string program;
   std::vector<std::string> addresses = {};
   std::vector<Problem> problems = {};
+  // The reporters that cannot say at present whether their problems have ended.
+  std::set<std::string> silent = {};
 };
 
 // Judges a framework's log. `replicas` is its answer to /quorate/replicas.

@@ -26,7 +26,10 @@ void Tracker::Update(std::vector<Entry> found,
                      const std::set<std::string>& silent, io::Instant now,
                      int64_t unix_seconds) {
   for (auto& [id, each] : tracked_) {
-    if (silent.contains(each.entry.source())) {
+    const Entry& entry = each.entry;
+    if (silent.contains(entry.source()) ||
+        (each.listed() &&
+         silent.contains(ReporterKey(entry.source(), entry.reporter())))) {
       each.last_found = now;
     } else {
       each.present = false;

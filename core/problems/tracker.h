@@ -25,6 +25,12 @@ namespace quorate::problems {
 
 inline constexpr char kHostDown[] = "host_down";
 
+// Stands for one reporter of a source among the silent ones.
+inline std::string ReporterKey(const std::string& source,
+                               const std::string& reporter) {
+  return source + " " + reporter;
+}
+
 class Tracker {
  public:
   static constexpr io::Duration kGathering = std::chrono::seconds(8);
@@ -41,7 +47,8 @@ class Tracker {
   // Takes over a problem that an earlier leader has announced.
   void Restore(const Entry& entry, io::Instant now);
 
-  // A problem of one of the `silent` sources stays as it is unless it is found.
+  // A problem of one of the `silent` sources or reporters stays as it is unless
+  // it is found.
   void Update(std::vector<Entry> found, const std::set<std::string>& silent,
               io::Instant now, int64_t unix_seconds);
 

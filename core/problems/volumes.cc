@@ -31,13 +31,15 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
                    volume.host};
   };
   const auto filling = [&](const char* which, std::string remedy) {
-    return problem(
-        "volume_fills_disk",
-        absl::StrCat("the disk of ", volume.host, " is ",
-                     volume.fills_disk_percent, " % full, and ", which, id,
-                     " has ", volume.used_bytes.value_or(0) >> 20,
-                     " MiB of it"),
-        std::move(remedy));
+    Problem found =
+        problem("volume_fills_disk",
+                absl::StrCat("the disk of ", volume.host, " is ",
+                             volume.fills_disk_percent, " % full, and ", which,
+                             id, " has ", volume.used_bytes.value_or(0) >> 20,
+                             " MiB of it"),
+                std::move(remedy));
+    found.reporter = DiskReporter(volume);
+    return found;
   };
   if (volume.later_writes) {
     return problem(
@@ -74,6 +76,10 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
   if (volume.fills_disk_percent == 0) return std::nullopt;
   return filling(IsFormer(volume) ? "a kept copy of " : "",
                  "free some space, or run 'mesos volume move'");
+}
+
+std::string DiskReporter(const client::VolumeRecord& volume) {
+  return "disk:" + volume.host;
 }
 
 bool NeedsAttention(const client::VolumeRecord& volume) {

@@ -4,6 +4,7 @@
 #define QUORATE_CORE_PROBLEMS_VOLUMES_H_
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/client/transfers.h"
@@ -17,6 +18,9 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume);
 bool NeedsAttention(const client::VolumeRecord& volume);
 
 std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups);
+
+// The Problem::reporter that knows whether the volume fills its disk.
+std::string DiskReporter(const client::VolumeRecord& volume);
 
 }  // namespace quorate::problems
 

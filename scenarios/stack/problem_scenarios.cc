@@ -5,6 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
+#include "io/guarded_path.h"
+#include "io/isolation.h"
 #include "scenarios/scenario.h"
 #include "sim/containers/script.h"
 #include "sim/stack/stack.h"
@@ -151,18 +153,54 @@ SCENARIO(Problems, AnAppThatRunsBetweenItsCrashesIsListed) {
 SCENARIO(Problems, ASilentBalancerIsMissedUntilItIsForgotten) {
   WatchedSite site(world);
   const std::string id = "balancer_silent:host:lb:lb-external";
-  REQUIRE_NOW(site.stack.mesos
-                  .Marathon({.method = "PUT",
-                             .target = "/v2/quorate/balancers/lb-external",
-                             .body = R"({"problems":[]})"})
-                  .ok());
+  const std::string route = "app_route:app:/app0";
+  site.Pin(1);
+  for (int i = 0; i < 6; ++i, world.RunFor(30s)) {
+    REQUIRE_NOW(
+        site.stack.mesos
+            .Marathon(
+                {.method = "PUT",
+                 .target = "/v2/quorate/balancers/lb-external",
+                 .body = R"({"problems":[{"id":"/app0","message":"No."}]})"})
+            .ok());
+  }
+  REQUIRE_NOW(site.webhook.Fires(route));
   EXPECT_SOON(site.webhook.Fires(id), 90s);
   site.product.marathon.Leader()->LosePower();
   world.RunFor(2min);
   EXPECT_NOW(site.webhook.Fires(id) && !site.webhook.ended.contains(id));
+  EXPECT_NOW(!site.webhook.ended.contains(route));
   EXPECT_NOW(site.Answers("balancer --forget=lb", 1, "lists no load balancer"));
   EXPECT_NOW(site.Answers("balancer --forget=lb-external", 0, ""));
-  EXPECT_SOON(site.webhook.ended.contains(id), 90s);
+  EXPECT_SOON(
+      site.webhook.ended.contains(id) && site.webhook.ended.contains(route),
+      90s);
+}
+
+SCENARIO(Problems, AVolumeFillsItsDiskUntilItsAgentSaysOtherwise) {
+  WatchedSite site(world);
+  REQUIRE_NOW(site.stack.mesos
+                  .Deploy("db", R"({"id":"/db","cpus":0.1,"mem":32,
+      "cmd":"sleep 1000000","container":{"type":"MESOS","volumes":[
+      {"containerPath":"data","mode":"RW","external":{"name":"rows"}}]}})")
+                  .status.ok());
+  const sim::stack::Instance db = site.stack.instances.history().back();
+  sim::FileSystem& files = db.host->files();
+  const std::string big =
+      io::Unguard(db.spec.isolation->mounts.at(0).source) + "/big";
+  sim::AppendToFile(files, big,
+                    std::string(files.capacity / 100 * 91 - files.used(), 'x'));
+  REQUIRE_SOON(site.webhook.Fires("volume_fills_disk"), 4min);
+  site.stack.outages.PowerOff(*site.product.marathon.Leader(), 1min);
+  world.RunFor(3min);
+  EXPECT_NOW(site.webhook.Fires("volume_fills_disk"));
+  site.stack.outages.PowerOff(*db.host, 7min);
+  world.RunFor(6min);
+  EXPECT_NOW(site.webhook.Fires("volume_unreachable"));
+  for (const std::string& id : site.webhook.ended)
+    EXPECT_NOW(!id.starts_with("volume_fills_disk"));
+  files.capacity *= 2;
+  EXPECT_SOON(site.webhook.firing.empty(), 5min);
 }
 
 SCENARIO(Problems, AnAgentThatADeploymentSkipsIsNamedAndListed) {

@@ -296,7 +296,7 @@ std::string Api::ReportProblems(const std::string& question) {
                .query = Query::Parse(request.target).value(),
                .id = "/",
                .issuer = options_.issuer},
-              findings.problems);
+              clock_.Now() - elected_at_, findings);
   return problems::EncodeReport(question, std::move(findings));
 }
 

@@ -16,7 +16,8 @@
 namespace quorate::marathon {
 namespace {
 
-// The balancer's name follows. The value is empty or kRetiredBalancer.
+// The balancer's name follows. The value is its address, if it has told one, or
+// kRetiredBalancer.
 constexpr absl::string_view kBalancerPrefix = "balancer:";
 constexpr char kRetiredBalancer[] = "retired";
 
@@ -42,7 +43,8 @@ BalancerReports::BalancerReports(io::Clock& clock, store::Store* store)
     } else if (value == kRetiredBalancer) {
       IgnoreForAWhile(name);
     } else {
-      last_report_[name] = {.time = clock_.Now(), .inherited = true};
+      last_report_[name] = {
+          .time = clock_.Now(), .inherited = true, .host = value};
     }
   }
 }
@@ -58,8 +60,10 @@ void BalancerReports::Save(const std::string& name,
 }
 
 void BalancerReports::Remember(const std::string& name, Sighting seen) {
-  if (last_report_.insert_or_assign(name, std::move(seen)).second)
-    Save(name, "");
+  const auto [at, is_new] = last_report_.try_emplace(name);
+  seen.host = seen.address.empty() ? at->second.host : seen.address;
+  if (is_new || seen.host != at->second.host) Save(name, seen.host);
+  at->second = std::move(seen);
   if (last_report_.size() <= kMaxListed) return;
   const auto oldest = std::ranges::min_element(
       last_report_, {}, [](const auto& entry) { return entry.second.time; });
@@ -128,6 +132,17 @@ absl::Status BalancerReports::CheckRoom(const std::string& name,
 }
 
 absl::Status BalancerReports::Retire(const std::string& name) {
+  if (!http::IsIpv4Address(name) || last_report_.contains(name))
+    return RetireByName(name);
+  std::vector<std::string> names;
+  for (const auto& [each, seen] : last_report_) {
+    if (seen.host == name) names.push_back(each);
+  }
+  for (const std::string& each : names) RETURN_IF_ERROR(RetireByName(each));
+  return absl::OkStatus();
+}
+
+absl::Status BalancerReports::RetireByName(const std::string& name) {
   if (name.size() > kMaxNameBytes || retired_.size() >= kMaxListed) {
     return absl::InvalidArgumentError(
         "The name is too long, or too many balancers were retired within a "
@@ -178,6 +193,13 @@ std::vector<std::string> BalancerReports::Addresses() const {
       addresses.push_back(each.address);
   }
   return addresses;
+}
+
+std::string BalancerReports::ReporterOf(const std::string& id) const {
+  for (const auto& [name, report] : reports_) {
+    if (report.messages.contains(id)) return name;
+  }
+  return "";
 }
 
 void BalancerReports::AddNotes(const std::string& id,

@@ -42,12 +42,15 @@ class BalancerReports {
   absl::Status Put(const std::string& name, const json::Value& body);
 
   // The balancer is about to stop for good, so its silence is no fault. It is
-  // listed again if it reports more than kLifetime later.
+  // listed again if it reports more than kLifetime later. An address stands for
+  // all balancers that have last reported it, whatever their names.
   absl::Status Retire(const std::string& name);
 
   // Appends each message about `id` that `notes` lacks, with the name of a
   // balancer that sent it.
   void AddNotes(const std::string& id, std::vector<std::string>& notes) const;
+  // The name of one balancer that has a message about `id`, or "".
+  std::string ReporterOf(const std::string& id) const;
 
   struct Balancer {
     std::string name;
@@ -79,10 +82,12 @@ class BalancerReports {
     std::string address = {};
     std::string floating = {};
     bool inherited = false;  // `time` is that of this leader's election.
+    std::string host = {};   // The last `address`, which is stored.
   };
 
   absl::Status CheckRoom(const std::string& name, size_t bytes) const;
   void Remember(const std::string& name, Sighting seen);
+  absl::Status RetireByName(const std::string& name);
   void IgnoreForAWhile(const std::string& name);
   bool IsAwaited(const Sighting& seen) const;
   // No value erases the balancer's record.

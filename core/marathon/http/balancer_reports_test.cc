@@ -112,6 +112,23 @@ TEST_F(BalancerReportsTest, TheNextLeaderMissesAllThatAreNotRetired) {
   EXPECT_TRUE(BalancerReports(clock_, &restored).Awaited().empty());
 }
 
+TEST_F(BalancerReportsTest, TheNextLeaderRetiresABalancerByItsAddress) {
+  store::MemoryStore store;
+  {
+    BalancerReports first(clock_, &store);
+    for (const char* ip : {"10.0.0.1", "10.0.0.2"}) {
+      const std::string body =
+          absl::StrCat(R"({"problems":[],"address":")", ip, "\"}");
+      ASSERT_TRUE(
+          first.Put(absl::StrCat("on-", ip), json::Parse(body).value()).ok());
+    }
+    store.CompleteAll();
+  }
+  BalancerReports next(clock_, &store);
+  ASSERT_TRUE(next.Retire("10.0.0.1").ok());
+  EXPECT_EQ(next.Awaited(), std::vector<std::string>{"on-10.0.0.2"});
+}
+
 TEST_F(BalancerReportsTest, LimitsTheBytes) {
   const std::string message(BalancerReports::kMaxMessageBytes + 10, 'x');
   ASSERT_TRUE(Put("one", message, 9000).ok());

@@ -31,6 +31,8 @@ constexpr io::Duration kRelaunchGrace = std::chrono::seconds(10);
 constexpr io::Duration kChangeGrace = std::chrono::minutes(2);
 constexpr io::Duration kFailureMemory = std::chrono::minutes(2);
 constexpr int kRepeatedFailures = 3;
+// By then a new leader has had the volumes on filling disks measured.
+constexpr io::Duration kMeasuringTime = std::chrono::minutes(5);
 
 struct ServingCensus {
   int serving = 0;
@@ -158,15 +160,17 @@ problems::Problem SilentBalancer(const std::string& name,
           .host = address.empty() ? host : address};
 }
 
-void AddBalancerProblems(const Call& call, Found& out) {
+void AddBalancerProblems(const Call& call, problems::Findings& out) {
   for (const BalancerReports::Balancer& each : call.balancers.List()) {
-    if (each.silence >= BalancerReports::kLifetime)
-      out.push_back(SilentBalancer(each.name, each.address));
+    if (each.silence < BalancerReports::kLifetime) continue;
+    out.problems.push_back(SilentBalancer(each.name, each.address));
+    out.silent.insert("balancer:" + each.name);
   }
   // The grace hides only a new problem, so a failover ends none.
   for (const std::string& name : call.balancers.Awaited()) {
-    out.push_back(SilentBalancer(name, ""));
-    out.back().grace = BalancerReports::kLifetime;
+    out.problems.push_back(SilentBalancer(name, ""));
+    out.problems.back().grace = BalancerReports::kLifetime;
+    out.silent.insert("balancer:" + name);
   }
 }
 
@@ -179,12 +183,15 @@ void AddRouteProblem(const Call& call, const std::string& id, Found& out) {
                  .summary = absl::StrCat(id, ": ", notes.front()),
                  .remedy = "see 'mesos apps'",
                  .owner = id,
-                 .grace = kChangeGrace});
+                 .grace = kChangeGrace,
+                 .reporter = "balancer:" + call.balancers.ReporterOf(id)});
 }
 
 // These are judged as the API shows them, so that `mesos status` can apply the
 // same rules to a Marathon of an earlier release.
-void AddVolumeProblems(const Call& call, Found& out) {
+void AddVolumeProblems(const Call& call, io::Duration tenure,
+                       problems::Findings& findings) {
+  Found& out = findings.problems;
   const auto volumes =
       client::DecodeText<client::VolumeList>(handlers::ListVolumes(call).body);
   const auto transfers = client::DecodeText<client::TransferList>(
@@ -200,6 +207,8 @@ void AddVolumeProblems(const Call& call, Found& out) {
     const std::optional<problems::Problem> problem =
         problems::ProblemOfVolume(each);
     if (problem && problems::NeedsAttention(each)) out.push_back(*problem);
+    if (each.host_silent || (!each.used_bytes && tenure < kMeasuringTime))
+      findings.silent.insert(problems::DiskReporter(each));
   }
   for (const client::VolumeBackups& each : transfers->backups) {
     for (problems::Problem& problem : problems::ProblemsOfBackups(each))
@@ -209,14 +218,16 @@ void AddVolumeProblems(const Call& call, Found& out) {
 
 }  // namespace
 
-void AddProblems(const Call& call, Found& out) {
+void AddProblems(const Call& call, io::Duration tenure,
+                 problems::Findings& findings) {
+  Found& out = findings.problems;
   for (const auto& [id, spec] : call.catalog().specs()) {
     AddAppProblem(call, *call.state().FindWorkload(id), out);
     AddRouteProblem(call, id, out);
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
-  AddBalancerProblems(call, out);
-  AddVolumeProblems(call, out);
+  AddBalancerProblems(call, findings);
+  AddVolumeProblems(call, tenure, findings);
 }
 
 }  // namespace quorate::marathon

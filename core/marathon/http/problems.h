@@ -3,16 +3,17 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_PROBLEMS_H_
 #define QUORATE_CORE_MARATHON_HTTP_PROBLEMS_H_
 
-#include <vector>
-
 #include "core/marathon/http/call.h"
-#include "core/problems/problem.h"
+#include "core/problems/report.h"
+#include "io/clock.h"
 
 namespace quorate::marathon {
 
 // Covers apps, certificates, load balancers, volumes and their backups. `call`
-// stands for an administrator's request for all volumes.
-void AddProblems(const Call& call, std::vector<problems::Problem>& out);
+// stands for an administrator's request for all volumes. This instance has led
+// for `tenure`.
+void AddProblems(const Call& call, io::Duration tenure,
+                 problems::Findings& out);
 
 }  // namespace quorate::marathon
 

@@ -9,6 +9,7 @@
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 #include "core/problems/report.h"
+#include "core/problems/tracker.h"
 #include "core/text/text.h"
 
 namespace quorate::master {
@@ -106,6 +107,8 @@ FrameworkReports::Survey FrameworkReports::Collect() const {
       const problems::Report& report = source->second.report;
       survey.found.insert(survey.found.end(), report.entries().begin(),
                           report.entries().end());
+      for (const std::string& reporter : report.silent())
+        survey.silent.insert(problems::ReporterKey(id, reporter));
       if (report.omitted() == 0) continue;
       gap = absl::StrCat(" may have ", report.omitted(),
                          " more problems than it can report");

@@ -319,8 +319,11 @@ void Evacuations::Act(const Request& request, Report& report) {
     case Request::WITHDRAW:
       return Withdraw(request);
     case Request::RETIRE_BALANCER:
-      const absl::Status retired =
+      // A balancer is named after its machine, which may have joined under
+      // another name. One of 3.1 does not report its address.
+      absl::Status retired =
           hooks_.retire_balancer(request.host_name() + "-external");
+      retired.Update(hooks_.retire_balancer(request.host_ip()));
       if (!retired.ok()) report.set_error(std::string(retired.message()));
   }
 }
