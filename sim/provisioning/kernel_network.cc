@@ -1,5 +1,6 @@
 #include "sim/provisioning/kernel_network.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -7,12 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "io/status_macros.h"
 
 namespace quorate::sim {
 namespace {
 
 constexpr size_t kGatewayArgument = 7;  // See overlay::DeviceArguments.
+// These configure what the model does not have.
+constexpr absl::string_view kActionsWithoutEffect[] = {
+    "firewall", "flows",      "loopback",      "peers",
+    "redirect", "task_rules", "try_encryption"};
 
 std::vector<std::string> Pieces(absl::string_view text,
                                 const char* separators) {
@@ -27,21 +31,37 @@ std::string FirstThreeBytes(const std::string& address) {
 
 absl::StatusOr<std::string> KernelNetwork::Run(const io::HostCall& call) {
   if (call.action == "inspect") return "{}";
-  if (call.action == "up") gateway_ = call.arguments.at(kGatewayArgument);
-  if (call.action == "reset") Reset(call.input);
   if (call.action == "connections") {
     std::string lines;
     for (const auto& [client, server] : connections_) lines += server + "\n";
     return lines;
   }
-  if (call.action == "check" && !has_rules_)
-    return absl::NotFoundError("no table");
-  if (call.action == "resolver") names_.Read("reset\n");
-  if (call.action == "resolver" || call.action == "names")
+  if (call.action == "up") {
+    gateway_ = call.arguments.at(kGatewayArgument);
+  } else if (call.action == "reset") {
+    Reset(call.input);
+  } else if (call.action == "check") {
+    if (!has_rules_) return absl::NotFoundError("no table");
+  } else if (call.action == "resolver" || call.action == "names") {
+    if (call.action == "resolver") names_.Read("reset\n");
     names_.Read(call.input + "commit\n");
-  for (const std::string& line : Pieces(call.input, "\n")) {
-    if (call.action == "rules") RETURN_IF_ERROR(ReadRule(line));
-    if (call.action == "routes" || call.action == "forwarding") ReadRoute(line);
+  } else if (call.action == "rules") {
+    const std::pair before(elements_, has_rules_);
+    for (const std::string& line : Pieces(call.input, "\n")) {
+      const absl::Status status = ReadRule(line);
+      if (status.ok()) continue;
+      std::tie(elements_, has_rules_) = before;
+      return status;
+    }
+  } else if (call.action == "routes" || call.action == "forwarding") {
+    for (const std::string& line : Pieces(call.input, "\n")) {
+      const std::vector<std::string> words = Pieces(line, " ");
+      if (words.at(1) == "del" && !hops_.contains(words.at(2)))
+        return absl::NotFoundError(line);
+      ReadRoute(line);
+    }
+  } else if (std::ranges::count(kActionsWithoutEffect, call.action) == 0) {
+    return absl::InvalidArgumentError("unknown action " + call.action);
   }
   return "";
 }
@@ -92,7 +112,7 @@ absl::Status KernelNetwork::ReadRule(const std::string& line) {
 void KernelNetwork::ReadRoute(const std::string& line) {
   const std::vector<std::string> words = Pieces(line, " ");
   hops_.erase(words.at(2));
-  if (words.size() > 6) hops_[words[2]] = words[6];
+  if (words[1] != "del") hops_[words[2]] = words.size() > 6 ? words[6] : "";
 }
 
 std::string KernelNetwork::AddContainer(const std::string& id,

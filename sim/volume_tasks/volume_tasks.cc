@@ -7,12 +7,14 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
 #include "sim/containers/script.h"
+#include "sim/network/network.h"
 
 namespace quorate::sim {
 namespace {
@@ -21,7 +23,19 @@ constexpr size_t kActionArgument = 4;
 constexpr io::Duration kCopyPhase = std::chrono::seconds(2);
 constexpr io::Duration kBackupPhase = std::chrono::milliseconds(600);
 
-using Files = std::map<std::string, std::string>;
+// rsync gives up after this long without data.
+constexpr io::Duration kCopyTimeout = std::chrono::seconds(300);
+
+// The contents of a directory, by name.
+struct Entry;
+using Files = std::map<std::string, Entry>;
+struct Entry {
+  bool operator==(const Entry&) const = default;
+
+  io::FileInfo::Type type = io::FileInfo::Type::kFile;
+  std::string content;  // For a link, its target.
+  Files children;
+};
 
 struct ResticRepository {
   struct Snapshot {
@@ -36,6 +50,7 @@ struct ResticRepository {
   std::map<std::string, Snapshot> snapshots;
   std::map<std::string, Lock> locks;  // By container.
   int uploads = 0;
+  std::string password;
 };
 
 class VolumeProgram;
@@ -44,27 +59,46 @@ struct Outside {
   std::map<std::string, ResticRepository> repositories;
 };
 
-absl::StatusOr<Files> ReadFiles(Host& host, const std::string& path) {
-  const auto directory = host.files().Find(path, true);
-  RETURN_IF_ERROR(directory.status());
+Files FilesIn(const FileSystem::Node& directory) {
   Files files;
-  for (const auto& [name, file] : (*directory)->children)
-    files[name] = file->content;
+  for (const auto& [name, node] : directory.children)
+    files[name] = {node->type, node->content + node->target, FilesIn(*node)};
   return files;
 }
 
+absl::StatusOr<Files> ReadFiles(Host& host, const std::string& path) {
+  const auto directory = host.files().Find(path, true);
+  RETURN_IF_ERROR(directory.status());
+  return FilesIn(**directory);
+}
+
+absl::Status Mirror(const Files& files, FileSystem& disk,
+                    FileSystem::Node& directory) {
+  while (!directory.children.empty())
+    disk.Link(directory, directory.children.begin()->first, nullptr);
+  for (const auto& [name, entry] : files) {
+    const auto copy = std::make_shared<FileSystem::Node>();
+    copy->type = entry.type;
+    disk.Link(directory, name, copy);
+    if (entry.type == io::FileInfo::Type::kDirectory) {
+      RETURN_IF_ERROR(Mirror(entry.children, disk, *copy));
+    } else if (entry.type == io::FileInfo::Type::kSymlink) {
+      copy->target = entry.content;
+    } else {
+      RETURN_IF_ERROR(disk.Write(*copy, 0, entry.content));
+      RETURN_IF_ERROR(disk.Sync(*copy));
+    }
+  }
+  return disk.SyncDirectory(directory);
+}
+
+// Replaces the contents of the directory `path`.
 absl::Status WriteFiles(const absl::StatusOr<Files>& files, Host& host,
                         const std::string& path) {
   const auto target = host.files().Find(path, true);
   RETURN_IF_ERROR(files.status());
   RETURN_IF_ERROR(target.status());
-  for (const auto& [name, content] : *files) {
-    const auto copy = std::make_shared<FileSystem::Node>();
-    host.files().Link(**target, name, copy);
-    RETURN_IF_ERROR(host.files().Write(*copy, 0, content));
-    RETURN_IF_ERROR(host.files().Sync(*copy));
-  }
-  return host.files().SyncDirectory(**target);
+  return Mirror(*files, host.files(), **target);
 }
 
 class VolumeProgram final : public Program {
@@ -81,6 +115,8 @@ class VolumeProgram final : public Program {
       outside_->servers[key_] = this;
       return;
     }
+    for (size_t i = 0; action_ == "upload_live" && i < volumes(); ++i)
+      first_seen_.push_back(ReadFiles(host_, Directory(i)));
     Plan();
     Continue();
   }
@@ -139,6 +175,15 @@ class VolumeProgram final : public Program {
     const auto server = outside_->servers.find(key_);
     if (server == outside_->servers.end() || !server->second->host_.up())
       return absl::UnavailableError("cannot read from the source");
+    const std::string& source = server->second->host_.ip();
+    if (!host_.network().Reaches(host_.ip(), source) ||
+        !host_.network().Reaches(source, host_.ip())) {
+      stalled_ += kCopyPhase;
+      if (stalled_ > kCopyTimeout)
+        return absl::UnavailableError("the source sends nothing");
+      Once(&V::Pull);
+      return absl::OkStatus();
+    }
     for (size_t i = 0; i < volumes(); ++i) {
       RETURN_IF_ERROR(WriteFiles(
           ReadFiles(server->second->host_, server->second->Directory(i)), host_,
@@ -147,7 +192,8 @@ class VolumeProgram final : public Program {
     return absl::OkStatus();
   }
   absl::Status Import(size_t i) {
-    return WriteFiles(Files{{"imported", "data"}}, host_, Directory(i));
+    return WriteFiles(Files{{"imported", {.content = "data"}}}, host_,
+                      Directory(i));
   }
 
   absl::Status Clone(size_t i) {
@@ -178,6 +224,11 @@ class VolumeProgram final : public Program {
       return ResticFails(action_ == "init" ? "1 it already exists"
                                            : "10 it is missing");
     repository_ = &outside_->repositories[location];
+    const std::string password =
+        Variable("PASSWORD") + spec_.environment["RESTIC_PASSWORD_FILE"];
+    if (action_ == "init") repository_->password = password;
+    if (password != repository_->password)
+      return ResticFails("12 wrong password");
     if (action_ == "unlock") repository_->locks.clear();
     return absl::OkStatus();
   }
@@ -195,8 +246,16 @@ class VolumeProgram final : public Program {
       Say("lock ", (host_.world().now() - lock.since) / std::chrono::seconds(1),
           " ", lock.host);
     }
-    Say("listed\nbytes 1");
+    Say("listed");
+    if (action_ == "upload_live" && IsUnchanged()) Say("files unchanged");
+    Say("bytes 1");
     return absl::OkStatus();
+  }
+  bool IsUnchanged() {
+    for (size_t i = 0; i < volumes(); ++i) {
+      if (ReadFiles(host_, Directory(i)) != first_seen_[i]) return false;
+    }
+    return true;
   }
   absl::Status Upload(size_t i) {
     const auto files = ReadFiles(
@@ -264,6 +323,8 @@ class VolumeProgram final : public Program {
   ResticRepository* repository_ = nullptr;
   std::deque<std::function<absl::Status()>> phases_;
   absl::Status status_;
+  std::vector<absl::StatusOr<Files>> first_seen_;  // For a live upload.
+  io::Duration stalled_{};
   io::Timer timer_;
 };
 

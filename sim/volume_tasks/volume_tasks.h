@@ -1,7 +1,7 @@
 // Stands in for Marathon's volume_task.sh, and for restic. An action takes a
-// few seconds, and covers the files at the top of each directory. A task that
-// is killed leaves behind what the real one would: locks, snapshots without a
-// tag, and frozen containers.
+// few seconds, and a move waits while the two hosts are cut off. A task that is
+// killed leaves behind what the real one would: locks, snapshots without a tag,
+// and frozen containers. core/marathon/contract has the cases that both pass.
 
 #ifndef QUORATE_SIM_VOLUME_TASKS_VOLUME_TASKS_H_
 #define QUORATE_SIM_VOLUME_TASKS_VOLUME_TASKS_H_

@@ -3,9 +3,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/contract/volume_task_contract.h"
 #include "gtest/gtest.h"
 #include "io/contract/suites.h"
 #include "sim/network/network.h"
+#include "sim/volume_tasks/volume_tasks.h"
 #include "sim/world/machine.h"
 #include "sim/world/world.h"
 #include "sim/zookeeper/coordination.h"
@@ -29,6 +31,7 @@ class SimContractWorld final : public io::contract::ContractWorld {
       auto made = environment(i).disk().MakeDirectories(kDirectory);
       EXPECT_TRUE(made.ok()) << made;
     }
+    AddVolumeTasks({hosts_[0].get()});
     ensemble_.faults.max_lag = std::chrono::milliseconds(50);
   }
 
@@ -111,3 +114,10 @@ INSTANTIATE_TEST_SUITE_P(Sim, NetworkContract, Values(&sim::NewContractWorld));
 INSTANTIATE_TEST_SUITE_P(Sim, RandomContract, Values(&sim::NewContractWorld));
 
 }  // namespace quorate::io::contract
+
+namespace quorate::marathon {
+
+INSTANTIATE_TEST_SUITE_P(Sim, VolumeTaskContract,
+                         testing::Values(&sim::NewContractWorld));
+
+}  // namespace quorate::marathon
