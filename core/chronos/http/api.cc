@@ -433,6 +433,13 @@ std::optional<absl::string_view> ApiPath(absl::string_view path) {
   return path;
 }
 
+std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes() {
+  std::vector<std::pair<absl::string_view, absl::string_view>> routes;
+  for (const Route& route : kRoutes)
+    routes.emplace_back(route.method, route.pattern);
+  return routes;
+}
+
 http::Response HandleRequest(const http::Request& request,
                              const JobDefaults& defaults, Millis now,
                              Engine& engine, absl::string_view url_prefix,

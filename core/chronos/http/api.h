@@ -4,6 +4,8 @@
 #define QUORATE_CORE_CHRONOS_HTTP_API_H_
 
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "core/chronos/engine/engine.h"
@@ -24,6 +26,9 @@ http::Response HandleRequest(const http::Request& request,
 
 // "/jobs" for "/v1/scheduler/jobs/". Absent for a path outside the API.
 std::optional<absl::string_view> ApiPath(absl::string_view path);
+
+// The method and the pattern of each route, such as "/job/{job}".
+std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes();
 
 // {"message": message, "status": "Bad Request"}
 http::Response ErrorResponse(int status, absl::string_view message);

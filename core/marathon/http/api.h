@@ -12,7 +12,10 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/framework_host/framework.h"  // IWYU pragma: export
 #include "core/http/server.h"
 #include "core/marathon/spec/rules.h"
@@ -69,6 +72,10 @@ class Api {
   const std::unique_ptr<BalancerReports> balancers_;
   const io::Instant elected_at_ = clock_.Now();
 };
+
+// The method and the pattern of each route of the leader, in the order of
+// matching. routes.h describes the patterns.
+std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes();
 
 // Adds the routes that every instance answers itself: /ping, /config, /metrics
 // and /metrics/prometheus. `current` returns null unless this instance leads.

@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/catalog/catalog.h"
+#include "core/marathon/http/api.h"
 #include "core/marathon/http/certificates.h"
 #include "core/marathon/http/files.h"
 #include "core/marathon/http/handlers.h"
@@ -203,6 +204,13 @@ bool EndsInStoredId(absl::string_view path, const Catalog& catalog) {
 }
 
 }  // namespace
+
+std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes() {
+  std::vector<std::pair<absl::string_view, absl::string_view>> routes;
+  for (const Route& route : kRoutes)
+    routes.emplace_back(route.method, route.pattern);
+  return routes;
+}
 
 RouteMatch FindRoute(absl::string_view method, absl::string_view path,
                      const Catalog& catalog) {
