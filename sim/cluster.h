@@ -54,6 +54,10 @@ struct ClusterOptions {
   // `framework.role`.
   std::vector<std::string> roles;
   NetworkOptions network;
+  // Whether agent i has the address of master i, and Add gives out the masters'
+  // addresses in turn. Nodes with one address share their links. Whoever sets
+  // this must also turn them off and suspend them together.
+  bool shared_addresses = false;
 };
 
 class Cluster {

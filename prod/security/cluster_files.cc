@@ -3,8 +3,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/auth/acls.h"
 #include "core/auth/cipher.h"
+#include "core/auth/cluster_acls.h"
 #include "core/auth/secret.h"
 #include "core/hosts/settings.h"
 #include "core/json/writer.h"
@@ -13,14 +13,11 @@
 namespace quorate::prod {
 namespace {
 
-using auth::Action;
-
 constexpr const char* kPrograms[] = {"master", "agent", "marathon", "chronos"};
 constexpr const char* kFrameworks[] = {"marathon", "chronos"};
 constexpr char kBalancer[] = "marathon-haproxy";
 constexpr char kScraper[] = "prometheus";
 constexpr size_t kSaltBytes = 16;
-constexpr char kAny[] = R"({"type": "ANY"})";
 
 std::string JsonString(absl::string_view text) {
   std::string json;
@@ -41,74 +38,6 @@ std::string ClearFile(absl::string_view principal, absl::string_view secret) {
 std::string ListFile(const std::vector<std::string>& entries) {
   return absl::StrCat("{\"credentials\": [\n  ",
                       absl::StrJoin(entries, ",\n  "), "\n]}\n");
-}
-
-std::string Only(absl::string_view name) {
-  return absl::StrCat("{\"values\": [", JsonString(name), "]}");
-}
-
-std::string Rule(Action action, absl::string_view principal,
-                 absl::string_view objects) {
-  return absl::StrCat("{\"principals\": ", Only(principal), ", \"",
-                      auth::ObjectsName(action), "\": ", objects, "}");
-}
-
-// Frameworks may run tasks, manage their own reservations and volumes, and read
-// the logs and the usage of tasks for their users.
-// Agents may register, and Prometheus may read metrics. The administrator may
-// do everything else.
-std::vector<std::string> RulesFor(Action action) {
-  std::vector<std::string> rules;
-  if (action != Action::kRegisterAgent) {
-    rules.push_back(Rule(action, "admin", kAny));
-  }
-  // An agent's --resources may hold static reservations.
-  if (action == Action::kRegisterAgent || action == Action::kReserveResources) {
-    rules.push_back(Rule(action, "agent", kAny));
-  }
-  if (action == Action::kGetEndpoint) {
-    rules.push_back(Rule(action, kScraper, Only("/metrics/snapshot")));
-  }
-  if (action == Action::kViewContainer) {
-    rules.push_back(Rule(action, kScraper, kAny));
-  }
-  for (const char* framework : kFrameworks) {
-    switch (action) {
-      case Action::kRegisterFramework:
-      case Action::kRunTask:
-      case Action::kReserveResources:
-      case Action::kCreateVolume:
-      case Action::kResizeVolume:
-      case Action::kUseSecrets:
-      case Action::kAccessSandbox:
-      case Action::kViewContainer:
-      case Action::kViewFramework:
-      case Action::kViewTask:
-        rules.push_back(Rule(action, framework, kAny));
-        break;
-      case Action::kGetEndpoint:
-        rules.push_back(Rule(action, framework, Only("/containers")));
-        break;
-      case Action::kUnreserveResources:
-      case Action::kDestroyVolume:
-      case Action::kTeardownFramework:
-        rules.push_back(Rule(action, framework, Only(framework)));
-        break;
-      default:
-        break;
-    }
-  }
-  return rules;
-}
-
-std::string AclFile() {
-  std::string text = "{\n  \"permissive\": false";
-  for (size_t i = 0; i < auth::kActions; ++i) {
-    const auto action = static_cast<Action>(i);
-    absl::StrAppend(&text, ",\n  \"", auth::ActionName(action), "\": [\n    ",
-                    absl::StrJoin(RulesFor(action), ",\n    "), "\n  ]");
-  }
-  return text + "\n}\n";
 }
 
 // The load balancer reads the tasks, but no definitions.
@@ -179,12 +108,12 @@ ClusterFiles MakeSharedFiles(const Identity& authority) {
                         {"ca/ca.key", authority.key},
                         {"admin/ca.pem", authority.certificate},
                         {"admin/credential.json", ClearFile("admin", admin)},
-                        {"master/acls.json", AclFile()},
+                        {"master/acls.json", auth::ClusterAcls()},
                         {"master/rights.json", RightsFile()},
                         {"master/secrets.key", KeyFile("secrets")},
                         {"marathon/certificates.key", KeyFile("certificates")},
                         {"master/replica_credential.json", replicas()},
-                        {"agent/acls.json", AclFile()},
+                        {"agent/acls.json", auth::ClusterAcls()},
                         {"agent/credential.json", ClearFile("agent", agent)}};
   std::vector<std::string> known = {admin_entry, scraper_entry};
   for (const std::string framework : kFrameworks) {

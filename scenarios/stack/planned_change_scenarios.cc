@@ -23,6 +23,7 @@ sim::Plan PlanWithoutFaults() {
   sim::Plan plan;
   for (sim::Plan::Knob knob : drawn.knobs()) {
     knob.value = knob.name == std::string("init-settings") ? 1 : knob.tame;
+    if (knob.name == std::string("agents")) knob.value = 3;
     plan.Add(knob);
   }
   return plan;

@@ -25,7 +25,7 @@ struct WatchedSite {
   }
 
   void Tick() {
-    stack.outages.Tick();
+    stack.Tick();
     stack.world.After(250ms, "the user looks", [this] { Tick(); });
   }
 
@@ -74,7 +74,7 @@ SCENARIO(Problems, ADeadHostIsOneMessageAndItsReturnAnother) {
   WatchedSite site(world);
   site.Pin(8);
   REQUIRE_NOW(site.Answers("status", 0, "problems   none"));
-  site.stack.outages.PowerOff(site.agent, 3min);
+  site.stack.faults.PowerOff(site.agent, 3min);
   EXPECT_SOON(site.webhook.Fires("host_down"), 30s);
   EXPECT_NOW(site.webhook.firing.size() == 9);
   EXPECT_NOW(site.Answers("status", 3, "/app7 is down"));
@@ -96,7 +96,7 @@ SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
   EXPECT_NOW(site.stack.mesos.Run("delete --force /app0").status.ok());
   world.RunFor(90s);
   EXPECT_NOW(site.Answers("status", 3, "the webhook alertmanager fails"));
-  site.stack.outages.PowerOff(*site.product.cluster.Leader(), 1h);
+  site.stack.faults.PowerOff(*site.product.cluster.Leader(), 1h);
   world.RunFor(1s);
   site.webhook.refuses = false;
   EXPECT_SOON(site.webhook.ended.contains("app_down:app:/app0"), 30s);
@@ -109,8 +109,8 @@ SCENARIO(Problems, ASilentMarathonResolvesNothing) {
   EXPECT_NOW(site.Answers("status", 3, "/app0 is down") &&
              site.Answers("status --ignore_apps", 0, "/app0 is down"));
   for (sim::Node* each : site.product.marathon.instances())
-    site.stack.outages.PowerOff(*each, 1h);
-  site.stack.outages.PowerOff(*site.product.cluster.Leader(), 1h);
+    site.stack.faults.PowerOff(*each, 1h);
+  site.stack.faults.PowerOff(*site.product.cluster.Leader(), 1h);
   world.RunFor(2min);
   EXPECT_NOW(site.webhook.Fires("app_down") &&
              site.webhook.Fires("framework_down"));
@@ -124,7 +124,7 @@ SCENARIO(Problems, TheHeartbeatEndsWithTheMajority) {
   EXPECT_NOW(site.webhook.heartbeats == 4);
   const sim::Node* leader = site.product.cluster.Leader();
   for (sim::Node* each : site.product.cluster.masters()) {
-    if (each != leader) site.stack.outages.PowerOff(*each, 1h);
+    if (each != leader) site.stack.faults.PowerOff(*each, 1h);
   }
   world.RunFor(3min);
   EXPECT_NOW(site.webhook.heartbeats == 4);
@@ -138,7 +138,7 @@ SCENARIO(Problems, ADiskIsListedBeforeItIsFull) {
   EXPECT_SOON(site.webhook.Fires("disk_filling"), 30s);
   EXPECT_NOW(!site.webhook.Fires("disk_full"));
   // Nobody has made space while the host is down.
-  site.stack.outages.PowerOff(site.agent, 1h);
+  site.stack.faults.PowerOff(site.agent, 1h);
   world.RunFor(2min);
   EXPECT_NOW(site.webhook.Fires("host_down") &&
              site.webhook.Fires("disk_filling"));
@@ -191,10 +191,10 @@ SCENARIO(Problems, AVolumeFillsItsDiskUntilItsAgentSaysOtherwise) {
   sim::AppendToFile(files, big,
                     std::string(files.capacity / 100 * 91 - files.used(), 'x'));
   REQUIRE_SOON(site.webhook.Fires("volume_fills_disk"), 4min);
-  site.stack.outages.PowerOff(*site.product.marathon.Leader(), 1min);
+  site.stack.faults.PowerOff(*site.product.marathon.Leader(), 1min);
   world.RunFor(3min);
   EXPECT_NOW(site.webhook.Fires("volume_fills_disk"));
-  site.stack.outages.PowerOff(*db.host, 7min);
+  site.stack.faults.PowerOff(*db.host, 7min);
   world.RunFor(6min);
   EXPECT_NOW(site.webhook.Fires("volume_unreachable"));
   for (const std::string& id : site.webhook.ended)

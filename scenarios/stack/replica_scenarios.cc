@@ -46,7 +46,7 @@ struct LedgerSite {
   }
 
   void Tick() {
-    stack.outages.Tick();
+    stack.Tick();
     db.Tick();
     stack.world.After(250ms, "the database looks", [this] { Tick(); });
   }
@@ -148,9 +148,9 @@ SCENARIO(Replicas, TheNameAndThePortFollowThePrimary) {
   REQUIRE_NOW(site.Start());
   db.elects = false;
   sim::stack::Product& product = site.stack.product;
-  site.stack.outages.PowerOff(*product.cluster.Leader(), 1h);
-  site.stack.outages.PowerOff(*product.marathon.Leader(), 1h);
-  site.stack.outages.PowerOff(site.HostOf(1), 1h);
+  site.stack.faults.PowerOff(*product.cluster.Leader(), 1h);
+  site.stack.faults.PowerOff(*product.marathon.Leader(), 1h);
+  site.stack.faults.PowerOff(site.HostOf(1), 1h);
   world.RunFor(15s);
   db.Promote(db.Member(2));
   EXPECT_SOON(site.RoutesTo(db.Member(2)), 10s);
@@ -171,7 +171,7 @@ SCENARIO(Replicas, OneCommandReplacesALostMember) {
   EXPECT_NOW(Says(db.Run("replace ledger/db-4"), "has 3 replicas"));
   EXPECT_NOW(site.Does("replace ledger/db-3 --dry-run"));
   const std::string address = db.Resolve(site.HostOf(1), "db-2");
-  site.stack.outages.PowerOff(site.HostOf(2), 4min);
+  site.stack.faults.PowerOff(site.HostOf(2), 4min);
   if (world.NewRandom(kScenarioStream)->Below(2) == 0) {
     world.RunFor(2min);
     EXPECT_NOW(
@@ -181,7 +181,7 @@ SCENARIO(Replicas, OneCommandReplacesALostMember) {
                !Says(status, "--backup"));
   } else {
     // The next master takes ten minutes to report the host as unreachable.
-    site.stack.outages.PowerOff(*site.stack.product.cluster.Leader(), 1h);
+    site.stack.faults.PowerOff(*site.stack.product.cluster.Leader(), 1h);
     world.RunFor(2min);
   }
   EXPECT_NOW(Says(db.Run("replace ledger/db-3"), "another replica is down"));

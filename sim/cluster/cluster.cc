@@ -75,8 +75,10 @@ Cluster::Cluster(World& world, ClusterOptions options)
   };
   console_.on_gone = [this](const auto& id) { checks_.MarkedGone(id); };
   console_.on_torn_down = [this](const auto& id) { checks_.TornDown(id); };
+  // Network::Find returns the first node with an address, which is the agent.
+  if (options_.shared_addresses) AddAgents();
   for (int i = 0; i < options_.masters; ++i) MakeMaster(options_.quorum);
-  AddAgents();
+  if (!options_.shared_addresses) AddAgents();
   AddFrameworks();
   for (const auto& node : nodes_) Begin(*node);
   world_.AfterEachEvent([this] { checks_.AfterEvent(); });
@@ -105,7 +107,9 @@ void Cluster::Begin(Node& node) {
 }
 
 std::string Cluster::UpcomingIp(int index) const {
-  return Ip(kAddedNodesNet, static_cast<int>(added_list_.size()) + index + 1);
+  const int number = static_cast<int>(added_list_.size()) + index;
+  return options_.shared_addresses ? Ip(2, number % options_.masters + 1)
+                                   : Ip(kAddedNodesNet, number + 1);
 }
 
 void Cluster::Adopt(std::unique_ptr<Node> node) {
@@ -200,8 +204,9 @@ void Cluster::AddAgents() {
     flags.gc_delay = kSandboxDelay;
     flags.disk_watch_interval = kDiskWatchInterval;
     flags.update_observer = checks_.update_delivery().Observe(name);
+    const int net = options_.shared_addresses && i < options_.masters ? 2 : 3;
     agent_list_.push_back(new AgentNode(world_, network_, ensemble_, name,
-                                        Ip(3, i + 1), std::move(flags)));
+                                        Ip(net, i + 1), std::move(flags)));
     nodes_.emplace_back(agent_list_.back());
     checks_.Watch(*agent_list_.back());
   }

@@ -232,9 +232,12 @@ Network::Network(World& world, NetworkOptions options)
 
 Network::~Network() { world_.network = nullptr; }
 
+// Hosts with different names may share an address, as the programs of one
+// machine do. The first of them answers for it.
 void Network::Register(Host* host) {
-  CHECK(hosts_.emplace(host->ip(), host).second)
-      << host->name() << " has an address that is another's: " << host->ip();
+  const auto [first, is_new] = hosts_.emplace(host->ip(), host);
+  CHECK(is_new || first->second->name() != host->name())
+      << "there are two hosts called " << host->name();
 }
 
 size_t Network::LongestQueue() const {

@@ -1,5 +1,7 @@
 #include "sim/stack/instances.h"
 
+#include <algorithm>
+#include <csignal>
 #include <memory>
 #include <utility>
 
@@ -128,6 +130,32 @@ void Instances::NoteChange(const Instance& instance, const char* verb) {
   if (!instance.app.starts_with('/')) return;
   last_change_ = world_.now();
   transcript_.Add(instance.ToString(), " ", verb);
+}
+
+void Instances::Crash(const Instance& instance) {
+  running_.at(instance.spec.id)->sick_since = world_.now();
+  transcript_.Add(instance.ToString(), " crashes");
+  const absl::Status killed =
+      instance.server->containers().Signal(instance.spec.id, SIGKILL);
+  if (!killed.ok()) transcript_.Fail("cannot kill it: ", killed.message());
+}
+
+void Instances::Hang(const Instance& instance) {
+  running_.at(instance.spec.id)->sick_since = world_.now();
+  transcript_.Add(instance.ToString(), " hangs");
+  instance.server->Pause();
+}
+
+io::Duration Instances::LongestGap(const std::string& app,
+                                   io::Instant since) const {
+  io::Duration longest{};
+  io::Instant served_until = since;
+  for (const Instance& each : history_) {
+    if (each.app != app || !each.listening_since) continue;
+    longest = std::max(longest, *each.listening_since - served_until);
+    served_until = std::max(served_until, each.ended.value_or(world_.now()));
+  }
+  return std::max(longest, world_.now() - served_until);
 }
 
 Instances::List Instances::Running(const std::string& app) const {

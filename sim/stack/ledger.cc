@@ -72,7 +72,11 @@ void Ledger::OnStarted(const Instance& instance) {
   // A member that was replaced may run on until its agent learns of that.
   for (const Instance* other : stack_.instances.Running(kApp)) {
     if (other != &instance && other->host == instance.host &&
-        (!replacements_.contains(IndexOf(*other)) || stack_.outages.calm()))
+        stack_.Judge("replicas have a host each",
+                     replacements_.contains(IndexOf(*other))
+                         ? Path().Marathon().Program(*other->host)
+                         : Path(),
+                     stack_.world.now()))
       return transcript.Fail("two replicas share ", instance.host->name());
   }
   const std::string volume = stack_.SourceOfMount(instance, "/data");
@@ -154,10 +158,13 @@ bool Ledger::Leads(const Host& host, const std::string& name,
 }
 
 bool Ledger::PortLeadsTo(const Instance* member) const {
-  const auto servers = stack_.product.balancer.Servers()[kLedgerPort];
-  std::set<std::string> addresses;
-  for (const io::Endpoint& server : servers) addresses.insert(server.ip);
-  return addresses == AddressesOf(member);
+  return std::ranges::all_of(
+      stack_.SoundBalancers(), [&](const HaproxyNode* balancer) {
+        const auto servers = balancer->Servers()[kLedgerPort];
+        std::set<std::string> addresses;
+        for (const io::Endpoint& server : servers) addresses.insert(server.ip);
+        return addresses == AddressesOf(member);
+      });
 }
 
 }  // namespace quorate::sim::stack

@@ -51,7 +51,7 @@ class Ledger {
   // null.
   bool Leads(const Host& host, const std::string& name,
              const Instance* member) const;
-  // The same for the published port.
+  // The same for the published port of each sound load balancer.
   bool PortLeadsTo(const Instance* member) const;
 
   bool elects = true;

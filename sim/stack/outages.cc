@@ -1,166 +1,381 @@
 #include "sim/stack/outages.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace quorate::sim::stack {
+namespace {
+
+// Without suspicion, a new master waits for --agent_reregister_timeout.
+constexpr io::Duration kReregisterTimeout = 11min;
+// The time in which a request that is under way notices the end of its server.
+constexpr io::Duration kInstant = 1s;
+
+struct ServiceReasons {
+  const char* failover;
+  const char* minority;
+  const char* leader;
+};
+constexpr ServiceReasons kServiceReasons[] = {
+    {"the masters fail over", "the masters have no sound majority",
+     "the leading master is slow, or its disk has a fault"},
+    {"Marathon fails over", "Marathon has no sound majority",
+     "the leading Marathon is slow, or its disk has a fault"},
+    {"Chronos fails over", "Chronos has no sound majority",
+     "the leading Chronos is slow, or its disk has a fault"}};
+constexpr char kLinkReason[] = "a link on the path has a fault";
+constexpr char kRelayReason[] = "a server that may have had it has a fault";
+constexpr char kHandOverReason[] = "a leader that is cut off has to hand over";
+
+}  // namespace
+
+io::Duration Outages::Outage::Recovery(io::Instant now) const {
+  return kRecovery + std::min(std::min(now, ends) - began, kLongestBackOff);
+}
+
+// The cluster can tell that a part is silent, but not that it is merely unwell.
+bool Outages::Outage::IsSilence() const {
+  return effect == Effect::kStopped || effect == Effect::kCut;
+}
+
+bool Outages::Outage::Joins(const Host& a, const Host& b) const {
+  return peer != nullptr && a.ip() != b.ip() && Touches(a) && Touches(b);
+}
+
+bool Outages::Outage::Touches(const Host& node) const {
+  if (peer == nullptr) return host == &node && effect != Effect::kBadClock;
+  return host->ip() == node.ip() || peer->ip() == node.ip();
+}
 
 Outages::Outages(World& world, const Plan& plan, Product& product,
-                 Transcript& transcript)
+                 const Instances& instances)
     : world_(world),
       product_(product),
-      transcript_(transcript),
-      injector_(world, product.cluster.network(), plan),
-      brief_faults_(CountBriefFaults()) {
-  for (Node* node : product.nodes) {
-    records_[node->name()].last_running = world.now();
-    injector_.Add({.host = node,
-                   .process = [node] { return node->process(); },
-                   .start =
-                       [this, node] {
-                         if (!powered_off_.contains(node->name()))
-                           node->Restart();
-                       }});
+      instances_(instances),
+      suspects_(plan.at("init-settings") != 0) {
+  const auto service = [](const auto& members, auto& group) {
+    return Service{{members.begin(), members.end()},
+                   [&group]() -> const Node* { return group.Leader(); },
+                   group.Leader()};
+  };
+  services_ = {service(product.cluster.masters(), product.cluster),
+               service(product.marathon.instances(), product.marathon),
+               service(product.chronos.instances(), product.chronos)};
+}
+
+void Outages::Add(const FaultInjector::Report& fault) {
+  const io::Instant now = world_.now();
+  const Outage outage = {fault.effect, fault.host, fault.peer, now,
+                         now + fault.time};
+  if (fault.effect == Effect::kNextLink) return doomed_links_.push_back(outage);
+  Record(outage);
+}
+
+void Outages::AddExit(Node& node) {
+  Record({Effect::kStopped, &node, nullptr, world_.now(), io::Instant::max(),
+          &node});
+}
+
+void Outages::Record(const Outage& outage) {
+  outages_.push_back(outage);
+  outages_.back().noticed = outage.began + detection();
+  AssessOnset(outage);
+  Assess();
+}
+
+void Outages::AddGeneral(const char* reason, io::Duration time) {
+  Impair(general_, reason, time + kHandOver);
+}
+
+void Outages::AddSlowNetwork() {
+  constexpr char kReason[] = "all links are slow";
+  Impair(slow_network_, kReason, 24 * 60min);
+  AddGeneral(kReason, 24 * 60min);
+}
+
+void Outages::SetRoleCut(bool lasts) {
+  has_role_cut_ = lasts;
+  AddGeneral(kHandOverReason, 0s);
+}
+
+void Outages::Heal() {
+  for (Outage& outage : outages_) {
+    if (outage.exited == nullptr)
+      outage.ends = std::min(outage.ends, world_.now());
   }
-  AddRoleCuts();
-  const std::vector<AgentNode*>& agents = product.cluster.agents();
-  injector_.AddKind("agent-reboot", [this, &agents](io::Random& random) {
-    AgentNode& agent = *agents[random.Below(agents.size())];
-    PowerOff(agent, random.Between(5s, 3min));
-    NoteRandomFault();
-  });
-  injector_.AddKind("agent-stall", [this, &agents](io::Random& random) {
-    AgentNode& agent = *agents[random.Below(agents.size())];
-    agent.Pause();
-    injector_.For(random.Between(1s, 2min), {}, [&agent] { agent.Resume(); });
-  });
+  for (Excuse* each : {&general_, &slow_network_})
+    each->until = std::min(each->until, world_.now() + kHandOver);
 }
 
-void Outages::Begin() { injector_.Begin(); }
-
-void Outages::End() {
-  injector_.End();
-  injector_.AwaitDisks();
+void Outages::NoteDrain(const Host& agent) {
+  constexpr char kReason[] = "a host on the path is drained or shut down";
+  Impair(nodes_[agent.name()].drain, kReason, 1s);
+  Impair(parts_[Path::kDrains], kReason, 1s);
 }
 
-void Outages::AddRoleCuts() {
-  Cluster& cluster = product_.cluster;
-  const Nodes agents(cluster.agents().begin(), cluster.agents().end());
-  Nodes control(cluster.masters().begin(), cluster.masters().end());
-  for (Node* node : product_.marathon.instances()) control.push_back(node);
-  injector_.AddKind("cut-master-agents", [=, this](io::Random& random) {
-    CutRoles({product_.cluster.Leader()}, agents, random);
-  });
-  injector_.AddKind("cut-marathon-agents", [=, this](io::Random& random) {
-    CutRoles({product_.marathon.Leader()}, agents, random);
-  });
-  injector_.AddKind("cut-marathon-master", [this](io::Random& random) {
-    CutRoles({product_.marathon.Leader()}, {product_.cluster.Leader()}, random);
-  });
-  injector_.AddKind("cut-chronos-master", [this](io::Random& random) {
-    CutRoles({product_.chronos.Leader()}, {product_.cluster.Leader()}, random);
-  });
-  injector_.AddKind("cut-control-agents", [=, this](io::Random& random) {
-    CutRoles(control, agents, random);
-  });
+void Outages::NoteTransfer(const std::string& app) {
+  Impair(transfers_[app], "the app's volume is being moved or copied", 1s);
 }
 
-void Outages::CutRoles(const Nodes& side, const Nodes& other,
-                       io::Random& random) {
-  role_cut_has_standbys_ |= !has_role_cut() && side.size() > 1;
-  const io::Duration time = random.Between(20s, side.size() > 1 ? 4min : 8min);
-  if (has_role_cut() || side[0] == nullptr || other[0] == nullptr) return;
-  transcript_.Add(
-      "fault: ",
-      side.size() > 1 ? "every master and Marathon" : side[0]->name(),
-      " is cut from ", other.size() > 1 ? "the agents" : other[0]->name());
-  for (const Node* a : side) {
-    for (const Node* b : other) {
-      role_cut_.insert({{a->ip(), b->ip()}, {b->ip(), a->ip()}});
-    }
-  }
-  Network& network = product_.cluster.network();
-  for (const auto& [from, to] : role_cut_) network.Cut(from, to);
-  NoteRandomFault();
-  injector_.For(time, {}, [this, &network] {
-    for (const auto& [from, to] : role_cut_) network.ClearFaults(from, to);
-    role_cut_.clear();
-    role_cut_has_standbys_ = false;
-    transcript_.Add("the cut ends");
-    NoteRandomFault();
-  });
-}
+void Outages::NoteMarathonFailover() { FailOver(Path::kMarathon); }
 
-void Outages::PowerOff(Node& node, io::Duration time) {
-  if (!node.has_power() || !powered_off_.insert(node.name()).second) return;
-  Disturb();
-  node.LosePower();
-  injector_.For(time, {}, [this, &node] {
-    powered_off_.erase(node.name());
-    node.Restart();
-  });
+void Outages::NoteLoss(const Host& agent) {
+  Impair(nodes_[agent.name()].loss, "an instance has just failed", 1s);
 }
 
 void Outages::Tick() {
-  const uint64_t before = std::exchange(brief_faults_, CountBriefFaults());
-  if (before != brief_faults_ || role_cut_has_standbys_) NoteRandomFault();
-  for (Node* node : product_.nodes) {
-    Record& record = records_.at(node->name());
-    const std::string fault = FaultOf(*node);
-    if (std::exchange(record.fault, fault) != fault) {
-      transcript_.Add(fault.empty() ? "" : "fault: ", node->name(), " ",
-                      fault.empty() ? "is back" : fault);
-    }
-    if (node->running() && !node->paused()) record.last_running = world_.now();
-    if (node->up() && !node->running() && !node->ended()->killed) {
-      transcript_.Add(node->name(), " exits: ", node->ended()->message);
-      node->Restart();
-    }
-    if (fault.empty()) continue;
-    powered_off_.contains(node->name()) ? Disturb() : NoteRandomFault();
-    if (node->asleep() || IsPartitioned(*node)) {
-      record.isolated_until = world_.now() + kRecoveryTime;
+  FollowLeaders();
+  Assess();
+}
+
+// Returns whether anything has changed.
+bool Outages::FollowLeaders() {
+  bool changed = false;
+  for (int i = Path::kMasters; i <= Path::kChronos; ++i) {
+    Service& service = services_[i];
+    const Node* const leader = service.find_leader();
+    if (leader == service.leader) continue;
+    changed = true;
+    const auto deposes = [&](const Outage& outage) {
+      return service.leader != nullptr && outage.Touches(*service.leader);
+    };
+    // A leader that goes without a cause excuses nothing, and neither does the
+    // time without a successor.
+    if (std::ranges::any_of(outages_, deposes)) FailOver(i);
+    if (has_role_cut_) AddGeneral(kHandOverReason, 0s);
+    service.leader = leader;
+  }
+  const uint64_t broken = world_.faults().of(Fault::kFirstBytesLost);
+  if (std::exchange(broken_links_, broken) == broken) return changed;
+  for (const Outage& link : doomed_links_) {
+    Record(
+        {Effect::kBadLink, link.host, link.peer, world_.now(), world_.now()});
+  }
+  return true;
+}
+
+void Outages::AssessOnset(const Outage& outage) {
+  for (int i = Path::kMasters; i <= Path::kChronos; ++i) {
+    const Service& service = services_[i];
+    for (const Node* member : service.members) {
+      if (!outage.Touches(*member)) continue;
+      Impair(parts_[Path::kMasterRelays + i], kRelayReason, kInstant);
+      // During a failover, any member may just have been elected.
+      if (outage.effect == Effect::kStopped &&
+          (member == service.leader || IsImpaired(Path::Part(i))))
+        FailOver(i);
     }
   }
 }
 
-std::string Outages::FaultOf(Node& node) const {
-  if (!node.has_power()) return "has no power";
-  if (node.asleep()) return "is suspended";
-  if (!node.running() && node.ended()->killed) return "was killed";
-  if (node.paused()) return "is paused";
-  if (node.files().full()) return "has a full disk";
-  if (node.disk_stall() > 0s) return "has a slow disk";
-  return IsPartitioned(node) ? "is partitioned" : "";
-}
-
-bool Outages::IsPartitioned(const Node& node) const {
-  const Network& network = product_.cluster.network();
-  return std::ranges::any_of(product_.nodes, [&](const Node* other) {
-    return !(network.Reaches(node.ip(), other->ip()) &&
-             network.Reaches(other->ip(), node.ip())) &&
-           !role_cut_.contains({node.ip(), other->ip()});
+void Outages::Assess() {
+  const io::Instant now = world_.now();
+  for (Outage& outage : outages_) {
+    if (outage.exited == nullptr || !outage.exited->running()) continue;
+    outage.exited = nullptr;
+    outage.ends = now;
+  }
+  std::erase_if(outages_, [this, now](const Outage& outage) {
+    return !Lasts(outage) && now > outage.replaced;
   });
+  if (has_role_cut_) Impair(parts_[Path::kLinks], kLinkReason, kInstant);
+  if (outages_.empty()) return;
+  for (int i = Path::kMasters; i <= Path::kChronos; ++i) AssessService(i);
+  for (const Outage& outage : outages_) AssessPrograms(outage);
+  size_t impaired = 0;
+  for (const AgentNode* agent : product_.cluster.agents()) {
+    bool is_impaired = now <= nodes_[agent->name()].drain.until;
+    for (Outage& outage : outages_) is_impaired |= AssessAgent(outage, *agent);
+    impaired += is_impaired ? 1 : 0;
+  }
+  if (impaired == product_.cluster.agents().size())
+    Impair(parts_[Path::kLaunches], "no agent is sound", kInstant);
 }
 
-// These may begin and end between two ticks.
-uint64_t Outages::CountBriefFaults() const {
-  const FaultCounts& faults = world_.faults();
-  return faults.of(Fault::kKill) + faults.of(Fault::kHostRebooted) +
-         faults.of(Fault::kDiesAtDiskCall) + faults.of(Fault::kSlowLoop) +
-         faults.of(Fault::kConnectionReset);
+void Outages::AssessService(int i) {
+  const Service& service = services_[i];
+  const Node* const leader = service.leader;
+  const Node* const master = services_[Path::kMasters].leader;
+  std::set<std::string> unsound;
+  for (const Outage& outage : outages_) {
+    if (!Lasts(outage)) continue;
+    for (const Node* member : service.members) {
+      if (!outage.Touches(*member)) continue;
+      if (outage.peer == nullptr || leader == nullptr ||
+          outage.Joins(*member, *leader))
+        unsound.insert(member->name());
+      if (outage.IsSilence()) continue;
+      Impair(parts_[Path::kMasterRelays + i], kRelayReason, kInstant);
+      if (outage.peer == nullptr && member == leader)
+        ImpairService(i, kServiceReasons[i].leader, kInstant);
+    }
+    if (leader != nullptr && master != nullptr &&
+        outage.Joins(*leader, *master))
+      ImpairService(i, "the link between two leaders has a fault", kInstant);
+  }
+  if (2 * unsound.size() >= service.members.size())
+    ImpairService(i, kServiceReasons[i].minority, kInstant);
 }
 
-void Outages::NoteRandomFault() {
-  last_random_fault_ = world_.now();
-  Disturb();
+void Outages::AssessPrograms(const Outage& outage) {
+  if (!Lasts(outage)) return;
+  if (outage.effect == Effect::kBadClock)
+    return Impair(parts_[Path::kClocks], "a clock is wrong", kInstant);
+  const bool is_link = outage.peer != nullptr;
+  if (is_link) Impair(parts_[Path::kLinks], kLinkReason, kInstant);
+  for (const Node* node : product_.nodes) {
+    if (!outage.Touches(*node)) continue;
+    NodeExcuses& excuses = nodes_[node->name()];
+    if (is_link || !node->up())
+      Impair(excuses.links, kLinkReason, outage.Recovery(world_.now()));
+    if (outage.effect == Effect::kBadLink)
+      Impair(excuses.bad_links, kLinkReason, kInstant);
+    if (dynamic_cast<const AgentNode*>(node) != nullptr) continue;
+    const char* const reason =
+        is_link ? kLinkReason : "a server on the path has a fault";
+    Impair(excuses.program, reason, kInstant);
+    Impair(parts_[Path::kServers], reason, kInstant);
+  }
 }
 
-bool Outages::WasIsolated(const Host& host) const {
-  return world_.now() < records_.at(host.name()).isolated_until;
+bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
+  const io::Instant now = world_.now();
+  const auto parts_from = [&](int service) {
+    const Node* const leader = services_[service].leader;
+    return leader == nullptr || outage.Joins(agent, *leader);
+  };
+  if (!outage.Touches(agent) ||
+      (outage.peer != nullptr && !parts_from(Path::kMasters) &&
+       !parts_from(Path::kMarathon)))
+    return false;
+  NodeExcuses& excuses = nodes_[agent.name()];
+  // Only working leaders can notice a silence, or replace an instance.
+  if (now <= outage.noticed && IsImpaired(Path::kMarathon)) {
+    const bool waits = !suspects_ && IsImpaired(Path::kMasters);
+    outage.noticed = std::max(outage.noticed,
+                              now + (waits ? kReregisterTimeout : detection()));
+  }
+  // Marathon's own probes lead to a replacement later than the master's pings.
+  const bool is_pinged = outage.peer == nullptr || parts_from(Path::kMasters);
+  const bool is_unnoticed =
+      Lasts(outage) &&
+      (now <= outage.noticed || !outage.IsSilence() || !is_pinged);
+  if (is_unnoticed) {
+    Impair(parts_[Path::kLaunches],
+           "an agent that may get a launch has a fault", kInstant);
+    excuses.unnoticed_until = now + kInstant;
+  }
+  if (is_unnoticed || (now <= outage.replaced && (IsImpaired(Path::kMarathon) ||
+                                                  IsImpaired(Path::kLaunches))))
+    outage.replaced = now + kReplacement;
+  if (now <= outage.replaced)
+    Impair(excuses.loss, "an instance's host has just failed", kInstant);
+  if (!Lasts(outage)) return false;
+  const char* const reason = outage.peer != nullptr
+                                 ? "an agent on the path is cut from a leader"
+                                 : "an agent on the path has a fault";
+  Impair(excuses.program, reason, kInstant);
+  Impair(parts_[Path::kAgents], reason, kInstant);
+  return true;
 }
 
-io::Duration Outages::Downtime(const Node& node) const {
-  return world_.now() - records_.at(node.name()).last_running;
+bool Outages::Lasts(const Outage& outage) const {
+  const io::Instant now = world_.now();
+  return now <= outage.ends || now <= outage.ends + outage.Recovery(now);
+}
+
+void Outages::FailOver(int service) {
+  ImpairService(
+      service, kServiceReasons[service].failover,
+      service == Path::kMasters ? kMasterFailover : kFrameworkFailover);
+}
+
+void Outages::ImpairService(int service, const char* reason,
+                            io::Duration time) {
+  for (int i = Path::kMasters; i <= Path::kChronos; ++i) {
+    if (i == service || service == Path::kMasters)
+      Impair(parts_[i], reason, time);
+  }
+}
+
+void Outages::Impair(Excuse& excuse, const char* reason,
+                     io::Duration time) const {
+  const io::Instant now = world_.now();
+  if (now > excuse.until) excuse.from = now;
+  if (now + time <= excuse.until) return;
+  excuse.until = now + time;
+  excuse.reason = reason;
+}
+
+bool Outages::IsImpaired(Path::Part part) const {
+  return world_.now() <= std::max(parts_[part].until, general_.until);
+}
+
+// Calls `visit` with each excuse on the path that has applied since `since`.
+void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
+  if (FollowLeaders()) Assess();
+  const Visitor offer = [&](const Excuse& excuse) {
+    if (excuse.reason != nullptr && excuse.until >= since) visit(excuse);
+  };
+  if (!path.poorly_linked_.empty() || !path.linked_.empty())
+    offer(slow_network_);
+  if (path.parts_.any() || !path.apps_.empty() || !path.programs_.empty())
+    offer(general_);
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    if (path.parts_[i]) offer(parts_[i]);
+  }
+  for (const Host* node : path.programs_) offer(nodes_[node->name()].program);
+  for (const Host* node : path.linked_) offer(nodes_[node->name()].links);
+  for (const Host* node : path.poorly_linked_)
+    offer(nodes_[node->name()].bad_links);
+  for (const std::string& prefix : path.apps_) VisitApp(prefix, since, offer);
+}
+
+void Outages::VisitApp(const std::string& prefix, io::Instant since,
+                       const Visitor& visit) {
+  for (const auto& [app, transfer] : transfers_) {
+    if (app.starts_with(prefix)) visit(transfer);
+  }
+  std::set<std::string> seen;
+  const std::deque<Instance>& history = instances_.history();
+  for (auto each = history.rbegin(); each != history.rend(); ++each) {
+    if (!each->app.starts_with(prefix)) continue;
+    const NodeExcuses& excuses = nodes_[each->host->name()];
+    // An instance that has no successor may be waiting for its host.
+    const bool is_awaited =
+        seen.insert(each->app).second && each->wait_status != 0;
+    if (!each->ended || *each->ended >= since || is_awaited) {
+      visit(excuses.program);
+      visit(excuses.drain);
+    }
+    if (!each->ended || *each->ended + kInstant >= excuses.loss.from)
+      visit(excuses.loss);
+  }
+}
+
+const char* Outages::ExcuseFor(const Path& path, io::Instant since) {
+  const char* reason = nullptr;
+  Visit(path, since, [&reason](const Excuse& excuse) {
+    if (reason == nullptr) reason = excuse.reason;
+  });
+  return reason != nullptr ? reason : path.reason_;
+}
+
+io::Instant Outages::HeldUpSince(const Path& path, io::Instant time) {
+  io::Instant earliest = time;
+  Visit(path, time, [&earliest](const Excuse& excuse) {
+    earliest = std::min(earliest, excuse.from);
+  });
+  return earliest;
+}
+
+bool Outages::MayNotKnow(const Host& agent, io::Instant lost_at,
+                         io::Instant time) {
+  const NodeExcuses& excuses = nodes_[agent.name()];
+  return time <= lost_at + kSuspicion ||
+         (time <= excuses.unnoticed_until &&
+          lost_at + kInstant >= excuses.loss.from);
 }
 
 }  // namespace quorate::sim::stack

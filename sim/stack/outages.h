@@ -1,86 +1,170 @@
-// Injects the faults of a run, and tells the checkers what they excuse.
+// The record of a run's faults, and of what each of them excuses.
 //
-// The cluster is *calm* once it has had kRecoveryTime to get over the last
-// fault. A cut of one leader disturbs it only when it begins and ends, because
-// a standby can take over.
+// A fault impairs some parts of the cluster (path.h), while it lasts and for
+// the time in which the manual lets them recover. Which parts depends on who
+// leads: the death of a standby impairs nothing but the requests that it had,
+// and that of a leader impairs its service only for one failover.
 
 #ifndef QUORATE_SIM_STACK_OUTAGES_H_
 #define QUORATE_SIM_STACK_OUTAGES_H_
 
-#include <cstdint>
+#include <array>
+#include <functional>
 #include <map>
-#include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "sim/stack/instances.h"
+#include "sim/stack/path.h"
 #include "sim/stack/product.h"
-#include "sim/stack/transcript.h"
 #include "sim/swarm/fault_injector.h"
 
 namespace quorate::sim::stack {
 
 class Outages {
  public:
-  // Five missed pings (75 s), and an agent's longest back-off (60 s).
-  static constexpr io::Duration kRecoveryTime = 140s;
+  using Effect = FaultInjector::Report::Effect;
+
+  // A program reconnects, catches up and reports within this time.
+  static constexpr io::Duration kRecovery = 10s;
+  // Retransmissions and back-offs add as long as the fault lasted, up to this.
+  static constexpr io::Duration kLongestBackOff = 60s;
+  // Some agents and frameworks take 15 s to notice that a master is silent.
+  static constexpr io::Duration kMasterFailover = 20s;
+  static constexpr io::Duration kFrameworkFailover = 10s;
+  // A leader that is cut off hands over after at most 75 + 15 s, and its agents
+  // may then be in their longest back-off.
+  static constexpr io::Duration kHandOver = 140s;
+  // An agent is suspected 8 s after an unanswered ping, and a failing instance
+  // is noticed as soon. Without suspicion, it is unreachable after 75 to 90 s.
+  static constexpr io::Duration kSuspicion = 12s;
+  static constexpr io::Duration kUnreachable = 95s;
+  // A replacement starts and passes its health check.
+  static constexpr io::Duration kReplacement = 20s;
 
   // All arguments outlive this object.
   Outages(World& world, const Plan& plan, Product& product,
-          Transcript& transcript);
+          const Instances& instances);
 
-  void Begin();
-  void End();
-  // Looks at the hosts and links, and restarts programs that have exited.
+  // Records a fault that has just begun.
+  void Add(const FaultInjector::Report& fault);
+  // The program of `node` has ended. It is down until it runs again.
+  void AddExit(Node& node);
+  // Impairs all parts for `time`, and then for kHandOver.
+  void AddGeneral(const char* reason, io::Duration time);
+  // All links are slow until Heal.
+  void AddSlowNetwork();
+  // A cut between roles impairs all parts only while a leader has to hand over:
+  // when it begins and ends, and after each failover.
+  void SetRoleCut(bool lasts);
+  // All faults have been healed.
+  void Heal();
+
+  // These are the operator's own doing. All but the failover hold for a second.
+  void NoteDrain(const Host& agent);
+  void NoteTransfer(const std::string& app);
+  void NoteMarathonFailover();
+  // An instance on `agent` has been made to fail.
+  void NoteLoss(const Host& agent);
+
+  bool HasTransfer(const std::string& app) {
+    return world_.now() <= transfers_[app].until;
+  }
+
+  // Follows the leaders and the faults that last. Call it several times a
+  // second.
   void Tick();
 
-  // Turns the host off for that long.
-  void PowerOff(Node& node, io::Duration time);
-  // The operator has done something that the cluster needs time to get over.
-  void Disturb() { calm_since_ = world_.now() + kRecoveryTime; }
-
-  // The start of the calm period. It is in the future during a recovery.
-  io::Instant calm_since() const { return calm_since_; }
-  bool CalmSince(io::Instant time) const { return calm_since_ <= time; }
-  bool calm() const { return CalmSince(world_.now()); }
-  // Whether the only disturbances since `time` were PowerOff and Disturb.
-  bool NoRandomFaultSince(io::Instant time) const {
-    return last_random_fault_ < time;
+  // Why something on `path` may have failed between `since` and now, or null.
+  const char* ExcuseFor(const Path& path, io::Instant since);
+  // A check that depends on this goes uncounted; it should use Stack::Judge.
+  bool IsClear(const Path& path, io::Instant since) {
+    return ExcuseFor(path, since) == nullptr;
   }
-  bool has_role_cut() const { return !role_cut_.empty(); }
-  // Whether the host was suspended, or cut off by a random partition, within
-  // the last kRecoveryTime. To a prober its instances then looked dead.
-  bool WasIsolated(const Host& host) const;
-  // For how long the node's program has not run.
-  io::Duration Downtime(const Node& node) const;
+  // When work on `path` may have been decided that took effect after `time`.
+  io::Instant HeldUpSince(const Path& path, io::Instant time);
+  // Whether at `time` the cluster may have counted on an instance that `agent`
+  // had lost.
+  bool MayNotKnow(const Host& agent, io::Instant lost_at, io::Instant time);
+
+  // The time in which the cluster notices that an agent is silent.
+  io::Duration detection() const {
+    return suspects_ ? kSuspicion : kUnreachable;
+  }
 
  private:
-  using Nodes = std::vector<const Node*>;
-  struct Record {
-    std::string fault;  // The fault at the last tick, or empty.
-    io::Instant last_running;
-    io::Instant isolated_until;
-  };
+  struct Outage {
+    Effect effect;
+    const Host* host;
+    const Host* peer;  // Null unless it is a fault of a link.
+    io::Instant began;
+    io::Instant ends;
+    const Node* exited = nullptr;  // Set while that program has not restarted.
+    // From these times on, a silent agent gets no launches, and its instances
+    // have been replaced.
+    io::Instant noticed = {};
+    io::Instant replaced = {};
 
-  void AddRoleCuts();
-  void CutRoles(const Nodes& side, const Nodes& other, io::Random& random);
-  std::string FaultOf(Node& node) const;
-  bool IsPartitioned(const Node& node) const;
-  uint64_t CountBriefFaults() const;
-  void NoteRandomFault();
+    io::Duration Recovery(io::Instant now) const;
+    bool IsSilence() const;
+    bool Joins(const Host& a, const Host& b) const;
+    bool Touches(const Host& node) const;
+  };
+  // The latest unbroken interval in which a part was impaired.
+  struct Excuse {
+    io::Instant from;
+    io::Instant until = io::Instant::min();
+    const char* reason = nullptr;
+  };
+  struct NodeExcuses {
+    Excuse program;
+    Excuse links;
+    Excuse bad_links;
+    Excuse drain;
+    Excuse loss;  // Instances that have ended there may not be replaced yet.
+    io::Instant unnoticed_until;
+  };
+  struct Service {
+    std::vector<const Node*> members;
+    std::function<const Node*()> find_leader;
+    const Node* leader = nullptr;  // The latest.
+  };
+  using Visitor = std::function<void(const Excuse&)>;
+
+  void Record(const Outage& outage);
+  void Assess();
+  bool FollowLeaders();
+  void AssessOnset(const Outage& outage);
+  void AssessService(int service);
+  void AssessPrograms(const Outage& outage);
+  // Returns whether the outage impairs that agent.
+  bool AssessAgent(Outage& outage, const AgentNode& agent);
+  // Whether the outage, or the recovery from it, goes on.
+  bool Lasts(const Outage& outage) const;
+  void FailOver(int service);
+  void ImpairService(int service, const char* reason, io::Duration time);
+  void Impair(Excuse& excuse, const char* reason, io::Duration time) const;
+  bool IsImpaired(Path::Part part) const;
+  void Visit(const Path& path, io::Instant since, const Visitor& visit);
+  void VisitApp(const std::string& prefix, io::Instant since,
+                const Visitor& visit);
 
   World& world_;
   Product& product_;
-  Transcript& transcript_;
-  FaultInjector injector_;
-  std::map<std::string, Record> records_;  // By host name.
-  std::set<std::string> powered_off_;
-  // The addresses of the links of the current cut by role, in both directions.
-  std::set<std::pair<std::string, std::string>> role_cut_;
-  bool role_cut_has_standbys_ = false;
-  uint64_t brief_faults_ = 0;
-  io::Instant last_random_fault_;
-  io::Instant calm_since_;
+  const Instances& instances_;
+  const bool suspects_;              // Marathon has --replace_on_suspicion.
+  std::array<Service, 3> services_;  // By Path::Part.
+  std::vector<Outage> outages_;      // Those that still have an effect.
+  // Links whose next connection will break, and how many have broken so far.
+  std::vector<Outage> doomed_links_;
+  uint64_t broken_links_ = 0;
+  bool has_role_cut_ = false;
+
+  Excuse general_;
+  Excuse slow_network_;
+  std::array<Excuse, Path::kParts> parts_;
+  std::map<std::string, NodeExcuses> nodes_;  // By name.
+  std::map<std::string, Excuse> transfers_;   // By app.
 };
 
 }  // namespace quorate::sim::stack

@@ -2,10 +2,13 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "core/auth/cluster_acls.h"
 #include "core/auth/config.h"
 #include "core/chronos/chronos.h"
 #include "core/cli/hosts/addresses.h"
@@ -93,15 +96,16 @@ std::shared_ptr<auth::Config> SecurityOf(const std::string& principal,
   auto config = std::make_shared<auth::Config>(switches);
   config->credentials = auth::Source{
       "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nmarathon pw\n"
-      "Chronos pw\nprometheus pw\ndana pw\nbea pw\n"};
+      "chronos pw\nprometheus pw\ndana pw\nbea pw\n"};
+  config->replicas = principal != "agent";
+  if (config->replicas) config->replica_credential = auth::Source{"replica pw"};
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
   return config;
 }
 
 void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
-  flags.security =
-      SecurityOf(flags.name == "Marathon" ? "marathon" : flags.name,
-                 {.http_readonly = true, .http_readwrite = true});
+  flags.security = SecurityOf(absl::AsciiStrToLower(flags.name),
+                              {.http_readonly = true, .http_readwrite = true});
   flags.rights = {RightsText(), ""};
 }
 
@@ -109,6 +113,7 @@ void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   const auto security = SecurityOf("", settings.security);
   flags.network.range = settings.cluster_network;
   security->secrets_key = auth::Source{std::string(64, '1')};
+  security->acls = auth::Source{auth::ClusterAcls()};
   security->rights = auth::Source{RightsText()};
   security->cipher = std::make_shared<HashCipher>();
   flags.security = security;
@@ -116,6 +121,7 @@ void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
 
 void ConfigureAgent(const Settings& settings, agent::AgentOptions& flags) {
   const auto security = SecurityOf("agent", settings.security);
+  security->acls = auth::Source{auth::ClusterAcls()};
   security->token_key = "a key for the executors' tokens";
   flags.security = security;
   flags.recovery_timeout = settings.recovery_timeout;
@@ -149,6 +155,48 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   return options;
 }
 
+int MasterHosts(const Plan& plan) {
+  return static_cast<int>(plan.at("master-hosts"));
+}
+
+int ServersOf(const Plan& plan) {
+  return MasterHosts(plan) == 0 ? 3 : MasterHosts(plan);
+}
+
+ClusterOptions ClusterOptionsOf(const Plan& plan) {
+  return {.masters = ServersOf(plan),
+          .quorum = ServersOf(plan) / 2 + 1,
+          .agents =
+              std::max(static_cast<int>(plan.at("agents")), MasterHosts(plan)),
+          .zookeepers = 1,
+          .builtin_election = true,
+          .frameworks = 0,
+          .shared_addresses = MasterHosts(plan) != 0};
+}
+
+template <typename Bridge>
+std::vector<Bridge*> AddBridges(Product& product, const Plan& plan,
+                                const char* name) {
+  std::vector<Bridge*> bridges;
+  for (int i = 0; i < std::max(1, MasterHosts(plan)); ++i) {
+    bridges.push_back(&product.cluster.Add<Bridge>(
+        absl::StrCat(name, i), AddressesOf(product.marathon)));
+    bridges.back()->authorization = LoginOf("bridge");
+  }
+  return bridges;
+}
+
+std::vector<Node*> AllNodesOf(Cluster& cluster) {
+  std::vector<Node*> nodes;
+  for (AgentNode* agent : cluster.agents()) {
+    agent->files().capacity = kAgentDiskBytes;
+    nodes.push_back(agent);
+  }
+  nodes.insert(nodes.end(), cluster.masters().begin(), cluster.masters().end());
+  for (Node* node : cluster.added_nodes()) nodes.push_back(node);
+  return nodes;
+}
+
 }  // namespace
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
@@ -160,39 +208,43 @@ std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
 }
 
 Product::Product(World& world, const Plan& plan)
-    : cluster(world, {.agents = static_cast<int>(plan.at("agents")),
-                      .zookeepers = 1,
-                      .builtin_election = true,
-                      .frameworks = 0}),
+    : cluster(world, ClusterOptionsOf(plan)),
       marathon(world, cluster,
-               {.name = "Marathon", .configure = ConfigureFramework},
+               {.name = "Marathon",
+                .instances = ServersOf(plan),
+                .configure = ConfigureFramework},
                marathon::NewFactory(MarathonOptionsOf(plan, acme))),
-      chronos(
-          world, cluster,
-          {.name = "Chronos", .port = 4400, .configure = ConfigureFramework},
-          chronos::NewFactory({})),
-      balancer(cluster.Add<HaproxyNode>("haproxy", AddressesOf(marathon))),
-      dns(cluster.Add<DnsNode>("dns", AddressesOf(marathon))),
-      nodes(cluster.added_nodes()) {
-  balancer.authorization = dns.authorization = LoginOf("bridge");
-  if (plan.at("https") != 0) balancer.https = std::make_shared<HttpsModel>();
+      chronos(world, cluster,
+              {.name = "Chronos",
+               .instances = ServersOf(plan),
+               .port = 4400,
+               .configure = ConfigureFramework},
+              chronos::NewFactory({})),
+      balancers(AddBridges<HaproxyNode>(*this, plan, "haproxy")),
+      name_servers(AddBridges<DnsNode>(*this, plan, "dns")),
+      nodes(AllNodesOf(cluster)),
+      hosts(world, nodes) {
+  for (HaproxyNode* each : balancers) {
+    if (plan.at("https") != 0) each->https = std::make_shared<HttpsModel>();
+  }
+  for (const FrameworkHostGroup* group : {&marathon, &chronos}) {
+    for (FrameworkHostNode* node : group->instances())
+      node->ChangeFlags([node](auto& flags) { flags.hostname = node->ip(); });
+  }
   const Settings masters = SettingsOf("master", plan);
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(std::bind_front(ConfigureMaster, masters));
     master->ChangeFlags([this](master::MasterOptions& flags) {
       flags.webhook_sender = webhook.NewSender();
     });
-    nodes.push_back(master);
   }
   for (AgentNode* agent : cluster.agents()) {
     if (!masters.cluster_network.empty())
       remote.kernels.try_emplace(agent->name());
-    agent->files().capacity = kAgentDiskBytes;
     agent->ChangeFlags([&](agent::AgentOptions& flags) {
       ConfigureAgent(SettingsOf("agent", plan), flags);
       AddProvisioningSteps(*agent, remote, {}, &flags);
     });
-    nodes.push_back(agent);
   }
   for (Node* node : nodes) {
     node->process()->Terminate();

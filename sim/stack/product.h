@@ -1,9 +1,13 @@
-// The whole product on simulated hosts: three masters, Marathons and Chronoses,
-// the agents, a load balancer and a name server. It is secured, and has the
-// teams shop (alice), pay (bob) and lab (greg).
+// The whole product on simulated hosts, as `mesos init` and `mesos join` set it
+// up. Each of the plan's master hosts has a master, a Marathon, a Chronos, an
+// agent, a load balancer and a name server, and any further host an agent.
+// Without master hosts, it is a cluster that was set up by hand: three of each
+// server, one load balancer and one name server have a host each.
 //
-// The daemons have the flags of core/hosts/settings.h, and otherwise their
-// defaults. Only the sizes of the logs' segments and snapshots are smaller.
+// The daemons have the flags of core/hosts/settings.h and the ACLs of
+// core/auth/cluster_acls.h, and otherwise their defaults. Only the sizes of the
+// logs' segments and snapshots are smaller. The teams are shop (alice), pay
+// (bob), lab (greg) and blog (bea).
 
 #ifndef QUORATE_SIM_STACK_PRODUCT_H_
 #define QUORATE_SIM_STACK_PRODUCT_H_
@@ -17,6 +21,7 @@
 #include "sim/haproxy/haproxy_node.h"
 #include "sim/provisioning/remote.h"
 #include "sim/stack/acme_server.h"
+#include "sim/stack/shared_hosts.h"
 #include "sim/stack/shell/terminal.h"
 #include "sim/stack/webhook_server.h"
 #include "sim/swarm/plan.h"
@@ -42,9 +47,11 @@ struct Product {
   Cluster cluster;
   FrameworkHostGroup marathon;
   FrameworkHostGroup chronos;
-  HaproxyNode& balancer;
-  DnsNode& dns;
-  std::vector<Node*> nodes;  // Every host that runs a part of the product.
+  const std::vector<HaproxyNode*> balancers;
+  const std::vector<DnsNode*> name_servers;
+  HaproxyNode& balancer = *balancers.front();  // Public names lead to it.
+  const std::vector<Node*> nodes;  // Every program, the agents first.
+  SharedHosts hosts;
 };
 
 }  // namespace quorate::sim::stack

@@ -110,19 +110,25 @@ Shop::Shop(const Plan& plan) {
 }
 
 int Shop::Minimum(const std::string& id) const {
-  const auto fewest = fewest_.find(id);
-  if (fewest == fewest_.end() || fewest->second == 0) return 0;
+  const auto promise = promises.find(id);
+  if (promise == promises.end() || promise->second.instances == 0) return 0;
   // Even the database goes down only after a command that allows it.
-  return std::max(1, static_cast<int>(std::ceil(fewest->second *
+  return std::max(1, static_cast<int>(std::ceil(promise->second.instances *
                                                 file.at(id).minimum_health)));
 }
 
 void Shop::Allow(const std::string& id, int instances) {
-  fewest_[id] = std::min(fewest_[id], instances);
+  Promise& promise = promises[id];
+  promise = {.instances = std::min(promise.instances, instances),
+             .may_stop = promise.may_stop || instances == 0};
+}
+
+void Shop::AllowGap(const std::string& id) {
+  promises[id] = {.may_stop = promises[id].may_stop};
 }
 
 void Shop::Require(const std::string& id, int instances) {
-  fewest_[id] = instances;
+  promises[id] = {instances, /*steady=*/true, /*may_stop=*/instances == 0};
 }
 
 }  // namespace quorate::sim::stack

@@ -15,6 +15,7 @@ inline constexpr char kWeb[] = "/shop/web";
 inline constexpr char kApi[] = "/shop/api";
 inline constexpr char kDb[] = "/shop/db";
 inline constexpr char kWebHost[] = "www.shop.test";
+inline constexpr char kScheduledJob[] = "shop-report";
 inline constexpr char kSecret[] = "shop/password";
 
 struct App {
@@ -46,16 +47,25 @@ class Shop {
   // The operator's file. It has every app, and no mistake.
   Apps file;
 
-  // The number of healthy instances that the cluster must not go below. While
-  // several commands may be in effect, the lowest of them counts.
+  // What the user may expect of an app, given the commands that may be in
+  // effect.
+  struct Promise {
+    int instances = 0;     // The lowest count that any of them leaves.
+    bool steady = false;   // No command has touched it since it was settled.
+    bool may_stop = true;  // It may be deleted, or left without an instance.
+  };
+  std::map<std::string, Promise> promises;  // By id.
+  // Whether the latest drain stops its instances without replacing them first.
+  bool is_drained_at_once = false;
+
+  // The number of healthy instances that the cluster must not go below.
   int Minimum(const std::string& id) const;
   // Call before a command that may leave the app with so few instances.
   void Allow(const std::string& id, int instances);
+  // Call before a command that stops the instances and starts others.
+  void AllowGap(const std::string& id);
   // Call when all earlier commands have ended and left so many.
   void Require(const std::string& id, int instances);
-
- private:
-  std::map<std::string, int> fewest_;
 };
 
 }  // namespace quorate::sim::stack

@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "io/status_macros.h"
+#include "sim/report/check_counts.h"
 
 namespace quorate::sim::stack {
 
@@ -15,7 +16,8 @@ Stack::Stack(World& world, const Plan& plan)
       transcript(world),
       product(world, plan),
       instances(world, transcript),
-      outages(world, plan, product, transcript),
+      outages(world, plan, product, instances),
+      faults(world, plan, product, outages, transcript),
       shop(plan),
       mesos(world, product.cluster.network(),
             {.servers = product.Profile(),
@@ -25,14 +27,38 @@ Stack::Stack(World& world, const Plan& plan)
   for (AgentNode* agent : product.cluster.agents()) instances.Watch(*agent);
 }
 
-int Stack::RecentLosses(const std::string& app) const {
-  return static_cast<int>(
-      std::ranges::count_if(instances.history(), [&](const Instance& each) {
-        return each.app == app && each.listening_since && each.ended &&
-               !each.wait_status &&
-               (!each.host->has_power() ||
-                world.now() < *each.ended + 2 * Outages::kRecoveryTime);
-      }));
+void Stack::Tick() {
+  faults.Tick();
+  if (drained != nullptr) outages.NoteDrain(*drained);
+  outages.Tick();
+}
+
+bool Stack::Judge(const char* check, const Path& path, io::Instant since) {
+  if (drained != nullptr) outages.NoteDrain(*drained);
+  const char* const excuse = outages.ExcuseFor(path, since);
+  excuse == nullptr ? CountJudged(world, check, faults.active())
+                    : CountExempted(world, check, excuse, faults.active());
+  return excuse == nullptr;
+}
+
+// An app that allows no surplus waits for any instance that is out of reach,
+// also for one that has been sent to its agent and never started.
+Path Stack::HostsOf(const std::string& id) const {
+  Path path = Path().App(id);
+  for (const auto& [each, app] : shop.file) {
+    if (each.starts_with(id) && app.over_capacity == 0 && !app.has_volume)
+      path.Agents();
+  }
+  return path;
+}
+
+std::vector<const HaproxyNode*> Stack::SoundBalancers() {
+  std::vector<const HaproxyNode*> sound;
+  for (const HaproxyNode* each : product.balancers) {
+    if (outages.IsClear(Path().Program(*each), world.now()))
+      sound.push_back(each);
+  }
+  return sound;
 }
 
 std::string Stack::SourceOfMount(const Instance& instance,
@@ -74,32 +100,36 @@ absl::StatusOr<Apps> Stack::StoredApps() {
 }
 
 std::optional<Apps> Stack::SettledApps() {
-  const io::Instant began = world.now();
-  if (!AbleSince(began)) return std::nullopt;
   const auto deployments = mesos.Marathon({.target = "/v2/deployments"});
   if (!deployments.ok() || !deployments->items().empty()) return std::nullopt;
   const absl::StatusOr<Apps> apps = StoredApps();
-  if (!apps.ok() || !AbleSince(began)) return std::nullopt;
+  if (!apps.ok()) return std::nullopt;
   return *apps;
 }
 
-bool Stack::IsSound() {
-  const auto works = [](const auto& app) {
-    return app.second.defect == App::Defect::kNone;
-  };
-  return std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
-         std::ssize(shop.file);
+bool Stack::Runs(const std::string& id, const App& app) const {
+  const Instances::List running = instances.Running(id);
+  return std::ssize(running) == app.instances &&
+         std::ranges::all_of(running, [&](const Instance* each) {
+           return each->healthy() && each->revision == app.revision;
+         });
 }
 
-void Feature::ExpectSuccess(const Exit& exit) {
-  if (exit.status.ok()) return;
-  // A fault that has only just made the command fail is seen at the next tick.
-  stack_.world.RunFor(1s);
-  if (!stack_.AbleSince(exit.began)) {
-    return stack_.world.Tolerate("a command failed after a fault or a drain");
+bool Stack::IsSound() {
+  const auto works = [this](const auto& app) {
+    return app.second.defect == App::Defect::kNone &&
+           Runs(app.first, app.second);
+  };
+  return drained == nullptr && !outages.HasTransfer(kDb) &&
+         std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
+             std::ssize(shop.file);
+}
+
+void Feature::ExpectSuccess(const Exit& exit, const Path& path) {
+  if (Judge("a command succeeds", path, exit.began) && !exit.status.ok()) {
+    Fail("a command fails without a cause: ", exit.message, " (", exit.command,
+         ")");
   }
-  Fail("a command fails without a cause: ", exit.message, " (", exit.command,
-       ")");
 }
 
 }  // namespace quorate::sim::stack

@@ -1,4 +1,10 @@
 // The state that the features of Swarm.Stack share, and their interface.
+//
+// Every check begins with Judge, which names the promise and its path:
+//
+//   if (Judge("a drain succeeds", Path::Command().Agents(), exit.began) &&
+//       !exit.status.ok())
+//     Fail("a drain fails without a cause: ", exit.message);
 
 #ifndef QUORATE_SIM_STACK_STACK_H_
 #define QUORATE_SIM_STACK_STACK_H_
@@ -9,8 +15,10 @@
 #include <string>
 #include <vector>
 
+#include "sim/stack/faults.h"
 #include "sim/stack/instances.h"
 #include "sim/stack/outages.h"
+#include "sim/stack/path.h"
 #include "sim/stack/product.h"
 #include "sim/stack/shell/terminal.h"
 #include "sim/stack/shop.h"
@@ -18,26 +26,35 @@
 
 namespace quorate::sim::stack {
 
+// The reason for Path::Unless where an operation needs Stack::IsSound.
+inline constexpr char kUnsound[] = "an earlier change or fault is not over";
+
 struct Stack {
   // Both arguments outlive the stack.
   Stack(World& world, const Plan& plan);
 
-  // Whether nothing has kept the cluster from doing its work since `time`.
-  bool AbleSince(io::Instant time) const {
-    return outages.CalmSince(time) && drained == nullptr;
-  }
-  // The healthy instances of `app` that died with their hosts so lately that
-  // the cluster may still count them.
-  int RecentLosses(const std::string& app) const;
+  // Restarts programs and follows the faults. Call it several times a second.
+  void Tick();
+
+  // Returns true unless a fault on `path` has had an effect since `since`, and
+  // counts the answer under the name `check`.
+  bool Judge(const char* check, const Path& path, io::Instant since);
+
+  // The hosts on which the shop's app has to run its instances.
+  Path HostsOf(const std::string& id) const;
+  // The load balancers that no fault keeps from following Marathon.
+  std::vector<const HaproxyNode*> SoundBalancers();
   // What the OCI bundle of `instance` mounts at `target`, or "".
   std::string SourceOfMount(const Instance& instance,
                             const std::string& target) const;
   // The revision, count and defect of the shop's apps, as `mesos show` has
   // them.
   absl::StatusOr<Apps> StoredApps();
-  // The same, if the cluster is able and lists no deployment.
+  // The same, if Marathon answers and lists no deployment. Faults may last.
   std::optional<Apps> SettledApps();
-  // Whether all apps of the file are settled, and none has a defect.
+  // Whether the instances of `id` are exactly those of `app`, and healthy.
+  bool Runs(const std::string& id, const App& app) const;
+  // Whether all apps of the file are settled and run, and no host is drained.
   bool IsSound();
 
   World& world;
@@ -46,6 +63,7 @@ struct Stack {
   Product product;
   Instances instances;
   Outages outages;
+  Faults faults;
   Shop shop;
   Terminal mesos;
   // The agent that the operator has tried to drain and not reactivated, or
@@ -64,6 +82,9 @@ class Feature {
   struct Operation {
     const char* knob;  // Its value is the operation's weight.
     std::function<void(io::Random&)> run;
+    // Whether a second operator may do this during another feature's command.
+    // It must be short, and leave the hosts and the shop's apps alone.
+    bool concurrent = false;
   };
 
   explicit Feature(Stack& stack) : stack_(stack) {}
@@ -76,7 +97,7 @@ class Feature {
   virtual void OnSettled(const Apps&) {}
   // Ends what the feature does to disturb the cluster.
   virtual void EndFaults() {}
-  // Undoes the operator's mistakes, once the cluster is calm after the faults.
+  // Undoes the operator's mistakes, once no fault has an effect any more.
   virtual void Repair() {}
   virtual void CheckEnd() {}
 
@@ -87,12 +108,23 @@ class Feature {
 
  protected:
   io::Instant now() const { return stack_.world.now(); }
+  const std::vector<AgentNode*>& agents() const {
+    return stack_.product.cluster.agents();
+  }
+
+  // See Stack::Judge. A promise without a path holds under any fault.
+  bool Judge(const char* check, const Path& path, io::Instant since) {
+    return stack_.Judge(check, path, since);
+  }
+  bool Judge(const char* check, const Path& path = {}) {
+    return Judge(check, path, now());
+  }
   template <typename... Words>
   void Fail(const Words&... words) {
     stack_.transcript.Fail(words...);
   }
   // Fails the run if a command has failed although nothing was in its way.
-  void ExpectSuccess(const Exit& exit);
+  void ExpectSuccess(const Exit& exit, const Path& path);
 
   Stack& stack_;
 };

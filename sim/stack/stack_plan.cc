@@ -1,4 +1,7 @@
 #include <algorithm>
+#include <map>
+#include <set>
+#include <string>
 
 #include "sim/stack/stack_swarm.h"
 #include "sim/swarm/fault_injector.h"
@@ -13,10 +16,14 @@ struct StackKnob {
   Kind kind;
   uint64_t percent;   // The share of the runs that have it.
   uint64_t most = 1;  // Its value is at least half of this.
+  // The kinds of work that belong together have one subject. By default it is
+  // the knob's name.
+  const char* subject = nullptr;
 };
 
 constexpr StackKnob kStackKnobs[] = {
-    {"init-settings", Kind::kOption, 70},
+    {"init-settings", Kind::kOption, 50},
+    {"second-operator", Kind::kOption, 50},
     {"http-probes", Kind::kOption, 60},
     {"pod", Kind::kOption, 25},
     {"canaries", Kind::kOption, 50},
@@ -30,94 +37,145 @@ constexpr StackKnob kStackKnobs[] = {
     {"force", Kind::kOption, 75},
     {"detach", Kind::kOption, 40},
     {"no-verify", Kind::kOption, 30},
-    {"deploy", Kind::kWork, 90, 40},
-    {"scale", Kind::kWork, 70, 40},
-    {"restart-app", Kind::kWork, 50, 20},
-    {"promote", Kind::kWork, 60, 20},
-    {"roll-back", Kind::kWork, 50, 15},
-    {"bad-deploy", Kind::kWork, 40, 15},
-    {"wrong-host", Kind::kWork, 30, 15},
-    {"omit-app", Kind::kWork, 25, 10},
-    {"stop-app", Kind::kWork, 20, 10},
-    {"delete-app", Kind::kWork, 20, 10},
-    {"restore-volume", Kind::kWork, 15, 10},
-    {"move-volume", Kind::kWork, 25, 15},
-    {"import-volume", Kind::kWork, 25, 5},
-    {"abandon-run", Kind::kWork, 25, 5},
-    {"back-up-volume", Kind::kWork, 25, 15},
-    {"drain", Kind::kWork, 30, 15},
+    {"deploy", Kind::kWork, 90, 40, "shop"},
+    {"scale", Kind::kWork, 70, 40, "shop"},
+    {"restart-app", Kind::kWork, 50, 20, "shop"},
+    {"promote", Kind::kWork, 60, 20, "shop"},
+    {"roll-back", Kind::kWork, 50, 15, "shop"},
+    {"bad-deploy", Kind::kWork, 40, 15, "shop"},
+    {"wrong-host", Kind::kWork, 30, 15, "shop"},
+    {"omit-app", Kind::kWork, 25, 10, "shop"},
+    {"stop-app", Kind::kWork, 20, 10, "shop"},
+    {"delete-app", Kind::kWork, 20, 10, "shop"},
+    {"restore-volume", Kind::kWork, 15, 10, "volume"},
+    {"move-volume", Kind::kWork, 25, 15, "volume"},
+    {"import-volume", Kind::kWork, 25, 5, "volume"},
+    {"abandon-run", Kind::kWork, 25, 5, "volume"},
+    {"back-up-volume", Kind::kWork, 25, 15, "volume"},
+    {"drain", Kind::kWork, 30, 15, "hosts"},
     {"interrupt-drain", Kind::kOption, 50},
-    {"rebalance", Kind::kWork, 20, 15},
-    {"lose-agent", Kind::kWork, 25, 15},
-    {"lose-server", Kind::kWork, 15, 10},
+    {"rebalance", Kind::kWork, 20, 15, "hosts"},
+    {"lose-agent", Kind::kWork, 25, 15, "hosts"},
+    {"sicken", Kind::kWork, 30, 15, "hosts"},
+    {"lose-server", Kind::kWork, 15, 10, "watch"},
     {"disk-hog", Kind::kWork, 20, 20},
-    {"status", Kind::kWork, 60, 10},
-    {"alerts", Kind::kWork, 40, 10},
-    {"run-job", Kind::kWork, 40, 10},
-    {"set-secret", Kind::kWork, 40, 10},
-    {"replace-token", Kind::kWork, 40, 10},
-    {"intrude", Kind::kWork, 40, 10},
+    {"status", Kind::kWork, 60, 10, "watch"},
+    {"alerts", Kind::kWork, 40, 10, "watch"},
+    {"run-job", Kind::kWork, 40, 10, "batch"},
+    {"set-secret", Kind::kWork, 40, 10, "access"},
+    {"replace-token", Kind::kWork, 40, 10, "access"},
+    {"intrude", Kind::kWork, 40, 10, "access"},
     {"greedy-team", Kind::kWork, 20, 10},
     {"network", Kind::kWork, 30, 30},
     {"names", Kind::kWork, 20, 20},
-    {"large-task", Kind::kWork, 15, 10},
-    {"preempt", Kind::kWork, 20, 20},
+    {"large-task", Kind::kWork, 15, 10, "batch"},
+    {"preempt", Kind::kWork, 20, 20, "batch"},
     {"app-modes", Kind::kWork, 30, 40},
     {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 20, 15},
     {"compose", Kind::kOption, 40},
-    {"edit-project", Kind::kWork, 90, 80},
-    {"bad-release", Kind::kWork, 70, 40},
-    {"bad-migration", Kind::kWork, 40, 30},
-    {"overreach", Kind::kWork, 30, 10},
-    {"stop-project", Kind::kWork, 30, 15},
-    {"undo-project", Kind::kWork, 40, 20},
+    {"edit-project", Kind::kWork, 90, 80, "compose"},
+    {"bad-release", Kind::kWork, 70, 40, "compose"},
+    {"bad-migration", Kind::kWork, 40, 30, "compose"},
+    {"overreach", Kind::kWork, 30, 10, "compose"},
+    {"stop-project", Kind::kWork, 30, 15, "compose"},
+    {"undo-project", Kind::kWork, 40, 20, "compose"},
     {"planned-change", Kind::kWork, 25, 60},
-    {"typo", Kind::kWork, 50, 20},
-    {"crash", Kind::kWork, 60, 40},
+    {"typo", Kind::kWork, 50, 20, "compose"},
+    {"crash", Kind::kWork, 60, 40, "compose"},
     {"accounts", Kind::kWork, 25, 30},
     {"replicas", Kind::kWork, 25, 40},
-    {"cut-master-agents", Kind::kFault, 15, 12},
-    {"cut-marathon-agents", Kind::kFault, 15, 12},
-    {"cut-marathon-master", Kind::kFault, 15, 12},
-    {"cut-chronos-master", Kind::kFault, 8, 12},
-    {"cut-control-agents", Kind::kFault, 8, 6},
+    {"cut-master-agents", Kind::kFault, 30, 12},
+    {"cut-marathon-agents", Kind::kFault, 30, 12},
+    {"cut-marathon-master", Kind::kFault, 30, 12},
+    {"cut-chronos-master", Kind::kFault, 15, 12},
+    {"cut-control-agents", Kind::kFault, 15, 6},
+    {"aimed-percent", Kind::kStrength, 65, 40},
     {"agent-reboot", Kind::kFault, 12, 8},
     {"agent-stall", Kind::kFault, 12, 8},
 };
 
-// The faults of FaultInjector that Outages can observe. The others stay off.
-constexpr absl::string_view kObservedFaults[] = {
-    "kill",  "power-loss", "rack-power-loss", "disk-death",
-    "pause", "suspend",    "slow-loop",       "partition",
-    "reset", "disk-stall", "disk-full"};
+// A longer absence would only cost time.
+constexpr uint64_t kLongestAbsenceSeconds = 720;
+
+std::string SubjectOf(const StackKnob& knob) {
+  return knob.subject == nullptr ? knob.name : knob.subject;
+}
+
+// Returns two or three subjects for half of the plans, and otherwise none.
+std::set<std::string> DrawFocus(io::Random& random) {
+  if (random.Below(2) == 0) return {};
+  std::map<uint64_t, std::string> order;
+  for (const StackKnob& knob : kStackKnobs) {
+    if (knob.kind == Kind::kWork)
+      order[random.Split(SubjectOf(knob))->Next()] = SubjectOf(knob);
+  }
+  std::set<std::string> focus = {order.begin()->second, order.rbegin()->second};
+  // Users do these two most.
+  const uint64_t third = random.Below(3);
+  if (third > 0) focus.insert(third == 1 ? "shop" : "compose");
+  return focus;
+}
+
+// The chance of the knob in a plan that has `focus` and `master_hosts`.
+uint64_t PercentOf(const StackKnob& knob, const std::set<std::string>& focus,
+                   uint64_t master_hosts) {
+  const absl::string_view name = knob.name;
+  if (master_hosts != 0 && name == "init-settings") return 100;
+  if (master_hosts != 0 && name.substr(0, 4) == "cut-") return 0;
+  if (focus.empty()) return knob.percent;
+  if (name == "compose") return focus.contains("compose") ? 100 : 0;
+  if (knob.kind != Kind::kWork) return knob.percent;
+  if (!focus.contains(SubjectOf(knob))) return 0;
+  return knob.subject == nullptr ? 100 : std::max<uint64_t>(knob.percent, 70);
+}
+
+// Half of the plans have FaultInjector's own faults. Its rates suit clusters of
+// many hosts, so most of those plans have a quarter of them.
+void AddGeneralFaults(io::Random& random, Plan& plan) {
+  const uint64_t eighth = random.Below(8);
+  const bool has_slow_network = random.Below(8) == 0;
+  Plan general;
+  FaultInjector::Draw(random, general);
+  FaultInjector::DrawRestarts(random, general);
+  for (Plan::Knob knob : general.knobs()) {
+    const absl::string_view name = knob.name;
+    if (knob.kind == Kind::kFault && eighth > 0)
+      knob.value = (knob.value + 3) / 4;
+    if (name == "absence-s")
+      knob.value = std::min(knob.value, kLongestAbsenceSeconds);
+    // The programs of this swarm have no other flags to start with.
+    if (eighth >= 4 || name == "other-flags" ||
+        (name == "spike-permille" && !has_slow_network))
+      knob.value = knob.tame;
+    plan.Add(knob);
+  }
+}
 
 }  // namespace
 
 // Each knob has its own stream, so a new one leaves the others as they are.
 Plan DrawStackPlan(uint64_t seed) {
+  constexpr uint64_t kMasterHosts[] = {0, 0, 1, 1, 3, 3, 3, 3, 3, 5};
   const auto random = io::SeededRandom(seed).Split("stack plan");
+  const uint64_t master_hosts =
+      kMasterHosts[random->Below(std::size(kMasterHosts))];
+  const uint64_t further = random->Below(master_hosts == 5 ? 1 : 4);
   Plan plan;
-  plan.Add({"agents", Kind::kSize, 3 + random->Below(3), 3, 100});
+  plan.Add({"master-hosts", Kind::kOption, master_hosts, 0, 5});
+  plan.Add({"agents", Kind::kSize,
+            (master_hosts == 0 ? 3 : master_hosts) + further % 3, 1, 100});
   plan.Add({"fault-phase-ms", Kind::kTime, 180000 + random->Below(360000), 0,
             36000000});
+  const std::set<std::string> focus = DrawFocus(*random->Split("focus"));
   for (const StackKnob& knob : kStackKnobs) {
     const auto own = random->Split(knob.name);
     const uint64_t value = knob.most - own->Below((knob.most + 1) / 2);
-    plan.Add({knob.name, knob.kind, own->Below(100) < knob.percent ? value : 0,
-              0, knob.kind == Kind::kOption ? knob.most : 1000});
+    const bool is_on = own->Below(100) < PercentOf(knob, focus, master_hosts);
+    plan.Add({knob.name, knob.kind, is_on ? value : 0, 0,
+              knob.kind == Kind::kOption ? knob.most : 1000});
   }
-  // A cluster with these faults is rarely calm, so most runs go without them.
-  const bool has_general_faults = random->Below(3) == 0;
-  Plan general;
-  FaultInjector::Draw(*random, general);
-  FaultInjector::DrawRestarts(*random, general);
-  for (Plan::Knob knob : general.knobs()) {
-    const bool is_observed = std::ranges::count(kObservedFaults, knob.name) > 0;
-    if (!is_observed) knob.most = knob.tame;
-    if (!is_observed || !has_general_faults) knob.value = knob.tame;
-    plan.Add(knob);
-  }
+  AddGeneralFaults(*random, plan);
   return plan;
 }
 

@@ -1,6 +1,7 @@
 #include "sim/stack/stack_swarm.h"
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "sim/stack/features/features.h"
@@ -18,7 +19,7 @@ constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
     NewMoves,          NewImports,     NewEvents,   NewHttps,
     NewAppModes,       NewReleases,    NewProjects, NewReplicas,
     NewPlannedChanges, NewDockerNames, NewRestarts, NewAccounts,
-    NewWebPages,       NewProblems};
+    NewWebPages,       NewRecovery,    NewProblems};
 
 class StackSwarm {
  public:
@@ -26,25 +27,27 @@ class StackSwarm {
       : world_(world), stack_(world, plan) {
     for (const auto make : kFeatures) features_.push_back(make(stack_));
     stack_.instances.on_started = [this](const Instance& instance) {
+      NoteStep(instance);
       Notify(&Feature::OnStarted, instance);
     };
     stack_.instances.on_ended = [this](const Instance& instance) {
+      if (instance.wait_status) NoteStep(instance);
       Notify(&Feature::OnEnded, instance);
     };
+    stack_.mesos.on_step = [this] { stack_.faults.OnStep(nullptr); };
+    stack_.mesos.on_wait = [this] { LetSecondOperatorWork(); };
   }
 
   void Run() {
     Tick();
     Notify(&Feature::SetUp);
     CheckIfSettled();
-    stack_.outages.Begin();
+    stack_.faults.Begin();
     Operate();
-    stack_.outages.End();
+    stack_.faults.End();
     Notify(&Feature::EndFaults);
-    world_.RunFor(1s);
-    if (!world_.RunUntil([&] { return stack_.outages.calm(); }, 15min)) {
-      return stack_.transcript.Fail("the cluster does not become calm");
-    }
+    if (!AwaitRecovery())
+      return stack_.transcript.Fail("a program does not stay up");
     CheckIfSettled();
     Notify(&Feature::Repair);
     world_.RunFor(10s);
@@ -53,6 +56,11 @@ class StackSwarm {
   }
 
  private:
+  struct Choice {
+    const Feature* feature;
+    Feature::Operation operation;
+  };
+
   template <typename Method, typename... Arguments>
   void Notify(Method method, const Arguments&... arguments) {
     for (const auto& feature : features_) {
@@ -61,7 +69,7 @@ class StackSwarm {
   }
 
   void Tick() {
-    stack_.outages.Tick();
+    stack_.Tick();
     Notify(&Feature::Tick);
     world_.After(kTickInterval, "the user looks", [this] { Tick(); });
   }
@@ -72,12 +80,27 @@ class StackSwarm {
     return apps.has_value();
   }
 
+  bool AwaitRecovery() {
+    for (const io::Instant end = world_.now() + 15min;
+         world_.now() < end && !world_.failure();) {
+      world_.RunFor(1s);
+      if (stack_.outages.IsClear(Path::Everything(),
+                                 world_.now() - 2 * Outages::kReplacement))
+        return true;
+    }
+    return false;
+  }
+
+  // The scheduled job runs whatever the operator does.
+  void NoteStep(const Instance& instance) {
+    if (instance.app != kScheduledJob) stack_.faults.OnStep(instance.host);
+  }
+
   void Operate() {
-    // Each operation is listed as often as its weight says.
-    std::vector<Feature::Operation> choices;
     for (const auto& feature : features_) {
       for (const Feature::Operation& each : feature->Operations()) {
-        choices.insert(choices.end(), stack_.plan.at(each.knob), each);
+        choices_.insert(choices_.end(), stack_.plan.at(each.knob),
+                        {feature.get(), each});
       }
     }
     const auto random = world_.NewRandom("stack operator");
@@ -85,15 +108,46 @@ class StackSwarm {
         world_.now() +
         std::chrono::milliseconds(stack_.plan.at("fault-phase-ms"));
     while (!world_.failure() && world_.now() < end) {
-      if (!choices.empty()) choices[random->Below(choices.size())].run(*random);
+      if (!choices_.empty()) {
+        const Choice& choice = choices_[random->Below(choices_.size())];
+        stack_.faults.BeginOperation();
+        busy_ = choice.feature;
+        choice.operation.run(*random);
+        busy_ = nullptr;
+      }
+      // A command may leave its work to a server.
       world_.RunFor(random->Between(100ms, 12s));
+      stack_.faults.EndOperation();
       CheckIfSettled();
     }
+  }
+
+  // The first operator's command stands still meanwhile, as after Ctrl-Z, and
+  // the servers go on with its work.
+  void LetSecondOperatorWork() {
+    if (busy_ == nullptr || stack_.plan.at("second-operator") == 0 ||
+        second_random_->Below(8) != 0)
+      return;
+    const Choice& choice = choices_[second_random_->Below(choices_.size())];
+    if (!choice.operation.concurrent || choice.feature == busy_) return;
+    busy_ = nullptr;
+    const std::string login =
+        std::exchange(stack_.mesos.login, LoginOf("alice"));
+    stack_.transcript.Add("a second operator begins");
+    choice.operation.run(*second_random_);
+    stack_.transcript.Add("the second operator is done");
+    stack_.mesos.login = login;
   }
 
   World& world_;
   Stack stack_;
   std::vector<std::unique_ptr<Feature>> features_;
+  // Each operation is listed as often as its weight says.
+  std::vector<Choice> choices_;
+  // The feature of the running operation, while a second one may join it.
+  const Feature* busy_ = nullptr;
+  const std::unique_ptr<io::Random> second_random_ =
+      world_.NewRandom("stack second operator");
 };
 
 }  // namespace

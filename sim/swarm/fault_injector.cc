@@ -1,5 +1,7 @@
 #include "sim/swarm/fault_injector.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <numeric>
 #include <utility>
@@ -15,31 +17,17 @@ using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 using std::chrono_literals::operator""h;
 
+using Effect = FaultInjector::Report::Effect;
+
 constexpr io::Duration kTendEvery = 100ms;
-constexpr uint64_t kShortDiskStallMs = 500;
 constexpr io::Duration kLongestSpell = 60s;
-// More than the failover timeout of frameworks.
-constexpr uint64_t kLongestAbsenceSeconds = 3840;
-
-uint64_t Milliseconds(io::Duration time) {
-  return static_cast<uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
-
+constexpr io::Duration kUntilSpared = 1000h;
 // Short and long times alike, up to what another continent takes. Frameworks
 // send a call when the one before was answered: they could not keep up with
 // much more.
 LinkOptions DrawLateness(io::Random& random) {
   return {.latency = random.Between(1ms, 2ms * (1 << random.Below(6))),
           .jitter = random.Between(1ms, 2ms * (1 << random.Below(6)))};
-}
-
-// Every fault by itself is on or off, and of very different strength.
-uint64_t DrawRate(io::Random& random, uint64_t most, uint64_t one_in) {
-  if (random.Below(one_in) != 0) return 0;
-  const uint64_t tenth = std::max<uint64_t>(1, most / 10);
-  const bool strong = random.Below(3) == 0;
-  return 1 + random.Below(strong ? most : tenth);
 }
 
 }  // namespace
@@ -70,108 +58,6 @@ void Recur(World& world, uint64_t per_1000_s,
                       std::move(event));
               });
 }
-
-// -----------------------------------------------------------------------------
-
-namespace {
-
-struct FaultKnob {
-  const char* name;
-  uint64_t most;  // in 1,000 seconds
-};
-
-constexpr FaultKnob kFaultKnobs[] = {
-    {"kill", 300},        {"power-loss", 200},  {"rack-power-loss", 50},
-    {"disk-death", 300},  {"pause", 300},       {"suspend", 100},
-    {"slow-loop", 100},   {"partition", 300},   {"flap", 100},
-    {"reset", 300},       {"half-open", 100},   {"first-bytes-lost", 100},
-    {"slow-link", 100},   {"lossy-link", 100},  {"clog", 100},
-    {"disk-stall", 200},  {"disk-full", 50},    {"read-error", 30},
-    {"write-error", 30},  {"sync-error", 50},   {"clock-jump", 100},
-    {"clock-drift", 100}, {"clock-freeze", 50},
-};
-
-// Faults that affect all hosts at once.
-constexpr FaultKnob kCommonFaultKnobs[] = {
-    {"all-disks-full", 50},
-    {"all-clocks-wrong", 100},
-};
-
-// Draws rare faults. They use a separate stream, so that they do not shift the
-// other knobs.
-void DrawExtremes(io::Random& random, Plan& plan) {
-  constexpr uint64_t kOneIn = 8;
-  for (const FaultKnob& knob : kCommonFaultKnobs) {
-    plan.Add({knob.name, Plan::Kind::kFault,
-              DrawRate(random, knob.most, kOneIn), 0, 100 * knob.most});
-  }
-  const auto extreme = [&](const char* name, uint64_t tame, uint64_t most) {
-    const uint64_t drawn = tame + 1 + random.Below(most - tame);
-    const bool on = random.Below(25) == 0;
-    plan.Add({name, Plan::Kind::kStrength, on ? drawn : tame, tame, 60000});
-  };
-  extreme("latency-ms", 0, 500);
-  extreme("disk-stall-ms", kShortDiskStallMs, 30000);
-  plan.Add({"late-link", Plan::Kind::kFault, DrawRate(random, 100, kOneIn), 0,
-            10000});
-  // A minute to an hour; short and long ones alike.
-  const uint64_t shortest = uint64_t{60} << random.Below(6);
-  const uint64_t absence = shortest + random.Below(shortest);
-  plan.Add({"absence-s", Plan::Kind::kStrength,
-            random.Below(20) == 0 ? absence : 0, 0, kLongestAbsenceSeconds});
-}
-
-}  // namespace
-
-void FaultInjector::Draw(io::Random& random, Plan& plan) {
-  // Few of many find what all at once would hide.
-  constexpr uint64_t kOneIn[] = {16, 8, 4, 2};
-  const uint64_t one_in = kOneIn[random.Below(std::size(kOneIn))];
-  for (const FaultKnob& knob : kFaultKnobs) {
-    plan.Add({knob.name, Plan::Kind::kFault,
-              DrawRate(random, knob.most, one_in), 0, 100 * knob.most});
-  }
-  plan.Add({"jitter-us", Plan::Kind::kStrength,
-            Milliseconds(DrawFaultDuration(random)) % 5000, 100, 500000});
-  plan.Add({"spike-permille", Plan::Kind::kStrength,
-            random.Below(3) == 0 ? random.Below(20) : 0, 0, 1000});
-  const uint64_t longest_spike = random.Below(8) == 0 ? 30000 : 2000;
-  plan.Add({"spike-ms", Plan::Kind::kStrength, 1 + random.Below(longest_spike),
-            500, 60000});
-  plan.Add(
-      {"split-permille", Plan::Kind::kStrength, random.Below(200), 50, 1000});
-  plan.Add({"stall-min-ms", Plan::Kind::kStrength, 1 + random.Below(5000), 5000,
-            60000});
-  plan.Add({"stall-more-ms", Plan::Kind::kStrength, random.Below(10000), 10000,
-            60000});
-  DrawExtremes(*random.Split("extremes"), plan);
-}
-
-void FaultInjector::DrawRestarts(io::Random& random, Plan& plan) {
-  constexpr uint64_t kMost = 100;
-  constexpr uint64_t kOneIn = 5;
-  for (const char* name : {"other-flags", "upgrade", "address-reuse"}) {
-    plan.Add({name, Plan::Kind::kFault, DrawRate(random, kMost, kOneIn), 0,
-              100 * kMost});
-  }
-}
-
-NetworkOptions FaultInjector::NetworkOf(const Plan& plan) {
-  NetworkOptions options;
-  options.jitter = std::chrono::microseconds(plan.at("jitter-us")) +
-                   std::chrono::milliseconds(plan.at("latency-ms"));
-  options.spike_probability =
-      static_cast<double>(plan.at("spike-permille")) / 1000;
-  options.spike = std::chrono::milliseconds(plan.at("spike-ms"));
-  options.split_probability =
-      static_cast<double>(plan.at("split-permille")) / 1000;
-  options.min_stall = std::chrono::milliseconds(plan.at("stall-min-ms"));
-  options.max_stall =
-      options.min_stall + std::chrono::milliseconds(plan.at("stall-more-ms"));
-  return options;
-}
-
-// -----------------------------------------------------------------------------
 
 struct FaultInjector::Kind {
   const char* knob;
@@ -214,6 +100,18 @@ void FaultInjector::Begin() {
   Tend();
 }
 
+void FaultInjector::InjectAt(const char* knob, size_t victim, size_t peer,
+                             io::Random& random) {
+  const auto kind = std::ranges::find_if(kinds_, [knob](const auto& each) {
+    return absl::string_view(each->knob) == knob;
+  });
+  CHECK(kind != kinds_.end()) << "no fault " << knob;
+  if (over_) return;
+  aim_ = {victim, peer};
+  (*kind)->inject(random);
+  aim_.reset();
+}
+
 void FaultInjector::AddProcessKinds() {
   AddKind("kill", [this](io::Random& random) {
     if (const std::optional<size_t> victim = Any(random))
@@ -246,18 +144,12 @@ void FaultInjector::AddProcessKinds() {
     const std::optional<size_t> victim = Any(random);
     const io::Duration time = DrawFaultDuration(random);
     if (!victim || Down(*victim)) return;
-    if (!victims_[*victim].process) return;
-    Process* const process = victims_[*victim].process();
-    process->Pause();
-    For(time, {*victim}, [process] { process->Resume(); });
+    if (victims_[*victim].process) Pause(*victim, time);
   });
   AddKind("suspend", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const io::Duration time = DrawFaultDuration(random);
-    if (!victim || Down(*victim)) return;
-    Host& host = *victims_[*victim].host;
-    host.Suspend();
-    For(time, {*victim}, [&host] { host.Wake(); });
+    if (victim && !Down(*victim)) Suspend(*victim, time);
   });
   AddKind("slow-loop", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
@@ -267,7 +159,41 @@ void FaultInjector::AddProcessKinds() {
     Process* const process = victims_[*victim].process();
     process->SetSlowLoop(late);
     For(time, {*victim}, [process] { process->SetSlowLoop({}); });
+    Tell({Effect::kSlow, victims_[*victim].host, time});
   });
+}
+
+void FaultInjector::Pause(size_t victim, io::Duration time) {
+  Process* const process = victims_[victim].process();
+  process->Pause();
+  For(time, {victim}, [process] { process->Resume(); });
+  Tell({Effect::kStopped, victims_[victim].host, time});
+}
+
+void FaultInjector::Suspend(size_t victim, io::Duration time) {
+  InjectOnMachine(victim, Effect::kStopped, time, &Host::Suspend, &Host::Wake);
+}
+
+void FaultInjector::InjectOnMachine(size_t victim, Effect effect,
+                                    io::Duration time,
+                                    const std::function<void(Host&)>& inject,
+                                    const std::function<void(Host&)>& undo) {
+  std::vector<Host*> hosts;
+  for (size_t i = 0; i < victims_.size(); ++i) {
+    if (ShareMachine(i, victim)) hosts.push_back(victims_[i].host);
+  }
+  for (Host* host : hosts) {
+    inject(*host);
+    Tell({effect, host, time});
+  }
+  if (!undo) return;
+  For(time, {victim}, [hosts, undo] {
+    for (Host* host : hosts) undo(*host);
+  });
+}
+
+void FaultInjector::Tell(const Report& report) const {
+  if (on_fault) on_fault(report);
 }
 
 void FaultInjector::AddRestartKinds() {
@@ -320,66 +246,70 @@ void FaultInjector::Displace(size_t victim, io::Random& random) {
   TakeDown(victim, false);
   Process& squatter = StartSquatter(host, victims_[victim].address, random);
   For(time, {victim}, [&squatter] { squatter.Terminate(); });
+  Tell({Effect::kSlow, &host, time});
 }
 
 void FaultInjector::AddNetworkKinds() {
   AddKind("partition", [this](io::Random& random) { Partition(random); });
   AddKind("flap", [this](io::Random& random) {
     const std::optional<size_t> a = Any(random);
-    const size_t b = random.Below(victims_.size());
+    const size_t b = AnyPeer(random);
     const int times = 2 + static_cast<int>(random.Below(10));
     const io::Duration period = random.Between(50ms, 3s);
-    if (a && *a != b) Flap(*a, b, times, period);
+    if (a && !ShareMachine(*a, b)) Flap(*a, b, times, period);
   });
 }
 
 // Adds a fault of one or both directions between two hosts.
 void FaultInjector::AddLinkKind(
-    const char* knob,
+    const char* knob, Effect effect,
     std::function<io::Duration(const std::string& from, const std::string& to,
                                io::Random& random)>
         inject,
     std::function<void(const std::string& from, const std::string& to)> undo) {
-  AddKind(knob, [this, inject = std::move(inject),
+  AddKind(knob, [this, effect, inject = std::move(inject),
                  undo = std::move(undo)](io::Random& random) {
     const std::optional<size_t> a = Any(random);
-    const size_t b = random.Below(victims_.size());
+    const size_t b = AnyPeer(random);
     const bool back = random.Below(2) == 0;
-    if (!a || *a == b || Settled(*a, b)) return;
+    if (!a || ShareMachine(*a, b) || Settled(*a, b)) return;
     const size_t from = back ? b : *a;
     const size_t to = back ? *a : b;
     const std::string source = victims_[from].host->ip();
     const std::string target = victims_[to].host->ip();
     const io::Duration time = inject(source, target, random);
     if (undo) For(time, {from, to}, [=] { undo(source, target); });
+    Tell({effect, victims_[from].host, time, victims_[to].host});
   });
 }
 
 void FaultInjector::AddLinkKinds() {
-  AddLinkKind("reset", [this](const auto& from, const auto& to, io::Random&) {
-    network_.ResetConnections(from, to);
-    return io::Duration();
-  });
-  AddLinkKind("half-open",
+  AddLinkKind("reset", Effect::kBadLink,
               [this](const auto& from, const auto& to, io::Random&) {
-                network_.HalfOpenConnections(from, to);
+                network_.ResetConnections(from, to);
                 return io::Duration();
               });
-  AddLinkKind("first-bytes-lost",
+  AddLinkKind("half-open", Effect::kBadLink,
+              [this](const auto& from, const auto& to, io::Random&) {
+                network_.HalfOpenConnections(from, to);
+                return network_.options().max_stall;  // Until a keep-alive.
+              });
+  AddLinkKind("first-bytes-lost", Effect::kNextLink,
               [this](const auto& from, const auto& to, io::Random&) {
                 network_.LoseFirstBytes(from, to);
                 return io::Duration();
               });
-  AddLinkKind("clog",
+  AddLinkKind("clog", Effect::kBadLink,
               [this](const auto& from, const auto& to, io::Random& random) {
-                network_.Clog(from, to, random.Between(50ms, 10s));
-                return io::Duration();
+                const io::Duration time = random.Between(50ms, 10s);
+                network_.Clog(from, to, time);
+                return time;
               });
   const auto restore = [this](const auto& from, const auto& to) {
     network_.SetLink(from, to, {});
   };
   AddLinkKind(
-      "slow-link",
+      "slow-link", Effect::kBadLink,
       [this](const auto& from, const auto& to, io::Random& random) {
         const uint64_t rate = 1000 + random.Below(100000);
         network_.SetLink(from, to, {.bytes_per_second = rate});
@@ -387,14 +317,14 @@ void FaultInjector::AddLinkKinds() {
       },
       restore);
   AddLinkKind(
-      "late-link",
+      "late-link", Effect::kBadLink,
       [this](const auto& from, const auto& to, io::Random& random) {
         network_.SetLink(from, to, DrawLateness(random));
         return DrawFaultDuration(random);
       },
       restore);
   AddLinkKind(
-      "lossy-link",
+      "lossy-link", Effect::kBadLink,
       [this](const auto& from, const auto& to, io::Random& random) {
         const double loss = static_cast<double>(random.Below(300)) / 1000;
         network_.SetLink(from, to, {.loss = loss});
@@ -410,17 +340,19 @@ void FaultInjector::AddDiskKinds() {
     const io::Duration stall = random.Between(
         1ms, std::chrono::milliseconds(plan_.at("disk-stall-ms")));
     if (!victim) return;
-    Host& host = *victims_[*victim].host;
-    host.SetDiskStall(stall, world_.elapsed() + time);
-    For(time, {*victim}, [&host] { host.SetDiskStall({}); });
+    InjectOnMachine(
+        *victim, Effect::kBadDisk, time,
+        [&](Host& host) { host.SetDiskStall(stall, world_.elapsed() + time); },
+        [](Host& host) { host.SetDiskStall({}); });
   });
   AddKind("disk-full", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
-    Host& host = *victims_[*victim].host;
-    host.files().SetFull(true);
-    For(time, {*victim}, [&host] { host.files().SetFull(false); });
+    InjectOnMachine(
+        *victim, Effect::kBadDisk, time,
+        [](Host& host) { host.files().SetFull(true); },
+        [](Host& host) { host.files().SetFull(false); });
   });
   AddDiskError("read-error", &FileSystem::failing_reads);
   AddDiskError("write-error", &FileSystem::failing_writes);
@@ -433,15 +365,17 @@ void FaultInjector::AddDiskError(const char* knob, int FileSystem::* failing) {
     const std::optional<size_t> victim = Any(random);
     const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
-    FileSystem& files = victims_[*victim].host->files();
     const bool lasts = time >= 5s;
-    const std::string& name = victims_[*victim].host->name();
-    files.*failing = lasts ? FileSystem::kEver : 1;
-    if (lasts) world_.Span(name, "failing disk", true);
-    For(time, {*victim}, [this, &files, &name, failing] {
-      files.*failing = 0;
-      world_.Span(name, "failing disk", false);
-    });
+    InjectOnMachine(
+        *victim, Effect::kBadDisk, time,
+        [&](Host& host) {
+          host.files().*failing = lasts ? FileSystem::kEver : 1;
+          if (lasts) world_.Span(host.name(), "failing disk", true);
+        },
+        [this, failing](Host& host) {
+          host.files().*failing = 0;
+          world_.Span(host.name(), "failing disk", false);
+        });
   });
 }
 
@@ -450,30 +384,35 @@ void FaultInjector::AddClockKinds() {
     const std::optional<size_t> victim = Any(random);
     const io::Duration jump = random.Between(-1h, 1h);
     if (!victim) return;
-    victims_[*victim].host->clock().JumpWall(jump);
+    InjectOnMachine(
+        *victim, Effect::kBadClock, kUntilSpared,
+        [jump](Host& host) { host.clock().JumpWall(jump); }, nullptr);
   });
   AddKind("clock-drift", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const int ppm = static_cast<int>(random.Below(100000)) - 50000;
     const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
-    HostClock& clock = victims_[*victim].host->clock();
-    clock.SetDrift(ppm);
-    For(time, {*victim}, [&clock] { clock.SetDrift(0); });
+    InjectOnMachine(
+        *victim, Effect::kBadClock, time,
+        [ppm](Host& host) { host.clock().SetDrift(ppm); },
+        [](Host& host) { host.clock().SetDrift(0); });
   });
   AddKind("clock-freeze", [this](io::Random& random) {
     const std::optional<size_t> victim = Any(random);
     const io::Duration time = DrawFaultDuration(random);
     if (!victim) return;
-    HostClock& clock = victims_[*victim].host->clock();
-    clock.FreezeWall(true);
-    For(time, {*victim}, [&clock] { clock.FreezeWall(false); });
+    InjectOnMachine(
+        *victim, Effect::kBadClock, time,
+        [](Host& host) { host.clock().FreezeWall(true); },
+        [](Host& host) { host.clock().FreezeWall(false); });
   });
 }
 
 // On every host for the same time. It counts as `common` when a second one has
 // felt it.
-void FaultInjector::InjectAll(io::Duration time, Fault each, Fault common,
+void FaultInjector::InjectAll(Effect effect, io::Duration time, Fault each,
+                              Fault common,
                               const std::function<void(Host&)>& inject,
                               const std::function<void(Host&)>& undo) {
   auto felt = std::make_shared<int>(0);
@@ -482,6 +421,7 @@ void FaultInjector::InjectAll(io::Duration time, Fault each, Fault common,
     Host& host = *victims_[i].host;
     const uint64_t before = world_.faults_of(host.name()).of(each);
     inject(host);
+    Tell({effect, &host, time});
     For(time, {i}, [=, this, &host] {
       undo(host);
       const bool more = world_.faults_of(host.name()).of(each) > before;
@@ -493,15 +433,15 @@ void FaultInjector::InjectAll(io::Duration time, Fault each, Fault common,
 void FaultInjector::AddCommonKinds() {
   AddKind("all-disks-full", [this](io::Random& random) {
     InjectAll(
-        DrawFaultDuration(random), Fault::kDiskFull, Fault::kAllDisksFull,
-        [](Host& host) { host.files().SetFull(true); },
+        Effect::kBadDisk, DrawFaultDuration(random), Fault::kDiskFull,
+        Fault::kAllDisksFull, [](Host& host) { host.files().SetFull(true); },
         [](Host& host) { host.files().SetFull(false); });
   });
   AddKind("all-clocks-wrong", [this](io::Random& random) {
     const io::Duration time = DrawFaultDuration(random);
     const io::Duration offset = random.Between(-24h, 24h);
     InjectAll(
-        time, Fault::kClockOffset, Fault::kAllClocksWrong,
+        Effect::kBadClock, time, Fault::kClockOffset, Fault::kAllClocksWrong,
         [offset](Host& host) { host.clock().SetWallOffset(offset); },
         [](Host& host) { host.clock().SetWallOffset({}); });
   });
@@ -510,9 +450,26 @@ void FaultInjector::AddCommonKinds() {
 // -----------------------------------------------------------------------------
 
 std::optional<size_t> FaultInjector::Any(io::Random& random) {
-  const size_t drawn = random.Below(victims_.size());
+  const size_t drawn = aim_ ? aim_->first : random.Below(victims_.size());
   if (Spared(drawn)) return std::nullopt;
   return drawn;
+}
+
+size_t FaultInjector::AnyPeer(io::Random& random) {
+  return aim_ ? aim_->second : random.Below(victims_.size());
+}
+
+bool FaultInjector::ShareMachine(size_t a, size_t b) const {
+  return victims_[a].host->ip() == victims_[b].host->ip();
+}
+
+std::vector<size_t> FaultInjector::Machines() const {
+  std::set<std::string> addresses;
+  std::vector<size_t> firsts;
+  for (size_t i = 0; i < victims_.size(); ++i) {
+    if (addresses.insert(victims_[i].host->ip()).second) firsts.push_back(i);
+  }
+  return firsts;
 }
 
 bool FaultInjector::Down(size_t victim) const {
@@ -585,22 +542,26 @@ bool FaultInjector::Settled(size_t from, size_t to) const {
 
 void FaultInjector::Cut(const Links& links, io::Duration time) {
   for (const auto& [from, to] : links) {
-    if (from == to || Settled(from, to)) continue;
+    if (ShareMachine(from, to) || Settled(from, to)) continue;
     const std::string source = victims_[from].host->ip();
     const std::string target = victims_[to].host->ip();
     network_.Cut(source, target);
     For(time, {from, to},
         [this, source, target] { network_.ClearFaults(source, target); });
+    Tell({Effect::kCut, victims_[from].host, time, victims_[to].host});
   }
 }
 
 // One alone, two halves, a line of which each sees its neighbours, or any few
 // links; in both directions or in one.
 void FaultInjector::Partition(io::Random& random) {
-  const size_t n = victims_.size();
-  const uint64_t shape = random.Below(4);
+  const std::vector<size_t> machines = Machines();
+  const size_t n = machines.size();
+  const uint64_t shape = aim_ ? 0 : random.Below(4);
   const bool one_way = random.Below(3) == 0;
-  const size_t alone = random.Below(n);
+  size_t alone = random.Below(n);
+  while (aim_ && !ShareMachine(machines[alone], aim_->first))
+    alone = (alone + 1) % n;
   const io::Duration time = DrawFaultDuration(random);
   std::vector<uint64_t> side(n);
   for (uint64_t& drawn : side) drawn = random.Below(4);
@@ -625,7 +586,8 @@ void FaultInjector::Partition(io::Random& random) {
   for (size_t a = 0; a < n; ++a) {
     for (size_t b = 0; b < n; ++b) {
       if (a == b || !apart(a, b)) continue;
-      if (!one_way || forth(a, b) != back) links.push_back({a, b});
+      if (!one_way || forth(a, b) != back)
+        links.push_back({machines[a], machines[b]});
     }
   }
   Cut(links, time);
@@ -672,16 +634,11 @@ void FaultInjector::KeepAway(size_t victim, io::Duration time,
   const uint64_t way = random.Below(5);
   if (Down(victim)) return;
   if (way == 0 && victims_[victim].process) {
-    Process* const process = victims_[victim].process();
-    process->Pause();
-    For(time, {victim}, [process] { process->Resume(); });
+    Pause(victim, time);
   } else if (way == 1) {
-    host.Suspend();
-    For(time, {victim}, [&host] { host.Wake(); });
+    Suspend(victim, time);
   } else if (way == 2) {
-    for (size_t i = 0; i < victims_.size(); ++i) {
-      Cut({{victim, i}, {i, victim}}, time);
-    }
+    for (const size_t i : Machines()) Cut({{victim, i}, {i, victim}}, time);
   } else {
     TakeDown(victim, way == 3);
   }

@@ -9,6 +9,8 @@
 //   injector.End();
 //
 // A victim that goes down is restarted after a random time, as by a supervisor.
+// Victims with one address are on one machine, and share the faults of its
+// disk, its clock and its links, and its suspension.
 
 #ifndef QUORATE_SIM_SWARM_FAULT_INJECTOR_H_
 #define QUORATE_SIM_SWARM_FAULT_INJECTOR_H_
@@ -49,6 +51,24 @@ class FaultInjector {
     io::Endpoint address;
   };
 
+  // A fault that has just begun. The end of a program is not reported, because
+  // its process tells of that.
+  struct Report {
+    enum class Effect {
+      kStopped,   // The program is paused, or its host suspended.
+      kSlow,      // Its callbacks run late.
+      kBadDisk,   // Its disk is slow, full or failing.
+      kBadClock,  // Its clock is wrong.
+      kCut,       // The link to `peer` carries nothing in some direction.
+      kBadLink,   // It is slow or lossy, or its connections break.
+      kNextLink,  // Its next connection will break.
+    };
+    Effect effect;
+    Host* host;
+    io::Duration time;  // At most; End and Spare may shorten it.
+    Host* peer = nullptr;
+  };
+
   // Draw adds the knobs of the general faults to `plan`. DrawRestarts adds
   // those of the faults that change what runs after a restart.
   static void Draw(io::Random& random, Plan& plan);
@@ -71,7 +91,14 @@ class FaultInjector {
   // From now on upgrades skip no release, so all victims stay compatible.
   void KeepCompatible() { compatible_ = true; }
 
+  // If set, it is called for each victim of each fault.
+  std::function<void(const Report&)> on_fault;
+
   void Begin();
+  // Injects one fault of this kind on `victim`, or on its link to `peer`,
+  // whatever the plan's rate is. It does nothing outside the fault phase.
+  void InjectAt(const char* knob, size_t victim, size_t peer,
+                io::Random& random);
   // Pauses, suspends, kills or partitions some victims for `time`, to exceed
   // timeouts that no other fault outlasts. Other faults are suspended
   // meanwhile.
@@ -125,7 +152,7 @@ class FaultInjector {
   void AddLinkKinds();
   // `inject` returns the fault's duration. Without `undo` it ends by itself.
   void AddLinkKind(
-      const char* knob,
+      const char* knob, Report::Effect effect,
       std::function<io::Duration(const std::string& from, const std::string& to,
                                  io::Random& random)>
           inject,
@@ -135,14 +162,27 @@ class FaultInjector {
   void AddDiskError(const char* knob, int FileSystem::* failing);
   void AddClockKinds();
   void AddCommonKinds();
-  void InjectAll(io::Duration time, Fault each, Fault common,
-                 const std::function<void(Host&)>& inject,
+  void InjectAll(Report::Effect effect, io::Duration time, Fault each,
+                 Fault common, const std::function<void(Host&)>& inject,
                  const std::function<void(Host&)>& undo);
+  // Applies a fault to all victims on the machine of this one. Without `undo`
+  // it lasts until they are spared.
+  void InjectOnMachine(size_t victim, Report::Effect effect, io::Duration time,
+                       const std::function<void(Host&)>& inject,
+                       const std::function<void(Host&)>& undo);
+  void Pause(size_t victim, io::Duration time);
+  void Suspend(size_t victim, io::Duration time);
+  void Tell(const Report& report) const;
   void Tend();
   void KeepAway(size_t victim, io::Duration time, io::Random& random);
 
   // Draws a victim, and returns nullopt if that one is spared.
   std::optional<size_t> Any(io::Random& random);
+  // Draws the other end of a link.
+  size_t AnyPeer(io::Random& random);
+  // The first victim of each machine.
+  std::vector<size_t> Machines() const;
+  bool ShareMachine(size_t a, size_t b) const;
   bool Down(size_t victim) const;
   void TakeDown(size_t victim, bool power);
   void Undo(uint64_t fault_id);
@@ -159,6 +199,8 @@ class FaultInjector {
   const Plan& plan_;
   std::vector<Victim> victims_;
   std::vector<std::unique_ptr<Kind>> kinds_;
+  // The victim and the peer, during InjectAt.
+  std::optional<std::pair<size_t, size_t>> aim_;
   std::set<size_t> spared_;
   std::map<uint64_t, ActiveFault> active_faults_;
   uint64_t next_fault_id_ = 0;

@@ -3,8 +3,7 @@
 // shop.
 //
 // * Those attempts are refused under any fault.
-// * Every task of the shop gets the secret, and in a calm cluster its last
-// value.
+// * Every task of the shop gets the latest value of the secret.
 
 #include <utility>
 
@@ -26,9 +25,11 @@ class Access final : public Feature {
   }
 
   std::vector<Operation> Operations() override {
-    return {{"set-secret", [this](io::Random&) { SetSecret(); }},
-            {"replace-token", [this](io::Random&) { ReplaceToken(); }},
-            {"intrude", [this](io::Random&) { Intrude(); }}};
+    return {
+        {"set-secret", [this](io::Random&) { SetSecret(); },
+         /*concurrent=*/true},
+        {"replace-token", [this](io::Random&) { ReplaceToken(); }},
+        {"intrude", [this](io::Random&) { Intrude(); }, /*concurrent=*/true}};
   }
 
   void OnStarted(const Instance& instance) override {
@@ -37,7 +38,9 @@ class Access final : public Feature {
       return;
     // A launch that was on its way has the earlier value.
     const bool is_due =
-        stack_.outages.CalmSince(stored_at_) && now() > stored_at_ + 5s;
+        now() > stored_at_ + 5s &&
+        Judge("a task gets the latest secret",
+              Path().Masters().Program(*instance.host), now() - 5s);
     int value = 0;
     if (!absl::SimpleAtoi(instance.Variable("PASSWORD"), &value) ||
         value > sent_ || (is_due && value < stored_)) {
@@ -53,6 +56,7 @@ class Access final : public Feature {
     const Exit exit =
         stack_.mesos.Run(absl::StrCat("secret set ", kSecret),
                          {.user = "admin", .input = absl::StrCat(++sent_)});
+    ExpectSuccess(exit, Path().Masters().Relays());
     if (!exit.status.ok()) return;
     stored_ = sent_;
     stored_at_ = now();
@@ -87,7 +91,8 @@ class Access final : public Feature {
           {.method = "DELETE",
            .target = absl::StrCat("/v2/apps", kWeb, "?force=true")});
       stack_.mesos.login = own;
-      if (answer.ok()) Fail("a login without the right has deleted ", kWeb);
+      if (Judge("a login without the right is refused") && answer.ok())
+        Fail("a login without the right has deleted ", kWeb);
     }
   }
 

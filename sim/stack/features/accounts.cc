@@ -2,7 +2,7 @@
 // resets her password, and removes and adds her team. She logs in and out,
 // and makes a token. The administrator also stores a registry login.
 //
-// * In a calm cluster, every master, Marathon and Chronos accepts her password,
+// * Every master, Marathon and Chronos accepts her password,
 //   session and token, knows her team, and refuses all logins that have ended.
 // * The last administrator cannot be removed under any fault, and no registry
 //   login with a wrong password is stored.
@@ -24,10 +24,12 @@ class Accounts final : public Feature {
   using Feature::Feature;
 
   std::vector<Operation> Operations() override {
-    return {{"accounts", [this](io::Random& random) {
+    return {{"accounts",
+             [this](io::Random& random) {
                Change(random.Next() % 8);
                Check();
-             }}};
+             },
+             /*concurrent=*/true}};
   }
 
   void CheckEnd() override {
@@ -69,7 +71,7 @@ class Accounts final : public Feature {
     Exit exit = Admin(password_.empty() ? "user add dana" : "user passwd dana");
     if (absl::StrContains(exit.output, "exists"))
       exit = Admin("user passwd dana");
-    ExpectSuccess(exit);
+    ExpectSuccess(exit, Path().Masters().Relays());
     EndLogins(exit.status.ok(), {&password_, &session_});
     if (!exit.status.ok()) return;
     const std::string last = exit.output.substr(exit.output.rfind(' ') + 1);
@@ -95,8 +97,10 @@ class Accounts final : public Feature {
         stack_.mesos.Marathon({.method = old.empty() ? "POST" : "DELETE",
                                .target = auth::kSessionPath});
     stack_.mesos.login = own;
+    const bool is_due = Judge("a user can log in and out",
+                              Path::Command().Clocks(), began - kDelivery);
     if (!answer.ok()) {
-      if (stack_.outages.CalmSince(began - kDelivery))
+      if (is_due)
         Fail("dana cannot log in or out: ", answer.status().ToString());
     } else if (old.empty()) {
       session_ = absl::StrCat("Bearer ", (*answer)["token"].AsString());
@@ -129,7 +133,9 @@ class Accounts final : public Feature {
     const io::Instant began = now();
     if (store("wrong").ok()) Fail("a wrong registry login was stored");
     const absl::Status stored = store("right");
-    if (!stored.ok() && stack_.outages.CalmSince(began))
+    if (Judge("a registry login is stored", Path().Masters().Relays().Agents(),
+              began) &&
+        !stored.ok())
       Fail("a right registry login was refused: ", stored.ToString());
   }
 
@@ -149,21 +155,24 @@ class Accounts final : public Feature {
     if (!client_)
       client_.emplace(stack_.world, product.cluster.network(), kClientNumber);
     for (const MasterNode* master : product.cluster.masters())
-      CheckServer(master->address(), auth::kSessionPath, began);
+      CheckServer(*master, master->address(), auth::kSessionPath, began);
     for (const auto* group : {&product.marathon, &product.chronos}) {
-      for (const io::Endpoint& server : AddressesOf(*group))
-        CheckServer(server, "/quorate/rights", began);
+      for (const FrameworkHostNode* node : group->instances())
+        CheckServer(*node, node->address(), "/quorate/rights", began);
     }
   }
 
-  void CheckServer(const io::Endpoint& server, const std::string& path,
-                   io::Instant since) {
+  void CheckServer(const Node& node, const io::Endpoint& server,
+                   const std::string& path, io::Instant since) {
+    const Path needs = Path().Marathon().Chronos().Clocks().Program(node);
     const auto expect = [&](const std::string& login, int status) {
-      if (login.empty() || !stack_.outages.CalmSince(since)) return;
+      if (login.empty()) return;
       client_->set_authorization(login);
-      const http::Response answer = client_->Call(server, "GET", path);
-      // A calm cluster may have lost a server for good.
-      if (answer.status == 0 || !stack_.outages.CalmSince(since)) return;
+      // A server that is down would only cost the time of the timeout.
+      const http::Response answer = node.running() && !node.paused()
+                                        ? client_->Call(server, "GET", path)
+                                        : http::Response{.status = 0};
+      if (!Judge("every server knows the logins", needs, since)) return;
       if (answer.status != status ||
           (status == 200 && is_member_ &&
            *is_member_ != absl::StrContains(answer.body, "\"ops\""))) {

@@ -30,6 +30,11 @@ class BatchWork final : public Feature {
   void OnEnded(const Instance& instance) override {
     if (!jobs_.contains(instance.app) || !instance.wait_status) return;
     (instance.wait_status == 0 ? succeeded_ : stopped_).insert(instance.app);
+    if (!instance.app.starts_with("pay-preemptible") && !is_deleting_ &&
+        Judge("only preemptible runs give way", Path().Program(*instance.host),
+              instance.started) &&
+        instance.wait_status != 0)
+      Fail(instance.app, " is stopped, but is not preemptible");
   }
 
   void EndFaults() override {
@@ -52,7 +57,7 @@ class BatchWork final : public Feature {
     }
     stack_.world.RunFor(10s);
     const bool runs = StartApp(kRunsPerAgent * kDiskOfRun, 60s);
-    if (stack_.AbleSince(began)) {
+    if (JudgeRoom(began)) {
       if (!runs) return Fail("a large app starves behind small jobs");
       CheckStopped(0);
     }
@@ -70,7 +75,7 @@ class BatchWork final : public Feature {
     const bool runs = StartApp(2 * kDiskOfRun, 20s);
     const bool all_succeed = stack_.world.RunUntil(
         [&] { return succeeded_.size() == jobs_.size(); }, 100s);
-    if (stack_.AbleSince(began)) {
+    if (JudgeRoom(began)) {
       if (!runs) return Fail("preemptible jobs keep a service down");
       CheckStopped(2);
       if (!all_succeed) Fail("a preempted run does not run again");
@@ -78,11 +83,14 @@ class BatchWork final : public Feature {
     DeleteAll();
   }
 
+  // The jobs are sized to fill all agents.
+  bool JudgeRoom(io::Instant since) {
+    return Judge("a large app gets room",
+                 Path::Command().Chronos().Relays().Agents().Drains().Clocks(),
+                 since);
+  }
+
   void CheckStopped(size_t needed) {
-    for (const std::string& job : stopped_) {
-      if (!job.starts_with("pay-preemptible"))
-        return Fail(job, " is stopped, but is not preemptible");
-    }
     if (stopped_.size() == needed) return;
     Fail(stopped_.size(), " runs were preempted where the fewest is ", needed);
   }
@@ -130,6 +138,7 @@ class BatchWork final : public Feature {
 
   bool DeleteAll() {
     if (jobs_.empty() && !has_app_) return true;
+    is_deleting_ = true;
     has_app_ =
         has_app_ &&
         !Send({.method = "DELETE",
@@ -143,6 +152,7 @@ class BatchWork final : public Feature {
     stopped_.clear();
     succeeded_.clear();
     has_failed_ = false;
+    is_deleting_ = !jobs_.empty();
     return jobs_.empty() && !has_app_;
   }
 
@@ -151,6 +161,7 @@ class BatchWork final : public Feature {
   bool has_app_ = false;
 
   bool has_failed_ = false;  // A job of this operation could not be posted.
+  bool is_deleting_ = false;
   int last_job_ = 0;
   std::multiset<std::string> stopped_;
   std::multiset<std::string> succeeded_;

@@ -1,6 +1,6 @@
 // * The cluster ends no healthy instance that its app needs for its minimum.
-// * An app with several instances survives the loss of any one host, if they
-//   were all started while every agent worked. The agents always have room.
+// * An app with several instances survives the loss of any one host, if every
+//   agent worked while they were started. The agents always have room.
 
 #include <algorithm>
 
@@ -9,45 +9,65 @@
 namespace quorate::sim::stack {
 namespace {
 
+// An instance is withdrawn for 3 s between the decision and its end.
+constexpr io::Duration kStopTime = 5s;
+
 class Capacity final : public Feature {
  public:
   using Feature::Feature;
 
-  // An instance that listens never exits by itself.
   void OnEnded(const Instance& instance) override {
-    if (!instance.listening_since || !instance.wait_status) return;
     const int minimum = stack_.shop.Minimum(instance.app);
+    if (!instance.listening_since || !instance.wait_status ||
+        instance.sick_since || minimum == 0)
+      return;
     const auto left = std::ssize(stack_.instances.Healthy(instance.app));
-    if (left >= minimum) return;
-    if (left + stack_.RecentLosses(instance.app) >= minimum) {
-      return stack_.world.Tolerate(
-          "a kill counted on an instance that was lost");
-    }
-    if (stack_.shop.file.at(instance.app).probed &&
-        stack_.outages.WasIsolated(*instance.host)) {
-      return stack_.world.Tolerate("an isolated instance failed its probes");
-    }
-    Fail("the cluster takes an app below its minimum: it ends ",
-         instance.ToString(), ", which leaves ", left, " of ", minimum);
+    Path path = Path().Unless(
+        left < minimum && left + UnknownLosses(instance) >= minimum,
+        "the cluster could not yet know that another instance was lost");
+    if (stack_.shop.file.at(instance.app).probed) path.LinksOf(*instance.host);
+    if (Judge("an app keeps its minimum", path) && left < minimum)
+      Fail("the cluster takes an app below its minimum: it ends ",
+           instance.ToString(), ", which leaves ", left, " of ", minimum);
   }
 
   void OnSettled(const Apps& apps) override {
+    // A stopped Marathon may still read a command that has given up on it.
+    const bool may_have_command =
+        std::ranges::any_of(stack_.product.marathon.instances(), &Node::paused);
     for (const auto& [id, app] : apps) {
-      if (app.defect != App::Defect::kNone) continue;
-      stack_.shop.Require(id, app.instances);
+      if (app.defect != App::Defect::kNone || !stack_.Runs(id, app)) continue;
+      if (stack_.drained == nullptr && !may_have_command)
+        stack_.shop.Require(id, app.instances);
       CheckSpread(stack_.instances.Running(id));
     }
   }
 
  private:
+  // The instances that had failed, unknown to the cluster, when it decided to
+  // end `stopped`.
+  int64_t UnknownLosses(const Instance& stopped) {
+    const io::Instant decided = stack_.outages.HeldUpSince(
+        Path().Marathon().Program(*stopped.host), now() - kStopTime);
+    return std::ranges::count_if(
+        stack_.instances.history(), [&](const Instance& each) {
+          const std::optional<io::Instant> lost =
+              each.sick_since || each.wait_status ? each.sick_since
+                                                  : each.ended;
+          return each.app == stopped.app && each.listening_since && lost &&
+                 stack_.outages.MayNotKnow(*each.host, *lost, decided);
+        });
+  }
+
   void CheckSpread(const Instances::List& all) {
-    const auto is_beside_first = [&](const Instance* each) {
-      return each->host == all.front()->host &&
-             stack_.outages.CalmSince(each->started);
-    };
-    if (all.size() < 2 || !std::ranges::all_of(all, is_beside_first)) return;
-    Fail("the loss of one host would end all ", all.size(), " instances of ",
-         all.front()->app, ": they run on ", all.front()->host->name());
+    if (all.size() < 2 || agents().size() < 2) return;
+    const Instance& first =
+        **std::ranges::min_element(all, {}, &Instance::started);
+    if (Judge("an app is spread over hosts", Path().Masters().Agents().Drains(),
+              first.started - kStopTime) &&
+        std::ranges::count(all, first.host, &Instance::host) == std::ssize(all))
+      Fail("the loss of one host would end all ", all.size(), " instances of ",
+           first.app, ": they run on ", first.host->name());
   }
 };
 

@@ -27,7 +27,7 @@ class IdleConnections final : public Feature {
 
   void Tick() override {
     if (stack_.plan.at("network") == 0) return;
-    for (AgentNode* agent : stack_.product.cluster.agents()) LookAt(*agent);
+    for (AgentNode* agent : agents()) LookAt(*agent);
     std::erase_if(pairs_, [this](const Pair& pair) {
       // A host that is removed from the cluster is no longer probed.
       const bool over = pair.caller->ended || (pair.open && !HasRoute(pair)) ||
@@ -83,8 +83,14 @@ class IdleConnections final : public Feature {
 
   void LookAt(AgentNode& agent) {
     // An agent that could not store its table needs a master after a restart.
-    if (stack_.outages.calm()) may_lack_table_.clear();
-    if (agent.files().full()) may_lack_table_.insert(agent.name());
+    if (stack_.outages.IsClear(Path().Masters().Program(agent), now()))
+      may_lack_table_.erase(agent.name());
+    const FileSystem& files = agent.files();
+    if (files.full() || files.used() >= files.capacity ||
+        files.failing_reads + int64_t{files.failing_writes} +
+                files.failing_syncs >
+            0)
+      may_lack_table_.insert(agent.name());
     KernelNetwork& kernel = stack_.product.remote.kernels.at(agent.name());
     kernel.SetBoot(agent.outages());
     const bool works = agent.running() && !agent.paused() &&
@@ -144,7 +150,12 @@ class IdleConnections final : public Feature {
   }
 
   void Check(const Pair& pair) {
-    if (pair.reachable || !pair.open) return;
+    if (pair.reachable || !pair.open ||
+        !Judge(
+            "a host avoids an unreachable instance",
+            Path().Unless(working_since_.at(pair.caller->host->name()) > now(),
+                          "the caller's agent has a fault")))
+      return;
     if (AgeOf(pair) > 12s &&
         (HostAnswers(pair) ||
          pair.prober == processes_.at(pair.caller->host->name()))) {

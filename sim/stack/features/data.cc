@@ -1,9 +1,11 @@
-// A client writes a row to the database at every tick, through the load
-// balancer. The database acknowledges it once it is durable in its volume,
-// which is a persistent or a named one.
+// A client writes a row to the database at every tick, through the first
+// live load balancer. The database acknowledges it once it is durable in its
+// volume, which is a persistent or a named one.
 //
 // * Every instance of the database starts with all acknowledged rows.
 // * After any commands, the operator can bring the database back with them.
+
+#include <algorithm>
 
 #include "io/guarded_path.h"
 #include "io/isolation.h"
@@ -28,7 +30,10 @@ class Data final : public Feature {
 
   void Tick() override {
     const int port = stack_.shop.file.at(kDb).service_port;
-    const auto servers = stack_.product.balancer.Servers()[port];
+    const auto& balancers = stack_.product.balancers;
+    const auto live = std::ranges::find_if(balancers, &Host::up);
+    if (live == balancers.end()) return;
+    const auto servers = (*live)->Servers()[port];
     for (const io::Endpoint& server : servers) {
       const Instance* db = stack_.instances.At(server);
       if (db == nullptr || db->app != kDb || !db->host->up()) continue;
@@ -63,17 +68,21 @@ class Data final : public Feature {
     if (stack_.shop.file.at(kDb).volume_is_named)
       return DeleteAndRestoreNamed(deletion.began);
     const Exit restore = stack_.mesos.Run(absl::StrCat("volume restore ", kDb));
-    if (was_sound && deletion.status.ok()) ExpectSuccess(restore);
+    ExpectSuccess(restore, Path::Rollout(kDb).Unless(
+                               !was_sound || !deletion.status.ok(), kUnsound));
   }
 
   // The next deployment of the file must find the volume again. A deletion
   // without an answer could take effect after that, so faults prevent this.
   void DeleteAndRestoreNamed(io::Instant since) {
-    if (!stack_.AbleSince(since)) return;
+    const auto is_clear = [this](io::Instant time) {
+      return stack_.outages.IsClear(Path::Rollout(kDb), time);
+    };
+    if (!is_clear(since)) return;
     stack_.mesos.Run("volume delete /shop/rows");
     for (int attempt = 0; attempt < kRestoreAttempts; ++attempt) {
       const Exit restore = stack_.mesos.Run("volume restore /shop/rows");
-      if (restore.status.ok() || stack_.AbleSince(restore.began)) return;
+      if (restore.status.ok() || is_clear(restore.began)) return;
       stack_.world.RunFor(10s);
     }
   }
@@ -91,6 +100,7 @@ class Data final : public Feature {
   }
 
   void CheckRows(const Instance& db) {
+    Judge("the database has every acknowledged row");
     const auto file =
         db.host->files().Find(DataDirectoryOf(db) + "/rows", true);
     if (file.ok() ? (*file)->content.starts_with(rows_) : rows_.empty()) return;

@@ -1,19 +1,27 @@
 // The operator deploys, scales, restarts, promotes, rolls back and deletes,
-// with
-// --force, --detach and --no-verify, and with mistakes.
+// with --force, --detach and --no-verify, and with mistakes.
 //
 // * After exit status 0, the hosts run what the command asked for.
-// * A correct file can always be deployed with --force in a calm cluster.
+// * A correct file can always be deployed with --force.
 // * Without a deployment, every app runs its stored revision and no other.
+// * The database is down for at most kLongestGap when it is replaced.
 
 #include <algorithm>
 #include <functional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "sim/stack/features/features.h"
 
 namespace quorate::sim::stack {
 namespace {
+
+// A withdrawal, a stop, a launch and the start of the process.
+constexpr io::Duration kLongestGap = 10s;
+constexpr char kLocked[] = "another deployment holds the app";
+constexpr char kExitIsTrue[] = "exit status 0 is true";
+
+using Promises = std::map<std::string, Shop::Promise>;
 
 struct Flags {
   std::string ToString() const {
@@ -53,21 +61,27 @@ class Deployments final : public Feature {
 
   void OnSettled(const Apps& apps) override {
     for (const auto& [id, app] : apps) {
-      if (app.defect != App::Defect::kNone || Runs(id, app)) continue;
-      Fail("no deployment is listed, but ", Difference(id, app));
+      if (app.defect == App::Defect::kNone &&
+          Judge("a settled app runs", stack_.HostsOf(id)) &&
+          !stack_.Runs(id, app))
+        Fail("no deployment is listed, but ", Difference(id, app));
     }
   }
 
   void Repair() override {
     const Exit exit = Deploy(stack_.shop.file, {.force = true});
-    ExpectSuccess(exit);
+    ExpectSuccess(exit, WholeShop());
     if (!exit.held()) return;
-    ExpectSuccess(Promote(/*force=*/false));
+    ExpectSuccess(Promote(/*force=*/false), WholeShop());
     // This waits for the deployments that have waited for the promoted one.
-    ExpectSuccess(Deploy(stack_.shop.file, {}));
+    ExpectSuccess(Deploy(stack_.shop.file, {}), WholeShop());
   }
 
  private:
+  Path WholeShop() const {
+    return Path::Command().Launches().And(stack_.HostsOf("/shop/"));
+  }
+
   static std::string AnyApp(io::Random& random) {
     constexpr const char* kIds[] = {kWeb, kWeb, kApi, kApi, kDb};
     return kIds[random.Below(std::size(kIds))];
@@ -91,8 +105,10 @@ class Deployments final : public Feature {
     }
     const Flags flags = DrawFlags(random);
     const bool is_unlocked = flags.force || stack_.SettledApps();
+    const bool was_steady = stack_.shop.promises[kDb].steady;
     const Exit exit = Deploy(stack_.shop.file, flags);
-    if (is_unlocked) ExpectSuccess(exit);
+    ExpectSuccess(exit, WholeShop().Unless(!is_unlocked, kLocked));
+    if (was_steady && ClaimsCompletion(exit, flags)) CheckGap(exit);
   }
 
   void Break(App& app, io::Random& random) {
@@ -129,11 +145,13 @@ class Deployments final : public Feature {
   }
 
   Exit Deploy(const Apps& apps, const Flags& flags) {
+    const Promises before = stack_.shop.promises;
     for (const auto& [id, unused] : stack_.shop.file) {
       const auto app = apps.find(id);
-      const bool stops = app == apps.end() ||
-                         (app->second.has_volume && !Runs(id, app->second));
-      stack_.shop.Allow(id, stops ? 0 : app->second.instances);
+      stack_.shop.Allow(id, app == apps.end() ? 0 : app->second.instances);
+      if (app != apps.end() && app->second.has_volume &&
+          !stack_.Runs(id, app->second))
+        stack_.shop.AllowGap(id);
     }
     std::vector<std::string> words;
     for (const auto& [id, app] : apps) {
@@ -143,6 +161,7 @@ class Deployments final : public Feature {
     }
     stack_.transcript.Add("shop.json has ", absl::StrJoin(words, ","));
     Exit exit = stack_.mesos.Deploy("shop", GroupJson(apps), flags.ToString());
+    RestoreIfRefused(exit, before);
     if (!ClaimsCompletion(exit, flags)) return exit;
     for (const auto& [id, unused] : stack_.shop.file) {
       CheckResult(exit, id, apps);
@@ -157,48 +176,80 @@ class Deployments final : public Feature {
     Scale(id, app.instances, random);
   }
 
+  // A command that a lock has refused changes nothing.
+  void RestoreIfRefused(const Exit& exit, const Promises& before) {
+    if (exit.code == 1 && absl::StrContains(exit.message, "is still running"))
+      stack_.shop.promises = before;
+  }
+
+  // Runs a command about one app. `allow` lowers what the user is promised.
+  Exit Change(const std::string& id, const std::string& line,
+              const Flags& flags, const std::function<void()>& allow) {
+    const bool was_sound = stack_.IsSound();
+    const Promises before = stack_.shop.promises;
+    stack_.shop.Allow(id, stack_.shop.promises[id].instances);
+    allow();
+    Exit exit = stack_.mesos.Run(line + flags.ToString());
+    RestoreIfRefused(exit, before);
+    // An app may have no earlier version, and others may depend on it.
+    if (line.starts_with("scale") || line.starts_with("restart")) {
+      ExpectSuccess(exit, Path::Command()
+                              .Launches()
+                              .And(stack_.HostsOf(id))
+                              .Unless(!was_sound, kUnsound));
+    }
+    return exit;
+  }
+
   // Canaries may run beside the requested instances.
   void Scale(const std::string& id, int count, io::Random& random) {
     const Flags flags = DrawFlags(random);
-    stack_.shop.Allow(id, count);
-    const Exit exit = stack_.mesos.Run(
-        absl::StrCat("scale ", id, " ", count, flags.ToString()));
+    const Exit exit = Change(id, absl::StrCat("scale ", id, " ", count), flags,
+                             [&] { stack_.shop.Allow(id, count); });
+    if (!exit.status.ok() || flags.detach) return;
+    Path path = stack_.HostsOf(id);
     // At a hold, the command does not wait for withdrawn instances to end.
-    if (exit.held()) stack_.world.RunFor(4s);
-    if (!exit.status.ok() || flags.detach || !stack_.AbleSince(exit.began))
-      return;
+    if (exit.held()) {
+      stack_.world.RunFor(4s);
+      path.Marathon();
+    }
     const auto healthy = std::ssize(stack_.instances.Healthy(id));
-    if (healthy == count || (exit.held() && healthy == count + 1)) return;
-    FailExit(exit, absl::StrCat(healthy, " instances are healthy"));
+    if (Judge(kExitIsTrue, path, exit.began) && healthy != count &&
+        !(exit.held() && healthy == count + 1))
+      FailExit(exit, absl::StrCat(healthy, " instances are healthy"));
   }
 
   void Restart(io::Random& random) {
     const std::string id = AnyApp(random);
     const Flags flags = DrawFlags(random);
-    if (id == kDb) stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Run("restart " + id + flags.ToString());
+    const bool was_steady = stack_.shop.promises[id].steady;
+    const Exit exit = Change(id, "restart " + id, flags, [&] {
+      if (id == kDb) stack_.shop.AllowGap(id);
+    });
     if (!ClaimsCompletion(exit, flags)) return;
     for (const Instance* instance : stack_.instances.Running(id)) {
-      if (instance->started < exit.began && stack_.AbleSince(exit.began)) {
+      if (instance->started < exit.began &&
+          Judge(kExitIsTrue, stack_.HostsOf(id), exit.began))
         FailExit(exit, instance->ToString() + " still runs");
-      }
     }
+    if (id == kDb && was_steady) CheckGap(exit);
     CheckStoredResult(exit, id);
   }
 
   void Delete(io::Random& random) {
     const std::string id = AnyApp(random);
     const Flags flags = DrawFlags(random);
-    stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Run("delete " + id + flags.ToString());
+    const Exit exit =
+        Change(id, "delete " + id, flags, [&] { stack_.shop.Allow(id, 0); });
     if (ClaimsCompletion(exit, flags)) CheckResult(exit, id, {});
   }
 
   void RollBack(io::Random& random) {
     const std::string id = AnyApp(random);
     const Flags flags = DrawFlags(random);
-    if (id == kDb) stack_.shop.Allow(id, 0);
-    const Exit exit = stack_.mesos.Run("rollback " + id + flags.ToString());
+    const Exit exit = Change(id, "rollback " + id, flags, [&] {
+      if (id == kDb) stack_.shop.AllowGap(id);
+    });
     if (ClaimsCompletion(exit, flags)) CheckStoredResult(exit, id);
   }
 
@@ -214,9 +265,9 @@ class Deployments final : public Feature {
   }
 
   void CheckStoredResult(const Exit& exit, const std::string& id) {
-    if (!stack_.AbleSince(exit.began)) return;
     const absl::StatusOr<Apps> stored = stack_.StoredApps();
-    if (stored.ok()) CheckResult(exit, id, *stored);
+    if (stored.ok()) return CheckResult(exit, id, *stored);
+    Judge(kExitIsTrue, Path().Unless(true, "the definition cannot be read"));
   }
 
   // Under faults, instances may have died or be out of reach, but the revision
@@ -227,25 +278,24 @@ class Deployments final : public Feature {
       return each.app == id && each.revision == app.revision &&
              each.listening_since;
     };
-    if (Runs(id, app)) return;
-    stack_.outages.Tick();
-    if (stack_.AbleSince(exit.began) ||
-        std::ranges::count_if(stack_.instances.history(), worked) <
-            app.instances) {
+    const bool is_due = Judge(kExitIsTrue, stack_.HostsOf(id), exit.began);
+    if (stack_.Runs(id, app)) return;
+    if (is_due || std::ranges::count_if(stack_.instances.history(), worked) <
+                      app.instances)
       FailExit(exit, Difference(id, app));
-    }
+  }
+
+  void CheckGap(const Exit& exit) {
+    const io::Duration gap = stack_.instances.LongestGap(kDb, exit.began);
+    if (!stack_.shop.promises[kDb].may_stop &&
+        Judge("the database is down briefly", Path().Marathon().App(kDb),
+              exit.began) &&
+        gap > kLongestGap)
+      Fail("the database was down for ", gap / 1s, " s (", exit.command, ")");
   }
 
   void FailExit(const Exit& exit, const std::string& truth) {
     Fail("a command exits with 0, but ", truth, " (", exit.command, ")");
-  }
-
-  bool Runs(const std::string& id, const App& app) const {
-    const Instances::List running = stack_.instances.Running(id);
-    return std::ssize(running) == app.instances &&
-           std::ranges::all_of(running, [&](const Instance* each) {
-             return each->healthy() && each->revision == app.revision;
-           });
   }
 
   std::string Difference(const std::string& id, const App& app) const {

@@ -17,6 +17,8 @@ constexpr char kHogFile[] =
     R"({"id":"/pay/hog","user":"pay","cpus":0.1,"mem":32,"disk":10,)"
     R"("cmd":"sleep 1000000"})";
 
+constexpr io::Duration kReportInterval = 10s;
+
 class DiskHog final : public Feature {
  public:
   using Feature::Feature;
@@ -28,7 +30,12 @@ class DiskHog final : public Feature {
   void Tick() override {
     for (const Instance* hog : stack_.instances.Running(kHog)) {
       FileSystem& files = hog->host->files();
-      stack_.outages.Disturb();
+      for (Node* node : stack_.product.hosts.Beside(*hog->host)) {
+        if (now() >= next_report_)
+          stack_.outages.Add(
+              {Outages::Effect::kBadDisk, node, kReportInterval});
+      }
+      if (now() >= next_report_) next_report_ = now() + kReportInterval;
       if (!hog->host->up() || files.full() || files.used() >= files.capacity)
         continue;
       AppendToFile(files, hog->spec.directory + "/big",
@@ -46,10 +53,9 @@ class DiskHog final : public Feature {
  private:
   void Run(io::Random& random) {
     const io::Instant began = now();
-    const bool was_able = stack_.AbleSince(began);
-    const auto is_only_fault = [&] {
-      return was_able && stack_.outages.NoRandomFaultSince(began);
-    };
+    // Its own fault is on any path, so only others exempt it.
+    const char* const earlier = stack_.outages.ExcuseFor(
+        Path::Command().Masters().Relays().Agents().Drains(), began);
     may_exist_ = true;
     const std::string login = std::exchange(stack_.mesos.login, LoginOf("bob"));
     stack_.mesos.Deploy("hog", kHogFile, "--detach");
@@ -60,7 +66,12 @@ class DiskHog final : public Feature {
     const bool were_connected = AreAgentsConnected();
     Delete();
     const bool are_connected = were_connected && AreAgentsConnected();
-    if (!is_only_fault()) return;
+    if (!Judge("a full disk costs no agent",
+               Path()
+                   .Unless(earlier != nullptr, earlier)
+                   .Unless(stack_.faults.latest() > began,
+                           "another fault has followed")))
+      return;
     if (!are_connected || may_exist_ ||
         !stack_.instances.Running(kHog).empty()) {
       Fail("an app that fills its disk takes its agent out of control");
@@ -90,6 +101,7 @@ class DiskHog final : public Feature {
   }
 
   bool may_exist_ = false;
+  io::Instant next_report_;
 };
 
 }  // namespace

@@ -4,7 +4,7 @@
 // * An event that was shown stays, unless newer ones of its kind displace it.
 // * The history has no more successful runs than the hosts have seen.
 // * It names who has created each app and job.
-// * An app whose command has exited in a calm cluster has an ended task.
+// * An app whose command has exited has an ended task.
 // * Another team sees nothing of the shop.
 
 #include "core/client/events.h"
@@ -50,11 +50,13 @@ class Events final : public Feature {
     const auto answers = {stack_.mesos.Marathon(request),
                           stack_.mesos.Chronos(request)};
     stack_.mesos.login = login;
+    const bool is_due = Judge("the history can be read",
+                              Path::Command().Chronos().Relays(), began);
     List all;
     for (const Terminal::Answer& answer : answers) {
       const auto list = client::Decode<client::PastEventList>(answer);
       if (!list.ok()) {
-        if (stack_.AbleSince(began))
+        if (is_due)
           Fail("the history cannot be read: ", list.status().message());
         return std::nullopt;
       }
@@ -78,6 +80,7 @@ class Events final : public Feature {
   }
 
   void CheckKept(const List& events) {
+    Judge("the history keeps its events, and invents none");
     for (const client::PastEvent& old : shown_) {
       size_t alike = 0;
       int64_t count = 0;
@@ -114,20 +117,22 @@ class Events final : public Feature {
     if (last == nullptr) return;
     const std::optional<List> ended = Read("alice", "&tasks=true");
     const std::string task = last->Variable("MESOS_TASK_ID");
-    if (ended && stack_.AbleSince(last->started) &&
+    if (ended &&
+        Judge("the history has each exit",
+              Path().Marathon().Program(*last->host), *last->ended - 10s) &&
         std::ranges::count(*ended, task, &client::PastEvent::task_id) != 1) {
       Fail("the history lacks the end of task ", task);
     }
   }
 
   void ChangeLeader() {
-    if (!stack_.AbleSince(now())) return;
-    stack_.outages.Disturb();
+    stack_.outages.NoteMarathonFailover();
     const std::string login =
         std::exchange(stack_.mesos.login, LoginOf("admin"));
     const Terminal::Answer answer =
         stack_.mesos.Marathon({.method = "DELETE", .target = "/v2/leader"});
     stack_.mesos.login = login;
+    stack_.outages.NoteMarathonFailover();
     stack_.transcript.Add("$ DELETE /v2/leader: ", answer.status().ToString());
   }
 

@@ -30,6 +30,7 @@ std::unique_ptr<Feature> NewNetwork(Stack& stack);
 std::unique_ptr<Feature> NewPlannedChanges(Stack& stack);
 std::unique_ptr<Feature> NewProblems(Stack& stack);
 std::unique_ptr<Feature> NewProjects(Stack& stack);
+std::unique_ptr<Feature> NewRecovery(Stack& stack);
 std::unique_ptr<Feature> NewReleases(Stack& stack);
 std::unique_ptr<Feature> NewReplicas(Stack& stack);
 std::unique_ptr<Feature> NewRequests(Stack& stack);

@@ -4,7 +4,7 @@
 //
 // * The promises of all other features hold for the shop.
 // * The lab never has more than half of the memory.
-// * In a calm cluster, the shop and the bridges get an event stream.
+// * The shop and the bridges get an event stream.
 
 #include <utility>
 
@@ -126,7 +126,8 @@ class GreedyTeam final : public Feature {
     for (const char* user : {"bridge", "alice"}) {
       const auto stream = Subscribe(leader->address(), user);
       stack_.world.RunFor(2s);
-      if (stream->status != 200 && stack_.AbleSince(began)) {
+      if (Judge("others get an event stream", Path::Command(), began) &&
+          stream->status != 200) {
         Fail(user, " gets no event stream beside a greedy team: status ",
              stream->status);
       }

@@ -1,12 +1,10 @@
-// The operator drains hosts, loses them, and reads `mesos status`.
+// The operator drains hosts, loses servers, and reads `mesos status`.
 //
-// * A drain of a calm cluster succeeds. After exit status 0, the host is empty.
-//   That also holds if its command is interrupted, and another one follows it.
+// * A drain succeeds. After exit status 0, the host is empty. That also holds
+//   if its command is interrupted, and another one follows it.
 // * A cancelled drain leaves its agent active.
-// * A rebalancing of a calm cluster ends, and not before its moves.
-// * The instances of a dead host are replaced in time, unless they have
-// volumes.
-// * The status is not "healthy" while a server has long been down, and it is
+// * A rebalancing ends, and not before its moves.
+// * The status is not "healthy" while a program or an app is down, and it is
 //   "healthy" at the end.
 
 #include <algorithm>
@@ -17,9 +15,12 @@
 namespace quorate::sim::stack {
 namespace {
 
-// Five missed pings, the wait for the first of them, and a launch.
-constexpr io::Duration kDetectionTime = 110s;
-constexpr io::Duration kQuickReplacementTime = 30s;
+// The manual's times until the status shows a silent server, agent without
+// suspicion, load balancer and app, with some seconds for the news.
+constexpr io::Duration kServerMissed = 15s;
+constexpr io::Duration kAgentMissed = 45s;
+constexpr io::Duration kBalancerMissed = 90s;
+constexpr io::Duration kAppMissed = 20s;
 
 class Hosts final : public Feature {
  public:
@@ -28,7 +29,6 @@ class Hosts final : public Feature {
   std::vector<Operation> Operations() override {
     return {{"drain", [this](io::Random& random) { Drain(random); }},
             {"rebalance", [this](io::Random&) { Rebalance(); }},
-            {"lose-agent", [this](io::Random& random) { LoseAgent(random); }},
             {"lose-server", [this](io::Random& random) { LoseServer(random); }},
             {"status", [this](io::Random&) { CheckStatus(); }}};
   }
@@ -40,7 +40,7 @@ class Hosts final : public Feature {
 
   void CheckEnd() override {
     const Exit exit = AsAdmin("status");
-    if (!LooksHealthy(exit))
+    if (Judge("the status is healthy at the end") && !LooksHealthy(exit))
       Fail("the status is not healthy at the end:\n", exit.output);
   }
 
@@ -57,18 +57,19 @@ class Hosts final : public Feature {
             !absl::StrContains(exit.output, " degraded "));
   }
 
-  Node& AnyAgent(io::Random& random) {
-    const auto& agents = stack_.product.cluster.agents();
-    return *agents[random.Below(agents.size())];
+  static Path PathOfMoves() {
+    return Path::Command().Masters().Relays().Agents();
   }
 
   // One agent is drained at a time, so the others have room.
   void Drain(io::Random& random) {
     if (stack_.drained != nullptr) return Reactivate();
+    if (agents().size() < 2) return;
     const bool was_sound = stack_.IsSound();
-    stack_.drained = &AnyAgent(random);
+    stack_.drained = agents()[random.Below(agents().size())];
     const bool at_once = random.Below(4) == 0 && stack_.plan.at("force") != 0;
     stack_.shop.Allow(kDb, 0);
+    stack_.shop.is_drained_at_once = at_once;
     if (at_once) AllowOutage();
     RunOptions options{.user = "admin"};
     const bool interrupts = stack_.plan.at("interrupt-drain") != 0;
@@ -85,14 +86,16 @@ class Hosts final : public Feature {
       if (random.Below(2) == 0) return Cancel(id);
       exit = AsAdmin("operations follow " + id);
     }
-    for (const Instance& each : stack_.instances.history()) {
-      if (exit.status.ok() && !each.ended && each.host == stack_.drained) {
-        Fail("a drain exits with 0, but ", each.ToString(), " still runs");
+    if (exit.status.ok() && Judge("a drained host is empty")) {
+      for (const Instance& each : stack_.instances.history()) {
+        if (!each.ended && each.host == stack_.drained)
+          Fail("a drain exits with 0, but ", each.ToString(), " still runs");
       }
     }
-    if (!exit.status.ok() && was_sound && stack_.outages.CalmSince(began)) {
+    if (Judge("a command succeeds", PathOfMoves().Unless(!was_sound, kUnsound),
+              began) &&
+        !exit.status.ok())
       Fail("a drain fails without a cause: ", exit.message);
-    }
     if (random.Below(3) != 0) Reactivate();
   }
 
@@ -118,6 +121,7 @@ class Hosts final : public Feature {
 
   void Cancel(const std::string& id) {
     if (AsAdmin("operations cancel " + id).status.ok() &&
+        Judge("a cancelled drain leaves its host active") &&
         DrainReport()["agents"][0]["state"].AsString("ACTIVE") != "ACTIVE") {
       Fail("the agent is not active after the cancellation of ", id);
     }
@@ -125,10 +129,10 @@ class Hosts final : public Feature {
   }
 
   void Rebalance() {
-    if (stack_.drained != nullptr || !stack_.IsSound()) return;
+    if (!stack_.IsSound()) return;
     const Exit exit = AsAdmin("rebalance /shop");
     const Exit again = AsAdmin("rebalance /shop --dry-run");
-    if (!stack_.outages.CalmSince(exit.began)) return;
+    if (!Judge("a rebalancing ends", PathOfMoves(), exit.began)) return;
     if (absl::IsDeadlineExceeded(exit.status))
       Fail("a rebalancing does not end: ", exit.message);
     if (absl::StrContains(exit.output, "spread evenly") &&
@@ -146,77 +150,45 @@ class Hosts final : public Feature {
     stack_.drained = nullptr;
   }
 
-  void LoseAgent(io::Random& random) {
-    const Apps apps = stack_.SettledApps().value_or(Apps());
-    const io::Instant began = now();
-    const bool was_able = stack_.AbleSince(began);
-    const bool quick = stack_.plan.at("init-settings") != 0;
-    std::vector<Node*> lost = {&AnyAgent(random)};
-    // Without the setting, a new master waits ten minutes for the agent.
-    const bool with_leaders = random.Below(2) == 0 && quick &&
-                              stack_.plan.at("one-by-one") == 0 &&
-                              !stack_.outages.has_role_cut();
-    if (with_leaders) {
-      lost.push_back(stack_.product.cluster.Leader());
-      lost.push_back(stack_.product.marathon.Leader());
-    }
-    for (Node* node : lost) {
-      if (node != nullptr) stack_.outages.PowerOff(*node, kDetectionTime + 30s);
-    }
-    stack_.world.RunFor(kQuickReplacementTime);
-    if (quick && stack_.plan.at("one-by-one") == 0) CheckReplaced(apps, began);
-    if (quick && was_able) CheckServicesReplaced(began);
-    stack_.world.RunFor(kDetectionTime - kQuickReplacementTime);
-    if (was_able) CheckServicesReplaced(began);
-    CheckReplaced(apps, began);
-    CheckStatus();
-  }
-
-  void CheckReplaced(const Apps& apps, io::Instant lost_at) {
-    if (!stack_.outages.NoRandomFaultSince(lost_at)) return;
-    for (const auto& [id, app] : apps) {
-      if (stack_.shop.file.at(id).has_volume ||
-          app.defect != App::Defect::kNone ||
-          std::ssize(stack_.instances.Healthy(id)) >= app.instances) {
-        continue;
-      }
-      FailUnreplaced(id, lost_at);
-    }
-  }
-
-  void CheckServicesReplaced(io::Instant lost_at) {
-    if (!stack_.outages.NoRandomFaultSince(lost_at)) return;
-    for (const auto& [id, replicas] : stack_.stateless_services) {
-      if (std::ssize(stack_.instances.Running(id)) < replicas)
-        FailUnreplaced(id, lost_at);
-    }
-  }
-
-  void FailUnreplaced(const std::string& id, io::Instant lost_at) {
-    Fail("an instance of ", id, " is not replaced ", (now() - lost_at) / 1s,
-         " s after the loss of its host");
-  }
-
   void LoseServer(io::Random& random) {
     const std::vector<Node*>& nodes = stack_.product.nodes;
-    stack_.outages.PowerOff(*nodes[random.Below(nodes.size())],
-                            kDetectionTime + 30s);
-    stack_.world.RunFor(kDetectionTime);
+    stack_.faults.PowerOff(*nodes[random.Below(nodes.size())], 140s);
+    stack_.world.RunFor(random.Between(kServerMissed, 2min));
     CheckStatus();
+  }
+
+  io::Duration TimeToMiss(const Node& node) const {
+    if (dynamic_cast<const HaproxyNode*>(&node)) return kBalancerMissed;
+    const bool is_slow = dynamic_cast<const AgentNode*>(&node) &&
+                         stack_.plan.at("init-settings") == 0;
+    return is_slow ? kAgentMissed : kServerMissed;
   }
 
   void CheckStatus() {
     const io::Instant began = now();
     const Exit exit = AsAdmin("status");
-    if (!LooksHealthy(exit)) return;
+    const auto expect_missed = [&](const std::string& name, const Path& path,
+                                   io::Duration time) {
+      if (Judge("the status shows what is down", path, began - time) &&
+          LooksHealthy(exit))
+        Fail("the status is healthy, although ", name, " is down:\n",
+             exit.output);
+    };
     for (const Node* node : stack_.product.nodes) {
-      // The status does not cover name servers.
-      if (node == &stack_.product.dns ||
-          stack_.outages.Downtime(*node) < kDetectionTime + (now() - began)) {
-        continue;
-      }
-      Fail("the status is healthy, although ", node->name(), " is down:\n",
-           exit.output);
+      const io::Duration time = TimeToMiss(*node);
+      if (stack_.faults.Downtime(*node) < time + (now() - began)) continue;
+      // A new leader starts its clocks anew.
+      expect_missed(node->name(),
+                    (time == kServerMissed ? Path() : Path().Marathon())
+                        .Unless(dynamic_cast<const DnsNode*>(node) != nullptr,
+                                "the status does not cover name servers"),
+                    time);
+    }
+    for (const auto& [id, promise] : stack_.shop.promises) {
+      if (promise.steady && promise.instances > 0 && !stack_.plan.at("https") &&
+          stack_.instances.LongestGap(id, began - kAppMissed) >=
+              now() - began + kAppMissed)
+        expect_missed(id, Path().Launches(), kAppMissed);
     }
   }
 };

@@ -5,10 +5,11 @@
 // * No name is ordered more often than the server allows, through all
 // failovers,
 //   and the name without an address is never ordered.
-// * The load balancer never loses a certificate while it keeps its disk.
-// * In a calm cluster, a certificate is renewed before it expires.
+// * No load balancer loses a certificate.
+// * A certificate is renewed before it expires.
 // * In the end it is valid, and each other name shows its cause.
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -48,23 +49,36 @@ class Https final : public Feature {
                  "HAPROXY_GROUP":"external","HAPROXY_0_ACME":"true",
                  "HAPROXY_0_VHOST":")",
                                   hosts, "\"}}")});
-    has_served_ = stack_.world.RunUntil([&] { return ServesBoth(); }, 1min);
+    has_served_ = stack_.world.RunUntil([&] { return AllServe(); }, 1min);
     if (!has_served_) Fail("the first certificates are not served");
   }
 
   void Tick() override {
     if (!has_served_) return;
-    if (!ServesBoth()) {
-      if (stack_.plan.at("disk-death") == 0) Fail("a certificate is lost");
-    } else if (!IsValid() && stack_.outages.CalmSince(IssuedAt())) {
-      Fail("a certificate expires in a calm cluster");
+    for (const HaproxyNode* balancer : stack_.product.balancers) {
+      if (!balancer->up()) continue;
+      const bool has_failed_read =
+          stack_.world.faults_of(balancer->name()).of(Fault::kReadFailed) > 0;
+      if (Judge("no certificate is lost",
+                has_failed_read ? Path().Marathon().Program(*balancer) : Path(),
+                now() - 1min) &&
+          !ServesBoth(*balancer))
+        return Fail("a certificate is lost at ", balancer->name());
+      if (!ServesBoth(*balancer)) continue;
+      // The order goes through the balancer to which the name leads.
+      const Path path = Path().Marathon().Clocks().Program(*balancer).Program(
+          stack_.product.balancer);
+      if (Judge("a certificate is renewed in time", path,
+                std::min(now(),
+                         IssuedAt(*balancer) + kCertificateLifetime / 2)) &&
+          !IsValid(*balancer))
+        return Fail("a certificate expires at ", balancer->name());
     }
   }
 
   void CheckEnd() override {
     if (!model_) return;
-    if (!stack_.world.RunUntil([&] { return ServesBoth() && IsValid(); },
-                               20min)) {
+    if (!stack_.world.RunUntil([&] { return AllServe(); }, 20min)) {
       return Fail("the certificate is not renewed after the faults");
     }
     const json::Value list = AsAdmin({.target = "/v2/quorate/certificates"});
@@ -87,14 +101,22 @@ class Https final : public Feature {
     return answer.value_or(json::Value());
   }
 
-  bool ServesBoth() const {
-    return model_->certificates.contains(kGoodName) &&
-           model_->certificates.contains(kOnceName);
+  static bool ServesBoth(const HaproxyNode& balancer) {
+    return balancer.https->certificates.contains(kGoodName) &&
+           balancer.https->certificates.contains(kOnceName);
   }
-  io::Instant IssuedAt() const {
-    return issued_at_.at(model_->certificates.at(kGoodName));
+  io::Instant IssuedAt(const HaproxyNode& balancer) const {
+    return issued_at_.at(balancer.https->certificates.at(kGoodName));
   }
-  bool IsValid() const { return now() < IssuedAt() + kCertificateLifetime; }
+  bool IsValid(const HaproxyNode& balancer) const {
+    return now() < IssuedAt(balancer) + kCertificateLifetime;
+  }
+  bool AllServe() const {
+    return std::ranges::all_of(stack_.product.balancers,
+                               [this](const auto* each) {
+                                 return ServesBoth(*each) && IsValid(*each);
+                               });
+  }
 
   absl::StatusOr<marathon::IssuedCertificate> OnOrder(
       const std::string& name, const std::string& thumbprint,
@@ -105,7 +127,9 @@ class Https final : public Feature {
     // every two.
     const int earlier = orders_[name]++;
     const int pauses = name == kRefusedName ? (1 << earlier) - 1 : earlier;
-    if (now() < began_ + pauses * 2min) Fail(name, " is ordered too often");
+    if (Judge("a name is not ordered too often", Path().Clocks(), began_) &&
+        now() < began_ + pauses * 2min)
+      Fail(name, " is ordered too often");
     if (model_->ProofFor(name) != thumbprint || name == kRefusedName ||
         (name == kOnceName && earlier > 0)) {
       return absl::PermissionDeniedError("the order is refused");

@@ -1,7 +1,7 @@
 // The administrator imports new volumes, and kills `mesos run` at its start.
 //
 // * A volume opens only after its import has succeeded.
-// * An import in a calm cluster succeeds.
+// * An import succeeds.
 // * Marathon deletes each abandoned one-off app.
 
 #include <algorithm>
@@ -20,7 +20,8 @@ class Imports final : public Feature {
 
   std::vector<Operation> Operations() override {
     return {{"import-volume", [this](io::Random& random) { Import(random); }},
-            {"abandon-run", [this](io::Random&) { AbandonRun(); }}};
+            {"abandon-run", [this](io::Random&) { AbandonRun(); },
+             /*concurrent=*/true}};
   }
 
   void Repair() override {
@@ -63,7 +64,7 @@ class Imports final : public Feature {
 
   void Import(io::Random& random) {
     const std::string name = absl::StrCat("/moved/data", ++imports_);
-    const bool was_sound = stack_.IsSound() && !stack_.outages.has_role_cut();
+    const bool was_sound = stack_.IsSound();
     const io::Instant began = now();
     if (!Ask("POST", "/v2/quorate/imports" + name, "{}").ok()) return;
     stack_.world.RunFor(random.Between(0s, 6s));
@@ -71,7 +72,7 @@ class Imports final : public Feature {
     if (choice == 0)
       Ask("DELETE", "/v2/quorate/transfers" + name).IgnoreError();
     if (Node* leader = stack_.product.marathon.Leader(); leader && choice == 1)
-      stack_.outages.PowerOff(*leader, 10s);
+      stack_.faults.PowerOff(*leader, 10s);
     stack_.world.RunFor(30s);
     const auto copies = client::Decode<client::VolumeList>(
         Ask("GET", "/v2/quorate/volumes" + name));
@@ -81,10 +82,15 @@ class Imports final : public Feature {
       const client::Transfer& transfer = list->transfers.back();
       const bool is_open = std::ranges::count(copies->volumes, "idle",
                                               &client::VolumeRecord::state) > 0;
-      if (is_open && !transfer.switched)
+      if (Judge("a volume opens only after its import") && is_open &&
+          !transfer.switched)
         Fail(name, " is open without its data");
-      if (!is_open && choice == 2 && was_sound && stack_.AbleSince(began) &&
-          !stack_.outages.has_role_cut())
+      if (choice != 0 &&
+          Judge("a transfer succeeds",
+                Path::Command().Launches().Agents().Links().Unless(!was_sound,
+                                                                   kUnsound),
+                began) &&
+          !is_open)
         Fail("an import fails without a cause: ", transfer.step, " ",
              transfer.error);
     }

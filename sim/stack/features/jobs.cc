@@ -1,8 +1,8 @@
 // One job runs every 20 s, and the operator starts another by hand.
 //
-// * In a calm cluster, the scheduled job keeps running.
-// * Chronos reports no more successful runs than the hosts have seen, and in a
-//   calm cluster a run that it has accepted takes place.
+// * The scheduled job keeps running.
+// * Chronos reports no more successful runs than the hosts have seen, and a run
+//   that it has accepted takes place.
 
 #include <algorithm>
 #include <map>
@@ -13,7 +13,6 @@
 namespace quorate::sim::stack {
 namespace {
 
-constexpr char kScheduledJob[] = "shop-report";
 constexpr char kManualJob[] = "shop-migrate";
 
 class Jobs final : public Feature {
@@ -27,7 +26,8 @@ class Jobs final : public Feature {
   }
 
   std::vector<Operation> Operations() override {
-    return {{"run-job", [this](io::Random&) { RunByHand(); }}};
+    return {
+        {"run-job", [this](io::Random&) { RunByHand(); }, /*concurrent=*/true}};
   }
 
   void OnEnded(const Instance& instance) override {
@@ -37,11 +37,12 @@ class Jobs final : public Feature {
   }
 
   void Tick() override {
-    if (last_scheduled_ &&
-        now() >
-            std::max(*last_scheduled_, stack_.outages.calm_since()) + 1min) {
+    if (!last_scheduled_ || now() < next_look_) return;
+    next_look_ = now() + 5s;
+    if (Judge("a scheduled job runs", PathOf(kScheduledJob, *last_scheduled_),
+              now() - 1min) &&
+        now() > *last_scheduled_ + 1min)
       Fail("a scheduled job makes no progress for a minute");
-    }
   }
 
   void CheckEnd() override {
@@ -56,6 +57,15 @@ class Jobs final : public Feature {
   }
 
  private:
+  // Chronos keeps Mesos' timeouts, so it may wait as long as an agent is down
+  // that has had a run since the job's last success.
+  Path PathOf(const char* job, io::Instant last_success) {
+    Path path = Path().Chronos().Clocks().Launches();
+    if (!stack_.outages.IsClear(Path().Launches().App(job), last_success))
+      path.Agents();
+    return path;
+  }
+
   void Create(const char* name, const char* schedule) {
     const Terminal::Answer answer = stack_.mesos.Chronos(
         {.method = "POST",
@@ -71,16 +81,22 @@ class Jobs final : public Feature {
   void RunByHand() {
     const io::Instant began = now();
     const int before = successes_[kManualJob];
+    if (!manual_since_) manual_since_ = began;
     const Exit exit =
         stack_.mesos.Run(absl::StrCat("run --detach ", kManualJob));
     stack_.world.RunFor(15s);
-    if (successes_[kManualJob] == before && stack_.AbleSince(began)) {
+    if (Judge("a requested run takes place",
+              PathOf(kManualJob, *manual_since_).Relays(), began) &&
+        successes_[kManualJob] == before)
       Fail("a run by hand makes no progress: ", exit.message);
-    }
+    if (successes_[kManualJob] > before) manual_since_.reset();
   }
 
   std::map<std::string, int> successes_;  // By job.
   std::optional<io::Instant> last_scheduled_;
+  std::optional<io::Instant>
+      manual_since_;  // The oldest request without a run.
+  io::Instant next_look_;
 };
 
 }  // namespace

@@ -3,9 +3,9 @@
 // fail, and some shippers cannot start.
 //
 // * A migration runs at most once, and no ledger starts before its success.
-// * A calm cluster has one shipper on each agent, and ledgers with the indexes
+// * There is one shipper on each agent, and ledgers with the indexes
 //   from 1 to their number. Each app has one revision.
-// * A calm cluster stops one shipper at a time, and a drain stops it last.
+// * An upgrade stops one shipper at a time, and a drain stops it last.
 
 #include <algorithm>
 #include <set>
@@ -28,7 +28,8 @@ class AppModes final : public Feature {
   using Feature::Feature;
 
   void SetUp() override {
-    if (stack_.plan.at("app-modes") != 0) ExpectSuccess(Deploy(Flaw::kNone, 3));
+    if (stack_.plan.at("app-modes") != 0)
+      ExpectSuccess(Deploy(Flaw::kNone, 3), Path::Command().Agents());
   }
 
   std::vector<Operation> Operations() override {
@@ -36,6 +37,8 @@ class AppModes final : public Feature {
   }
 
   void OnStarted(const Instance& instance) override {
+    if (instance.app == kMigration || instance.app == kLedger)
+      Judge("a migration runs once, and first");
     if (instance.app == kMigration && !begun_.insert(instance.revision).second)
       Fail("a migration runs twice: ", instance.ToString());
     if (instance.app == kLedger && !migrated_.contains(instance.revision))
@@ -45,9 +48,10 @@ class AppModes final : public Feature {
   void OnEnded(const Instance& instance) override {
     if (instance.app == kMigration && instance.wait_status == 0)
       migrated_.insert(instance.revision);
-    if (instance.app != kShipper || !instance.wait_status || !is_orderly_ ||
-        !stack_.outages.CalmSince(settled_at_))
-      return;
+    if (instance.app != kShipper || !instance.wait_status) return;
+    Path path = Path().Marathon().Agents().Unless(!is_orderly_, kUnsound);
+    if (stack_.drained == nullptr) path.Drains();
+    if (!Judge("shippers stop in order", path, settled_at_)) return;
     if (instance.host == stack_.drained) return CheckIsLast(instance);
     if (stack_.drained == nullptr &&
         stack_.instances.Running(kShipper).size() + 1 < agents().size())
@@ -60,29 +64,27 @@ class AppModes final : public Feature {
     const Terminal::Answer apps = AsPay([&] {
       return stack_.mesos.Marathon({.target = "/v2/quorate/apps/pay/books"});
     });
-    if (!apps.ok() || !stack_.AbleSince(began)) return;
+    if (!apps.ok()) return;
     for (const json::Value& app : (*apps)["apps"].items()) {
       if (!app["deploymentId"].is_null()) return;
     }
     // An agent that was away during an upgrade catches up afterwards.
-    if (!stack_.world.RunUntil([&] { return Deviation().empty(); }, 30s)) {
-      if (stack_.AbleSince(began)) Fail(Deviation());
-      return;
-    }
+    const Path path = Path().Marathon().Agents().Drains();
+    if (stack_.outages.IsClear(path, began))
+      stack_.world.RunUntil([&] { return Deviation().empty(); }, 30s);
+    if (!Judge("each agent has its shipper", path, began)) return;
+    if (!Deviation().empty()) return Fail(Deviation());
     is_orderly_ = true;
     settled_at_ = now();
   }
 
   void Repair() override {
-    if (revision_ > 0) ExpectSuccess(Deploy(Flaw::kNone, 3));
+    if (revision_ > 0)
+      ExpectSuccess(Deploy(Flaw::kNone, 3), Path::Command().Agents());
   }
 
  private:
   enum class Flaw { kNone, kMigrationFails, kShipperExits };
-
-  const std::vector<AgentNode*>& agents() const {
-    return stack_.product.cluster.agents();
-  }
 
   template <typename Command>
   std::invoke_result_t<Command> AsPay(const Command& command) {

@@ -2,8 +2,7 @@
 // at any moment of that, and other commands may follow before it ends. data.cc
 // checks the rows.
 //
-// * A move in a calm cluster succeeds, and the database then runs on the
-// target.
+// * A move succeeds with a short gap, and the database then runs on the target.
 // * So does a backup, whatever became of the last one, and it restarts nothing.
 // * Every transfer ends, and leaves the database thawed.
 // * The latest backup has the rows from before the last one that succeeded.
@@ -20,14 +19,14 @@
 namespace quorate::sim::stack {
 namespace {
 
+// A stop, the copy of the last changes, and a start.
+constexpr io::Duration kLongestGapOfMove = 20s;
+
 class Moves final : public Feature {
  public:
   using Feature::Feature;
 
-  void SetUp() override {
-    const auto& agents = stack_.product.cluster.agents();
-    AddVolumeTasks({agents.begin(), agents.end()});
-  }
+  void SetUp() override { AddVolumeTasks({agents().begin(), agents().end()}); }
 
   std::vector<Operation> Operations() override {
     return {{"move-volume", [this](io::Random& random) { Move(random); }},
@@ -35,7 +34,9 @@ class Moves final : public Feature {
   }
 
   void Tick() override {
-    if (may_run_) stack_.shop.Allow(kDb, 0);
+    if (!may_run_) return;
+    stack_.shop.AllowGap(kDb);
+    stack_.outages.NoteTransfer(kDb);
   }
   void OnSettled(const Apps&) override {
     Tick();
@@ -82,8 +83,7 @@ class Moves final : public Feature {
 
   // Returns true if nothing was in the transfer's way, and it has succeeded.
   bool Transfer(const std::string& request, io::Random& random) {
-    const bool was_sound =
-        !may_run_ && stack_.IsSound() && !stack_.outages.has_role_cut();
+    const bool was_sound = stack_.IsSound();
     const io::Instant began = now();
     may_run_ = true;
     Tick();
@@ -94,10 +94,7 @@ class Moves final : public Feature {
     if (choice == 2)
       stack_.transcript.Add("$ mesos volume cancel: ",
                             Ask("DELETE", "").status().ToString());
-    if (choice == 0 || choice == 2) {
-      stack_.outages.Disturb();
-      return false;
-    }
+    if (choice == 0 || choice == 2) return false;
     if (choice == 1) PowerOffAny(random);
     for (int i = 0; i < 90 && may_run_; ++i) {
       stack_.world.RunFor(1s);
@@ -105,7 +102,9 @@ class Moves final : public Feature {
     }
     stack_.transcript.Add("the ", last_.kind, " is ", last_.state, ", ",
                           last_.step, " ", last_.error);
-    if (!was_sound || !stack_.AbleSince(began) || stack_.outages.has_role_cut())
+    if (!Judge("a transfer succeeds",
+               Path::Command().Agents().Links().Unless(!was_sound, kUnsound),
+               began))
       return false;
     if (started.ok() && last_.state == "succeeded") return true;
     Fail("a ", last_.kind, " fails without a cause: ", started.message(),
@@ -114,7 +113,12 @@ class Moves final : public Feature {
   }
 
   void Move(io::Random& random) {
-    if (!Transfer(R"({"kind": "move"})", random)) return;
+    const io::Instant began = now();
+    if (agents().size() < 2 || !Transfer(R"({"kind": "move"})", random)) return;
+    const io::Duration gap = stack_.instances.LongestGap(kDb, began);
+    if (!stack_.instances.Running(kDb).empty() &&
+        Judge("the database is down briefly") && gap > kLongestGapOfMove)
+      Fail("the database was down for ", gap / 1s, " s in a move");
     for (const Instance* db : stack_.instances.Running(kDb)) {
       if (db->host->ip() != last_.to)
         Fail("the volume has moved to ", last_.to, " without ", db->ToString());
@@ -171,7 +175,7 @@ class Moves final : public Feature {
                  product.cluster.agents().end());
     Node* node = nodes[random.Below(nodes.size())];
     if (node != nullptr)
-      stack_.outages.PowerOff(*node, random.Between(1s, 100s));
+      stack_.faults.PowerOff(*node, random.Between(1s, 100s));
   }
 
   bool may_run_ = false;

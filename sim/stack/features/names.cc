@@ -1,6 +1,6 @@
 // A Compose project has a server with a UDP port, its sidecar, and two clients.
 // The administrator restarts them. Each second, every instance asks its host's
-// resolver. Within a minute in a calm cluster:
+// resolver. Within a minute:
 //
 // * Docker's names lead to the right instances, and end at the networks.
 // * The UDP port of each host leads to the server.
@@ -37,7 +37,8 @@ class DockerNames final : public Feature {
     stack_.product.remote.images["registry.test/voice:1"].command =
         "sleep 1000000";
     stack_.mesos.files["/voice/compose.yaml"] = kVoiceFile;
-    ExpectSuccess(stack_.mesos.Run("deploy /voice", {.user = "admin"}));
+    ExpectSuccess(stack_.mesos.Run("deploy /voice", {.user = "admin"}),
+                  Path::Rollout("/voice/"));
     deployed_ = true;
     right_at_ = now();
   }
@@ -49,7 +50,8 @@ class DockerNames final : public Feature {
                ExpectSuccess(
                    stack_.mesos.Run(absl::StrCat("restart --force voice/",
                                                  kServices[random.Below(3)]),
-                                    {.user = "admin"}));
+                                    {.user = "admin"}),
+                   Path::Rollout("/voice/"));
                right_at_ = now();
              }}};
   }
@@ -59,8 +61,12 @@ class DockerNames final : public Feature {
     next_look_ = now() + 1s;
     const std::string fault = Deviation();
     was_right_ |= fault.empty();
-    if (fault.empty() || !stack_.AbleSince(right_at_)) right_at_ = now();
-    if (now() > right_at_ + 1min) Fail(fault);
+    if (fault.empty()) right_at_ = now();
+    if (Judge("Docker's names work",
+              Path().Marathon().Launches().App("/voice/"),
+              fault.empty() ? now() : now() - 1min) &&
+        now() > right_at_ + 1min)
+      Fail(fault);
   }
 
   void CheckEnd() override {

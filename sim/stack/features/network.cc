@@ -4,7 +4,8 @@
 //
 // * No address has two owners, and an app's address never changes.
 // * No connection reaches the wrong app, or one that shares no network.
-// * In a calm cluster, no connection to an app with instances fails.
+// * No connection to an app with instances fails. The leaders are needed only
+//   when its instances change.
 
 #include <algorithm>
 #include <map>
@@ -29,7 +30,8 @@ class ClusterNetworks final : public Feature {
   }
 
   std::vector<Operation> Operations() override {
-    return {{"network", [this](io::Random& random) { Change(random); }}};
+    return {{"network", [this](io::Random& random) { Change(random); },
+             /*concurrent=*/true}};
   }
 
   void Tick() override {
@@ -49,9 +51,15 @@ class ClusterNetworks final : public Feature {
     }
   }
 
+  void OnStarted(const Instance& instance) override {
+    if (instance.app.starts_with("/pay/")) changed_at_ = now();
+  }
+
   // The look of each second could miss the moment after a kill.
   void OnEnded(const Instance& instance) override {
-    if (!instance.app.starts_with("/pay/") || !instance.wait_status) return;
+    if (!instance.app.starts_with("/pay/")) return;
+    changed_at_ = now();
+    if (!instance.wait_status) return;
     next_look_ = now();
     Tick();
   }
@@ -91,8 +99,7 @@ class ClusterNetworks final : public Feature {
         stack_.transcript.Add("it is refused");
       return;
     }
-    const auto& agents = stack_.product.cluster.agents();
-    const std::string name = agents[random.Below(agents.size())]->name();
+    const std::string name = agents()[random.Below(agents().size())]->name();
     stack_.transcript.Add("the firewall of ", name, " is reloaded");
     stack_.product.remote.kernels.at(name).FlushRules();
     restored_by_ = now() + 2s;
@@ -120,6 +127,19 @@ class ClusterNetworks final : public Feature {
                                                                      : nullptr;
   }
 
+  Path PathOf(const Instance& caller, const Member& to) {
+    Path path =
+        Path()
+            .Program(*caller.host)
+            .App(to.id())
+            .Unless(now() <= restored_by_, "a firewall was just reloaded");
+    const io::Instant unheard =
+        stack_.outages.HeldUpSince(Path().Marathon(), now()) -
+        Outages::kReplacement;
+    if (changed_at_ >= unheard) path.Marathon();
+    return path;
+  }
+
   void Call(const Instance& caller, const Member& from, const Member& to) {
     const Instances::List servers = stack_.instances.Running(to.id());
     const auto shared = std::ranges::find_first_of(from.networks, to.networks);
@@ -130,10 +150,12 @@ class ClusterNetworks final : public Feature {
       }
       return;
     }
-    const bool is_due = stack_.AbleSince(now()) && now() > restored_by_ &&
-                        std::ranges::any_of(servers, [&](const Instance* each) {
-                          return now() > each->started + 2s;
-                        });
+    const bool is_due = std::ranges::any_of(servers,
+                                            [&](const Instance* each) {
+                                              return now() > each->started + 2s;
+                                            }) &&
+                        Judge("a connection in the cluster network works",
+                              PathOf(caller, to), now() - 2s);
     const std::set<std::string> backends = Look(caller, to, *shared);
     bool works = !backends.empty();
     for (const std::string& backend : backends) {
@@ -167,6 +189,7 @@ class ClusterNetworks final : public Feature {
   int revision_ = 0;
   int64_t connections_ = 0;
   io::Instant next_look_;
+  io::Instant changed_at_;  // When an instance last started or ended.
   io::Instant restored_by_;
   std::map<std::string, const Instance*> owners_;  // By address.
   std::map<std::string, std::string> addresses_;   // By the app's name.

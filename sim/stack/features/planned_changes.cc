@@ -2,7 +2,7 @@
 // only 12 s after their start. The file declares the port of `till`, and not
 // that of `stock`. The operator releases it, drains hosts and shuts them down.
 //
-// * In a calm cluster, no call reaches an instance that does not listen, and no
+// * No call reaches an instance that does not listen, and no
 //   instance ends during a request, which takes 8 s.
 // * Under any fault, an agent that lets its host shut down has no task left.
 
@@ -56,8 +56,8 @@ class PlannedChanges final : public Feature {
   }
 
   void OnEnded(const Instance& instance) override {
-    if (instance.wait_status && IsPromised() &&
-        now() < busy_until_[instance.spec.id])
+    if (instance.wait_status && instance.app.starts_with("/booth/") &&
+        IsPromised() && now() < busy_until_[instance.spec.id])
       Fail(instance.ToString(), " is stopped during a request");
   }
 
@@ -68,8 +68,11 @@ class PlannedChanges final : public Feature {
   bool Listens(const Instance& instance) const {
     return now() >= instance.started + kTimeToListen;
   }
-  bool IsPromised() const {
-    return began_ && stack_.outages.NoRandomFaultSince(*began_);
+  bool IsPromised() {
+    return began_ &&
+           Judge("a planned change refuses no call",
+                 Path().Marathon().Agents().Unless(!was_sound_, kUnsound),
+                 *began_);
   }
   const KernelNetwork& KernelOf(const Instance& instance) const {
     return stack_.product.remote.kernels.at(instance.host->name());
@@ -79,30 +82,34 @@ class PlannedChanges final : public Feature {
     const KernelNetwork& kernel = KernelOf(caller);
     std::set<std::string> backends = kernel.BackendsOf(absl::StrJoin(
         kernel.Resolve(service + ".default.booth.quorate.internal."), " "));
-    if (backends.empty() && IsPromised())
+    const bool is_promised = IsPromised();
+    if (backends.empty() && is_promised)
       return Fail("a call to ", service, " has no server");
     for (const Instance* each : Running(service)) {
       if (Listens(*each) &&
           backends.erase(KernelOf(*each).AddressOf(each->spec.id)) > 0)
         busy_until_[each->spec.id] = now() + kRequestTime;
     }
-    if (!backends.empty() && IsPromised())
+    if (!backends.empty() && is_promised)
       Fail("a call to ", service, " is refused at ", *backends.begin());
   }
 
   void Change(io::Random& random) {
     const Instances::List tills = Running("till");
     if (tills.empty()) return;
-    if (stack_.IsSound() && !stack_.outages.has_role_cut() &&
+    was_sound_ =
+        stack_.IsSound() &&
         std::ranges::all_of(Running("stock"),
                             [this](auto* each) { return Listens(*each); }) &&
-        Listens(*tills.front()))
-      began_ = now();
-    AgentNode& host = **std::ranges::find(stack_.product.cluster.agents(),
-                                          tills.front()->host);
+        Listens(*tills.front());
+    began_ = now();
+    AgentNode& host = **std::ranges::find(agents(), tills.front()->host);
     const uint64_t kind = random.Below(3);
+    // The only host has nowhere to send its instances.
+    if (kind == 2 && agents().size() < 2) began_.reset();
     if (kind == 0) Release();
-    if (kind == 1 && stack_.drained == nullptr) Drain(host);
+    if (kind == 1 && stack_.drained == nullptr && agents().size() > 1)
+      Drain(host);
     if (kind == 2) ShutDown(host, random);
     began_.reset();
   }
@@ -110,12 +117,14 @@ class PlannedChanges final : public Feature {
   void Release() {
     stack_.mesos.files["/booth/compose.yaml"] =
         absl::Substitute(kBoothFile, ++release_);
-    ExpectSuccess(stack_.mesos.Run("deploy /booth --force", {.user = "admin"}));
+    ExpectSuccess(stack_.mesos.Run("deploy /booth --force", {.user = "admin"}),
+                  Path::Rollout("/booth/"));
   }
 
   // hosts.cc repairs a drain that cannot be ended here.
   void Drain(AgentNode& host) {
     stack_.drained = &host;
+    stack_.shop.is_drained_at_once = false;
     stack_.shop.Allow(kDb, 0);
     const RunOptions admin{.user = "admin"};
     stack_.mesos.Run("drain --require_marathon " + host.ip(), admin);
@@ -131,15 +140,14 @@ class PlannedChanges final : public Feature {
     stack_.shop.Allow(kDb, 0);
     host.process()->Later(0s, "SIGPWR",
                           [&host] { host.role()->PrepareForPowerOff(); });
-    stack_.world.RunUntil(
-        [&] {
-          stack_.outages.Disturb();
-          for (const auto& [id, app] : stack_.shop.file) {
-            if (!IsPromised()) stack_.shop.Allow(id, 0);
-          }
-          return !host.running();
-        },
-        4min);
+    for (int i = 0; i < 4 * 240 && host.running() && !stack_.world.failure();
+         ++i) {
+      stack_.outages.NoteDrain(host);
+      for (const auto& [id, app] : stack_.shop.file) {
+        if (!IsPromised()) stack_.shop.Allow(id, 0);
+      }
+      stack_.world.RunUntil([&] { return !host.running(); }, 250ms);
+    }
     if (host.running() && IsPromised()) Fail("a shutdown does not end");
     const bool is_orderly =
         !host.running() && host.ended()->message.ends_with("shut down now");
@@ -147,12 +155,13 @@ class PlannedChanges final : public Feature {
       if (is_orderly && each.host == &host && !each.ended)
         Fail("a shutdown leaves ", each.ToString(), " to the init system");
     }
-    stack_.outages.PowerOff(host, random.Between(1s, 2min));
+    stack_.faults.PowerOff(host, random.Between(1s, 2min));
     stack_.world.RunFor(kTimeToListen + 10s);
   }
 
   int release_ = 0;
-  std::optional<io::Instant> began_;  // It is set during a change in calm.
+  std::optional<io::Instant> began_;  // It is set during a change.
+  bool was_sound_ = false;
   std::map<std::string, io::Instant> busy_until_;  // By container id.
 };
 

@@ -1,14 +1,12 @@
 // The operator reads the list of problems, and has a webhook.
 //
 // * An app that has long had no healthy instance is listed, and one that has
-// long
-//   been healthy is not listed as down.
-// * A calm cluster lists no host, log or network.
+//   long been healthy is not listed as down.
+// * No host, log or network is listed without a fault.
 // * A dead host and its database reach the webhook in time, also if the leader
 //   dies meanwhile.
 // * In the end only the operator's mistakes are listed, and the webhook has
-// been
-//   told of the end of all else.
+//   been told of the end of all else.
 
 #include <algorithm>
 #include <map>
@@ -31,7 +29,8 @@ class Problems final : public Feature {
   void SetUp() override {
     if (!has_webhook_) return;
     ExpectSuccess(stack_.mesos.Run("alerts add alertmanager http://alerts.test",
-                                   {.user = "admin"}));
+                                   {.user = "admin"}),
+                  Path().Masters().Relays());
   }
 
   std::vector<Operation> Operations() override {
@@ -41,16 +40,24 @@ class Problems final : public Feature {
   void OnSettled(const Apps& apps) override {
     const io::Instant began = now();
     const std::optional<List> listed = has_webhook_ ? Listed() : std::nullopt;
-    if (!listed || stack_.outages.has_role_cut()) return;
-    stack_.world.RunFor(1s);  // A fault is seen at the next tick.
-    if (!stack_.AbleSince(began - kAlertTime)) return;
-    for (const auto& [id, summary] : *listed) {
-      if (id.starts_with("host_down") || id.starts_with("log_") ||
-          id.starts_with("network"))
-        Fail("a calm cluster lists that ", summary);
-    }
-    if (stack_.instances.last_change() > began - kAlertTime) return;
+    if (!listed) return;
+    const auto expect_none = [&](const char* kind, Path path) {
+      if (!Judge("no problem is listed without a cause", path.Marathon(),
+                 began - kAlertTime))
+        return;
+      for (const auto& [id, summary] : *listed) {
+        if (id.starts_with(kind)) Fail("a sound cluster lists that ", summary);
+      }
+    };
+    expect_none("host_down", Path().Agents());
+    expect_none("log_", Path().Servers());
+    expect_none("network", Path().Agents().Links());
     for (const auto& [id, app] : apps) {
+      const Path path = Path().Marathon().App(id).Unless(
+          stack_.instances.last_change() > began - kAlertTime,
+          "an instance has just started or ended");
+      if (!Judge("an app is listed while it is down", path, began - kAlertTime))
+        continue;
       const bool down =
           app.instances > 0 && stack_.instances.Healthy(id).empty();
       if (down != listed->contains("app_down:app:" + id))
@@ -109,24 +116,23 @@ class Problems final : public Feature {
   }
 
   void LoseDatabase(io::Random& random) {
-    if (!stack_.IsSound() || stack_.outages.has_role_cut()) return;
+    if (!stack_.IsSound()) return;
     const Instances::List db = stack_.instances.Healthy(kDb);
     if (db.size() != 1) return;
-    const io::Instant began = now();
-    for (Node* node : stack_.product.nodes) {
-      if (node == db[0]->host) stack_.outages.PowerOff(*node, 140s);
-    }
+    stack_.faults.PowerOff(*db[0]->host, 3min);
     const bool quick = stack_.plan.at("init-settings") != 0;
     if (quick && random.Below(2) == 0) {
       stack_.world.RunFor(random.Between(0s, 25s));
       if (Node* leader = stack_.product.cluster.Leader())
-        stack_.outages.PowerOff(*leader, 1min);
+        stack_.faults.PowerOff(*leader, 1min);
     }
-    stack_.world.RunFor(quick ? kAlertTime : 2min);
+    stack_.world.RunFor(stack_.outages.detection() + 2 * kAlertTime);
     const bool told = server_.Fires("host_down") &&
                       (!stack_.shop.file.at(kDb).has_volume ||
                        server_.Fires(absl::StrCat("app_down:app:", kDb)));
-    if (!told && stack_.outages.NoRandomFaultSince(began))
+    if (Judge("the webhook learns of a dead host", Path().Marathon().Launches(),
+              now() - kAlertTime) &&
+        !told)
       Fail("after the loss of the database's host, the webhook has only: ",
            absl::StrJoin(server_.firing, ", "));
   }

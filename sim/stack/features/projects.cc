@@ -7,7 +7,7 @@
 // * After a failed release or a refusal, the earlier file runs.
 // * A dry run refuses what the deployment refuses, and nothing else.
 //
-// All but the first hold in a calm cluster. hosts.cc checks the loss of a host.
+// recovery.cc checks the loss of a host.
 
 #include <algorithm>
 #include <functional>
@@ -60,6 +60,7 @@ class Projects final : public Feature {
 
   void OnStarted(const Instance& instance) override {
     if (!instance.app.starts_with(kBlog)) return;
+    Judge("no service starts without its migration or its data");
     const auto need = migration_of_.find(instance.revision);
     if (need != migration_of_.end() && !completed_.contains(need->second))
       Fail(instance.ToString(), " starts without its migration");
@@ -77,7 +78,8 @@ class Projects final : public Feature {
   }
 
   void Repair() override {
-    if (!file_.empty() && !deployed_) ExpectSuccess(Deploy(file_, "--force"));
+    if (!file_.empty() && !deployed_)
+      ExpectSuccess(Deploy(file_, "--force"), rollout_);
   }
 
  private:
@@ -88,7 +90,7 @@ class Projects final : public Feature {
   void Edit(io::Random& random) {
     for (uint64_t edits = 1 + random.Below(3); edits > 0; --edits)
       author_.Edit(file_, random);
-    ExpectSuccess(Deploy(file_, deployed_ ? "" : "--force"));
+    ExpectSuccess(Deploy(file_, deployed_ ? "" : "--force"), rollout_);
   }
 
   void ReleaseCrash(io::Random& random) {
@@ -172,7 +174,9 @@ class Projects final : public Feature {
     author_.Release(file, random);
     Write(file, ComposeAuthor::Mistype(file, random));
     const Exit exit = PreviewAndDeploy("");
-    if (!IsUndisturbed(exit.began)) return SetDeployed(std::nullopt);
+    if (!Judge("a mistake in a file is refused", Path::Command().Launches(),
+               exit.began))
+      return SetDeployed(std::nullopt);
     if (!IsRefusal(exit)) Fail("a file with a mistake is accepted");
     ExpectRunning(*deployed_, exit.began, 0s, "a file was refused");
     CheckUntouched(*deployed_, *deployed_, exit);
@@ -182,17 +186,17 @@ class Projects final : public Feature {
     if (!deployed_) return;
     SetDeployed(std::nullopt);
     const Exit stop = Run("stop blog");
-    ExpectSuccess(stop);
+    ExpectSuccess(stop, rollout_);
     if (!stop.status.ok()) return;
     ExpectRunning({}, stop.began, 0s, "a command exits with 0");
     stack_.world.RunFor(random.Between(0s, 10s));
     const Exit start = Run("start blog");
-    ExpectSuccess(start);
+    ExpectSuccess(start, rollout_);
     CheckOutcome(file_, start);
     if (!deployed_ || random.Below(2) == 0) return;
     SetDeployed(std::nullopt);
     const Exit restart = Run("restart blog");
-    ExpectSuccess(restart);
+    ExpectSuccess(restart, rollout_);
     CheckOutcome(file_, restart);
   }
 
@@ -201,10 +205,10 @@ class Projects final : public Feature {
     ComposeFile file = file_;
     author_.Edit(file, random);
     author_.Release(file, random);
-    ExpectSuccess(Deploy(file));
+    ExpectSuccess(Deploy(file), rollout_);
     if (!deployed_) return;
     const Exit exit = Run("rollback blog");
-    ExpectSuccess(exit);
+    ExpectSuccess(exit, rollout_);
     CheckOutcome(file_, exit);
   }
 
@@ -229,7 +233,9 @@ class Projects final : public Feature {
     if (!deployed_) return Run(line);
     const Exit preview = Run(line + " --dry-run");
     Exit exit = Run(line);
-    if (IsRefusal(preview) != IsRefusal(exit) && IsUndisturbed(preview.began))
+    if (Judge("a dry run agrees with its deployment", rollout_,
+              preview.began) &&
+        IsRefusal(preview) != IsRefusal(exit))
       Fail("a dry run and its deployment disagree: ", preview.message, "; ",
            exit.message);
     return exit;
@@ -240,12 +246,6 @@ class Projects final : public Feature {
     Exit exit = PreviewAndDeploy(flags);
     CheckOutcome(file, exit);
     return exit;
-  }
-
-  // A fault is seen only at the next tick.
-  bool IsUndisturbed(io::Instant since) {
-    stack_.outages.Tick();
-    return stack_.AbleSince(since);
   }
 
   void SetDeployed(const std::optional<ComposeFile>& file) {
@@ -259,16 +259,17 @@ class Projects final : public Feature {
 
   // `exit` is that of a command that should make `file` run.
   void CheckOutcome(const ComposeFile& file, const Exit& exit) {
-    const bool is_undisturbed = IsUndisturbed(exit.began);
-    if (deployed_ && is_undisturbed) CheckUntouched(*deployed_, file, exit);
+    if (deployed_) CheckUntouched(*deployed_, file, exit);
     SetDeployed(exit.status.ok() ? std::optional(file) : std::nullopt);
-    if (!exit.status.ok() || !is_undisturbed) return;
+    if (!exit.status.ok()) return;
     for (const auto& [name, service] : file) {
       for (const Instance* each : EndedSince(name, exit.began)) {
         if (each->revision != service.release ||
             each->wait_status != ExitStatus(1))
           continue;
-        if (*each->ended + kNewsTime < now())
+        if (Judge("exit status 0 is true",
+                  Path().Marathon().Program(*each->host), exit.began) &&
+            *each->ended + kNewsTime < now())
           Fail("a command exits with 0, but its release has crashed: ",
                each->ToString());
         return;
@@ -289,6 +290,11 @@ class Projects final : public Feature {
 
   void CheckUntouched(const ComposeFile& before, const ComposeFile& after,
                       const Exit& exit) {
+    if (!Judge("an unchanged container stays",
+               Path().App(kBlog).Unless(!exit.status.ok() && !IsRefusal(exit),
+                                        "the command has failed"),
+               exit.began))
+      return;
     for (const auto& [name, old] : before) {
       if (!after.contains(name) || !after.at(name).HasContainerOf(old))
         continue;
@@ -306,27 +312,35 @@ class Projects final : public Feature {
       if (!each.ended && each.app.starts_with(kBlog))
         running.insert(absl::StrCat(each.app, " r", each.revision));
     }
-    auto servers = stack_.product.balancer.Servers();
     std::string unserved;
     for (const auto& [name, service] : file) {
       if (name == kMigrationService) continue;
       for (int i = 0; i < service.count(); ++i)
         wanted.insert(absl::StrCat(IdOf(name), " r", service.release));
-      if (service.port != 0 && servers[service.port].empty())
-        unserved = absl::StrCat("nothing serves port ", service.port);
+      for (const HaproxyNode* balancer : stack_.SoundBalancers()) {
+        if (service.port != 0 && balancer->Servers()[service.port].empty())
+          unserved = absl::StrCat("nothing serves port ", service.port, " at ",
+                                  balancer->name());
+      }
     }
     if (running == wanted) return unserved;
     return absl::StrCat("[", absl::StrJoin(running, ", "), "] run instead of [",
                         absl::StrJoin(wanted, ", "), "]");
   }
 
-  void ExpectRunning(const ComposeFile& file, io::Instant calm_since,
+  void ExpectRunning(const ComposeFile& file, io::Instant since,
                      io::Duration within, const char* occasion) {
-    for (; !Deviation(file).empty() && IsUndisturbed(calm_since);
-         within -= 1s) {
-      if (within <= 0s) return Fail(occasion, ", but ", Deviation(file));
+    const bool is_exit = within == 0s;
+    Path path = Path().Marathon().App(kBlog);
+    if (!is_exit) path.Launches();
+    for (; within > 0s && !Deviation(file).empty() &&
+           stack_.outages.IsClear(path, since);
+         within -= 1s)
       stack_.world.RunFor(1s);
-    }
+    if (Judge(is_exit ? "exit status 0 is true" : "a settled app runs", path,
+              since) &&
+        !Deviation(file).empty())
+      Fail(occasion, ", but ", Deviation(file));
   }
 
   // The first instance writes a file to the volume.
@@ -351,6 +365,7 @@ class Projects final : public Feature {
     return disk.WriteFileDurably(volume + "/post", "hello");
   }
 
+  const Path rollout_ = Path::Rollout(kBlog);
   ComposeAuthor author_;
   ComposeFile
       file_;  // It has no mistake. It is empty in a run without Compose.

@@ -40,6 +40,7 @@ class Releases final : public Feature {
   void OnStarted(const Instance& instance) override {
     if (instance.app != kProxy) return;
     started_at_ = now();
+    Judge("an instance has the files of its revision");
     if (instance.ReadOnHost(stack_.SourceOfMount(instance, "/proxy.conf")) ==
         ContentOf(instance.revision))
       return;
@@ -97,15 +98,18 @@ class Releases final : public Feature {
 
   bool Succeeds(const Exit& exit) {
     if (IsDisturbed(exit)) return false;
-    ExpectSuccess(exit);
+    if (!exit.status.ok())
+      Fail("a command fails without a cause: ", exit.message);
     return exit.status.ok();
   }
 
   // The upload of an interrupted release holds its room for some minutes.
   bool IsDisturbed(const Exit& exit) {
-    stack_.world.RunFor(1s);
-    return !stack_.AbleSince(began_) ||
-           (disturbed_ && absl::StrContains(exit.message, "bytes of files"));
+    // It allows no surplus, so it waits for any agent that has its launch.
+    const Path path = Path::Command().Agents().Drains().Unless(
+        disturbed_ && absl::StrContains(exit.message, "bytes of files"),
+        "an interrupted upload holds the room");
+    return !Judge("a release keeps its promises", path, began_);
   }
 
   Exit Deploy(int revision, const std::string& health_check,

@@ -6,8 +6,6 @@
 // * An upgrade changes the primary once.
 // * Each member has its name, and only the primary has the service's name and
 //   its published port.
-//
-// All but the first hold in a calm cluster.
 
 #include <map>
 
@@ -26,8 +24,9 @@ class Replicas final : public Feature {
 
   void SetUp() override {
     if (stack_.plan.at("replicas") != 0 &&
+        std::ssize(agents()) >= Ledger::kReplicas &&
         !stack_.product.remote.kernels.empty())
-      ExpectSuccess(ledger_.Deploy());
+      ExpectSuccess(ledger_.Deploy(), rollout_);
   }
 
   std::vector<Operation> Operations() override {
@@ -40,14 +39,18 @@ class Replicas final : public Feature {
   }
 
   void OnEnded(const Instance& instance) override {
-    if (instance.app != Ledger::kApp || !instance.wait_status || !IsCalm() ||
+    if (instance.app != Ledger::kApp || !instance.wait_status ||
         !ledger_.IsReady(instance))
       return;
     const bool may_be_forced =
-        instance.host == stack_.drained && stack_.plan.at("force") != 0;
+        instance.host == stack_.drained && stack_.shop.is_drained_at_once;
     if (may_be_forced) forced_at_ = now();
     // A stop that was decided before `drain --now` still takes place.
-    if (now() > forced_at_ + kRoutingTime &&
+    Path path = Path().Marathon().Agents().Unless(
+        now() <= forced_at_ + kRoutingTime, "the host is drained with --now");
+    // A shutdown cannot wait for ever.
+    if (stack_.drained == nullptr) path.Drains();
+    if (Judge("replicas stop one at a time", path, now() - kRoutingTime) &&
         ledger_.CountReady() < Ledger::kReplicas - 1)
       Fail(instance.ToString(), " is stopped while another replica is down");
   }
@@ -61,7 +64,8 @@ class Replicas final : public Feature {
   }
 
   void Repair() override {
-    if (ledger_.release() > 0) ExpectSuccess(ledger_.Deploy("--force"));
+    if (ledger_.release() > 0)
+      ExpectSuccess(ledger_.Deploy("--force"), rollout_);
   }
 
   void CheckEnd() override {
@@ -70,10 +74,6 @@ class Replicas final : public Feature {
   }
 
  private:
-  bool IsCalm() const {
-    return stack_.outages.calm() && !stack_.outages.has_role_cut();
-  }
-
   void Change(io::Random& random) {
     const int index = 1 + static_cast<int>(random.Below(Ledger::kReplicas));
     const uint64_t choice = random.Below(5);
@@ -85,17 +85,20 @@ class Replicas final : public Feature {
     if (choice != 4) return;
     const Exit move =
         ledger_.Run(absl::StrCat("volume move ", Ledger::kApp, "-", index));
-    may_move_ |= !move.status.ok() && !stack_.AbleSince(move.began);
+    may_move_ |= !move.status.ok() &&
+                 !stack_.outages.IsClear(Path(rollout_).Links(), move.began);
   }
 
   void Upgrade() {
-    const bool was_whole = ledger_.IsWhole() && IsCalm() && !may_move_;
+    const bool was_whole = ledger_.IsWhole() && !may_move_;
     stack_.world.RunFor(kRoutingTime);
     const int promotions = ledger_.promotions();
     const Exit exit = ledger_.Deploy("--force");
-    if (!was_whole || !IsCalm()) return;
-    ExpectSuccess(exit);
-    if (stack_.AbleSince(exit.began) && ledger_.promotions() != promotions + 1)
+    const Path path = Path(rollout_).Unless(!was_whole, kUnsound);
+    ExpectSuccess(exit, path);
+    if (Judge("an upgrade changes the primary once", path,
+              exit.began - kRoutingTime) &&
+        ledger_.promotions() != promotions + 1)
       Fail("an upgrade has changed the primary ",
            ledger_.promotions() - promotions, " times");
   }
@@ -108,18 +111,24 @@ class Replicas final : public Feature {
           addresses_.emplace(index, address).first->second != address)
         Fail("the address of ", name, " changes");
       const Instance* member = ledger_.Member(index);
-      if (IsCalm() && member != nullptr &&
-          now() > member->started + kRoutingTime &&
+      if (member != nullptr && now() > member->started + kRoutingTime &&
+          Judge("a replica has its name",
+                Path().Marathon().Program(host).App(Ledger::kApp),
+                now() - kRoutingTime) &&
           !ledger_.Leads(host, name, member))
         Fail(name, " does not lead to its replica from ", host.name());
     }
     const Instance* primary = ledger_.primary();
-    if (IsCalm() && primary != nullptr &&
-        now() > ledger_.promoted_at() + kRoutingTime &&
+    if (primary != nullptr && now() > ledger_.promoted_at() + kRoutingTime &&
+        Judge("connections go to the primary",
+              Path().Marathon().Program(host).App(Ledger::kApp),
+              now() - kRoutingTime) &&
         !(ledger_.Leads(host, "db", primary) && ledger_.PortLeadsTo(primary)))
       Fail("connections do not go to the primary ", primary->ToString());
   }
 
+  // Each replica is tied to its host.
+  const Path rollout_ = Path::Command().Agents().Drains();
   Ledger ledger_;
   bool may_move_ = false;  // A move may have outlasted its command.
   io::Instant next_look_;

@@ -1,64 +1,111 @@
-// At every tick, a client calls each app through its service port and its DNS
-// name, and the web app through its virtual host. A request succeeds if one of
-// the listed servers answers, because HAProxy and DNS clients try the others.
+// At every tick, a client on each live host calls each app through its service
+// port and its DNS name, and the web app through its virtual host. HAProxy
+// tries another server if one does not answer, and a DNS client need not.
 //
 // * A request never reaches another app.
-// * The last servers are not withdrawn while they work, under any fault.
-// * In a calm cluster, a healthy instance gets requests within kPublishTime.
+// * The last servers are not withdrawn while they work, under any fault. Where
+//   a command lets them stop, they stop soon or get their requests back.
+// * A healthy instance gets requests within kPublishTime.
+// * A name does not list a dead address beside a working one for that long.
+// * An instance has no request in flight when it is stopped.
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "sim/stack/features/features.h"
 
 namespace quorate::sim::stack {
 namespace {
 
-// Two health checks, and the way to the balancer.
+// Two health checks or a suspicion, and the way to the balancer.
 constexpr io::Duration kPublishTime = 15s;
+constexpr io::Duration kTimeInFlight = 2s;
+constexpr char kSucceeds[] = "a request succeeds";
 
 class Requests final : public Feature {
  public:
   explicit Requests(Stack& stack) : Feature(stack) {
-    const HaproxyNode* balancer = &stack.product.balancer;
-    const DnsNode* dns = &stack.product.dns;
-    for (const auto& [id, app] : stack.shop.file) {
-      const int port = app.service_port;
-      const std::string name = absl::StrCat("_", id.substr(id.rfind('/') + 1),
-                                            "-shop._tcp.marathon");
-      routes_.push_back({absl::StrCat("port ", port), id, balancer,
-                         [=] { return balancer->Servers()[port]; }});
-      routes_.push_back({name, id, dns, [=] { return dns->Endpoints(name); }});
+    for (const HaproxyNode* balancer : stack.product.balancers) {
+      for (const auto& [id, app] : stack.shop.file) {
+        const int port = app.service_port;
+        routes_.push_back({absl::StrCat("port ", port), id, balancer,
+                           [=] { return balancer->Servers()[port]; }});
+      }
+      routes_.push_back({kWebHost, kWeb, balancer,
+                         [=] { return balancer->ServersOfHost(kWebHost); }});
     }
-    routes_.push_back({kWebHost, kWeb, balancer,
-                       [=] { return balancer->ServersOfHost(kWebHost); }});
+    for (const DnsNode* dns : stack.product.name_servers) {
+      for (const auto& [id, app] : stack.shop.file) {
+        const std::string name = absl::StrCat("_", id.substr(id.rfind('/') + 1),
+                                              "-shop._tcp.marathon");
+        routes_.push_back({name, id, dns, [=] { return dns->Endpoints(name); },
+                           /*is_name=*/true});
+      }
+    }
   }
 
   void Tick() override {
-    for (Route& route : routes_) Send(route);
+    for (Route& route : routes_) {
+      if (route.entry->up()) Send(route);
+    }
+  }
+
+  void OnEnded(const Instance& instance) override {
+    if (!instance.listening_since || !instance.wait_status ||
+        instance.sick_since)
+      return;
+    for (const Route& route : routes_) {
+      const auto last = route.last_served.find(instance.spec.id);
+      if (route.is_name || !route.entry->up() ||
+          last == route.last_served.end())
+        continue;
+      const Path path = PathOf(route)
+                            .Program(*instance.host)
+                            .Unless(instance.host == stack_.drained &&
+                                        stack_.shop.is_drained_at_once,
+                                    "the host is drained with --now");
+      if (Judge("a stop cuts no request", path, now() - 5s) &&
+          now() < last->second + kTimeInFlight)
+        Fail(instance.ToString(), " is stopped during a request to ",
+             route.ToString());
+    }
   }
 
   void CheckEnd() override {
     for (const Route& route : routes_) {
-      if (route.answering.size() ==
-              stack_.instances.Healthy(route.app).size() &&
-          route.answering.size() == route.servers().size()) {
-        continue;
-      }
-      Fail(route.name, " does not end with exactly the healthy instances");
+      const size_t healthy = stack_.instances.Healthy(route.app).size();
+      if (Judge("the routes end with the healthy instances") &&
+          (route.answering.size() != healthy ||
+           route.servers().size() != healthy))
+        Fail(route.ToString(),
+             " does not end with exactly the healthy instances");
     }
   }
 
  private:
   struct Route {
+    std::string ToString() const {
+      return absl::StrCat(name, " at ", entry->name());
+    }
+
     std::string name;
     std::string app;
-    const Host* entry;  // The client is beside this host.
+    const Host* entry;  // The client is on this host.
     std::function<std::set<io::Endpoint>()> servers;
-    Instances::List answering =
-        {};  // The servers that worked at the last tick.
+    bool is_name = false;
+    // The servers that worked at the last tick.
+    Instances::List answering = {};
+    // When each instance last got a request, by the id of its container.
+    std::map<std::string, io::Instant> last_served = {};
     io::Instant last_success = {};
+    io::Instant last_without_dead = {};
   };
+
+  static Path PathOf(const Route& route) {
+    return Path().Marathon().Program(*route.entry);
+  }
 
   static bool Claims(const Route& route, const Instance& instance) {
     return route.name != kWebHost ||
@@ -67,7 +114,7 @@ class Requests final : public Feature {
 
   static bool Answers(const Route& route, const Instance& instance) {
     const Network& network = instance.host->network();
-    return instance.healthy() && instance.host->up() && route.entry->up() &&
+    return instance.healthy() && instance.host->up() &&
            network.Reaches(route.entry->ip(), instance.host->ip()) &&
            network.Reaches(instance.host->ip(), route.entry->ip());
   }
@@ -75,30 +122,53 @@ class Requests final : public Feature {
   void Send(Route& route) {
     const Instances::List before = std::exchange(route.answering, {});
     const std::set<io::Endpoint> servers = route.servers();
+    bool lists_dead = false;
+    bool lists_unreachable = false;
     for (const io::Endpoint& server : servers) {
       const Instance* instance = stack_.instances.At(server);
-      if (instance == nullptr || !Answers(route, *instance)) continue;
-      if (instance->app == route.app) {
-        route.answering.push_back(instance);
-      } else if (!stack_.outages.calm() && OnceListenedAt(route.app, server)) {
-        stack_.world.Tolerate("an outdated route led to a reused host port");
+      if (instance == nullptr) {
+        lists_dead = true;
+      } else if (!Answers(route, *instance)) {
+        lists_unreachable = true;
+      } else if (instance->app != route.app) {
+        CheckStranger(route, *instance);
       } else {
-        Fail("a request to ", route.name, " reaches ", instance->ToString());
+        route.answering.push_back(instance);
+        route.last_served[instance->spec.id] = now();
       }
     }
+    if (route.is_name) CheckAddresses(route, lists_dead);
     if (!route.answering.empty()) {
+      // A withdrawal would have been judged by this path.
+      Judge(kSucceeds,
+            stack_.shop.Minimum(route.app) > 0 ? Path() : PathOf(route));
       route.last_success = now();
       return;
     }
     if (servers.empty()) CheckWithdrawal(route, before);
-    CheckDelay(route);
+    CheckFailure(route, lists_unreachable);
   }
 
-  bool OnceListenedAt(const std::string& app, const io::Endpoint& at) const {
-    return std::ranges::any_of(stack_.instances.history(),
-                               [&](const auto& each) {
-                                 return each.app == app && each.address == at;
-                               });
+  // An outdated route may lead to a host port that another app has taken.
+  void CheckStranger(const Route& route, const Instance& stranger) {
+    const bool is_reused =
+        std::ranges::any_of(stack_.instances.history(), [&](const auto& each) {
+          return each.app == route.app && each.address == stranger.address;
+        });
+    if (Judge("a request reaches no other app",
+              is_reused ? PathOf(route).Program(*stranger.host) : Path()))
+      Fail("a request to ", route.ToString(), " reaches ", stranger.ToString());
+  }
+
+  void CheckAddresses(Route& route, bool lists_dead) {
+    if (!lists_dead || route.answering.empty()) route.last_without_dead = now();
+    if (route.answering.empty()) return;
+    // If all hosts are in doubt, the name keeps all addresses.
+    const Path path =
+        PathOf(route).Launches().Program(*route.answering.front()->host);
+    if (Judge("a name lists no dead address", path, now() - kPublishTime) &&
+        now() > route.last_without_dead + kPublishTime)
+      Fail(route.ToString(), " keeps listing a dead address");
   }
 
   void CheckWithdrawal(const Route& route, const Instances::List& withdrawn) {
@@ -108,22 +178,51 @@ class Requests final : public Feature {
       if (!Claims(route, *instance)) return;
     }
     for (const Instance* instance : withdrawn) {
-      if (!Answers(route, *instance)) continue;
-      return Fail("requests to ", route.name,
+      if (!Answers(route, *instance) ||
+          !Judge("the last servers are not withdrawn", ChecksOf(*instance)))
+        continue;
+      return Fail("requests to ", route.ToString(),
                   " fail, because its last servers were withdrawn; ",
                   instance->ToString(), " is healthy");
     }
   }
 
-  void CheckDelay(const Route& route) {
-    for (const Instance* instance : stack_.instances.Healthy(route.app)) {
-      const io::Instant since =
-          std::max({route.last_success, *instance->listening_since,
-                    stack_.outages.calm_since()});
-      if (!Claims(route, *instance) || now() < since + kPublishTime) continue;
-      return Fail("requests to ", route.name, " keep failing, although ",
-                  instance->ToString(), " is healthy");
+  // The faults that make a healthy instance fail its health checks.
+  Path ChecksOf(const Instance& instance) const {
+    return stack_.shop.file.at(instance.app).probed
+               ? Path().BadLinksOf(*instance.host)
+               : Path();
+  }
+
+  void CheckFailure(const Route& route, bool lists_unreachable) {
+    const Instance* oldest = nullptr;
+    for (const Instance* each : stack_.instances.Healthy(route.app)) {
+      if (Claims(route, *each) && Answers(route, *each) &&
+          (oldest == nullptr || each->started < oldest->started))
+        oldest = each;
     }
+    if (oldest == nullptr) {
+      if (stack_.shop.promises[route.app].may_stop) return;
+      Judge(kSucceeds, Path().Unless(true, "no instance works within reach"));
+      return;
+    }
+    Path path = PathOf(route)
+                    .And(ChecksOf(*oldest))
+                    .Unless(lists_unreachable,
+                            "the listed servers are out of the client's reach");
+    // Marathon needs its agent to learn of an instance, but not to give back
+    // the routes of one that it knows to be out of reach.
+    if (!route.last_served.contains(oldest->spec.id) ||
+        stack_.shop.promises[route.app].may_stop ||
+        stack_.plan.at("init-settings") == 0)
+      path.Program(*oldest->host);
+    // The listed servers may have died without the cluster's knowledge.
+    path.Launches();
+    if (Judge(kSucceeds, path, now() - kPublishTime) &&
+        now() > std::max(route.last_success, *oldest->listening_since) +
+                    kPublishTime)
+      Fail("requests to ", route.name, " keep failing at ", route.entry->name(),
+           ", although ", oldest->ToString(), " is healthy");
   }
 
   std::vector<Route> routes_;

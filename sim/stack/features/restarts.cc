@@ -1,7 +1,8 @@
 // The process of a Compose service crashes, and the operator restarts the
-// service. In a calm cluster, even one whose agents are cut from the master:
+// service.
 //
-// * The process is back in its container within two seconds.
+// * The process is back in its container within two seconds, even without a
+//   master.
 // * `mesos show` counts the restart.
 // * On the same host, `mesos restart` keeps the host name and the files, which
 //   the old process has ceased to write.
@@ -23,12 +24,13 @@ class Restarts final : public Feature {
   void SetUp() override {
     enabled_ = stack_.plan.at("compose") != 0 && stack_.plan.at("crash") != 0;
     if (enabled_)
-      ExpectSuccess(kiosk_.Deploy(
-          Kiosk::Service("till", Kiosk::kForever,
-                         "restart: always, healthcheck: {test: 'true', "
-                         "interval: 10s}, post_start: [{command: /bin/sh -c "
-                         "true}], pre_stop: [{command: /bin/sh -c true}], "
-                         "deploy: {update_config: {order: start-first}}")));
+      ExpectSuccess(kiosk_.Deploy(Kiosk::Service(
+                        "till", Kiosk::kForever,
+                        "restart: always, healthcheck: {test: 'true', "
+                        "interval: 10s}, post_start: [{command: /bin/sh -c "
+                        "true}], pre_stop: [{command: /bin/sh -c true}], "
+                        "deploy: {update_config: {order: start-first}}")),
+                    Path::Rollout("/kiosk/"));
   }
 
   std::vector<Operation> Operations() override {
@@ -49,31 +51,31 @@ class Restarts final : public Feature {
   }
 
  private:
-  bool IsUndisturbed(io::Instant since) {
-    stack_.outages.Tick();
-    return stack_.AbleSince(since);
-  }
-
   void Crash(const Instance& till) {
     const io::Instant began = now();
     stack_.transcript.Add(till.ToString(), " crashes");
     Kiosk::Crash(till);
-    if (!kiosk_.ComesBack(till, 2s) && IsUndisturbed(began))
+    const bool is_back = kiosk_.ComesBack(till, 2s);
+    if (Judge("a crashed service restarts in place",
+              Path().Program(*till.host).App("/kiosk/"), began) &&
+        !is_back)
       return Fail(till.ToString(), " is not restarted in place");
     stack_.world.RunFor(2s);
-    if (!stack_.outages.has_role_cut() &&
-        !kiosk_.Says("show kiosk/till", " restart") && IsUndisturbed(began))
+    const bool is_shown = kiosk_.Says("show kiosk/till", " restart");
+    if (Judge("a restart is shown", Path::Command().App("/kiosk/"), began) &&
+        !is_shown)
       Fail("the restart of ", till.ToString(), " is not shown");
   }
 
   void Restart(const Instance& till) {
-    if (!IsUndisturbed(now()) || stack_.plan.at("disk-hog") != 0) return;
+    if (stack_.plan.at("disk-hog") != 0) return;
     const std::string identity = kiosk_.IdentityOf(till);
     const Exit exit = kiosk_.Run("restart --force kiosk/till");
-    ExpectSuccess(exit);
+    ExpectSuccess(exit, Path::Rollout("/kiosk/"));
     const Instance* next = kiosk_.Only("till");
     if (next == nullptr || next == &till || next->host != till.host ||
-        !IsUndisturbed(exit.began))
+        !Judge("a restart keeps the name and the files",
+               Path().Launches().App("/kiosk/"), exit.began))
       return;
     if (!till.ended || *till.ended > next->started)
       return Fail(next->ToString(), " has started beside ", till.ToString());

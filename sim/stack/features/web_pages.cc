@@ -21,11 +21,11 @@ class WebPages final : public Feature {
     const io::Instant began = now();
     const std::optional<Apps> apps = stack_.SettledApps();
     if (!apps) return;
-    for (const FrameworkHostNode* node : stack_.product.marathon.instances())
-      stack_.product.cluster.network().SetName(node->name(), node->ip());
     const auto own = ShopAsSeenBy("alice");
     const auto foreign = ShopAsSeenBy("bob");
-    if (!stack_.AbleSince(began)) return;
+    if (!Judge("a team sees its page, and no other",
+               Path::Command().Masters().Relays(), began))
+      return;
     if (!own.ok() || !foreign.ok()) {
       return Fail("the page of projects fails: ",
                   (own.ok() ? foreign : own).status().ToString());

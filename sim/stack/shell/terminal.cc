@@ -153,11 +153,16 @@ class Terminal::Invocation final : public commands::Shell {
   io::Clock& clock() override { return terminal_.host_.process().clock(); }
   void RunLoopUntil(const std::function<bool()>& done) override {
     World& world = terminal_.world_;
+    if (std::exchange(has_printed_, false)) {
+      const io::Instant paused = world.now();
+      terminal_.on_wait();
+      attended_since_ += world.now() - paused;
+    }
     while (!done()) {
-      const io::Instant deadline =
-          std::min(exit_.began + options_.interrupt_after,
-                   std::max(exit_.began, terminal_.options_.last_progress()) +
-                       kPatience);
+      const io::Instant deadline = std::min(
+          attended_since_ + options_.interrupt_after,
+          std::max(attended_since_, terminal_.options_.last_progress()) +
+              kPatience);
       if (world.failure() || world.now() >= deadline) Exit(kInterrupted);
       world.RunUntil(done, deadline - world.now());
     }
@@ -169,6 +174,8 @@ class Terminal::Invocation final : public commands::Shell {
     exit_.message = std::string(absl::StripTrailingAsciiWhitespace(bytes));
     LOG(INFO) << "terminal: " << exit_.message;
     options_.on_output(bytes);
+    has_printed_ = true;
+    terminal_.on_step();
     return absl::OkStatus();
   }
   std::optional<std::string> PromptForSecret() override { return std::nullopt; }
@@ -215,6 +222,9 @@ class Terminal::Invocation final : public commands::Shell {
   const RunOptions options_;
   const TerminalFiles files_;
   stack::Exit exit_;
+  // The command's start, plus the time for which it has stood still.
+  io::Instant attended_since_ = exit_.began;
+  bool has_printed_ = false;
 };
 
 std::string LoginOf(const std::string& user) {
@@ -232,6 +242,7 @@ Exit Terminal::Run(const std::string& line, const RunOptions& options) {
   const std::vector<std::string> words =
       absl::StrSplit(line, ' ', absl::SkipEmpty());
   options_.record("$ mesos " + line);
+  on_step();
   Exit exit = Invocation(*this, options)
                   .Run(words.at(0), {words.begin() + 1, words.end()},
                        std::bind_front(Dispatch, words[0]));
@@ -264,12 +275,14 @@ absl::StatusOr<T> Terminal::Ask(const std::string& user,
 }
 
 Terminal::Answer Terminal::Marathon(const http::Request& request) {
+  if (request.method != "GET") on_step();
   return Ask<json::Value>("", [&](Session& session) {
     return Send(session, session.marathon(), request);
   });
 }
 
 Terminal::Answer Terminal::Chronos(const http::Request& request) {
+  if (request.method != "GET") on_step();
   return Ask<json::Value>("", [&](Session& session) {
     return Send(session, session.chronos(), request);
   });
@@ -277,6 +290,7 @@ Terminal::Answer Terminal::Chronos(const http::Request& request) {
 
 absl::StatusOr<std::string> Terminal::Master(const http::Request& request,
                                              const std::string& user) {
+  if (request.method != "GET") on_step();
   return Ask<std::string>(
       user, [&](Session& session) { return session.Master(request); });
 }

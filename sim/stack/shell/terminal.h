@@ -66,6 +66,13 @@ class Terminal {
   std::string login = LoginOf("alice");  // The Authorization header.
   cli::compose::MemoryFiles files;       // The working directory is "/".
 
+  // Called when a command begins or prints, and before a request that changes
+  // something. It must not run the world.
+  std::function<void()> on_step = [] {};
+  // Called when a command that has printed its progress waits again. It may run
+  // other commands.
+  std::function<void()> on_wait = [] {};
+
   // `line` follows the word `mesos`, and is split at spaces.
   Exit Run(const std::string& line, const RunOptions& options = {});
   // Writes `text` to /NAME.json, and deploys that.

@@ -1,0 +1,77 @@
+#include "sim/report/check_counts.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+
+namespace quorate::sim {
+namespace {
+
+// An entry has three fields: the phase, the check, and the reason or nothing.
+constexpr char kSeparator[] = "\t";
+constexpr char kUnderFaults[] = "faults";
+
+}  // namespace
+
+void CountJudged(World& world, absl::string_view check, bool under_faults) {
+  CountExempted(world, check, "", under_faults);
+}
+
+void CountExempted(World& world, absl::string_view check,
+                   absl::string_view reason, bool under_faults) {
+  world.Tolerate(absl::StrCat(under_faults ? kUnderFaults : "none", kSeparator,
+                              check, kSeparator, reason));
+}
+
+bool CheckCounts::Add(absl::string_view entry, uint64_t count) {
+  const std::vector<std::string> fields = absl::StrSplit(entry, kSeparator);
+  if (fields.size() != 3) return false;
+  Counts& counts = checks_[fields[1]];
+  const bool judged = fields[2].empty();
+  (judged ? counts.judged : counts.exempted[fields[2]]) += count;
+  if (fields[0] == kUnderFaults) {
+    (judged ? counts.judged_under_faults : counts.exempted_under_faults) +=
+        count;
+  }
+  return true;
+}
+
+std::string CheckCounts::Table() const {
+  if (checks_.empty()) return "";
+  std::string table =
+      "    judged   exempted  judged under faults  check, and its exemptions\n";
+  for (const auto& [check, counts] : checks_) {
+    uint64_t exempted = 0;
+    std::string reasons;
+    for (const auto& [reason, count] : counts.exempted) {
+      exempted += count;
+      absl::StrAppendFormat(&reasons, "%21d %24s%s\n", count, "", reason);
+    }
+    const uint64_t all =
+        counts.judged_under_faults + counts.exempted_under_faults;
+    const std::string share =
+        all == 0 ? "-"
+                 : absl::StrCat(100 * counts.judged_under_faults / all, " %");
+    absl::StrAppendFormat(&table, "%10d %10d %20s  %s\n%s", counts.judged,
+                          exempted, share, check, reasons);
+  }
+  return table;
+}
+
+void CheckCounts::Write(json::JsonWriter& json) const {
+  json.StartObject();
+  for (const auto& [check, counts] : checks_) {
+    json.Key(check).StartObject().Key("judged").Uint(counts.judged);
+    json.Key("judged_under_faults").Uint(counts.judged_under_faults);
+    json.Key("exempted_under_faults").Uint(counts.exempted_under_faults);
+    json.Key("exempted").StartObject();
+    for (const auto& [reason, count] : counts.exempted)
+      json.Key(reason).Uint(count);
+    json.EndObject().EndObject();
+  }
+  json.EndObject();
+}
+
+}  // namespace quorate::sim

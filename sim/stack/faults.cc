@@ -1,0 +1,267 @@
+#include "sim/stack/faults.h"
+
+#include <algorithm>
+
+namespace quorate::sim::stack {
+namespace {
+
+// A kind is listed as often as its weight says.
+constexpr const char* kAimedFaults[] = {
+    "kill",       "kill",       "kill",       "power-loss", "power-loss",
+    "power-loss", "disk-death", "disk-death", "pause",      "pause",
+    "suspend",    "partition",  "partition",  "reset",      "half-open",
+    "lossy-link", "clog",       "disk-stall", "disk-full",  "write-error",
+    "sync-error"};
+
+const char* Describe(const FaultInjector::Report& fault) {
+  switch (fault.effect) {
+    case Outages::Effect::kStopped:
+      return fault.host->asleep() ? " is suspended" : " is paused";
+    case Outages::Effect::kSlow:
+      return " is slow";
+    case Outages::Effect::kBadDisk:
+      return fault.host->files().full()      ? " has a full disk"
+             : fault.host->disk_stall() > 0s ? " has a slow disk"
+                                             : " has a failing disk";
+    case Outages::Effect::kBadClock:
+      return " has a wrong clock";
+    case Outages::Effect::kCut:
+      return " is cut from ";
+    case Outages::Effect::kBadLink:
+      return " has a bad link to ";
+    case Outages::Effect::kNextLink:
+      return " will lose its next connection to ";
+  }
+  return "";
+}
+
+}  // namespace
+
+Faults::Faults(World& world, const Plan& plan, Product& product,
+               Outages& outages, Transcript& transcript)
+    : world_(world),
+      plan_(plan),
+      product_(product),
+      outages_(outages),
+      transcript_(transcript),
+      injector_(world, product.cluster.network(), plan),
+      aim_random_(world.NewRandom("stack aimed faults")),
+      sound_network_(product.cluster.network().options()) {
+  for (Node* node : product.nodes) {
+    last_running_[node->name()] = world.now();
+    injector_.Add(VictimOf(*node));
+  }
+  injector_.KeepCompatible();
+  injector_.on_fault = std::bind_front(&Faults::OnFault, this);
+  product.hosts.on_ended = std::bind_front(&Faults::OnExit, this);
+  AddRoleCuts();
+  AddAgentFaults();
+}
+
+Faults::~Faults() { product_.hosts.on_ended = nullptr; }
+
+FaultInjector::Victim Faults::VictimOf(Node& node) {
+  FaultInjector::Victim victim = {
+      .host = &node,
+      .process = [&node] { return node.process(); },
+      .start = [this, &node] { Start(node); },
+      .set_protocol = std::bind_front(&Node::SetProtocol, &node)};
+  if (auto* master = dynamic_cast<MasterNode*>(&node))
+    victim.address = master->address();
+  if (auto* agent = dynamic_cast<AgentNode*>(&node))
+    victim.address = agent->address();
+  if (auto* framework = dynamic_cast<FrameworkHostNode*>(&node))
+    victim.address = framework->address();
+  return victim;
+}
+
+// The injector draws a downtime for each program. That of the first one counts
+// for a machine without power.
+void Faults::Start(Node& node) {
+  if (powered_off_.contains(node.ip()) || node.asleep()) return;
+  if (node.has_power()) return node.Restart();
+  if (&node != product_.hosts.Beside(node).front()) return;
+  transcript_.Add(node.name(), " boots");
+  product_.hosts.Boot(node);
+}
+
+void Faults::Begin() {
+  is_phase_ = true;
+  began_ = latest_ = world_.now();
+  product_.cluster.network().SetOptions(FaultInjector::NetworkOf(plan_));
+  if (plan_.at("latency-ms") + plan_.at("spike-permille") != 0) {
+    latest_ += 1ms;
+    outages_.AddSlowNetwork();
+  }
+  injector_.Begin();
+}
+
+void Faults::End() {
+  injector_.BeginAbsence(std::chrono::seconds(plan_.at("absence-s")));
+  injector_.AwaitAbsence();
+  product_.cluster.network().SetOptions(sound_network_);
+  injector_.End();
+  injector_.AwaitDisks();
+  outages_.Heal();
+  transcript_.Add("all faults have ended");
+  is_phase_ = false;
+}
+
+void Faults::OnFault(const FaultInjector::Report& fault) {
+  latest_ = world_.now();
+  outages_.Add(fault);
+  // One line stands for a whole machine.
+  const bool is_shared =
+      fault.peer == nullptr && fault.effect != Outages::Effect::kSlow &&
+      (fault.effect != Outages::Effect::kStopped || fault.host->asleep());
+  if (is_shared && fault.host != product_.hosts.Beside(*fault.host).front())
+    return;
+  transcript_.Add("fault: ", fault.host->name(), Describe(fault),
+                  fault.peer == nullptr ? "" : fault.peer->name(), " for ",
+                  fault.time / 1ms, " ms");
+}
+
+void Faults::OnExit(Node& node) {
+  outages_.AddExit(node);
+  const Process::Ended ended = *node.ended();
+  if (!ended.killed)
+    return transcript_.Add(node.name(), " exits: ", ended.message);
+  latest_ = world_.now();
+  if (node.has_power()) {
+    transcript_.Add("fault: ", node.name(), " is killed");
+  } else if (&node == product_.hosts.Beside(node).front()) {
+    transcript_.Add("fault: ", node.name(), " loses power");
+  }
+}
+
+void Faults::Tick() {
+  for (Node* node : product_.nodes) {
+    if (node->running() && !node->paused())
+      last_running_.at(node->name()) = world_.now();
+    if (node->up() && !node->running() && !node->ended()->killed)
+      node->Restart();
+  }
+}
+
+io::Duration Faults::Downtime(const Node& node) const {
+  return world_.now() - last_running_.at(node.name());
+}
+
+void Faults::PowerOff(const Host& node, io::Duration time) {
+  if (!node.has_power() || !powered_off_.insert(node.ip()).second) return;
+  product_.hosts.PowerOff(node);
+  injector_.For(time, {}, [this, &node] {
+    powered_off_.erase(node.ip());
+    transcript_.Add(node.name(), " boots");
+    product_.hosts.Boot(node);
+  });
+}
+
+// Early steps are likelier, since every operation has them.
+void Faults::BeginOperation() {
+  agents_.clear();
+  if (aim_random_->Below(100) >= plan_.at("aimed-percent")) return;
+  const uint64_t most = uint64_t{2} << aim_random_->Below(4);
+  steps_to_fault_ = 1 + aim_random_->Below(most);
+}
+
+void Faults::OnStep(const Host* agent) {
+  if (agent != nullptr) agents_.push_back(agent);
+  if (steps_to_fault_ == 0 || --steps_to_fault_ > 0) return;
+  // The step's consequences are still in flight, being stored, or just over.
+  constexpr io::Duration kLatest[] = {1ms, 5ms, 50ms, 3s};
+  const io::Duration latest = kLatest[aim_random_->Below(std::size(kLatest))];
+  world_.After(aim_random_->Between(0ms, latest), "an aimed fault",
+               [this] { Aim(); });
+}
+
+void Faults::Aim() {
+  io::Random& random = *aim_random_;
+  const std::vector<AgentNode*>& all = product_.cluster.agents();
+  const Host* const any = all[random.Below(all.size())];
+  std::vector<const Host*> involved = {
+      product_.marathon.Leader(), product_.marathon.Leader(),
+      product_.cluster.Leader(), agents_.empty() ? any : agents_.back(),
+      agents_.empty() ? product_.chronos.Leader()
+                      : agents_[random.Below(agents_.size())]};
+  std::erase(involved, nullptr);
+  const auto pick = [&] {
+    const Host* const host = involved[random.Below(involved.size())];
+    return static_cast<size_t>(std::ranges::find(product_.nodes, host) -
+                               product_.nodes.begin());
+  };
+  const size_t victim = pick();
+  const size_t peer = pick();
+  const char* const kind = kAimedFaults[random.Below(std::size(kAimedFaults))];
+  injector_.InjectAt(kind, victim, peer, random);
+  // The recovery from one fault is the likeliest place for a bug.
+  if (random.Below(5) == 0) steps_to_fault_ = 1 + random.Below(3);
+}
+
+void Faults::AddAgentFaults() {
+  const std::vector<AgentNode*>& agents = product_.cluster.agents();
+  injector_.AddKind("agent-reboot", [this, &agents](io::Random& random) {
+    AgentNode& agent = *agents[random.Below(agents.size())];
+    PowerOff(agent, random.Between(5s, 3min));
+  });
+  injector_.AddKind("agent-stall", [this, &agents](io::Random& random) {
+    AgentNode& agent = *agents[random.Below(agents.size())];
+    const io::Duration time = random.Between(1s, 2min);
+    agent.Pause();
+    injector_.For(time, {}, [&agent] { agent.Resume(); });
+    OnFault({Outages::Effect::kStopped, &agent, time});
+  });
+}
+
+void Faults::AddRoleCuts() {
+  Cluster& cluster = product_.cluster;
+  const Nodes agents(cluster.agents().begin(), cluster.agents().end());
+  Nodes control(cluster.masters().begin(), cluster.masters().end());
+  for (Node* node : product_.marathon.instances()) control.push_back(node);
+  injector_.AddKind("cut-master-agents", [=, this](io::Random& random) {
+    CutRoles({product_.cluster.Leader()}, agents, random);
+  });
+  injector_.AddKind("cut-marathon-agents", [=, this](io::Random& random) {
+    CutRoles({product_.marathon.Leader()}, agents, random);
+  });
+  injector_.AddKind("cut-marathon-master", [this](io::Random& random) {
+    CutRoles({product_.marathon.Leader()}, {product_.cluster.Leader()}, random);
+  });
+  injector_.AddKind("cut-chronos-master", [this](io::Random& random) {
+    CutRoles({product_.chronos.Leader()}, {product_.cluster.Leader()}, random);
+  });
+  injector_.AddKind("cut-control-agents", [=, this](io::Random& random) {
+    CutRoles(control, agents, random);
+  });
+}
+
+// Roles that share their hosts cannot be parted.
+void Faults::CutRoles(const Nodes& side, const Nodes& other,
+                      io::Random& random) {
+  const bool has_standby = side.size() == 1;
+  const io::Duration time = random.Between(20s, has_standby ? 8min : 4min);
+  if (plan_.at("master-hosts") != 0 || !role_cut_.empty() ||
+      side[0] == nullptr || other[0] == nullptr)
+    return;
+  transcript_.Add(
+      "fault: ", has_standby ? side[0]->name() : "every master and Marathon",
+      " is cut from ", other.size() > 1 ? "the agents" : other[0]->name());
+  for (const Node* a : side) {
+    for (const Node* b : other) {
+      role_cut_.insert({{a->ip(), b->ip()}, {b->ip(), a->ip()}});
+    }
+  }
+  Network& network = product_.cluster.network();
+  for (const auto& [from, to] : role_cut_) network.Cut(from, to);
+  latest_ = world_.now();
+  if (!has_standby) outages_.AddGeneral("no leader reaches the agents", time);
+  outages_.SetRoleCut(true);
+  injector_.For(time, {}, [this, &network] {
+    for (const auto& [from, to] : role_cut_) network.ClearFaults(from, to);
+    role_cut_.clear();
+    transcript_.Add("the cut ends");
+    outages_.SetRoleCut(false);
+  });
+}
+
+}  // namespace quorate::sim::stack
