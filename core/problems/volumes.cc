@@ -13,6 +13,13 @@ bool IsFormer(const client::VolumeRecord& volume) {
   return volume.state == "replaced" || volume.state == "incomplete";
 }
 
+std::string DiskShare(const client::VolumeRecord& volume,
+                      const std::string& name) {
+  return absl::StrCat("the disk of ", volume.host, " is ",
+                      volume.fills_disk_percent, " % full, and ", name, " has ",
+                      volume.used_bytes.value_or(0) >> 20, " MiB of it");
+}
+
 }  // namespace
 
 std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
@@ -31,13 +38,8 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
                    volume.host};
   };
   const auto filling = [&](const char* which, std::string remedy) {
-    Problem found =
-        problem("volume_fills_disk",
-                absl::StrCat("the disk of ", volume.host, " is ",
-                             volume.fills_disk_percent, " % full, and ", which,
-                             id, " has ", volume.used_bytes.value_or(0) >> 20,
-                             " MiB of it"),
-                std::move(remedy));
+    Problem found = problem("volume_fills_disk", DiskShare(volume, which + id),
+                            std::move(remedy));
     found.reporter = DiskReporter(volume);
     return found;
   };
