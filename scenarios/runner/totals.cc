@@ -25,10 +25,12 @@ void Totals::Add(const Result& result) {
   ScenarioTotals& totals = by_scenario_[result.job.scenario];
   ++totals.runs;
   totals.events += result.events;
-  totals.simulated += result.simulated;
+  totals.simulated +=
+      std::min(result.simulated, io::Duration::max() - totals.simulated);
+  totals.simulated_seconds += Seconds(result.simulated);
   totals.trace_hash ^= result.trace_hash;
   ++runs_;
-  simulated_ += result.simulated;
+  simulated_seconds_ += Seconds(result.simulated);
   faults_.Add(result.faults);
   for (const auto& [reason, count] : result.tolerated) {
     tolerated_[reason] += count;
@@ -57,7 +59,7 @@ std::string Totals::Line(double real_seconds) const {
   return absl::StrFormat(
       "%d runs, %.1f/s, %.1f simulated hours, %d faults, %d marks%s", runs_,
       static_cast<double>(runs_) / std::max(real_seconds, 0.001),
-      Seconds(simulated_) / 3600, faults_.total(), marks_.size(),
+      simulated_seconds_ / 3600, faults_.total(), marks_.size(),
       failures_.empty() ? "" : absl::StrCat(", ", failures_.size(), " FAILED"));
 }
 
@@ -66,7 +68,7 @@ std::string Totals::ScenarioLine(size_t scenario) const {
   return absl::StrFormat(
       "%-44s %6d runs  %10d events  %8.0f simulated s  trace %s%s",
       All()[scenario].name, totals.runs, totals.events,
-      Seconds(totals.simulated), Hex(totals.trace_hash),
+      totals.simulated_seconds, Hex(totals.trace_hash),
       totals.failed == 0 ? "" : "  FAILED");
 }
 
@@ -96,13 +98,13 @@ std::string Totals::Json(double real_seconds, uint64_t first_seed,
   json.Key("exit_code").Int(ExitCodeOf(worst_));
   json.Key("first_seed").Uint(first_seed).Key("runs").Uint(runs_);
   json.Key("seconds").Double(real_seconds);
-  json.Key("simulated_seconds").Double(Seconds(simulated_));
+  json.Key("simulated_seconds").Double(simulated_seconds_);
   json.Key("scenarios").StartObject();
   for (const auto& [scenario, totals] : by_scenario_) {
     json.Key(All()[scenario].name).StartObject();
     json.Key("runs").Uint(totals.runs).Key("failed").Uint(totals.failed);
     json.Key("events").Uint(totals.events);
-    json.Key("simulated_seconds").Double(Seconds(totals.simulated));
+    json.Key("simulated_seconds").Double(totals.simulated_seconds);
     json.Key("trace_hash").String(Hex(totals.trace_hash)).EndObject();
   }
   json.EndObject().Key("failures").StartArray();

@@ -22,8 +22,10 @@ class Totals {
     uint64_t runs = 0;
     uint64_t failed = 0;
     uint64_t events = 0;
+    // Stops at the largest duration, 292 years; simulated_seconds does not.
     io::Duration simulated{};
     uint64_t trace_hash = 0;  // The XOR of the hashes of all runs.
+    double simulated_seconds = 0;
   };
   using Story [[deprecated]] = ScenarioTotals;
 
@@ -63,7 +65,7 @@ class Totals {
   sim::FaultCounts faults_;
   std::map<std::string, uint64_t> tolerated_;
   uint64_t runs_ = 0;
-  io::Duration simulated_{};
+  double simulated_seconds_ = 0;
   Ending worst_ = Ending::kPassed;
 };
 
