@@ -105,4 +105,12 @@ bool CanServe(absl::string_view servers, bool follows_marathon, bool was_fit) {
          std::ranges::all_of(reached, [](auto each) { return each.second; });
 }
 
+bool Fitness::Judge(absl::string_view servers, bool follows_marathon,
+                    io::Instant now) {
+  const bool can_serve = CanServe(servers, follows_marathon, fit_);
+  if (!can_serve) earliest_return_ = now + kRoundOfChecks;
+  fit_ = can_serve && (fit_ || now >= earliest_return_ || !HasServers(servers));
+  return fit_;
+}
+
 }  // namespace quorate::haproxy

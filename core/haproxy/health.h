@@ -4,10 +4,12 @@
 #ifndef QUORATE_CORE_HAPROXY_HEALTH_H_
 #define QUORATE_CORE_HAPROXY_HEALTH_H_
 
+#include <chrono>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "io/clock.h"
 
 namespace quorate::haproxy {
 
@@ -29,6 +31,20 @@ inline constexpr char kStartingUntil[] = "QUORATE_STARTING_UNTIL";
 // the balancer `was_fit`.
 bool CanServe(absl::string_view servers, bool follows_marathon,
               bool was_fit = true);
+
+// Applies CanServe to successive listings. When a balancer's network comes up,
+// one server passes its check before the others have had theirs again. A
+// balancer that was unfit therefore stays so for another round of checks.
+class Fitness {
+ public:
+  static constexpr io::Duration kRoundOfChecks = std::chrono::seconds(3);
+
+  bool Judge(absl::string_view servers, bool follows_marathon, io::Instant now);
+
+ private:
+  bool fit_ = false;
+  io::Instant earliest_return_ = io::Instant::min();
+};
 
 // Whether that output lists a server of any app, even a retired one.
 bool HasServers(absl::string_view servers);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -32,6 +33,21 @@ TEST(BalancerHealth, FailsOnlyIfAnotherBalancerMayDoBetter) {
   EXPECT_FALSE(serves("udd", "d", false));
   EXPECT_TRUE(serves("udd", "udd", false));
   EXPECT_TRUE(serves("ummm", "d", false));
+}
+
+TEST(BalancerHealth, ReturnsOnlyAfterEveryServerWasCheckedAgain) {
+  Fitness fitness;
+  const auto is_fit = [&](int second, const char* web, const char* db) {
+    return fitness.Judge(ServerStates("web", web) + ServerStates("db", db),
+                         /*follows_marathon=*/true,
+                         io::Instant(std::chrono::seconds(second)));
+  };
+  EXPECT_TRUE(is_fit(0, "u", "d"));
+  EXPECT_FALSE(is_fit(1, "d", "d"));
+  EXPECT_FALSE(is_fit(2, "u", "d"));
+  EXPECT_TRUE(is_fit(4, "u", "d"));
+  EXPECT_FALSE(is_fit(5, "d", "d"));
+  EXPECT_TRUE(is_fit(6, "", ""));
 }
 
 TEST(BalancerHealth, OnlyTheServersOfAppsNeedWatching) {

@@ -14,6 +14,8 @@ namespace quorate::prod {
 namespace {
 
 constexpr io::Duration kHealthPause = std::chrono::milliseconds(500);
+// Without servers, only the loss of Marathon or of HAProxy is left to find.
+constexpr io::Duration kEmptyHealthPause = std::chrono::seconds(5);
 // This limits the listing of servers to 200 kB a second.
 constexpr io::Duration kHealthPausePerByte = std::chrono::microseconds(5);
 constexpr io::Duration kTimeToNotice = std::chrono::seconds(10);
@@ -44,10 +46,9 @@ void HealthFlag::Poll() {
 void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
   io::Duration pause = kHealthPause + kHealthPausePerByte * std::ssize(output);
   probed_ |= absl::StrContains(output, "value=<1>");
-  const bool fit =
-      haproxy::CanServe(output, follows_marathon_(), fit_.value_or(false));
   empty_at_.reset();
   if (absl::StrContains(output, "# be_id")) {
+    const bool fit = fitness_.Judge(output, follows_marathon_(), loop_->Now());
     if (fit != fit_) {
       fit_ = fit;
       pause = io::Duration::zero();
@@ -64,9 +65,13 @@ void HealthFlag::OnListing(const std::string& output, uint64_t changes) {
 void HealthFlag::PollAfter(io::Duration pause) {
   poll_ = loop_->RunAfter(pause, [this] {
     empty_at_ == haproxy_.changes() && follows_marathon_()
-        ? PollAfter(kHealthPause)
+        ? PollAfter(kEmptyHealthPause)
         : Poll();
   });
+}
+
+void HealthFlag::Wake() {
+  if (empty_at_ && empty_at_ != haproxy_.changes()) Poll();
 }
 
 void HealthFlag::EndDeadSessions(const std::string& servers) {

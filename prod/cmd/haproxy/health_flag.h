@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "core/haproxy/health.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
 #include "prod/cmd/haproxy/master_socket.h"
 
@@ -27,6 +28,9 @@ class HealthFlag {
     Poll();
   }
 
+  // HAProxy may have new servers.
+  void Wake();
+
   // Fails the URL for good. Calls `done` at once if nobody probes it, and
   // otherwise when they have had time to notice.
   void Withdraw(const std::function<void()>& done);
@@ -42,6 +46,7 @@ class HealthFlag {
   EventLoop* const loop_;
   const ManagedHaproxy& haproxy_;
   const std::function<bool()> follows_marathon_;
+  haproxy::Fitness fitness_;
   std::optional<bool> fit_;
   bool probed_ = false;
   bool withdrawn_ = false;
