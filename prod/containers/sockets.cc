@@ -48,6 +48,17 @@ std::set<std::string> OpenFilesOf(const std::vector<pid_t>& processes) {
   return files;
 }
 
+// The kernel lists a table by searching the sockets of all namespaces, which
+// takes milliseconds even if it is empty. `version` is "" or "6".
+bool HasNoSockets(const std::string& process, const char* version) {
+  std::ifstream counters(absl::StrCat(process, "/net/sockstat", version));
+  const std::string none = absl::StrCat("TCP", version, ": inuse 0 ");
+  for (std::string line; std::getline(counters, line);) {
+    if ((line + " ").starts_with(none)) return true;
+  }
+  return false;
+}
+
 // A line begins with "NUMBER: ADDRESS:PORT ADDRESS:PORT STATE". A kernel
 // without IPv6 lacks the second table. Unless `owned` is null, it has the
 // listeners that count.
@@ -56,8 +67,9 @@ io::ContainerSockets ReadSocketTables(const std::string& process,
   constexpr size_t kInodeWord = 13;
   std::set<uint32_t> listening;
   std::map<uint32_t, size_t> connections;  // By local port.
-  for (const char* name : {"/net/tcp", "/net/tcp6"}) {
-    std::ifstream table(process + name);
+  for (const char* version : {"", "6"}) {
+    if (HasNoSockets(process, version)) continue;
+    std::ifstream table(absl::StrCat(process, "/net/tcp", version));
     for (std::string line; std::getline(table, line);) {
       const std::vector<absl::string_view> words =
           absl::StrSplit(line, absl::ByAnyChar(" :"), absl::SkipEmpty());
