@@ -27,9 +27,11 @@ constexpr char kOriginalEvents[] =
     "&event_type=status_update_event&event_type=health_status_changed_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
-// The only instance of a Marathon without apps is probed less often: there is
-// nothing to keep current, and no instance to turn to. An event ends the wait.
-constexpr io::Duration kEmptyProbeInterval = std::chrono::seconds(2);
+// Probes find a silent leader, so they slow down where there is no instance to
+// turn to, and no deployment can be waiting for a name server's next read. An
+// event ends the wait. Marathon forgets a name server after twice this time.
+constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
+constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
 
 // A longer query is replaced by a read of all services.
 constexpr size_t kMaxTargetBytes = 4000;
@@ -94,9 +96,11 @@ class Watcher::Session {
     request.headers.Set("Content-Type", "application/json");
     request.body = watcher_.put_->body;
     // A new connection drops the callback of a document that is replaced.
-    puts_ = NewConnection(reads_->server());
+    if (!std::exchange(may_reuse_puts_, false))
+      puts_ = NewConnection(reads_->server());
     puts_->Send(std::move(request), [this](const auto& response) {
       if (!response.ok() || response->status >= 500) return;
+      may_reuse_puts_ = true;
       std::exchange(watcher_.put_, std::nullopt)->on_answer(response->status);
     });
   }
@@ -188,6 +192,7 @@ class Watcher::Session {
   }
 
   void OnEvent(absl::string_view data) {
+    last_event_ = clock_.Now();
     // After an event that is not understood, everything is read again.
     const std::string id =
         client::As<client::Event>(json::Parse(data).value_or(json::Value()))
@@ -319,9 +324,11 @@ class Watcher::Session {
 
   io::Duration ProbeInterval() const {
     if (original_) return kOriginalProbeInterval;
-    return watcher_.services_.empty() && watcher_.options_.marathons.size() == 1
-               ? kEmptyProbeInterval
-               : kProbeInterval;
+    const bool rests = watcher_.options_.marathons.size() == 1 &&
+                       (watcher_.services_.empty() ||
+                        (IsIpv4Address(address_.host) &&
+                         clock_.Now() - last_event_ > kQuietBeforeRest));
+    return rests ? kRestingProbeInterval : kProbeInterval;
   }
 
   Watcher& watcher_;
@@ -334,11 +341,13 @@ class Watcher::Session {
   std::unique_ptr<http::ClientConnection> gets_;
   std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
+  io::Instant last_event_ = clock_.Now();
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
   bool idle_ = false;      // Neither reading nor pausing.
   bool original_ = false;  // The instance lacks kServicesPath.
+  bool may_reuse_puts_ = false;
   bool subscribed_ = false;
   bool following_ = false;
   io::Timer next_read_;

@@ -11,7 +11,7 @@ namespace quorate::hosts {
 
 std::unique_ptr<client::Channel> NewLeaderChannel(
     io::Clock& clock, io::Network& network,
-    const std::vector<io::Endpoint>& masters) {
+    const std::vector<io::Endpoint>& masters, io::Duration hold) {
   client::Channel::Options options{.follows_redirects = true,
                                    .connect_timeout = std::chrono::seconds(3),
                                    .max_body_bytes = 16 << 20};
@@ -19,7 +19,7 @@ std::unique_ptr<client::Channel> NewLeaderChannel(
     options.origins.push_back({true, master.ip, master.port});
   }
   return std::make_unique<client::Channel>(
-      client::TransportOver(clock, network, std::chrono::seconds(6)),
+      client::TransportOver(clock, network, hold + std::chrono::seconds(6)),
       std::move(options));
 }
 

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_HOSTS_CALLS_H_
 #define QUORATE_CORE_HOSTS_CALLS_H_
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,10 +13,15 @@
 
 namespace quorate::hosts {
 
-// `clock` and `network` outlive the channel.
+// For so long, the only master may withhold the answer to a renewal if the host
+// knows it already. It answers as soon as the registry changes.
+inline constexpr io::Duration kMaxRenewalHold = std::chrono::seconds(10);
+
+// `clock` and `network` outlive the channel. The leader may withhold an answer
+// for `hold`.
 std::unique_ptr<client::Channel> NewLeaderChannel(
     io::Clock& clock, io::Network& network,
-    const std::vector<io::Endpoint>& masters);
+    const std::vector<io::Endpoint>& masters, io::Duration hold = {});
 
 http::Request JsonPost(const char* target, json::Value::Object body);
 

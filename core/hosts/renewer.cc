@@ -131,9 +131,6 @@ void Renewer::Ask() {
   const bool outdated = round_.keys.Outdates(round_.stored[kCertificateFile]);
   const std::string key_problem(outdated ? "it needs a new certificate"
                                          : round_.key_problem.message());
-  if (std::exchange(channel_masters_, round_.masters) != round_.masters) {
-    channel_ = NewLeaderChannel(environment_.clock(), network_, round_.masters);
-  }
   // A certificate that cannot be read counts as one that has expired.
   const Validity validity =
       validity_
@@ -146,23 +143,35 @@ void Renewer::Ask() {
                    now - issued >= (validity.end - issued) * renewal_point_;
   const int64_t expires =
       validity.end.time_since_epoch() / std::chrono::seconds(1);
-  channel_->Send(
-      JsonPost("/join/renew",
-               {{"name", json::Value(round_.identity.enrollment.name)},
-                {"password", json::Value(round_.identity.Password())},
-                {"masters", json::Value(EndpointsText(round_.masters))},
-                {"certificate_expires", json::Value(expires)},
-                {"release", json::Value(std::string(kRelease))},
-                {"key_version", json::Value(round_.keys.version)},
-                {"key_problem", json::Value(key_problem)},
-                {"settings",
-                 make_report ? json::Value(absl::Base64Escape(make_report()))
-                             : json::Value()},
-                {"wants_certificate", json::Value(due)}}),
-      client::Channel::Retry::kEachInstance,
-      [this, due](const client::Origin& from, const auto& response) {
-        OnAnswer(due, BodyOf(from, response));
-      });
+  Send(
+      {{"name", json::Value(round_.identity.enrollment.name)},
+       {"password", json::Value(round_.identity.Password())},
+       {"masters", json::Value(EndpointsText(round_.masters))},
+       {"certificate_expires", json::Value(expires)},
+       {"release", json::Value(std::string(kRelease))},
+       {"key_version", json::Value(round_.keys.version)},
+       {"key_problem", json::Value(key_problem)},
+       {"settings", make_report ? json::Value(absl::Base64Escape(make_report()))
+                                : json::Value()},
+       {"wants_certificate", json::Value(due)}},
+      due);
+}
+
+void Renewer::Send(json::Value::Object report, bool due) {
+  const bool has_one_master = round_.masters.size() == 1;
+  if (std::exchange(channel_masters_, round_.masters) != round_.masters) {
+    channel_ = NewLeaderChannel(environment_.clock(), network_, round_.masters,
+                                kMaxRenewalHold * (has_one_master ? 1 : 0));
+  }
+  const std::string text = json::ToText(json::Value(report));
+  if (std::exchange(last_report_, text) == text && has_one_master && !due &&
+      round_.wanted.empty() && round_.problem.ok())
+    report["known_answer"] = json::Value(known_answer_);
+  channel_->Send(JsonPost("/join/renew", std::move(report)),
+                 client::Channel::Retry::kEachInstance,
+                 [this, due](const client::Origin& from, const auto& response) {
+                   OnAnswer(due, BodyOf(from, response));
+                 });
 }
 
 void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
@@ -175,6 +184,11 @@ void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
                                environment_.clock().WallNow())));
   }
   round_.problem.Update(taken);
+  const bool is_current =
+      std::ranges::all_of(round_.wanted, [this](const auto& file) {
+        return round_.stored[file.first] == file.second;
+      });
+  known_answer_ = taken.ok() && is_current ? HexHash(*body) : "";
   work_queue_->Run([this] { WriteFiles(); }, [this] { End(); });
 }
 

@@ -5,7 +5,8 @@
 // Each round reads the files, asks the leader, and replaces what has changed.
 // The renewer logs in with the host's password, which outlasts a certificate.
 // If no leader answers, a master's host signs its own certificate, because the
-// masters need valid ones to elect a leader.
+// masters need valid ones to elect a leader. After a round that has changed
+// nothing, a cluster's only master withholds its answer until it has news.
 
 #ifndef QUORATE_CORE_HOSTS_RENEWER_H_
 #define QUORATE_CORE_HOSTS_RENEWER_H_
@@ -21,6 +22,7 @@
 #include "core/hosts/files.h"
 #include "core/hosts/master_survey.h"
 #include "core/hosts/recovery_relay.h"
+#include "core/json/value.h"
 #include "io/environment.h"
 
 namespace quorate::hosts {
@@ -84,6 +86,7 @@ class Renewer {
   absl::Status ReadSharedFiles();
   void SurveyMasters();
   void Ask();
+  void Send(json::Value::Object report, bool due);
   void OnAnswer(bool due, const absl::StatusOr<std::string>& body);
   absl::Status TakeAnswer(const absl::StatusOr<std::string>& body);
   absl::Status TakeCertificate(const absl::StatusOr<std::string>& certificate);
@@ -104,6 +107,9 @@ class Renewer {
   io::Duration pause_ = kMinPause;
   bool removed_ = false;  // As the last leader that answered has said.
   absl::Status problem_;
+  std::string last_report_;
+  // The hash of the last answer, if its round has changed nothing.
+  std::string known_answer_;
   MasterSurvey survey_{environment_.clock(), network_};
   std::vector<io::Endpoint> surveyed_;
   int rounds_since_survey_ = 0;

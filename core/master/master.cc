@@ -189,6 +189,10 @@ struct MasterComponents {
     context.url_scheme = std::string(
         absl::StripSuffix(io::UrlPrefix(environment.network()), "://"));
     context.registry = &registrar;
+    registrar.on_written = [this] {
+      join_routes.OnRegistryChanged();
+      settings.TickSoon();
+    };
     context.info = MakeInfo(options, environment.random().Uuid(), ip);
     RegisterMetrics(context, [&leadership] {
       return leadership.leadership_state().phase ==

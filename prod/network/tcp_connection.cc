@@ -124,7 +124,10 @@ void TcpConnection::ScheduleFlush() {
 
 void TcpConnection::SchedulePeerCheck() {
   if (std::exchange(peer_check_scheduled_, true)) return;
-  peer_check_ = loop_->RunAfter(kPeerCheckInterval, [this] { CheckPeer(); });
+  // All connections share the instants, and so one wake-up.
+  peer_check_ = loop_->RunAfter(
+      kPeerCheckInterval - loop_->Now().time_since_epoch() % kPeerCheckInterval,
+      [this] { CheckPeer(); });
 }
 
 // TCP_USER_TIMEOUT also ends the connection to a live peer that does not read.

@@ -38,7 +38,12 @@ bool HasOtherHosts(const overlay::Table& table, overlay::Address own_subnet) {
 }  // namespace
 
 void PeerWatch::Start() {
-  timer_ = clock_.RunAfter(overlay::Reachability::kRound, [this] {
+  // A host that is alone has nobody to probe.
+  const bool is_alone = updater_.built() && reachability_.empty() &&
+                        !HasOtherHosts(plan_.table(), updater_.config().subnet);
+  int rounds = 1;
+  for (; is_alone && round_ % kRoundsPerPathProbe != 0; ++round_) ++rounds;
+  timer_ = clock_.RunAfter(rounds * overlay::Reachability::kRound, [this] {
     if (updater_.built()) {
       problem_ = RunRound();
       if (round_++ % kRoundsPerPathProbe == 0) on_result_();

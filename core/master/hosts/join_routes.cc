@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/hosts/calls.h"
 #include "core/json/copy.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/hosts/address_request.h"
@@ -268,7 +269,45 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
       return responder.Send(ErrorResponse(certificate.status()));
     answer["certificate"] = Value(*certificate);
   }
-  responder.Send(ObjectResponse(std::move(answer)));
+  const bool tells_of_recovery = answer.contains("former_masters");
+  Response response = ObjectResponse(std::move(answer));
+  if (tells_of_recovery || !MayHoldAnswers() ||
+      body["known_answer"].AsString() != hosts::HexHash(response.body))
+    return responder.Send(std::move(response));
+  Hold(host.name(), std::move(response), std::move(responder));
+}
+
+// Otherwise an answer can change without a write to the registry. With several
+// masters, the hosts must also keep looking for a recovery that this master
+// knows nothing of.
+bool JoinRoutes::MayHoldAnswers() const {
+  const registry::RegistryState& state = context_.registry->state();
+  const auto is_master = [](const auto& each) {
+    return each.second.master() && !each.second.has_removed();
+  };
+  return state.hosts().size() <= kRenewalsPerSecond &&
+         std::ranges::count_if(state.hosts(), is_master) == 1 &&
+         authority_.Masters().size() == 1 && !IsRotatingKeys(state) &&
+         !IsChangingSettings(state);
+}
+
+void JoinRoutes::Hold(const std::string& host, Response response,
+                      Responder responder) {
+  Release(host);
+  held_.emplace(host, HeldAnswer{std::move(responder), std::move(response),
+                                 context_.clock().RunAfter(
+                                     hosts::kMaxRenewalHold,
+                                     [this, host] { Release(host); })});
+}
+
+void JoinRoutes::Release(const std::string& host) {
+  if (auto held = held_.extract(host))
+    held.mapped().responder.Send(std::move(held.mapped().response));
+}
+
+void JoinRoutes::OnRegistryChanged() {
+  keys_.TickSoon();
+  while (!held_.empty()) Release(held_.begin()->first);
 }
 
 }  // namespace quorate::master

@@ -7,8 +7,10 @@
 #include <cstddef>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "core/master/hosts/host_table.h"
@@ -35,6 +37,8 @@ class JoinRoutes {
 
   KeyRotation& keys() { return keys_; }
 
+  void OnRegistryChanged();
+
   // Gets the body of each host's renewal, and adds to the answer.
   std::function<void(const HostRecord&, const json::Value&,
                      json::Value::Object&)>
@@ -51,6 +55,13 @@ class JoinRoutes {
     std::vector<std::unique_ptr<io::Connector>> connectors = {};
   };
 
+  // An answer that the host already has. Sending it makes the host ask again.
+  struct HeldAnswer {
+    http::Responder responder;
+    http::Response response;
+    io::Timer limit;
+  };
+
   void DescribeAuthority(const http::Request& request,
                          http::Responder responder);
   void Check(const http::Request& request, const json::Value& body,
@@ -59,6 +70,11 @@ class JoinRoutes {
             http::Responder responder);
   void Renew(const http::Request& request, const json::Value& body,
              http::Responder responder);
+
+  bool MayHoldAnswers() const;
+  void Hold(const std::string& host, http::Response response,
+            http::Responder responder);
+  void Release(const std::string& host);
 
   // Refuses the request and returns null unless the token is valid.
   const Token* FindToken(const http::Request& request, const json::Value& body,
@@ -72,6 +88,7 @@ class JoinRoutes {
   RecoveryNotice recovery_;
   LeaderInquiry inquiry_;
   std::list<PortCheck> checks_;
+  std::map<std::string, HeldAnswer> held_;  // By the host's name.
 };
 
 }  // namespace quorate::master

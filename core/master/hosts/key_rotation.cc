@@ -59,12 +59,6 @@ std::map<std::string, std::string> KeyRecipients(
   return recipients;
 }
 
-bool IsChangingSettings(const registry::RegistryState& state) {
-  const auto stored =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
-  return stored && settings::RunningChange(*stored) != nullptr;
-}
-
 std::string RemovalId(const HostRecord& host) {
   return absl::StrCat(host.ip(), " ", host.removed().nanoseconds());
 }
@@ -78,6 +72,12 @@ registry::Operation KeyChange(Context& context, const KeyRecord& record,
 }
 
 }  // namespace
+
+bool IsChangingSettings(const registry::RegistryState& state) {
+  const auto stored =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+  return stored && settings::RunningChange(*stored) != nullptr;
+}
 
 bool IsRotatingKeys(const registry::RegistryState& state) {
   return ReadKeyRecord(state).running();
@@ -254,11 +254,19 @@ absl::Status KeyRotation::AddPlan(KeyRecord& record) {
   return absl::OkStatus();
 }
 
+void KeyRotation::TickSoon() {
+  if (!authority_.enabled() || std::exchange(tick_due_, true)) return;
+  timer_ = context_.clock().RunAfter(std::chrono::milliseconds(500), [this] {
+    tick_due_ = false;
+    Tick();
+  });
+}
+
 void KeyRotation::Tick() {
-  timer_ = context_.clock().RunAfter(std::chrono::milliseconds(500),
-                                     [this] { Tick(); });
   KeyRecord record = ReadKeyRecord(state());
-  if (!record.running() || pending_writes_ > 0) return;
+  if (!record.running()) return;
+  TickSoon();
+  if (pending_writes_ > 0) return;
   waiting_.clear();
   std::vector<registry::Operation> revocations;
   for (const auto& [id, token] : state().join_tokens())

@@ -22,6 +22,7 @@ namespace quorate::master {
 class KeyRecord;
 
 bool IsRotatingKeys(const registry::RegistryState& state);
+bool IsChangingSettings(const registry::RegistryState& state);
 
 // Returns the names of the removed masters whose keys are still valid.
 std::vector<std::string> RemovedKeyHolders(
@@ -45,6 +46,8 @@ class KeyRotation {
 
   // This master has begun to lead.
   void Start();
+  // A rotation may have begun.
+  void TickSoon();
   void OnRenewal(const HostRecord& host, const json::Value& body,
                  json::Value::Object& answer);
 
@@ -78,6 +81,7 @@ class KeyRotation {
   std::optional<io::Instant> ready_since_;
   io::Instant leading_since_;
   int pending_writes_ = 0;
+  bool tick_due_ = false;
   io::Timer timer_;
 };
 

@@ -64,18 +64,18 @@ RegistrarMetrics::RegistrarMetrics(Context& context, Leadership& leadership)
 }
 
 void RegistrarMetrics::Apply(registry::Operation operation, OnApplied done) {
-  registry_.Apply(std::move(operation),
-                  [&clock = clock_, start = clock_.Now(),
-                   store_time = std::weak_ptr(store_time_),
-                   done = std::move(done)](const absl::Status& outcome) {
-                    if (const auto timer = store_time.lock();
-                        timer && IsDurable(outcome)) {
-                      const std::chrono::duration<double, std::milli> time =
-                          clock.Now() - start;
-                      (*timer)->Record(time.count());
-                    }
-                    done(outcome);
-                  });
+  registry_.Apply(
+      std::move(operation),
+      [this, start = clock_.Now(), store_time = std::weak_ptr(store_time_),
+       done = std::move(done)](const absl::Status& outcome) {
+        if (const auto timer = store_time.lock(); timer && IsDurable(outcome)) {
+          const std::chrono::duration<double, std::milli> time =
+              clock_.Now() - start;
+          (*timer)->Record(time.count());
+          if (on_written) on_written();
+        }
+        done(outcome);
+      });
 }
 
 }  // namespace quorate::master

@@ -35,6 +35,9 @@ class RegistrarMetrics final : public RegistryWriter {
     return registry_.MembersBefore(version);
   }
 
+  // If set, it runs after each durable write, before that write's `done`.
+  std::function<void()> on_written;
+
  private:
   RegistryWriter& registry_;
   io::Clock& clock_;

@@ -60,6 +60,7 @@ bool AnyAnswersPings(Cluster& cluster, const std::vector<std::string>& ids) {
 
 void ClusterSettings::Start() {
   if (!authority_.enabled()) return;
+  started_ = true;
   survey_.elected = survey_.stored_at = context_.clock().Now();
   const hosts::Files& shared = authority_.shared().files;
   if (const auto stored = registry::ReadRecord<settings::Stored>(
@@ -71,8 +72,17 @@ void ClusterSettings::Start() {
   Tick();
 }
 
+void ClusterSettings::TickSoon() {
+  if (!started_ || std::exchange(tick_due_, true)) return;
+  timer_ = context_.clock().RunAfter(kRolloutInterval, [this] {
+    tick_due_ = false;
+    Tick();
+  });
+}
+
+// Only a running change has steps that depend on the time.
 void ClusterSettings::Tick() {
-  timer_ = context_.clock().RunAfter(kRolloutInterval, [this] { Tick(); });
+  if (settings::RunningChange(stored_) != nullptr) TickSoon();
   UpdateSurvey();
   marathon_urls_ = MarathonUrls();
   if (writing_ || ForgetRemovedHosts()) return;
@@ -164,6 +174,7 @@ void ClusterSettings::Store(const settings::Stored& next,
   context_.registry->Apply(std::move(write),
                            [this, next, done](const absl::Status& outcome) {
                              writing_ = false;
+                             TickSoon();
                              LOG_IF(WARNING, !outcome.ok())
                                  << "cannot store the settings: " << outcome;
                              if (outcome.ok()) {
@@ -197,6 +208,7 @@ std::string ClusterSettings::MarathonUrls() const {
 
 void ClusterSettings::OnRenewal(const HostRecord& host, const json::Value& body,
                                 json::Value::Object& answer) {
+  TickSoon();
   answer["marathons"] = json::Value(marathon_urls_);
   settings::HostState& state = survey_.hosts[host.name()];
   state.is_master = host.master();

@@ -28,6 +28,8 @@ class ClusterSettings {
 
   // This master has begun to lead.
   void Start();
+  // Something has happened that may call for a step.
+  void TickSoon();
 
   // Takes the host's report from `body`, and adds its order to `answer`.
   void OnRenewal(const HostRecord& host, const json::Value& body,
@@ -39,9 +41,12 @@ class ClusterSettings {
   void Begin(settings::Change change, const Done& done);
 
   const settings::Stored& stored() const { return stored_; }
-  const settings::Survey& survey() const { return survey_; }
-  std::vector<settings::Difference> Differences() const {
-    return settings::DifferencesOf(stored_, survey_);
+  const settings::Survey& survey() {
+    if (started_) UpdateSurvey();
+    return survey_;
+  }
+  std::vector<settings::Difference> Differences() {
+    return settings::DifferencesOf(stored_, survey());
   }
 
  private:
@@ -55,6 +60,8 @@ class ClusterSettings {
   Context& context_;
   const HostAuthority& authority_;
   settings::Stored stored_;  // It is durable.
+  bool started_ = false;
+  bool tick_due_ = false;
   bool writing_ = false;
   settings::Survey survey_;
   std::string marathon_urls_;

@@ -64,7 +64,7 @@ FloatingAddress::FloatingAddress(io::Environment& environment,
 }
 
 void FloatingAddress::Stop() {
-  poll_.Cancel();
+  stopped_ = true;
   Rename(path_, path_ + kStoppedSuffix);
   if (!words_.empty()) reporter_.SetFloating(self_, "has stopped");
 }
@@ -75,7 +75,10 @@ void FloatingAddress::Rename(const std::string& from, const std::string& to) {
 }
 
 void FloatingAddress::Poll() {
-  poll_ = environment_.clock().RunAfter(kFloatingPoll, [this] { Poll(); });
+  if (stopped_) return;
+  // Nothing announces a change of the script's state, or of the route.
+  if (!words_.empty() || !watcher_.info().floating_address.empty())
+    poll_ = environment_.clock().RunAfter(kFloatingPoll, [this] { Poll(); });
   if (!watcher_.following()) return;
   self_ = SourceAddressFor(watcher_.info().ip);
   std::string state(Update().message());

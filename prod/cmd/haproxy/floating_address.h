@@ -29,11 +29,13 @@ class FloatingAddress {
                   uint16_t port, const haproxy::Watcher& watcher,
                   haproxy::Reporter& reporter);
 
+  // Call this whenever the watcher reports a change.
+  void Poll();
+
   // Leaves the address to the other load balancers.
   void Stop();
 
  private:
-  void Poll();
   absl::Status Update();
   void Rename(const std::string& from, const std::string& to);
 
@@ -44,6 +46,7 @@ class FloatingAddress {
   haproxy::Reporter& reporter_;
   std::string self_;
   std::vector<std::string> words_;  // The content of the file.
+  bool stopped_ = false;
   io::Timer poll_;
 };
 

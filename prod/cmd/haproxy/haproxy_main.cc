@@ -219,6 +219,7 @@ struct Lifecycle {
   void OnSettled(const haproxy::Services& services) {
     has_settled = true;
     reporter->OnSettled(services);
+    if (health) health->Wake();
   }
 
   // Tells the apps of a taken port before the program ends, or their
@@ -307,8 +308,10 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   };
   parts.process->Start(WithoutServices(values, saved), [&] {
     parts.systemd->Ready();
-    watcher = &FollowClusters(marathon, old, clusters, updater,
-                              [&] { certificates.Update(*watcher); });
+    watcher = &FollowClusters(marathon, old, clusters, updater, [&] {
+      certificates.Update(*watcher);
+      parts.floating->Poll();
+    });
     parts.Announce(loop, environment, values, *watcher);
   });
   environment.Run();

@@ -10,8 +10,8 @@ from prod.e2e.packages.support import eventually
 
 SECONDS = 20
 # How often a second the threads of a unit's processes may wake up together.
-WAKE_UPS = {"mesos-master": 14, "mesos-agent": 8, "marathon": 8, "chronos": 5,
-            "marathon-haproxy": 8, "marathon-dns": 4}
+WAKE_UPS = {"mesos-master": 10, "mesos-agent": 6, "marathon": 5, "chronos": 4,
+            "marathon-haproxy": 3, "marathon-dns": 2, "mesos-renew": 2}
 COUNT = """
 for unit in %s; do
   pid=$(systemctl show --property=MainPID --value $unit)

@@ -23,11 +23,13 @@ const std::vector<std::string>& AgentAddresses::Get(const io::Endpoint& master,
     }
   }
   io::Clock& clock = environment_.clock();
-  if (connection_ || master.ip.empty() || clock.Now() < next_read_)
+  if (unanswered_ > 0 || master.ip.empty() || clock.Now() < next_read_)
     return addresses_;
   next_read_ = clock.Now() + kPause;
-  connection_ = std::make_unique<http::ClientConnection>(
-      clock, environment_.network(), master, http::ClientOptions());
+  if (!connection_ || connection_->server() != master) {
+    connection_ = std::make_unique<http::ClientConnection>(
+        clock, environment_.network(), master, http::ClientOptions());
+  }
   Ask("/state-summary", &AgentAddresses::ReadSummary);
   Ask("/quorum", &AgentAddresses::ReadQuorum);
   return addresses_;
@@ -63,7 +65,7 @@ void AgentAddresses::Ask(const std::string& target, Reader read) {
             << "some DNS records are not updated, because the master's "
             << target << " cannot be read: " << status.message();
         last_status_[target] = status;
-        if (--unanswered_ == 0) connection_.reset();
+        --unanswered_;
       });
 }
 

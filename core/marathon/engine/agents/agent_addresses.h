@@ -65,7 +65,7 @@ class AgentAddresses {
   ServersByName frameworks_;
   std::map<std::string, absl::Status> last_status_;  // By target.
   int unanswered_ = 0;
-  std::unique_ptr<http::ClientConnection> connection_;  // Only during a read.
+  std::unique_ptr<http::ClientConnection> connection_;
 };
 
 }  // namespace quorate::marathon
