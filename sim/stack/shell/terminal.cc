@@ -19,6 +19,7 @@
 #include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/cluster_commands.h"
 #include "core/cli/commands/deploy_command.h"
+#include "core/cli/commands/down_command.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
@@ -49,12 +50,14 @@ void Dispatch(const std::string& name, Session& session) {
   const std::map<std::string, void (*)(Session&)> all = {
       {"delete", commands::Delete},
       {"deploy", commands::Deploy},
+      {"down", commands::TakeProjectDown},
       {"drain", commands::Drain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
       {"replace", commands::ReplaceReplica},
       {"replicas", commands::ShowReplicas},
       {"rebalance", commands::Rebalance},
+      {"registry", commands::RunRegistryCommand},
       {"restart", commands::Restart},
       {"rollback", commands::Rollback},
       {"run", commands::RunJob},
@@ -67,6 +70,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"balancer", commands::RunBalancerCommand},
       {"stop", commands::Stop},
       {"team", commands::RunTeamCommand},
+      {"why", commands::Why},
       {"user", commands::RunUserCommand},
       {"volume", commands::RunVolumeCommand}};
   if (!all.contains(name))
@@ -248,6 +252,7 @@ Exit Terminal::Run(const std::string& line, const RunOptions& options) {
                        std::bind_front(Dispatch, words[0]));
   exit.command = "mesos " + line;
   options_.record(absl::StrCat("exit ", exit.code, ": ", exit.message));
+  if (exit.status.ok()) world_.Note("mesos", "succeeds with", "", words[0]);
   // A command line that has become outdated must not pass for a refusal.
   if (exit.code == Session::kUsageError)
     world_.Fail(absl::StrCat(exit.command, ": ", exit.output));
