@@ -76,11 +76,15 @@ class RunTest(unittest.TestCase):
 
 
 def add_test(page):
-    if blocks := [b for b in examples.of_page(page) if "run" in b.kind]:
-        script = "".join(block.text for block in blocks)
-        name = re.sub(r"\W", "_", f"test_{page.parent.name}_{page.stem}")
-        setattr(RunTest, name,
-                lambda self: self.follow(script, "secure" in blocks[0].kind))
+    blocks = [b for b in examples.of_page(page) if "run" in b.kind]
+
+    def test(self):
+        self.follow("".join(block.text for block in blocks),
+                    secure="secure" in blocks[0].kind)
+
+    if blocks:
+        name = f"test_{page.parent.name}_{page.stem}"
+        setattr(RunTest, re.sub(r"\W", "_", name), test)
 
 
 for each in examples.pages():
