@@ -104,7 +104,9 @@ absl::Status PlanUser(ForkPlan* plan) {
   if (!identity.ok()) return identity.status();
   if (identity->uid == geteuid()) return absl::OkStatus();
   plan->identity = *std::move(identity);
-  if (plan->isolation.enter_parent) return absl::OkStatus();
+  // Such a process has no sandbox of its own.
+  if (plan->isolation.enter_parent || command.directory == "/")
+    return absl::OkStatus();
   const UniqueFd directory = OpenDirectorySafely(command.directory);
   struct stat info;
   if (directory && fstat(directory.get(), &info) == 0) {

@@ -86,14 +86,38 @@ void AcquireTerminal(const ForkPlan& plan) {
   if (!ready) Fail(plan, LaunchFailure::kTerminal);
 }
 
+void EnterDirectory(const ForkPlan& plan) {
+  const int directory = OpenGuarded(plan.command.directory.c_str(), O_PATH);
+  if (directory < 0 || fchdir(directory) != 0) {
+    Fail(plan, LaunchFailure::kDirectory);
+  }
+  close(directory);
+}
+
+// `path` as seen from the command's directory.
+const char* FromDirectory(const Command& command, const std::string& path) {
+  const size_t size = command.directory.size();
+  const bool is_inside =
+      path.starts_with(command.directory) && path[size] == '/';
+  return path.c_str() + (is_inside ? size + 1 : 0);
+}
+
 // The output files are in a directory that the user controls, so they are
-// opened with the user's rights.
+// opened with the user's rights. The way to an image's sandbox is closed to
+// that user, so its files are opened from inside.
 void OpenStandardStreams(const ForkPlan& plan) {
   const Command& command = plan.command;
   Redirect(
       plan, STDIN_FILENO,
       command.stdin_path.empty() ? "/dev/null" : command.stdin_path.c_str(),
       O_RDONLY, LaunchFailure::kStdin);
+  const char* out = command.stdout_path.c_str();
+  const char* err = command.stderr_path.c_str();
+  if (plan.identity.has_value() && plan.isolation.runtime) {
+    EnterDirectory(plan);
+    out = FromDirectory(command, command.stdout_path);
+    err = FromDirectory(command, command.stderr_path);
+  }
   if (plan.identity.has_value()) {
     const std::vector<gid_t>& groups = plan.identity->groups;
     if (syscall(SYS_setgroups, groups.size(), groups.data()) != 0) {
@@ -104,10 +128,8 @@ void OpenStandardStreams(const ForkPlan& plan) {
   }
   const int append =
       O_WRONLY | O_CREAT | O_APPEND | (plan.isolation.runtime ? O_NOFOLLOW : 0);
-  Redirect(plan, STDOUT_FILENO, command.stdout_path.c_str(), append,
-           LaunchFailure::kStdout);
-  Redirect(plan, STDERR_FILENO, command.stderr_path.c_str(), append,
-           LaunchFailure::kStderr);
+  Redirect(plan, STDOUT_FILENO, out, append, LaunchFailure::kStdout);
+  Redirect(plan, STDERR_FILENO, err, append, LaunchFailure::kStderr);
   setfsuid(geteuid());
   setfsgid(getegid());
   if (plan.isolation.terminal) AcquireTerminal(plan);
@@ -267,10 +289,7 @@ void CloseAllButReport(const ForkPlan& plan) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != *parent) _exit(kFailedExit);
   }
-  const int directory = OpenGuarded(plan.command.directory.c_str(), O_PATH);
-  if (directory < 0 || fchdir(directory) != 0) {
-    Fail(plan, LaunchFailure::kDirectory);
-  }
+  EnterDirectory(plan);
   close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
   BlockSignals(false);
   Exec(plan);

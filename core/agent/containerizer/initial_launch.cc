@@ -66,6 +66,11 @@ io::ContainerSpec SpecOf(const ContainerConfig& config, const Launch* parent) {
   spec.directory = GuardedSandbox(config, parent);
   spec.stdout_path = spec.directory + "/stdout";
   spec.stderr_path = spec.directory + "/stderr";
+  if (config.network_only) {
+    // The sandbox of an image is closed to programs of the host.
+    spec.directory = "/";
+    spec.stdout_path = spec.stderr_path = "/dev/null";
+  }
   spec.user = config.user;
   return spec;
 }

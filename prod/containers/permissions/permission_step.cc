@@ -36,7 +36,8 @@ struct Plan {
   std::string user;
   bool in_image = false;
   bool nested = false;
-  std::string sandbox;  // Of the outermost container.
+  bool uses_host_path = false;  // `user` must reach the sandbox on the host.
+  std::string sandbox;          // Of the outermost container.
   std::vector<PlannedVolume> volumes = {};
 };
 
@@ -44,6 +45,16 @@ bool IsInImage(const agent::Launch& launch) {
   return agent::HasImage(launch.config.container) ||
          launch.config.task_has_image ||
          (launch.parent != nullptr && IsInImage(*launch.parent));
+}
+
+// Root in an image can leave a setuid program in its sandbox, so not even the
+// task's own user gets there without a need.
+bool UsesHostPath(const agent::Launch& launch) {
+  const bool is_host_process =
+      !agent::HasImage(launch.config.container) &&
+      launch.config.kind != agent::ContainerConfig::Kind::kDebug;
+  return is_host_process ||
+         (launch.parent != nullptr && UsesHostPath(*launch.parent));
 }
 
 std::string ParentDirectory(const std::string& path) {
@@ -61,6 +72,7 @@ Plan PlanFor(const std::string& work_dir, const agent::Launch& launch) {
   Plan plan{.user = launch.config.user,
             .in_image = IsInImage(launch),
             .nested = launch.parent != nullptr,
+            .uses_host_path = UsesHostPath(launch),
             .sandbox = agent::SandboxOf(launch).root};
   for (const agent::Launch* each = &launch; each; each = each->parent) {
     for (const mesos::v1::Resource& volume : each->config.volumes) {
@@ -200,7 +212,8 @@ absl::Status CarryOutPlan(io::Disk& disk, const Plan& plan) {
   }
   for (const std::string& path : {runs, plan.sandbox}) {
     // The outermost container's user owns the sandbox.
-    const bool is_entered = plan.nested || path == runs;
+    const bool is_entered =
+        plan.uses_host_path && (plan.nested || path == runs);
     if (user && is_entered && (ModeOf(path) & S_IXOTH) == 0) {
       status.Update(Admit(*user, path));
     }

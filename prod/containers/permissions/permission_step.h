@@ -5,10 +5,12 @@
 // their POSIX ACLs instead.
 //
 // Processes in an image may change to any user, so a sandbox or volume that is
-// mounted into one is open, and its parent is closed instead. A volume's parent
-// is shared by its role. Tasks without an image reach their volumes through it,
-// so their users are admitted to it, and excluded from the other volumes in it.
-// The parent of a MOUNT disk is the operator's, and is not changed.
+// mounted into one is open, and its parent is closed instead, for a sandbox
+// even to the task's user unless its executor runs on the host. A volume's
+// parent is shared by its role. Tasks without an image reach their volumes
+// through it, so their users are admitted to it, and excluded from the other
+// volumes in it. The parent of a MOUNT disk is the operator's, and is not
+// changed.
 //
 // At startup the step does the same for what an earlier release has left open.
 

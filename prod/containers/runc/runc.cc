@@ -130,6 +130,10 @@ absl::StatusOr<UniqueFd> OpenAs(const std::optional<io::UserIds>& user,
                                 const io::SandboxPath& path) {
   absl::StatusOr<UniqueFd> file =
       absl::PermissionDeniedError("cannot switch to the task's user");
+  // The way to the sandbox is closed to the user.
+  absl::StatusOr<UniqueFd> sandbox = UniqueFd();
+  if (!path.relative.empty()) sandbox = OpenInSandbox({path.root, ""}, O_PATH);
+  if (!sandbox.ok()) return sandbox.status();
   const int dumpable = prctl(PR_GET_DUMPABLE);
   // The identity ends with the thread.
   std::thread([&] {
@@ -137,7 +141,7 @@ absl::StatusOr<UniqueFd> OpenAs(const std::optional<io::UserIds>& user,
     file = path.relative.empty()
                ? OpenResolving(AT_FDCWD, path.root, kReadFlags,
                                RESOLVE_NO_MAGICLINKS)
-               : OpenInSandbox(path, kReadFlags);
+               : OpenBeneath(sandbox->get(), path.relative, kReadFlags);
   }).join();
   // A thread's change of identity turns off core dumps for the whole process.
   prctl(PR_SET_DUMPABLE, dumpable);

@@ -187,6 +187,37 @@ class PermissionsTest(unittest.TestCase):
                      container=docker(BUSYBOX))
         self.assertEqual(stat.S_IMODE((role / "c").stat().st_mode), 0o700)
 
+    def test_no_account_reaches_a_setuid_program_of_an_image(self):
+        agent = self.agent
+        (agent.folder / "own.env").write_text("WORD=fetched\n")
+        shutil.make_archive(
+            agent.folder / "env", "gztar", agent.folder, "own.env")
+        for path in agent.folder / "own.env", agent.folder / "env.tar.gz":
+            path.chmod(0o644)
+        script = ("cd $MESOS_SANDBOX; chmod 777 . data; for d in . data; do "
+                  "cp /bin/busybox $d/gift; chmod 4755 $d/gift; done; "
+                  "echo $WORD; exec httpd -f")
+        name = agent.launch(
+            command(script, "games",
+                    uris=[{"value": str(agent.folder / "env.tar.gz")}]),
+            volume=agent.create("a"),
+            container=docker(BUSYBOX, "env-file=own.env", network="BRIDGE"),
+            health_check={"type": "TCP", "tcp": {"port": 80},
+                          "delay_seconds": 0, "interval_seconds": 0.2,
+                          "grace_period_seconds": 60})
+        agent.await_running(name)
+        await_true("the task is healthy", lambda: any(
+            status.get("healthy") for status in agent.framework.updates))
+        self.assertIn("fetched", (agent.sandbox(name) / "stdout").read_text())
+        for directory in (agent.sandbox(name).resolve(),
+                          agent.work / "volumes/roles" / ROLE / "a"):
+            self.assertTrue((directory / "gift").stat().st_mode & stat.S_ISUID)
+            for user in "games", "nobody":
+                done = subprocess.run(
+                    ["stat", directory / "gift"], text=True, cwd="/", user=user,
+                    capture_output=True, group="games", extra_groups=[])
+                self.assertIn("Permission denied", done.stderr, directory)
+
     def test_mount_disk_that_holds_the_work_directory_stays_open(self):
         agent = self.agent
         agent.resources = agent.resources.replace(
