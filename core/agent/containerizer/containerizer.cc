@@ -348,6 +348,8 @@ void Containerizer::OnExited(Container& container,
         exit.host_out_of_memory
             ? HostOutOfMemory(*this, container.launch, exit.memory_peak_bytes)
             : OutOfMemory(container.launch, exit.memory_peak_bytes);
+    LOG(WARNING) << "container " << container.id()
+                 << " was killed: " << container.termination.message;
   }
   container.termination.wait_status = exit.wait_status;
   if (!exit.wait_status.has_value() && container.termination.message.empty()) {

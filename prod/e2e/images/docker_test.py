@@ -125,6 +125,7 @@ class Limits(unittest.TestCase):
         self.assertEqual(
             "REASON_CONTAINER_LIMITATION_MEMORY", result.reason, result
         )
+        self.assertIn("Memory limit exceeded", AGENT.agent.log_tail(500))
         AGENT.output(hog, container=mesos(BUSYBOX))
 
     def test_the_container_sees_its_cpu_quota(self):
