@@ -55,7 +55,6 @@ io::ContainerSpec SpecBeside(const std::string& parent,
   spec.environment = {
       {"MESOS_DIRECTORY", spec.directory},
       {"PATH", "/usr/local/bin:/usr/bin:/bin:" + spec.environment["PATH"]}};
-  spec.directory = "/";  // The sandbox of an image is closed to such a program.
   return spec;
 }
 
