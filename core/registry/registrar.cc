@@ -337,6 +337,8 @@ void Registrar::ReportLeader() {
                              .ToString() == leader_address_;
   std::string id = known ? info->id() : std::string();
   if (reported_leader_ == id) return;
+  // The log delivers entries before it reports the epoch that they began.
+  if (known && log_->status().epoch != leader_epoch_) return;
   reported_leader_ = std::move(id);
   if (!known) return on_leader_(std::nullopt);
   on_leader_(Leader{*info, leader_epoch_});
