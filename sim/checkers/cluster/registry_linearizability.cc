@@ -1,6 +1,8 @@
 #include "sim/checkers/cluster/registry_linearizability.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -41,6 +43,60 @@ std::string TokenKey(const std::string& id) { return "token " + id; }
 std::string NetworkKey(const std::string& key) { return "network " + key; }
 std::string SecretKey(const std::string& name) { return "secret " + name; }
 std::string LimitKey(const std::string& id) { return "limit of " + id; }
+std::string PrincipalKey(const std::string& id) { return "principal of " + id; }
+std::string HostKey(const std::string& name) { return "host " + name; }
+std::string JoinTokenKey(const std::string& id) { return "join token " + id; }
+
+// The new bytes of some keys; nullopt erases a key.
+using Writes = std::map<std::string, std::optional<std::string>>;
+
+// Returns what an operation writes that cannot fail, or nullopt for any other.
+// `known` is RegistryModel::known_.
+std::optional<Writes> WritesOf(const Operation& operation, const auto& known) {
+  Writes writes;
+  if (operation.has_update_network()) {
+    for (const auto& entry : operation.update_network().entries()) {
+      writes[NetworkKey(entry.key())] =
+          entry.has_value() ? std::optional(entry.value()) : std::nullopt;
+    }
+  } else if (operation.has_put_host()) {
+    writes[HostKey(operation.put_host().name())] =
+        operation.put_host().SerializeAsString();
+  } else if (operation.has_forget_host()) {
+    writes[HostKey(operation.forget_host())] = std::nullopt;
+  } else if (operation.has_revoke_join_token()) {
+    writes[JoinTokenKey(operation.revoke_join_token())] = std::nullopt;
+  } else if (operation.has_add_join_token()) {
+    const registry::Registry::JoinToken& token = operation.add_join_token();
+    for (const auto& [key, value] : known) {
+      registry::Registry::JoinToken old;
+      if (key.starts_with(JoinTokenKey("")) &&
+          old.ParseFromString(value.bytes) &&
+          old.expires().nanoseconds() <= token.created().nanoseconds()) {
+        writes[key] = std::nullopt;
+      }
+    }
+    writes[JoinTokenKey(token.id())] = token.SerializeAsString();
+  } else {
+    return std::nullopt;
+  }
+  return writes;
+}
+
+// Returns the entries of the state that the model keeps as plain bytes.
+std::map<std::string, std::string> PlainEntriesOf(
+    const registry::RegistryState& state) {
+  std::map<std::string, std::string> entries;
+  for (const auto& [key, value] : state.network())
+    entries[NetworkKey(key)] = value;
+  for (const auto& [id, principal] : state.agent_principals())
+    entries[PrincipalKey(id)] = principal;
+  for (const auto& [name, host] : state.hosts())
+    entries[HostKey(name)] = host.SerializeAsString();
+  for (const auto& [id, token] : state.join_tokens())
+    entries[JoinTokenKey(id)] = token.SerializeAsString();
+  return entries;
+}
 
 // Durable facts; anything else is unknown, or was not tried.
 bool IsFact(absl::StatusCode code) {
@@ -101,6 +157,7 @@ absl::StatusCode RegistryModel::MarkGone(const registry::MarkAgentGone& mark) {
   if (Is(id, Kind::kGone)) return kKnown;
   if (known_.count(id) == 0) return kUnknown;
   Erase(DeactivationKey(id));
+  Erase(PrincipalKey(id));
   Put(id, Kind::kGone, mark.timestamp().SerializeAsString());
   return absl::StatusCode::kOk;
 }
@@ -110,6 +167,7 @@ absl::StatusCode RegistryModel::Prune(const registry::Prune& prune) {
   for (const mesos::v1::AgentID& id : prune.unreachable()) {
     if (!Erase(id.value(), Kind::kUnreachable)) continue;
     Erase(DeactivationKey(id.value()));
+    Erase(PrincipalKey(id.value()));
     any = true;
   }
   for (const mesos::v1::AgentID& id : prune.gone()) {
@@ -173,6 +231,7 @@ absl::StatusCode RegistryModel::Set(
 absl::StatusCode RegistryModel::Remove(const std::string& id) {
   if (!Erase(id, Kind::kAdmitted)) return kUnknown;
   Erase(DeactivationKey(id));
+  Erase(PrincipalKey(id));
   return absl::StatusCode::kOk;
 }
 
@@ -293,7 +352,13 @@ absl::StatusCode RegistryModel::Set(const registry::PutReservationLimit& put) {
   return absl::StatusCode::kOk;
 }
 
+// All plain entries have the kind of the network's; their keys differ.
 absl::StatusCode RegistryModel::Apply(const Operation& operation) {
+  if (const std::optional<Writes> writes = WritesOf(operation, known_)) {
+    for (const auto& [key, bytes] : *writes)
+      bytes ? Put(key, Kind::kNetwork, *bytes) : Erase(key);
+    return absl::StatusCode::kOk;
+  }
   switch (operation.kind_case()) {
     case Operation::kUpdateMaster:
       Put("", Kind::kMaster,
@@ -322,13 +387,6 @@ absl::StatusCode RegistryModel::Apply(const Operation& operation) {
       return AddToken(operation.add_token());
     case Operation::kRevokeToken:
       return RevokeToken(operation.revoke_token());
-    case Operation::kUpdateNetwork:
-      for (const auto& entry : operation.update_network().entries()) {
-        const std::string key = NetworkKey(entry.key());
-        Erase(key, Kind::kNetwork);
-        if (entry.has_value()) Put(key, Kind::kNetwork, entry.value());
-      }
-      return absl::StatusCode::kOk;
     case Operation::kPutSecret:
       return Set(operation.put_secret());
     case Operation::kDeleteSecret:
@@ -341,20 +399,25 @@ absl::StatusCode RegistryModel::Apply(const Operation& operation) {
 }
 
 absl::StatusCode RegistryModel::ApplyToAgent(const Operation& operation) {
+  const auto admit = [this](const auto& agent) {
+    const std::string key = PrincipalKey(agent.info().id().value());
+    Erase(key);
+    if (agent.has_principal()) Put(key, Kind::kNetwork, agent.principal());
+    return Admit(agent.info(), agent.address());
+  };
   switch (operation.kind_case()) {
     case Operation::kAdmitAgent: {
       const mesos::v1::AgentInfo& info = operation.admit_agent().info();
       return known_.count(info.id().value()) != 0
                  ? kKnown
-                 : Admit(info, operation.admit_agent().address());
+                 : admit(operation.admit_agent());
     }
     case Operation::kMarkAgentReachable: {
       const mesos::v1::AgentInfo& info =
           operation.mark_agent_reachable().info();
       const std::string& id = info.id().value();
       const bool refused = Is(id, Kind::kAdmitted) || Is(id, Kind::kGone);
-      return refused ? kKnown
-                     : Admit(info, operation.mark_agent_reachable().address());
+      return refused ? kKnown : admit(operation.mark_agent_reachable());
     }
     case Operation::kMarkAgentUnreachable: {
       const registry::MarkAgentUnreachable& mark =
@@ -369,7 +432,7 @@ absl::StatusCode RegistryModel::ApplyToAgent(const Operation& operation) {
     case Operation::kUpdateAgent: {
       const mesos::v1::AgentInfo& info = operation.update_agent().info();
       return Is(info.id().value(), Kind::kAdmitted)
-                 ? Admit(info, operation.update_agent().address())
+                 ? admit(operation.update_agent())
                  : kUnknown;
     }
     case Operation::kPutReservationLimit:
@@ -432,9 +495,8 @@ uint64_t RegistryModel::DigestOf(const registry::RegistryState& state) {
     digest +=
         Fold(TokenKey(token.id()), Kind::kToken, token.SerializeAsString());
   }
-  for (const auto& entry : proto.network()) {
-    digest += Fold(NetworkKey(entry.key()), Kind::kNetwork, entry.value());
-  }
+  for (const auto& [key, bytes] : PlainEntriesOf(state))
+    digest += Fold(key, Kind::kNetwork, bytes);
   for (const auto& limit : proto.reservation_limits()) {
     digest += Fold(LimitKey(limit.agent_id()), Kind::kReservationLimit,
                    limit.SerializeAsString());

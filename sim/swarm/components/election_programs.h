@@ -1,0 +1,93 @@
+// The programs of Swarm.Election.
+
+#ifndef QUORATE_SIM_SWARM_COMPONENTS_ELECTION_PROGRAMS_H_
+#define QUORATE_SIM_SWARM_COMPONENTS_ELECTION_PROGRAMS_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/election/cluster_record.h"
+#include "core/election/election.h"
+#include "sim/world/machine.h"
+#include "sim/world/world.h"
+
+namespace quorate::sim {
+
+// What the programs of a run share.
+struct ElectionRun {
+  World& world;
+  election::GroupOptions group;
+  // The content of the cluster record, once any program has found one.
+  std::optional<std::string> record;
+};
+
+// Looks the cluster record up, and follows the leader. A candidate also claims
+// the record and campaigns, and exits when it is deposed.
+class ElectionMember final : public Program,
+                             private election::Contender::Listener {
+ public:
+  ElectionMember(io::Environment& environment, ElectionRun& run, std::string id,
+                 bool candidate);
+
+  const std::string& id() const { return id_; }
+  bool elected() const { return elected_; }
+  // The id of the leader; "" for none, and nullopt before the first report.
+  const std::optional<std::string>& leader() const { return leader_; }
+  bool awaits_record() const { return lookup_ != nullptr; }
+  bool has_record_problem() const { return has_record_problem_; }
+  // Only a candidate is told of these.
+  const std::string& problem() const { return problem_; }
+
+ private:
+  void OnLeader(const std::optional<mesos::v1::MasterInfo>& leader) override;
+  void OnElected() override;
+  void OnDeposed(const absl::Status& reason) override;
+  void OnElectionProblem(const std::string& message) override;
+  void LookUpRecord(bool claims);
+  void Fail(absl::string_view what);
+
+  io::Environment& environment_;
+  ElectionRun& run_;
+  const std::string id_;
+  bool elected_ = false;
+  bool has_record_problem_ = false;
+  std::optional<std::string> leader_;
+  std::string problem_;
+  std::unique_ptr<election::ClusterRecord> lookup_;
+  std::unique_ptr<election::Contender> contender_;
+  std::unique_ptr<election::Detector> detector_;
+};
+
+// An operator's client of ZooKeeper. Like a person, it does not retry.
+class ZooKeeperOperator final : public Program,
+                                private io::CoordinationSession::Listener {
+ public:
+  ZooKeeperOperator(io::Environment& environment, election::GroupOptions group);
+
+  // The names are below the group's path, which "" itself stands for.
+  void Create(const std::string& name, const std::string& content);
+  // Deletes the candidate's znode at `rank`, modulo their number; 0 leads.
+  void DeleteCandidate(size_t rank);
+  // Sets `names` to the children of the group's path, soon.
+  void List();
+  std::optional<std::vector<std::string>> names;
+
+ private:
+  void Connect();
+  void OnConnected(int64_t) override {}
+  void OnDisconnected() override {}
+  void OnExpired() override { Connect(); }
+  void OnAuthenticationFailed() override {}
+
+  io::Environment& environment_;
+  const election::GroupOptions group_;
+  std::unique_ptr<io::CoordinationSession> session_;
+};
+
+// Whether a candidate has made this znode.
+bool IsCandidateZnode(const std::string& name);
+
+}  // namespace quorate::sim
+
+#endif  // QUORATE_SIM_SWARM_COMPONENTS_ELECTION_PROGRAMS_H_
