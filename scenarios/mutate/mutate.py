@@ -1,0 +1,143 @@
+"""./dev mutate: measures which unnamed bugs the swarms find.
+
+docs/internals/simulator.md describes the method.
+"""
+
+import argparse
+import fcntl
+import pathlib
+import subprocess
+import sys
+import time
+
+from scenarios.mutate import report
+from scenarios.mutate.draw import draw, relocate
+from scenarios.mutate.mutant import Error, Mutant
+from scenarios.mutate.options import parse_options
+from scenarios.mutate.saved_draw import SavedDraw, read_draw
+from scenarios.mutate.simulator import Simulator
+from scenarios.mutate.sources import Sources
+from scenarios.mutate.survey import survey
+from scenarios.mutate.tree_copy import TreeCopy
+from scenarios.mutate.trial import Fate, try_mutant
+
+_WORK = pathlib.Path(".cache/mutate")
+_PROGRAM = _WORK / "sim"
+# Each draw has a range of the swarms' seeds to itself.
+_SEEDS_PER_DRAW = 1_000_000
+
+
+def _say(text: str) -> None:
+    print(time.strftime("%X"), text, flush=True)
+
+
+def _draw_file(seed: int) -> pathlib.Path:
+    return _WORK / f"draw-{seed}.json"
+
+
+def _write_new_draw(tree: TreeCopy,
+                    options: argparse.Namespace) -> list[Mutant]:
+    """Writes a new draw into the tree, and returns it."""
+    sources = Sources(tree, options.directories, options.jobs)
+    _say(f"Drawing {options.mutants} mutants with --seed={options.seed}")
+    mutants = draw({name: sources.under(name) for name in options.directories},
+                   options.mutants, options.seed, sources.parse)
+    for name in options.directories[:options.mutants]:
+        if not any(mutant.directory == name for mutant in mutants):
+            raise Error(f"{name} has nothing to mutate; name .cc files of a "
+                        "library that is not only for tests")
+    SavedDraw(mutants, []).write(_draw_file(options.seed))
+    sources.write_mutants(mutants)
+    return mutants
+
+
+def _write_saved_draw(tree: TreeCopy,
+                      options: argparse.Namespace) -> list[Mutant]:
+    """Writes a saved draw into the tree, and returns the mutants to try.
+
+    The others are written too, so that unchanged units come from the cache.
+    """
+    saved = read_draw(_draw_file(options.seed))
+    numbers = {mutant.number for mutant in saved.mutants}
+    wanted = set(options.only or numbers - set(saved.caught))
+    if unknown := wanted - numbers:
+        raise Error(f"the draw has no mutant {min(unknown)}; its numbers are "
+                    f"1 to {len(numbers)}")
+    directories = sorted({mutant.directory for mutant in saved.mutants})
+    sources = Sources(tree, directories, options.jobs)
+    mutants = relocate(saved.mutants, sources.files, sources.parse)
+    for number in sorted(wanted - {mutant.number for mutant in mutants}):
+        _say(f"The code of mutant {number} was removed or changed")
+    sources.write_mutants(mutants)
+    return [mutant for mutant in mutants if mutant.number in wanted]
+
+
+def _build(options: argparse.Namespace) -> list[Mutant]:
+    with TreeCopy(_WORK.resolve() / "tree", options.jobs) as tree:
+        _say(f"Copying the sources to {_WORK}/tree")
+        tree.fill(pathlib.Path.cwd(), options.commit)
+        write = _write_saved_draw if options.again else _write_new_draw
+        mutants = write(tree, options)
+        if not mutants:
+            raise Error("the draw has no such mutant left; make a new draw")
+        _say("Building the simulator with the mutants")
+        tree.build_simulator(_PROGRAM)
+    return mutants
+
+
+def _list_swarms(names: str) -> list[str]:
+    listed = subprocess.run([_PROGRAM, "--list", f"--scenario={names}"],
+                            capture_output=True, text=True, check=False)
+    if listed.returncode:
+        raise Error(listed.stderr.strip())
+    return listed.stdout.split()
+
+
+def _measure(mutants: list[Mutant], options: argparse.Namespace) -> bool:
+    """Prints and stores the report, and returns whether all were caught."""
+    results: report.Results = []
+    with Simulator(_PROGRAM, options.jobs) as simulator:
+        _say(f"Running seeds without mutants for {options.survey} CPU seconds")
+        runs = survey(simulator, _list_swarms(options.scenario),
+                      [mutant.number for mutant in mutants],
+                      options.seed * _SEEDS_PER_DRAW, options.survey)
+        print(report.describe_survey(runs))
+        _say(f"Trying each mutant for up to {options.budget} CPU seconds")
+        verdicts = simulator.map(
+            lambda m: try_mutant(simulator, m.number, runs, options.budget),
+            mutants)
+        for result in zip(mutants, verdicts):
+            results.append(result)
+            print(report.describe(*result), flush=True)
+    caught = [m.number for m, verdict in results if verdict.fate == Fate.CAUGHT]
+    if not options.again:
+        SavedDraw(mutants, caught).write(_draw_file(options.seed))
+    # The first report is the score, so a repetition does not replace it.
+    path = _WORK / f"draw-{options.seed}{'-again' * options.again}.txt"
+    path.write_text(report.full_report(runs, results), encoding="utf-8")
+    print(f"\n{report.score_table(results)}\n\nThe report is in {path}.")
+    print(f"To watch a mutant: {_PROGRAM} --mutant=N --scenario=X --seed=N")
+    return len(caught) == len(mutants)
+
+
+def main(arguments: list[str]) -> int:
+    options = parse_options(arguments)
+    _WORK.mkdir(parents=True, exist_ok=True)
+    with open(_WORK / "lock", "w", encoding="utf-8") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise Error("it is already running in this checkout; wait for it "
+                        "to end") from None
+        all_caught = _measure(_build(options), options)
+    return 1 if options.again and not all_caught else 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except Error as error:
+        print(f"./dev mutate: {error}", file=sys.stderr)
+        sys.exit(2)
+    except KeyboardInterrupt:
+        sys.exit(130)

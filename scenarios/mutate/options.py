@@ -1,0 +1,77 @@
+"""The command line of `./dev mutate`."""
+
+import argparse
+import itertools
+import os
+import pathlib
+import time
+
+from scenarios.mutate.draw import MAX_MUTANTS
+
+_DIRECTORIES = ["core/log", "core/election", "core/registry", "core/agent",
+                "core/marathon/engine"]
+_DESCRIPTION = """\
+Draws small bugs (mutants) from the source, builds them into a copy of the tree,
+and reports which of them the swarms catch. Survivors of a new draw do not
+change the exit status; with --only or --survivors it is 1 unless all are
+caught."""
+
+
+def _positive(text: str) -> int:
+    if not text.isdecimal() or int(text) == 0:
+        raise argparse.ArgumentTypeError(f"{text} is not a positive integer")
+    return int(text)
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog="./dev mutate",
+                                     description=_DESCRIPTION)
+    add = parser.add_argument
+    add("directories", nargs="*", metavar="DIRECTORY",
+        help="directories or .cc files, which get equal shares of the draw "
+        f"(default: {' '.join(_DIRECTORIES)})")
+    add("--mutants", type=_positive, metavar="N",
+        help="the size of the draw (default: 150)")
+    add("--seed", type=_positive, metavar="N",
+        help="fixes the draw and the swarms' seeds (default: a new one)")
+    add("--budget", type=_positive, default=60, metavar="SECONDS",
+        help="CPU time for each mutant (default: 60)")
+    add("--survey", type=_positive, default=600, metavar="SECONDS",
+        help="CPU time for the pass without mutants (default: 600)")
+    add("--scenario", default="Swarm.", metavar="NAMES",
+        help="the swarms to run, as for ./dev sim (default: all)")
+    add("--commit", help="copies this commit instead of the working tree")
+    add("--jobs", type=_positive, default=os.cpu_count() or 1, metavar="N",
+        help="the cores to use (default: all)")
+    again = parser.add_mutually_exclusive_group().add_argument
+    again("--only", type=lambda text: list(map(_positive, text.split(","))),
+          metavar="N,N", help="tries these mutants of the draw --seed again")
+    again("--survivors", action="store_true",
+          help="tries those again that the draw --seed did not catch")
+    return parser
+
+
+def parse_options(arguments: list[str]) -> argparse.Namespace:
+    parser = _parser()
+    options = parser.parse_args(arguments)
+    options.again = bool(options.only or options.survivors)
+    if options.again and (not options.seed or options.directories or
+                          options.mutants):
+        parser.error("--only and --survivors repeat a draw: give its --seed, "
+                     "and neither directories nor --mutants")
+    options.seed = options.seed or int(time.time())
+    options.mutants = options.mutants or 150
+    options.directories = [os.path.normpath(each)
+                           for each in options.directories or _DIRECTORIES]
+    if options.mutants > MAX_MUTANTS or options.seed >= 10**12:
+        parser.error(f"--mutants may be at most {MAX_MUTANTS}, and --seed may "
+                     "have at most 12 digits")
+    paths = list(map(pathlib.Path, options.directories))
+    for path in paths:
+        if path.is_absolute() or ".." in path.parts:
+            parser.error(f"{path} is not a path from the root of the "
+                         "repository, such as core/log")
+    for inner, outer in itertools.permutations(paths, 2):
+        if inner.is_relative_to(outer):
+            parser.error(f"{inner} is part of {outer}; name only one of them")
+    return options

@@ -1,0 +1,67 @@
+"""The text of a report."""
+
+import collections
+
+from scenarios.mutate.mutant import Mutant
+from scenarios.mutate.simulator import Run
+from scenarios.mutate.trial import Fate, Verdict
+
+Results = list[tuple[Mutant, Verdict]]
+
+
+def _detail(verdict: Verdict) -> str:
+    if verdict.fate == Fate.NOT_REACHED:
+        return "not reached"
+    if verdict.fate == Fate.CAUGHT:
+        return (f"caught in {verdict.cpu_seconds:.1f} s by --scenario="
+                f"{verdict.swarm} --seed={verdict.seed}, {verdict.ending}: "
+                f"{verdict.cause[:160]}")
+    if not verdict.runs:
+        return "not noticed: it would never have decided otherwise"
+    return (f"not noticed: it changed the events of {verdict.runs_with_effect}"
+            f" of {verdict.runs} runs, in {verdict.cpu_seconds:.1f} s")
+
+
+def describe(mutant: Mutant, verdict: Verdict) -> str:
+    site = mutant.site
+    return (f"{mutant.number:4} {site.file}:{site.line} {site.function} "
+            f"{site.change()}\n     {_detail(verdict)}")
+
+
+def describe_survey(runs: list[Run]) -> str:
+    lines = [f"{'without mutants':24}{'seeds':>8}{'CPU seconds':>13}"]
+    for swarm in sorted({run.swarm for run in runs}):
+        costs = [run.cpu_seconds for run in runs if run.swarm == swarm]
+        lines.append(f"{swarm:24}{len(costs):8}{sum(costs):13.1f}")
+    lines += [f"Not used, because it fails without a mutant: --scenario="
+              f"{run.swarm} --seed={run.seed}, {run.ending}: {run.cause}"
+              for run in runs if not run.passed]
+    return "\n".join(lines)
+
+
+def score_table(results: Results) -> str:
+    rows: dict[str, list[Fate]] = collections.defaultdict(list)
+    for mutant, verdict in results:
+        rows[mutant.directory].append(verdict.fate)
+    rows["all"] = [verdict.fate for _, verdict in results]
+    width = max(map(len, ["directory", *rows]))
+    lines = [f"{'directory':{width}}{'mutants':>9}" +
+             "".join(f"{fate.value:>13}" for fate in Fate)]
+    for directory, fates in rows.items():
+        lines.append(f"{directory:{width}}{len(fates):9}" +
+                     "".join(f"{fates.count(fate):13}" for fate in Fate))
+    endings = collections.Counter(
+        verdict.ending for _, verdict in results if verdict.ending)
+    if endings:
+        lines.append("Catches: " + ", ".join(
+            f"{ending} {count}" for ending, count in endings.most_common()))
+    return "\n".join(lines)
+
+
+def full_report(runs: list[Run], results: Results) -> str:
+    sections = [describe_survey(runs)]
+    for fate in reversed(Fate):
+        entries = [describe(*each) for each in results if each[1].fate == fate]
+        if entries:
+            sections.append("\n".join([f"Mutants {fate.value}:", *entries]))
+    return "\n\n".join([*sections, score_table(results)]) + "\n"
