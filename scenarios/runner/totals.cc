@@ -33,7 +33,7 @@ void Totals::Add(const Result& result) {
   simulated_seconds_ += Seconds(result.simulated);
   faults_.Add(result.faults);
   for (const auto& [reason, count] : result.tolerated) {
-    tolerated_[reason] += count;
+    if (!checks_.Add(reason, count)) tolerated_[reason] += count;
   }
   marks_.insert(result.marks.begin(), result.marks.end());
   worst_ = std::max(worst_, result.ending);
@@ -82,8 +82,9 @@ std::string Totals::Verdict() const {
 }
 
 std::string Totals::ToleratedTable() const {
-  if (tolerated_.empty()) return "";
-  std::string table = "Failures tolerated because of injected faults:\n";
+  std::string table = checks_.Table();
+  if (!tolerated_.empty())
+    table += "Failures tolerated because of injected faults:\n";
   for (const auto& [reason, count] : tolerated_) {
     absl::StrAppendFormat(&table, "%10d  %s\n", count, reason);
   }
@@ -126,7 +127,9 @@ std::string Totals::Json(double real_seconds, uint64_t first_seed,
   }
   json.EndObject().Key("tolerated").StartObject();
   for (const auto& [reason, count] : tolerated_) json.Key(reason).Uint(count);
-  json.EndObject().Key("marks").StartArray();
+  json.EndObject().Key("checks");
+  checks_.Write(json);
+  json.Key("marks").StartArray();
   for (const std::string& mark : marks_) json.String(mark);
   json.EndArray().EndObject();
   return text + "\n";

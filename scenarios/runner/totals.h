@@ -12,6 +12,7 @@
 
 #include "scenarios/runner/job.h"
 #include "scenarios/runner/options.h"
+#include "sim/report/check_counts.h"
 
 namespace quorate::scenarios {
 
@@ -52,7 +53,8 @@ class Totals {
   }
   // Returns "12 passed, 0 failed", counting scenarios.
   std::string Verdict() const;
-  // A table of the tolerated failures by reason; empty if there were none.
+  // Tables of the checks' exemptions and of the tolerated failures, by reason.
+  // Empty if there were none.
   std::string ToleratedTable() const;
   // Returns all totals as one JSON object, for scripts.
   std::string Json(double real_seconds, uint64_t first_seed,
@@ -64,6 +66,7 @@ class Totals {
   std::set<std::string> marks_;
   sim::FaultCounts faults_;
   std::map<std::string, uint64_t> tolerated_;
+  sim::CheckCounts checks_;
   uint64_t runs_ = 0;
   double simulated_seconds_ = 0;
   Ending worst_ = Ending::kPassed;

@@ -31,9 +31,9 @@ class SimulatedAcmeClient final : public marathon::AcmeClient {
         // tidy-allow(evaluation-order): the other draw is in NewAccount
         random.Between(std::chrono::seconds(1), std::chrono::seconds(8));
     order->end = clock.RunAfter(
-        delay, std::bind_front(std::move(done),
-                               server_.on_order(name, ThumbprintOf(account.key),
-                                                clock.WallNow())));
+        delay,
+        std::bind_front(std::move(done),
+                        server_.on_order(name, ThumbprintOf(account.key))));
     return order;
   }
 

@@ -17,7 +17,7 @@ struct AcmeServer {
 
   // Called when an order begins. The result arrives some seconds later.
   std::function<absl::StatusOr<marathon::IssuedCertificate>(
-      const std::string& name, const std::string& thumbprint, io::WallTime now)>
+      const std::string& name, const std::string& thumbprint)>
       on_order;
 };
 

@@ -5,6 +5,9 @@
 namespace quorate::sim::stack {
 namespace {
 
+// RestartSec of the systemd units.
+constexpr io::Duration kRestartDelay = 1s;
+
 // A kind is listed as often as its weight says.
 constexpr const char* kAimedFaults[] = {
     "kill",       "kill",       "kill",       "power-loss", "power-loss",
@@ -123,6 +126,7 @@ void Faults::OnFault(const FaultInjector::Report& fault) {
 
 void Faults::OnExit(Node& node) {
   outages_.AddExit(node);
+  exited_at_[node.name()] = world_.now();
   const Process::Ended ended = *node.ended();
   if (!ended.killed)
     return transcript_.Add(node.name(), " exits: ", ended.message);
@@ -138,7 +142,8 @@ void Faults::Tick() {
   for (Node* node : product_.nodes) {
     if (node->running() && !node->paused())
       last_running_.at(node->name()) = world_.now();
-    if (node->up() && !node->running() && !node->ended()->killed)
+    if (node->up() && !node->running() && !node->ended()->killed &&
+        world_.now() >= exited_at_[node->name()] + kRestartDelay)
       node->Restart();
   }
 }

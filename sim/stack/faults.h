@@ -77,6 +77,7 @@ class Faults {
   uint64_t steps_to_fault_ = 0;      // Zero if no fault is to be aimed.
   std::vector<const Host*> agents_;  // Those of the operation's steps so far.
   std::map<std::string, io::Instant> last_running_;  // By name.
+  std::map<std::string, io::Instant> exited_at_;
   std::set<std::string> powered_off_;  // The addresses that PowerOff holds.
   // The addresses of the links of the current cut by role, in both directions.
   std::set<std::pair<std::string, std::string>> role_cut_;

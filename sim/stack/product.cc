@@ -97,8 +97,6 @@ std::shared_ptr<auth::Config> SecurityOf(const std::string& principal,
   config->credentials = auth::Source{
       "admin pw\nalice pw\nbob pw\ngreg pw\nagent pw\nbridge pw\nmarathon pw\n"
       "chronos pw\nprometheus pw\ndana pw\nbea pw\n"};
-  config->replicas = principal != "agent";
-  if (config->replicas) config->replica_credential = auth::Source{"replica pw"};
   if (!principal.empty()) config->credential = auth::Source{principal + " pw"};
   return config;
 }

@@ -156,7 +156,8 @@ void AddGeneralFaults(io::Random& random, Plan& plan) {
 
 // Each knob has its own stream, so a new one leaves the others as they are.
 Plan DrawStackPlan(uint64_t seed) {
-  constexpr uint64_t kMasterHosts[] = {0, 0, 1, 1, 3, 3, 3, 3, 3, 5};
+  constexpr uint64_t kMasterHosts[] = {0, 0, 0, 1, 1, 1, 1, 3,
+                                       3, 3, 3, 3, 3, 3, 3, 5};
   const auto random = io::SeededRandom(seed).Split("stack plan");
   const uint64_t master_hosts =
       kMasterHosts[random->Below(std::size(kMasterHosts))];
@@ -165,8 +166,10 @@ Plan DrawStackPlan(uint64_t seed) {
   plan.Add({"master-hosts", Kind::kOption, master_hosts, 0, 5});
   plan.Add({"agents", Kind::kSize,
             (master_hosts == 0 ? 3 : master_hosts) + further % 3, 1, 100});
-  plan.Add({"fault-phase-ms", Kind::kTime, 180000 + random->Below(360000), 0,
-            36000000});
+  // A cut by role has its effect only when a leader has had to hand over.
+  const uint64_t shortest_ms = master_hosts == 0 ? 180000 : 80000;
+  plan.Add({"fault-phase-ms", Kind::kTime,
+            shortest_ms + random->Below(2 * shortest_ms), 0, 36000000});
   const std::set<std::string> focus = DrawFocus(*random->Split("focus"));
   for (const StackKnob& knob : kStackKnobs) {
     const auto own = random->Split(knob.name);

@@ -85,7 +85,7 @@ class StackSwarm {
          world_.now() < end && !world_.failure();) {
       world_.RunFor(1s);
       if (stack_.outages.IsClear(Path::Everything(),
-                                 world_.now() - 2 * Outages::kReplacement))
+                                 world_.now() - Outages::kReplacement))
         return true;
     }
     return false;

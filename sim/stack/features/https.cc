@@ -119,8 +119,8 @@ class Https final : public Feature {
   }
 
   absl::StatusOr<marathon::IssuedCertificate> OnOrder(
-      const std::string& name, const std::string& thumbprint,
-      io::WallTime time) {
+      const std::string& name, const std::string& thumbprint) {
+    const io::WallTime time = stack_.world.wall_now();
     stack_.transcript.Add("a certificate is ordered for ", name);
     if (name == kUnknownName) Fail("a name without an address is ordered");
     // A refused name may be ordered after 2, 6, 14, ... minutes, and any other

@@ -134,7 +134,8 @@ class Requests final : public Feature {
         CheckStranger(route, *instance);
       } else {
         route.answering.push_back(instance);
-        route.last_served[instance->spec.id] = now();
+        if (IsKnown(route, *instance))
+          route.last_served[instance->spec.id] = now();
       }
     }
     if (route.is_name) CheckAddresses(route, lists_dead);
@@ -147,6 +148,17 @@ class Requests final : public Feature {
     }
     if (servers.empty()) CheckWithdrawal(route, before);
     CheckFailure(route, lists_unreachable);
+  }
+
+  // A resident instance has the address of its predecessor, so a route may lead
+  // to it before the cluster knows of it.
+  bool IsKnown(const Route& route, const Instance& instance) {
+    if (!stack_.shop.file.at(route.app).has_volume ||
+        route.last_served.contains(instance.spec.id))
+      return true;
+    return now() > *instance.listening_since + kPublishTime &&
+           stack_.outages.IsClear(PathOf(route).Program(*instance.host),
+                                  now() - kPublishTime);
   }
 
   // An outdated route may lead to a host port that another app has taken.
@@ -179,6 +191,7 @@ class Requests final : public Feature {
     }
     for (const Instance* instance : withdrawn) {
       if (!Answers(route, *instance) ||
+          !route.last_served.contains(instance->spec.id) ||
           !Judge("the last servers are not withdrawn", ChecksOf(*instance)))
         continue;
       return Fail("requests to ", route.ToString(),
