@@ -239,7 +239,11 @@ export const clusterWalks = {
 
   async users({ password }) {
     await go("Users");
-    await confirm("New team", { Name: "blog" }, "Save");
+    await press("New team");
+    await fill("Name", "blog");
+    await press("Save", dialog);
+    await see("would get the existing secret blog/restic", dialog);
+    await press("Save anyway", dialog);
     await row("/blog").waitFor();
     await confirm("New user", { Name: "bob", Password: "first pässword" }, "Save");
     const bob = main.getByRole("table", { name: "Users" }).getByRole("row", { name: "bob" });
@@ -307,7 +311,7 @@ export const clusterWalks = {
     await follow("/blog/notes");
     await see("It has no backup");
     await shoot("volume");
-    const inputs = { Repository: repository, "Secret with its password": "backups/password" };
+    const inputs = { Repository: repository, "Secret with its password": "blog/restic" };
     await transfer("backup", () => confirm("Back up", inputs));
   },
 

@@ -188,7 +188,7 @@ class ProjectTest(fixture.WalkTest):
             (MASTER, 8003), "GET", "/").text.strip(), text))
 
     def back_up_and_restore(self):
-        run(self.first, "printf restic | mesos secret set backups/password")
+        run(self.first, "printf restic | mesos secret set blog/restic")
         self.write_note("first")
         self.under_load("backUp", repository=REPOSITORY)
         self.write_note("second")

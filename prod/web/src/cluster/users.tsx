@@ -101,6 +101,8 @@ function askToSave(teams: Team[], user?: User): void {
 }
 
 function askToAddTeam(): void {
+  // The confirmation holds only for the name that was refused.
+  let refused = "";
   ask({
     title: "New team",
     body: (
@@ -113,7 +115,16 @@ function askToAddTeam(): void {
     ),
     verb: "Save",
     done: "Added the team",
-    run: (input) => change("POST", "teams", input("name"), {}),
+    run: (input, force) => {
+      const name = input("name").trim();
+      const confirmed = force && name === refused;
+      refused = name;
+      return change("POST", "teams", name, confirmed ? { "secrets+": [name] } : {});
+    },
+    forcible: ({ message }) =>
+      message.includes("secrets+=")
+        ? `${message.split(";")[0]}. Its members could read and replace it.`
+        : undefined,
   });
 }
 
