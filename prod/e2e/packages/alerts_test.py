@@ -144,6 +144,7 @@ class AlertsTest(unittest.TestCase):
         self.assertIn("on host2 is overdue", self.fails("mesos status", 3))
         self.assertNotIn("is overdue", self.sh(
             "mesos backup --unschedule; mesos status"))
+        self.assertIn("takes no backups", self.sh("mesos backup --unschedule"))
 
     def break_a_service_and_its_certificate(self):
         self.sh(f"mesos https enable --server={self.pebble.url} "

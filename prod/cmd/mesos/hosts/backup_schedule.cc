@@ -73,10 +73,12 @@ StoredSchedule ReadSchedule(Session& session) {
   return session.Check(client::DecodeText<StoredSchedule>(text));
 }
 
-// The masters list a backup that is overdue. An interval of 0 ends that.
-void ReportSchedule(Session& session, const StoredSchedule& schedule) {
+// The masters list a backup that is overdue. An interval of 0 ends that, also
+// for the hosts that have left. Returns false, with a warning, if they were not
+// told.
+bool ReportSchedule(Session& session, const StoredSchedule& schedule) {
   const std::optional<LocalMember> member = session.Check(ReadLocalMember());
-  if (!member) return;
+  if (!member) return true;
   std::string body;
   json::JsonWriter out(&body);
   out.StartObject().Key("host").String(member->identity.enrollment.name);
@@ -90,11 +92,12 @@ void ReportSchedule(Session& session, const StoredSchedule& schedule) {
                    .body = body})
           .status();
   // A master of version 3.1 lacks the route.
-  if (sent.ok() || absl::IsNotFound(sent)) return;
+  if (sent.ok() || absl::IsNotFound(sent)) return true;
   session.Note(absl::StrCat(
       "warning: the masters have not learned of this",
       schedule.every_seconds == 0 ? ", so repeat it later: " : " yet: ",
       sent.message()));
+  return false;
 }
 
 // Hosts may share a directory, so each removes only its own files.
@@ -215,7 +218,13 @@ void ShowBackupSchedule(Session& session) {
 void UnscheduleBackups(Session& session) {
   const auto lock = LockHost();
   RequireOk(session, lock.status());
-  ReportSchedule(session, {});
+  const bool reported = ReportSchedule(session, {});
+  if (!PathExists(KeyPath(kScheduleFile))) {
+    if (!reported) session.Fail("this host has no schedule to end");
+    return session.Show(json::Value(json::Value::Object{}),
+                        {"This host takes no backups, and none are expected of "
+                         "hosts that have left."});
+  }
   const StoredSchedule schedule = ReadSchedule(session);
   session.Check(RunHostTool(
       session, {"systemctl", "disable", "--now", "--quiet", kBackupTimer}));
