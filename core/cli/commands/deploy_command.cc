@@ -33,8 +33,9 @@ it, and '-' for standard input. Fields that a definition leaves out return to
 their defaults, and a group loses the apps that it does not list. The `files` of
 an app are uploaded if they have changed.
 
-The command succeeds once the new instances have stayed up. If one fails, the
-old ones are kept, and it exits with 3.
+The command succeeds once the new instances have stayed up. If one fails, it
+returns to the old version and exits with 3. A service that stops first, such as
+one that writes to a volume, is down until one of the two versions runs.
 
   --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
   --strict          refuses a file with a key or value that would be ignored

@@ -19,10 +19,10 @@ namespace {
 
 constexpr char kDrainUsage[] = R"(usage: mesos drain [flags] [AGENT]
 
-Empties AGENT. It stops offering the agent, has Marathon replace the agent's
+Empties AGENT. It gives the agent no new tasks, has Marathon replace the agent's
 instances within their upgradeStrategy, waits for its Chronos runs, and then
-kills what is left, such as instances with persistent volumes. The masters do
-the work, so it goes on if the command is interrupted; see 'mesos operations'.
+kills what is left, such as instances with volumes. The masters do the work, so
+it goes on if the command is interrupted; see 'mesos operations'.
 AGENT is an id or a host name. Without AGENT, lists the agents that are not
 active and the machines of the maintenance schedule.
 
@@ -41,8 +41,8 @@ active and the machines of the maintenance schedule.
                     warning after 30 s; a cluster of 'mesos init' always does
   --detach          return after the moves, as soon as the kills have begun
   --no-kill         stop after the moves; what is left keeps running
-  --deactivate      only stop offering the agent; its tasks keep running
-  --reactivate      offer the agent again, and cancel its drain
+  --deactivate      only keep new tasks away; the agent's own keep running
+  --reactivate      let the agent take tasks again, and cancel its drain
 )";
 
 // A cancellation waits 3 s for a Marathon that is away, and then reactivates.

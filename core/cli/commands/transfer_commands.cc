@@ -56,7 +56,7 @@ does the work, so it goes on if the command is interrupted.
                     instead, a file with that password on the agents
   --secret_env=VARIABLE=SECRET
                     a variable for restic, such as a key for S3; may be repeated
-  --every=TIME      repeat the backup, such as every 1days; a backup without this
+  --every=TIME      repeat the backup, such as every 1d; a backup without this
                     flag leaves a schedule as it is
   --keep=N          keep the last N backups; the default with --every is 7
   --before=COMMAND  first run this in the app's container, such as a dump

@@ -54,10 +54,12 @@ or the recent runs of a job.
 
 constexpr char kWhyUsage[] = R"(usage: mesos why [flags] NAME
 
-Explains why an app, a pod, a job or a task does not run, or why a framework
-gets no offers. A framework has an id or a name.
+Explains why a service, an app, a job or a task does not run.
 
-  --role=ROLE       only this role of a framework
+For operators of Mesos: NAME may also be the id or name of a framework that gets
+no offers.
+
+  --role=ROLE       only this role of the framework
 )";
 
 void AppendBlock(const std::vector<std::string>& block,

@@ -66,73 +66,77 @@ struct Command {
 
 // clang-format off
 const Command kCommands[] = {
-    {"apps and jobs"},
-    {"deploy", "creates or changes apps, pods, groups and jobs", DeployWithImports},
-    {"projects", "lists the Compose projects", commands::ShowProjects},
+    {"every day"},
+    {"deploy", "deploys a Compose file, an app or a job", DeployWithImports},
     {"ps", "lists the containers of a project", commands::ShowContainers},
-    {"apps", "lists the apps and pods", commands::ShowApps},
-    {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
-    {"show", "the state, definition and tasks of one app or job", commands::ShowWorkload},
-    {"why", "why an app, a job, a task or a framework is waiting", commands::Why},
-    {"events", "what has happened to apps, jobs and hosts", ShowEvents},
-    {"logs", "the output of an app, a job or a task", ShowLogs},
-    {"exec", "runs a command inside a task", Exec},
-    {"cp", "copies files out of or into a container", CopyTaskFiles},
-    {"scale", "sets the number of instances", commands::Scale},
-    {"restart", "replaces all instances", commands::Restart},
-    {"stop", "stops an app or a project, or ends the runs of a job", commands::Stop},
-    {"start", "starts a stopped project again", commands::StartProject},
-    {"delete", "deletes an app, a pod or a job", commands::Delete},
-    {"down", "deletes a project, and keeps its volumes", commands::TakeProjectDown},
-    {"history", "the versions of an app or a project, or the runs of a job", commands::ShowHistory},
-    {"rollback", "returns to the previous version", commands::Rollback},
-    {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
-    {"replicas", "the numbered replicas of an app, and its primary", commands::ShowReplicas},
-    {"replace", "starts a lost replica anew with empty volumes", commands::ReplaceReplica},
+    {"logs", "the output of a project, a service or a job", ShowLogs},
+    {"exec", "runs a command in a container", Exec},
     {"run", "runs a job now, or a command in a new container of a service", RunJobOrService},
-    {"names", "the names of all apps and jobs, for completion", commands::ListNames},
-    {"volume", "lists volumes, and restores or purges kept ones", RunVolumeCommandWithStreams},
-    {"secret", "sets, lists and deletes the secrets of tasks", commands::RunSecretCommand},
+    {"cp", "copies files out of or into a container", CopyTaskFiles},
+    {"restart", "restarts a project or a service", commands::Restart},
+    {"stop", "stops a project or a service, or the runs of a job", commands::Stop},
+    {"start", "starts a stopped project again", commands::StartProject},
+    {"scale", "sets the number of a service's replicas", commands::Scale},
+    {"down", "deletes a project, and keeps its volumes", commands::TakeProjectDown},
+    {"projects", "lists the Compose projects", commands::ShowProjects},
+    {"history", "the versions of a project or a service, or the runs of a job", commands::ShowHistory},
+    {"rollback", "returns to the previous version", commands::Rollback},
+    {"why", "why a service or a job does not run", commands::Why},
+    {"events", "what has happened to services, jobs and hosts", ShowEvents},
+    {"status", "all servers and their problems on one screen", commands::ShowStatus},
+
+    {"data and sites"},
+    {"volume", "lists, backs up, restores, moves and deletes volumes", RunVolumeCommandWithStreams},
+    {"secret", "sets, lists and deletes secrets", commands::RunSecretCommand},
     {"registry", "stores the logins for private images", commands::RunRegistryCommand},
-    {"user", "lists, adds and removes users, and sets passwords", commands::RunUserCommand},
-    {"team", "lists, adds, changes and removes teams", commands::RunTeamCommand},
-    {"https", "the public certificates of apps, and their source", RunHttpsCommand},
+    {"https", "turns on public certificates, and lists them", RunHttpsCommand},
     {"balancer", "the load balancers, and their floating address", commands::RunBalancerCommand},
 
-    {"the cluster"},
+    {"hosts and users"},
     {"init", "founds a secured cluster on this host", InitCluster},
     {"join", "adds this host to a cluster", JoinCluster},
     {"leave", "takes this host, or a dead one, out of the cluster", LeaveCluster},
+    {"hosts", "the hosts that have joined, and join tokens", RunHostsCommand},
+    {"drain", "moves the services off a host", commands::Drain},
+    {"rebalance", "spreads instances over hosts and zones", commands::Rebalance},
+    {"operations", "lists, follows and cancels drains and other long work", commands::ManageOperations},
+    {"label", "sets the labels and zones of hosts", commands::ManageLabels},
+    {"settings", "shows and changes the flags of all hosts", commands::ManageSettings},
+    {"alerts", "sends problems to a webhook or to Prometheus", commands::RunAlertsCommand},
+    {"login", "gives this machine a profile for a secured cluster", LogIn},
+    {"user", "lists, adds and removes users, and sets passwords", commands::RunUserCommand},
+    {"team", "lists, adds, changes and removes teams", commands::RunTeamCommand},
     {"backup", "saves the masters, Marathon and Chronos in one file", BackUpCluster},
     {"restore", "makes a new first master from that file", RestoreCluster},
     {"recover", "revives a cluster that has lost a majority of its masters", RecoverCluster},
     {"keys", "replaces the keys that a removed master knew", ManageKeys},
-    {"recover", "revives a cluster that has lost a majority of its masters", RecoverCluster},
-    {"keys", "replaces the keys that a removed master knew", ManageKeys},
-    {"login", "gives this machine a profile for a secured cluster", LogIn},
-    {"status", "all servers and their problems on one screen", commands::ShowStatus},
-    {"alerts", "sends problems to a webhook or to Prometheus", commands::RunAlertsCommand},
-    {"quorum", "the health of each master, with advice", commands::ShowQuorum},
+    {"version", "the versions of this program and of all daemons", ShowVersion},
+
+    {"single services and jobs"},
+    {"apps", "lists the services of all projects, and other apps", commands::ShowApps},
+    {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
+    {"show", "the state and the definition of a service or a job", commands::ShowWorkload},
+    {"delete", "deletes one service, app or job", commands::Delete},
+    {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
+    {"replicas", "the numbered replicas of an app, and its primary", commands::ShowReplicas},
+    {"replace", "starts a lost replica anew with empty volumes", commands::ReplaceReplica},
+    {"names", "the names of all apps and jobs, for completion", commands::ListNames},
+
+    {"for operators of Mesos"},
     {"masters", "the masters that answer, and the leader", commands::ShowMasters},
-    {"hosts", "the hosts that have joined, and join tokens", RunHostsCommand},
+    {"quorum", "the health of each master, with advice", commands::ShowQuorum},
+    {"log", "the masters' replicated log", commands::ShowReplicatedLog},
+    {"reinitialize", "replaces a lost log, and keeps the agents", commands::Reinitialize},
     {"agents", "the agents of the cluster", commands::ShowAgents},
     {"tasks", "the running tasks", commands::ShowTasks},
     {"frameworks", "the frameworks", commands::ShowFrameworks},
     {"roles", "each role with its weight, resources and quota", commands::ShowRoles},
-    {"settings", "shows and changes the flags of all hosts", commands::ManageSettings},
-    {"label", "sets the labels and zones of hosts", commands::ManageLabels},
-    {"drain", "moves services away and empties an agent", commands::Drain},
     {"maintain", "schedules the downtime of hosts", commands::Maintain},
-    {"rebalance", "spreads instances over hosts and zones", commands::Rebalance},
-    {"operations", "lists, follows and cancels drains and other long work", commands::ManageOperations},
-    {"log", "the masters' replicated log", commands::ShowReplicatedLog},
-    {"reinitialize", "replaces a lost log, and keeps the agents", commands::Reinitialize},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
     {"export", "writes the cluster to a file", ExportCluster},
     {"simulate", "rehearses a failure or a change on such a file", Simulate},
     {"migrate", "moves a Mesos installation to this cluster", Migrate},
-    {"version", "the versions of this program and of all daemons", ShowVersion},
 };
 // clang-format on
 
@@ -145,14 +149,16 @@ flags
   --marathon=WHERE  host:port,... or http[s]://host:port; or MESOS_MARATHON or
                     MARATHON_URL (as the masters know it, or 127.0.0.1:8080)
   --chronos=WHERE   the same for Chronos; or MESOS_CHRONOS (127.0.0.1:4400)
-  --credential=FILE your principal and secret, or a token; or MESOS_CREDENTIAL
-                    or MESOS_TOKEN. For TLS, set LIBPROCESS_SSL_ENABLED=true and
+  --credential=FILE your name and password, or a token; or MESOS_CREDENTIAL or
+                    MESOS_TOKEN. For TLS, set LIBPROCESS_SSL_ENABLED=true and
                     LIBPROCESS_SSL_CA_FILE
   --profile=NAME    takes all these variables from ~/.config/mesos/NAME.conf, or
                     from a path; or MESOS_PROFILE. If no server is named, the
                     profile 'default' applies, or else this host's files in /etc
   --json            for scripts: JSON on standard output
-  --timeout=TIME    for each answer (5secs; 30secs for Marathon and Chronos)
+  --timeout=TIME    for each answer (5s; 30s for Marathon and Chronos)
+
+A TIME is written like 30s, 10m, 1h30m, 1d or 2w.
 
 exit status
   0  done
@@ -168,7 +174,7 @@ std::string HelpOfAllCommands() {
     if (command.run == nullptr) {
       absl::StrAppend(&text, "\n", command.name, "\n");
     } else {
-      absl::StrAppendFormat(&text, "  %-10s  %s\n", command.name,
+      absl::StrAppendFormat(&text, "  %-12s  %s\n", command.name,
                             command.summary);
     }
   }
@@ -232,7 +238,11 @@ void RunCommand(const std::string& command,
   };
   if (command == "help") {
     const bool names_one = !arguments.empty() && !arguments[0].starts_with("-");
-    RunCommand(names_one ? arguments[0] : "", {"--help"});
+    std::vector<std::string> rest = {"--help"};
+    // As in 'mesos help volume move'.
+    if (names_one && arguments.size() > 1 && !arguments[1].starts_with("-"))
+      rest.push_back(arguments[1]);
+    RunCommand(names_one ? arguments[0] : "", rest);
   }
   Session session(command, arguments);
   if (command.empty() && has("--version")) {

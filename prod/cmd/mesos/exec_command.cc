@@ -39,6 +39,9 @@ NAME. With --json, each line of the output is an object.
                     sets a variable, by default to yours; may be repeated
   -w, --workdir=DIR runs it in this directory
   --container=NAME  the container of a pod
+
+For operators of Mesos:
+
   --framework=ID    the framework of the task, by id or name
 )";
 

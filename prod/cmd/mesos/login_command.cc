@@ -39,7 +39,7 @@ with a token to ~/.config/mesos. The password is not stored, and is sent only to
 a master that has a certificate of the cluster's authority. Repeat the command
 when the token has expired.
 
-  --user=NAME       your principal
+  --user=NAME       your user name
   --ca_hash=HASH    the SHA-256 of the authority's file, as 'mesos init' prints
   --ca_file=FILE    that file itself, for a cluster that was set up by hand
   --profile=NAME    the profile to write (default)

@@ -48,6 +48,9 @@ NAME may also be a Compose project, and is by default that of this directory.
                     no longer has: where it ran, as HOST or HOST/AGENT_ID
   --tail=LINES      begins with the last LINES lines of each file
   --container=NAME  only this container of a pod
+
+For operators of Mesos:
+
   --framework=ID    the framework of the tasks, by id or name
 )";
 

@@ -28,17 +28,17 @@ a cluster from 'mesos init', run it as root on a master host: FILE then also has
 the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
 
   --no-with_marathon, --no-with_chronos
-           for a cluster that does not run this framework
+           for a cluster that does not run this program
   --force  replace FILE if it exists
   --every=TIME
-           back up now, and have this host repeat it, such as every 1days
+           back up now, and have this host repeat it, such as every 1d
   --keep=N keep the last N files in DIRECTORY (default: 14)
   --after=COMMAND
            run this in bash, with each new file as $1, to copy it elsewhere
   --schedule
            show this host's schedule; exits with 3 if a backup is overdue
   --unschedule
-           end it
+           end it, and stop expecting backups of hosts that have left
   --if_due take the scheduled backup if it is due, as mesos-backup.timer does
 )";
 
