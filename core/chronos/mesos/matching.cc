@@ -16,6 +16,14 @@ using mesos::v1::TaskStatus;
 
 // Keeps an ACCEPT call far below the master's limit on the size of a request.
 constexpr size_t kMaxLaunchBytes = 8 << 20;
+// A run that needs no GPU waits this long for an agent without free ones.
+constexpr Millis kWaitBeforeGpuAgent = 10'000;
+
+bool MayLaunchNext(const Job& job, const OfferPool& pool, Millis now) {
+  const Run* const run = job.NextToLaunch();
+  return run != nullptr && (job.definition.gpus() > 0 || !pool.OffersGpus() ||
+                            now >= run->due_ms() + kWaitBeforeGpuAgent);
+}
 
 Placement PlacementOf(const Offer& offer) {
   const mesos::v1::Address& address = offer.url().address();
@@ -109,8 +117,8 @@ Offer::Operation::Launch MatchOffer(
     if (!job->role.empty() && job->role != offer.allocation_info().role())
       continue;
     while (bytes < kMaxLaunchBytes && pool.Fits(job->definition) &&
-           job->constraints.Allow(attributes) && job->NextToLaunch() &&
-           accepts(*job)) {
+           job->constraints.Allow(attributes) &&
+           MayLaunchNext(*job, pool, now) && accepts(*job)) {
       mesos::v1::TaskInfo& task = *launch.add_task_infos();
       const std::vector<uint32_t> ports = pool.Take(job->definition, task);
       BuildTask(job->definition, engine.tasks().Launch(*job, placement, now),

@@ -42,6 +42,20 @@ TEST(MatchingTest, ReservedResourcesAreUsedFirst) {
                 ->ToText());
 }
 
+TEST(MatchingTest, AnAgentWithFreeGpusIsTheLastChoiceOfOtherJobs) {
+  constexpr char kOffer[] = "cpus:4;mem:999;disk:999;gpus:2";
+  TestEngine e;
+  e.Post("{'name':'plain'}");
+  e.Post("{'name':'train','gpus':1}");
+  const auto first = e.Offer(kOffer);
+  ASSERT_EQ(first.size(), 1);
+  EXPECT_EQ(first[0].name(), "ChronosTask:train");
+  e.AdvanceBy(10'000);
+  const auto later = e.Offer(kOffer);
+  ASSERT_EQ(later.size(), 1);
+  EXPECT_EQ(later[0].name(), "ChronosTask:plain");
+}
+
 TEST(MatchingTest, Constraints) {
   const std::pair<const char*, bool> cases[] = {
       {"['rack','EQUALS','r12']", true},   {"['rack','EQUALS','r1']", false},

@@ -68,7 +68,6 @@ bool OfferPool::Fits(const JobDefinition& job) const {
          Thousandths(job.mem()) <= mem_.total &&
          Thousandths(job.disk()) <= disk_.total &&
          Thousandths(job.gpus()) <= gpus_.total &&
-         (job.gpus() > 0 || gpus_.parts.empty()) &&
          ChoosePorts(job).size() == WantedPorts(job).size();
 }
 

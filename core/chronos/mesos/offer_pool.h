@@ -16,8 +16,8 @@ class OfferPool {
   // resources are left out.
   explicit OfferPool(const mesos::v1::Offer& offer);
 
-  // An agent with free GPUs is kept for the jobs that need some.
   bool Fits(const JobDefinition& job) const;
+  bool OffersGpus() const { return !gpus_.parts.empty(); }
   // False if there is not enough left for even the smallest job.
   bool HasCpusAndMemory() const;
 
