@@ -90,7 +90,7 @@ constexpr StackKnob kStackKnobs[] = {
     {"cut-marathon-master", Kind::kFault, 30, 12},
     {"cut-chronos-master", Kind::kFault, 15, 12},
     {"cut-control-agents", Kind::kFault, 15, 6},
-    {"aimed-percent", Kind::kStrength, 65, 40},
+    {"aimed-percent", Kind::kStrength, 65, 30},
     {"agent-reboot", Kind::kFault, 12, 8},
     {"agent-stall", Kind::kFault, 12, 8},
 };

@@ -116,7 +116,8 @@ class StackSwarm {
         busy_ = nullptr;
       }
       // A command may leave its work to a server.
-      world_.RunFor(random->Between(100ms, 12s));
+      const io::Duration longest = random->Below(3) == 0 ? 12s : 2s;
+      world_.RunFor(random->Between(100ms, longest));
       stack_.faults.EndOperation();
       CheckIfSettled();
     }

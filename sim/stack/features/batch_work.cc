@@ -85,9 +85,12 @@ class BatchWork final : public Feature {
 
   // The jobs are sized to fill all agents.
   bool JudgeRoom(io::Instant since) {
-    return Judge("a large app gets room",
-                 Path::Command().Chronos().Relays().Agents().Drains().Clocks(),
-                 since);
+    return Judge(
+        "a large app gets room",
+        Path::Command().Chronos().Relays().Agents().Drains().Clocks().Unless(
+            HasChronosSeenJump(stack_),
+            "as in cron, runs in the future pause a job"),
+        since);
   }
 
   void CheckStopped(size_t needed) {

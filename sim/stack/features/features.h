@@ -39,6 +39,8 @@ std::unique_ptr<Feature> NewWebPages(Stack& stack);
 
 // The directory on its host in which the database has the file "rows".
 std::string DataDirectoryOf(const Instance& db);
+// Whether a Chronos has read a clock that was wrong by more than a drift.
+bool HasChronosSeenJump(const Stack& stack);
 
 }  // namespace quorate::sim::stack
 

@@ -60,7 +60,9 @@ class Jobs final : public Feature {
   // Chronos keeps Mesos' timeouts, so it may wait as long as an agent is down
   // that has had a run since the job's last success.
   Path PathOf(const char* job, io::Instant last_success) {
-    Path path = Path().Chronos().Clocks().Launches();
+    Path path = Path().Chronos().Clocks().Launches().Unless(
+        HasChronosSeenJump(stack_),
+        "as in cron, runs in the future pause a job");
     if (!stack_.outages.IsClear(Path().Launches().App(job), last_success))
       path.Agents();
     return path;
@@ -100,6 +102,15 @@ class Jobs final : public Feature {
 };
 
 }  // namespace
+
+bool HasChronosSeenJump(const Stack& stack) {
+  return std::ranges::any_of(
+      stack.product.chronos.instances(), [&](const Node* node) {
+        const FaultCounts& faults = stack.world.faults_of(node->name());
+        return faults.of(Fault::kClockJump) + faults.of(Fault::kClockOffset) >
+               0;
+      });
+}
 
 std::unique_ptr<Feature> NewJobs(Stack& stack) {
   return std::make_unique<Jobs>(stack);

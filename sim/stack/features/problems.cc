@@ -98,6 +98,7 @@ class Problems final : public Feature {
       // A job's last run may have been lost, and three names get no
       // certificate.
       const bool is_true =
+          (id.starts_with("job_") && HasChronosSeenJump(stack_)) ||
           id.starts_with("job_failed") || id == "app_route:app:/site" ||
           (id.starts_with("certificate") && !absl::StrContains(id, "good."));
       if (!is_true) return "a sound cluster lists that " + summary;
