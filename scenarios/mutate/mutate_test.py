@@ -16,6 +16,7 @@ from scenarios.mutate.rewrite import rewrite
 from scenarios.mutate.saved_draw import SavedDraw, read_draw
 from scenarios.mutate.simulator import Simulator
 from scenarios.mutate.sites import find_sites
+from scenarios.mutate.sources import find_sites_in_unit
 from scenarios.mutate.survey import survey
 from scenarios.mutate.trial import Fate, try_mutant
 
@@ -86,6 +87,12 @@ class DrawTest(unittest.TestCase):
     def test_a_file_that_does_not_compile_is_an_error(self):
         with self.assertRaisesRegex(Error, "a.cc: .*undeclared"):
             find_sites({"a.cc": b"void F() { G(); }"}, FLAGS)
+
+    def test_a_file_may_need_the_rest_of_its_unit(self):
+        unit = {"a.cc": b"void G();\n", "b.cc": b"void F() { G(); }\n"}
+        sites = find_sites_in_unit(unit, ["b.cc"], FLAGS)
+        self.assertEqual({path: [site.text for site in sites[path]]
+                          for path in sites}, {"b.cc": ["G()"]})
 
     def test_wrong_command_lines_are_refused(self):
         for line in ("--survivors", "--seed=1 --only=1 core/log", "--budget=0",

@@ -5,10 +5,22 @@ import os
 import pathlib
 
 from scenarios.mutate import exclusions
-from scenarios.mutate.mutant import Mutant, Site
+from scenarios.mutate.mutant import Error, Mutant, Site
 from scenarios.mutate.rewrite import rewrite
 from scenarios.mutate.sites import find_sites
 from scenarios.mutate.tree_copy import TreeCopy
+
+
+def find_sites_in_unit(unit: dict[str, bytes], paths: list[str],
+                       flags: list[str]) -> dict[str, list[Site]]:
+    """Returns the sites of those files of a unit that are in `paths`."""
+    wanted = {path: data for path, data in unit.items() if path in paths}
+    try:
+        return find_sites(wanted, flags)
+    except Error:
+        # A file may rely on the headers that another one includes.
+        sites = find_sites(unit, flags)
+        return {path: sites[path] for path in wanted}
 
 
 class Sources:
@@ -36,8 +48,11 @@ class Sources:
                 initargs=(self._execution_root,)) as pool:
             jobs = []
             for files, flags in self._units:
-                if wanted := {p: self.files[p] for p in files if p in paths}:
-                    jobs.append(pool.submit(find_sites, wanted, flags))
+                if set(files) & set(paths):
+                    unit = {path: (self._execution_root / path).read_bytes()
+                            for path in files}
+                    jobs.append(
+                        pool.submit(find_sites_in_unit, unit, paths, flags))
             for job in jobs:
                 sites |= job.result()
         return sites
