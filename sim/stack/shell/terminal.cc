@@ -52,6 +52,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"deploy", commands::Deploy},
       {"down", commands::TakeProjectDown},
       {"drain", commands::Drain},
+      {"maintain", commands::Maintain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
       {"replace", commands::ReplaceReplica},
