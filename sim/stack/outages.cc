@@ -31,7 +31,9 @@ constexpr char kHandOverReason[] = "a leader that is cut off has to hand over";
 }  // namespace
 
 io::Duration Outages::Outage::Recovery(io::Instant now) const {
-  return kRecovery + std::min(std::min(now, ends) - began, kLongestBackOff);
+  const io::Duration back_off =
+      std::min(std::min(now, ends) - began, kLongestBackOff);
+  return kRecovery + (effect == Effect::kCut ? back_off : back_off / 4);
 }
 
 // The cluster can tell that a part is silent, but not that it is merely unwell.
@@ -85,18 +87,20 @@ void Outages::Record(const Outage& outage) {
 }
 
 void Outages::AddGeneral(const char* reason, io::Duration time) {
-  Impair(general_, reason, time + kHandOver);
+  Impair(general_, reason, time + kLongestBackOff + kRecovery, kDelays);
+  // A deployment of a Compose file needs some agent to look its images up.
+  Impair(parts_[Path::kLaunches], reason, time + kRecovery);
 }
 
 void Outages::AddSlowNetwork() {
-  constexpr char kReason[] = "all links are slow";
+  static constexpr char kReason[] = "all links are slow";
   Impair(slow_network_, kReason, 24 * 60min);
-  AddGeneral(kReason, 24 * 60min);
+  Impair(general_, kReason, 24 * 60min);
 }
 
 void Outages::SetRoleCut(bool lasts) {
   has_role_cut_ = lasts;
-  AddGeneral(kHandOverReason, 0s);
+  AddGeneral(kHandOverReason, lasts ? kHandOver : 0s);
 }
 
 void Outages::Heal() {
@@ -104,12 +108,15 @@ void Outages::Heal() {
     if (outage.exited == nullptr)
       outage.ends = std::min(outage.ends, world_.now());
   }
-  for (Excuse* each : {&general_, &slow_network_})
-    each->until = std::min(each->until, world_.now() + kHandOver);
+  const io::Instant end = world_.now() + kLongestBackOff + kRecovery;
+  for (Excuse* each : {&general_, &slow_network_}) {
+    each->until = std::min(each->until, end);
+    each->breaks_until = std::min(each->breaks_until, end);
+  }
 }
 
 void Outages::NoteDrain(const Host& agent) {
-  constexpr char kReason[] = "a host on the path is drained or shut down";
+  static constexpr char kReason[] = "a host on the path is drained or shut down";
   Impair(nodes_[agent.name()].drain, kReason, 1s);
   Impair(parts_[Path::kDrains], kReason, 1s);
 }
@@ -140,9 +147,10 @@ bool Outages::FollowLeaders() {
     const auto deposes = [&](const Outage& outage) {
       return service.leader != nullptr && outage.Touches(*service.leader);
     };
-    // A leader that goes without a cause excuses nothing, and neither does the
-    // time without a successor.
-    if (std::ranges::any_of(outages_, deposes)) FailOver(i);
+    // A leader that goes without a cause excuses nothing.
+    if (std::ranges::any_of(outages_, deposes) ||
+        world_.now() <= general_.until)
+      FailOver(i);
     if (has_role_cut_) AddGeneral(kHandOverReason, 0s);
     service.leader = leader;
   }
@@ -250,6 +258,7 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
        !parts_from(Path::kMarathon)))
     return false;
   NodeExcuses& excuses = nodes_[agent.name()];
+  const Harm harm = outage.IsSilence() ? kDelays : kBreaks;
   // Only working leaders can notice a silence, or replace an instance.
   if (now <= outage.noticed && IsImpaired(Path::kMarathon)) {
     const bool waits = !suspects_ && IsImpaired(Path::kMasters);
@@ -263,20 +272,21 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
       (now <= outage.noticed || !outage.IsSilence() || !is_pinged);
   if (is_unnoticed) {
     Impair(parts_[Path::kLaunches],
-           "an agent that may get a launch has a fault", kInstant);
+           "an agent that may get a launch has a fault", kInstant, harm);
     excuses.unnoticed_until = now + kInstant;
   }
   if (is_unnoticed || (now <= outage.replaced && (IsImpaired(Path::kMarathon) ||
                                                   IsImpaired(Path::kLaunches))))
     outage.replaced = now + kReplacement;
   if (now <= outage.replaced)
-    Impair(excuses.loss, "an instance's host has just failed", kInstant);
+    Impair(excuses.loss, "an instance's host has just failed", kInstant,
+           kDelays);
   if (!Lasts(outage)) return false;
   const char* const reason = outage.peer != nullptr
                                  ? "an agent on the path is cut from a leader"
                                  : "an agent on the path has a fault";
-  Impair(excuses.program, reason, kInstant);
-  Impair(parts_[Path::kAgents], reason, kInstant);
+  Impair(excuses.program, reason, kInstant, harm);
+  Impair(parts_[Path::kAgents], reason, kInstant, harm);
   return true;
 }
 
@@ -288,24 +298,30 @@ bool Outages::Lasts(const Outage& outage) const {
 void Outages::FailOver(int service) {
   ImpairService(
       service, kServiceReasons[service].failover,
-      service == Path::kMasters ? kMasterFailover : kFrameworkFailover);
+      service == Path::kMasters ? kMasterFailover : kFrameworkFailover,
+      kDelays);
 }
 
-void Outages::ImpairService(int service, const char* reason,
-                            io::Duration time) {
-  for (int i = Path::kMasters; i <= Path::kChronos; ++i) {
-    if (i == service || service == Path::kMasters)
-      Impair(parts_[i], reason, time);
-  }
+void Outages::ImpairService(int service, const char* reason, io::Duration time,
+                            Harm inherited) {
+  Impair(parts_[service], reason, time);
+  if (service != Path::kMasters) return;
+  for (const int framework : {Path::kMarathon, Path::kChronos})
+    Impair(parts_[framework], reason, time, inherited);
 }
 
-void Outages::Impair(Excuse& excuse, const char* reason,
-                     io::Duration time) const {
+void Outages::Impair(Excuse& excuse, const char* reason, io::Duration time,
+                     Harm harm) const {
   const io::Instant now = world_.now();
   if (now > excuse.until) excuse.from = now;
-  if (now + time <= excuse.until) return;
-  excuse.until = now + time;
-  excuse.reason = reason;
+  if (now + time > excuse.until) {
+    excuse.until = now + time;
+    excuse.reason = reason;
+  }
+  if (harm == kBreaks && now + time > excuse.breaks_until) {
+    excuse.breaks_until = now + time;
+    excuse.break_reason = reason;
+  }
 }
 
 bool Outages::IsImpaired(Path::Part part) const {
@@ -316,7 +332,8 @@ bool Outages::IsImpaired(Path::Part part) const {
 void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
   if (FollowLeaders()) Assess();
   const Visitor offer = [&](const Excuse& excuse) {
-    if (excuse.reason != nullptr && excuse.until >= since) visit(excuse);
+    if ((path.with_delays_ ? excuse.until : excuse.breaks_until) >= since)
+      visit(excuse);
   };
   if (!path.poorly_linked_.empty() || !path.linked_.empty())
     offer(slow_network_);
@@ -356,8 +373,9 @@ void Outages::VisitApp(const std::string& prefix, io::Instant since,
 
 const char* Outages::ExcuseFor(const Path& path, io::Instant since) {
   const char* reason = nullptr;
-  Visit(path, since, [&reason](const Excuse& excuse) {
-    if (reason == nullptr) reason = excuse.reason;
+  Visit(path, since, [&](const Excuse& excuse) {
+    if (reason == nullptr)
+      reason = path.with_delays_ ? excuse.reason : excuse.break_reason;
   });
   return reason != nullptr ? reason : path.reason_;
 }

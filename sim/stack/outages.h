@@ -27,14 +27,14 @@ class Outages {
 
   // A program reconnects, catches up and reports within this time.
   static constexpr io::Duration kRecovery = 10s;
-  // Retransmissions and back-offs add as long as the fault lasted, up to this.
+  // After a cut, retransmissions and back-offs add as long as it lasted, up to
+  // this. After other faults they add a quarter of that.
   static constexpr io::Duration kLongestBackOff = 60s;
   // Some agents and frameworks take 15 s to notice that a master is silent.
   static constexpr io::Duration kMasterFailover = 20s;
-  static constexpr io::Duration kFrameworkFailover = 10s;
-  // A leader that is cut off hands over after at most 75 + 15 s, and its agents
-  // may then be in their longest back-off.
-  static constexpr io::Duration kHandOver = 140s;
+  static constexpr io::Duration kFrameworkFailover = 5s;
+  // A leader that is cut off notices that after at most 75 s.
+  static constexpr io::Duration kHandOver = 75s;
   // An agent is suspected 8 s after an unanswered ping, and a failing instance
   // is noticed as soon. Without suspicion, it is unreachable after 75 to 90 s.
   static constexpr io::Duration kSuspicion = 12s;
@@ -50,7 +50,7 @@ class Outages {
   void Add(const FaultInjector::Report& fault);
   // The program of `node` has ended. It is down until it runs again.
   void AddExit(Node& node);
-  // Impairs all parts for `time`, and then for kHandOver.
+  // Delays all parts for `time`, and then for the longest back-off.
   void AddGeneral(const char* reason, io::Duration time);
   // All links are slow until Heal.
   void AddSlowNetwork();
@@ -115,7 +115,11 @@ class Outages {
     io::Instant from;
     io::Instant until = io::Instant::min();
     const char* reason = nullptr;
+    // The same for the faults that do more than delay work.
+    io::Instant breaks_until = io::Instant::min();
+    const char* break_reason = nullptr;
   };
+  enum Harm { kDelays, kBreaks };
   struct NodeExcuses {
     Excuse program;
     Excuse links;
@@ -142,8 +146,11 @@ class Outages {
   // Whether the outage, or the recovery from it, goes on.
   bool Lasts(const Outage& outage) const;
   void FailOver(int service);
-  void ImpairService(int service, const char* reason, io::Duration time);
-  void Impair(Excuse& excuse, const char* reason, io::Duration time) const;
+  // The frameworks suffer `inherited` from a fault of the masters.
+  void ImpairService(int service, const char* reason, io::Duration time,
+                     Harm inherited = kBreaks);
+  void Impair(Excuse& excuse, const char* reason, io::Duration time,
+              Harm harm = kBreaks) const;
   bool IsImpaired(Path::Part part) const;
   void Visit(const Path& path, io::Instant since, const Visitor& visit);
   void VisitApp(const std::string& prefix, io::Instant since,

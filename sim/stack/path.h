@@ -72,6 +72,13 @@ class Path {
   Path& Clocks() { return Add(kClocks); }
   Path& Drains() { return Add(kDrains); }  // They include shutdowns.
 
+  // Leaves out the faults that only delay work, such as a silent agent or a
+  // failover of the masters below a framework. Those stay that can lose a
+  // request or make a launch fail.
+  Path& WithoutDelays() {
+    with_delays_ = false;
+    return *this;
+  }
   Path& And(const Path& other) {
     parts_ |= other.parts_;
     for (const std::string& prefix : other.apps_) App(prefix);
@@ -116,6 +123,7 @@ class Path {
   std::vector<const Host*> linked_;
   std::vector<const Host*> poorly_linked_;
   const char* reason_ = nullptr;
+  bool with_delays_ = true;
 };
 
 }  // namespace quorate::sim::stack

@@ -126,7 +126,13 @@ bool Stack::IsSound() {
 }
 
 void Feature::ExpectSuccess(const Exit& exit, const Path& path) {
-  if (Judge("a command succeeds", path, exit.began) && !exit.status.ok()) {
+  constexpr char kCheck[] = "a command succeeds";
+  // A delay explains only that the user has lost patience.
+  const bool is_due =
+      absl::IsDeadlineExceeded(exit.status)
+          ? Judge(kCheck, path, now() - Terminal::kPatience)
+          : Judge(kCheck, Path(path).WithoutDelays(), exit.began);
+  if (is_due && !exit.status.ok()) {
     Fail("a command fails without a cause: ", exit.message, " (", exit.command,
          ")");
   }

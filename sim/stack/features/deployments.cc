@@ -19,7 +19,8 @@ namespace {
 // A withdrawal, a stop, a launch and the start of the process.
 constexpr io::Duration kLongestGap = 10s;
 constexpr char kLocked[] = "another deployment holds the app";
-constexpr char kExitIsTrue[] = "exit status 0 is true";
+constexpr char kExitIsTrue[] = "after exit status 0, all instances run";
+constexpr char kNoneIsLeft[] = "after exit status 0, no old instance runs";
 
 using Promises = std::map<std::string, Shop::Promise>;
 
@@ -227,11 +228,9 @@ class Deployments final : public Feature {
       if (id == kDb) stack_.shop.AllowGap(id);
     });
     if (!ClaimsCompletion(exit, flags)) return;
-    for (const Instance* instance : stack_.instances.Running(id)) {
-      if (instance->started < exit.began &&
-          Judge(kExitIsTrue, stack_.HostsOf(id), exit.began))
-        FailExit(exit, instance->ToString() + " still runs");
-    }
+    CheckNoneLeft(exit, id, [&](const Instance& each) {
+      return each.started < exit.began;
+    });
     if (id == kDb && was_steady) CheckGap(exit);
     CheckStoredResult(exit, id);
   }
@@ -278,11 +277,27 @@ class Deployments final : public Feature {
       return each.app == id && each.revision == app.revision &&
              each.listening_since;
     };
+    CheckNoneLeft(exit, id, [&](const Instance& each) {
+      return each.revision != app.revision || app.instances == 0;
+    });
     const bool is_due = Judge(kExitIsTrue, stack_.HostsOf(id), exit.began);
     if (stack_.Runs(id, app)) return;
     if (is_due || std::ranges::count_if(stack_.instances.history(), worked) <
                       app.instances)
       FailExit(exit, Difference(id, app));
+  }
+
+  // An old instance may run on only if its own agent is out of reach.
+  void CheckNoneLeft(const Exit& exit, const std::string& id,
+                     const std::function<bool(const Instance&)>& is_old) {
+    Instances::List old = stack_.instances.Running(id);
+    std::erase_if(old, [&](const Instance* each) { return !is_old(*each); });
+    if (old.empty()) Judge(kNoneIsLeft);
+    for (const Instance* each : old) {
+      if (Judge(kNoneIsLeft, Path().Program(*each->host),
+                now() - Outages::kReplacement))
+        FailExit(exit, each->ToString() + " still runs");
+    }
   }
 
   void CheckGap(const Exit& exit) {

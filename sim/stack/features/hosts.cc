@@ -92,10 +92,8 @@ class Hosts final : public Feature {
           Fail("a drain exits with 0, but ", each.ToString(), " still runs");
       }
     }
-    if (Judge("a command succeeds", PathOfMoves().Unless(!was_sound, kUnsound),
-              began) &&
-        !exit.status.ok())
-      Fail("a drain fails without a cause: ", exit.message);
+    exit.began = began;
+    ExpectSuccess(exit, PathOfMoves().Unless(!was_sound, kUnsound));
     if (random.Below(3) != 0) Reactivate();
   }
 

@@ -74,6 +74,7 @@ class Projects final : public Feature {
 
   void OnSettled(const Apps&) override {
     if (!deployed_) return Repair();
+    SetDeployed(deployed_);
     ExpectRunning(*deployed_, now(), 30s, "nobody has changed the project");
   }
 
@@ -213,6 +214,7 @@ class Projects final : public Feature {
   }
 
   Exit Run(const std::string& line) {
+    stack_.stateless_services.clear();
     return stack_.mesos.Run(line, {.user = kBlogger});
   }
 
@@ -267,7 +269,7 @@ class Projects final : public Feature {
         if (each->revision != service.release ||
             each->wait_status != ExitStatus(1))
           continue;
-        if (Judge("exit status 0 is true",
+        if (Judge("after exit status 0, all instances run",
                   Path().Marathon().Program(*each->host), exit.began) &&
             *each->ended + kNewsTime < now())
           Fail("a command exits with 0, but its release has crashed: ",
@@ -337,8 +339,9 @@ class Projects final : public Feature {
            stack_.outages.IsClear(path, since);
          within -= 1s)
       stack_.world.RunFor(1s);
-    if (Judge(is_exit ? "exit status 0 is true" : "a settled app runs", path,
-              since) &&
+    if (Judge(is_exit ? "after exit status 0, all instances run"
+                      : "a settled app runs",
+              path, since) &&
         !Deviation(file).empty())
       Fail(occasion, ", but ", Deviation(file));
   }
