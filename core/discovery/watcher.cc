@@ -27,9 +27,10 @@ constexpr char kOriginalEvents[] =
     "&event_type=status_update_event&event_type=health_status_changed_event";
 constexpr char kServicesPath[] = "/v2/quorate/services";
 
-// Probes find a silent leader, so they slow down where there is no instance to
-// turn to, and no deployment can be waiting for a name server's next read. An
-// event ends the wait. Marathon forgets a name server after twice this time.
+// Probes find a silent leader, and bring the news that has no event: barriers,
+// certificates and the peers of a floating address. They slow down where there
+// is no instance to turn to, and none of these can be urgent. An event ends the
+// wait. Marathon forgets a name server after twice this time.
 constexpr io::Duration kRestingProbeInterval = std::chrono::seconds(5);
 constexpr io::Duration kQuietBeforeRest = std::chrono::minutes(2);
 
@@ -324,10 +325,13 @@ class Watcher::Session {
 
   io::Duration ProbeInterval() const {
     if (original_) return kOriginalProbeInterval;
+    const bool is_quiet_name_server =
+        watcher_.passed_barrier_ && IsIpv4Address(address_.host) &&
+        clock_.Now() - last_event_ > kQuietBeforeRest;
+    const bool has_nothing =
+        watcher_.services_.empty() && watcher_.info_.floating_address.empty();
     const bool rests = watcher_.options_.marathons.size() == 1 &&
-                       (watcher_.services_.empty() ||
-                        (IsIpv4Address(address_.host) &&
-                         clock_.Now() - last_event_ > kQuietBeforeRest));
+                       (is_quiet_name_server || has_nothing);
     return rests ? kRestingProbeInterval : kProbeInterval;
   }
 

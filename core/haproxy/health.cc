@@ -52,6 +52,35 @@ bool AwaitsFirstCheck(const std::vector<absl::string_view>& server) {
          (state & kEnabled) != 0;
 }
 
+struct ServerCount {
+  int listed = 0;
+  int up = 0;
+  bool serves_all = false;  // Every backend with servers has one that is up.
+};
+
+ServerCount CountServers(absl::string_view servers, bool was_fit) {
+  enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };
+  constexpr int kInMaintenance = 1;
+  std::map<absl::string_view, bool> reached;  // By backend.
+  int listed = 0;
+  int up = 0;
+  for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
+    const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+    int admin = 0;
+    if (words.size() <= kAdminState || words[kBackend] == "successor" ||
+        !absl::SimpleAtoi(words[kAdminState], &admin) ||
+        (admin & kInMaintenance) != 0)
+      continue;
+    const bool is_up = words[kOperationalState] != "0" &&
+                       (was_fit || !AwaitsFirstCheck(words));
+    ++listed;
+    up += is_up ? 1 : 0;
+    reached[words[kBackend]] |= is_up;
+  }
+  return {listed, up,
+          std::ranges::all_of(reached, [](auto each) { return each.second; })};
+}
+
 }  // namespace
 
 std::vector<std::string> DeadServers(absl::string_view servers,
@@ -82,34 +111,17 @@ bool HasServers(absl::string_view servers) {
 }
 
 bool CanServe(absl::string_view servers, bool follows_marathon, bool was_fit) {
-  enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };
-  constexpr int kInMaintenance = 1;
-  std::map<absl::string_view, bool> reached;  // By backend.
-  int listed = 0;
-  int up = 0;
-  for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
-    const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
-    int admin = 0;
-    if (words.size() <= kAdminState || words[kBackend] == "successor" ||
-        !absl::SimpleAtoi(words[kAdminState], &admin) ||
-        (admin & kInMaintenance) != 0)
-      continue;
-    const bool is_up = words[kOperationalState] != "0" &&
-                       (was_fit || !AwaitsFirstCheck(words));
-    ++listed;
-    up += is_up ? 1 : 0;
-    reached[words[kBackend]] |= is_up;
-  }
-  if (up == 0) return listed == 0 && follows_marathon;
-  return follows_marathon || 2 * up >= listed ||
-         std::ranges::all_of(reached, [](auto each) { return each.second; });
+  const ServerCount count = CountServers(servers, was_fit);
+  if (count.up == 0) return count.listed == 0 && follows_marathon;
+  return follows_marathon || 2 * count.up >= count.listed || count.serves_all;
 }
 
 bool Fitness::Judge(absl::string_view servers, bool follows_marathon,
                     io::Instant now) {
   const bool can_serve = CanServe(servers, follows_marathon, fit_);
   if (!can_serve) earliest_return_ = now + kRoundOfChecks;
-  fit_ = can_serve && (fit_ || now >= earliest_return_ || !HasServers(servers));
+  fit_ = can_serve && (fit_ || now >= earliest_return_ ||
+                       CountServers(servers, /*was_fit=*/false).serves_all);
   return fit_;
 }
 

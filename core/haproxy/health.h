@@ -34,7 +34,8 @@ bool CanServe(absl::string_view servers, bool follows_marathon,
 
 // Applies CanServe to successive listings. When a balancer's network comes up,
 // one server passes its check before the others have had theirs again. A
-// balancer that was unfit therefore stays so for another round of checks.
+// balancer that was unfit therefore stays so for another round of checks, or
+// until it reaches every app.
 class Fitness {
  public:
   static constexpr io::Duration kRoundOfChecks = std::chrono::seconds(3);

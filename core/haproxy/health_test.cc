@@ -47,7 +47,7 @@ TEST(BalancerHealth, ReturnsOnlyAfterEveryServerWasCheckedAgain) {
   EXPECT_FALSE(is_fit(2, "u", "d"));
   EXPECT_TRUE(is_fit(4, "u", "d"));
   EXPECT_FALSE(is_fit(5, "d", "d"));
-  EXPECT_TRUE(is_fit(6, "", ""));
+  EXPECT_TRUE(is_fit(6, "ud", "u"));
 }
 
 TEST(BalancerHealth, OnlyTheServersOfAppsNeedWatching) {

@@ -139,8 +139,10 @@ void Renewer::Ask() {
           .value_or(Validity());
   const io::WallTime now = environment_.clock().WallNow();
   const io::WallTime issued = validity.begin + kBackdating;
-  const bool due = outdated || now < validity.begin ||
-                   now - issued >= (validity.end - issued) * renewal_point_;
+  const auto time_left =
+      (validity.end - issued) * renewal_point_ - (now - issued);
+  const bool due =
+      outdated || now < validity.begin || time_left <= io::Duration::zero();
   const int64_t expires =
       validity.end.time_since_epoch() / std::chrono::seconds(1);
   Send(
@@ -154,19 +156,27 @@ void Renewer::Ask() {
        {"settings", make_report ? json::Value(absl::Base64Escape(make_report()))
                                 : json::Value()},
        {"wants_certificate", json::Value(due)}},
-      due);
+      due, /*may_wait=*/!due && time_left > kMaxRenewalHold);
 }
 
-void Renewer::Send(json::Value::Object report, bool due) {
+void Renewer::Send(json::Value::Object report, bool due, bool may_wait) {
   const bool has_one_master = round_.masters.size() == 1;
   if (std::exchange(channel_masters_, round_.masters) != round_.masters) {
     channel_ = NewLeaderChannel(environment_.clock(), network_, round_.masters,
                                 kMaxRenewalHold * (has_one_master ? 1 : 0));
   }
   const std::string text = json::ToText(json::Value(report));
-  if (std::exchange(last_report_, text) == text && has_one_master && !due &&
-      round_.wanted.empty() && round_.problem.ok())
-    report["known_answer"] = json::Value(known_answer_);
+  waits_ = std::exchange(last_report_, text) == text && has_one_master &&
+           may_wait && round_.wanted.empty() && round_.problem.ok() &&
+           !known_answer_.empty();
+  if (waits_) report["known_answer"] = json::Value(known_answer_);
+  if (waits_ && round_.shared && !known_texts_) {
+    std::vector<std::string> paths;
+    for (const auto& [path, content] : round_.shared->files)
+      paths.push_back(directory_ + path);
+    known_texts_.emplace();
+    WatchSharedFiles(paths);
+  }
   channel_->Send(JsonPost("/join/renew", std::move(report)),
                  client::Channel::Retry::kEachInstance,
                  [this, due](const client::Origin& from, const auto& response) {
@@ -174,7 +184,28 @@ void Renewer::Send(json::Value::Object report, bool due) {
                  });
 }
 
+// An edit ends the wait, so that backups and new masters get the current files.
+// The next round reports a file that cannot be read.
+void Renewer::WatchSharedFiles(const std::vector<std::string>& paths) {
+  const auto read = [this, paths] {
+    watched_texts_.clear();
+    for (const std::string& path : paths)
+      watched_texts_.push_back(environment_.disk().ReadFile(path).value_or(""));
+  };
+  work_queue_->RunAfterChange(paths, read, [this, paths] {
+    watch_ = environment_.clock().RunAfter(
+        kMinPause, [this, paths] { WatchSharedFiles(paths); });
+    if (std::exchange(*known_texts_, watched_texts_) == watched_texts_) return;
+    last_report_.clear();
+    if (!std::exchange(waits_, false)) return;
+    channel_.reset();
+    channel_masters_.clear();
+    Begin();
+  });
+}
+
 void Renewer::OnAnswer(bool due, const absl::StatusOr<std::string>& body) {
+  waits_ = false;
   if (body.ok() || absl::IsPermissionDenied(body.status()))
     removed_ = !body.ok();
   const absl::Status taken = TakeAnswer(body);

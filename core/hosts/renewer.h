@@ -86,12 +86,13 @@ class Renewer {
   absl::Status ReadSharedFiles();
   void SurveyMasters();
   void Ask();
-  void Send(json::Value::Object report, bool due);
+  void Send(json::Value::Object report, bool due, bool may_wait);
   void OnAnswer(bool due, const absl::StatusOr<std::string>& body);
   absl::Status TakeAnswer(const absl::StatusOr<std::string>& body);
   absl::Status TakeCertificate(const absl::StatusOr<std::string>& certificate);
   void WriteFiles();
   void End();
+  void WatchSharedFiles(const std::vector<std::string>& paths);
 
   io::Environment& environment_;
   io::Network& network_;
@@ -110,6 +111,11 @@ class Renewer {
   std::string last_report_;
   // The hash of the last answer, if its round has changed nothing.
   std::string known_answer_;
+  bool waits_ = false;  // The master may be withholding its answer.
+  // The texts of the shared files, which the work queue reads into the first.
+  std::vector<std::string> watched_texts_;
+  std::optional<std::vector<std::string>> known_texts_;
+  io::Timer watch_;
   MasterSurvey survey_{environment_.clock(), network_};
   std::vector<io::Endpoint> surveyed_;
   int rounds_since_survey_ = 0;

@@ -68,14 +68,7 @@ void AgentSuspicion::RunRound() {
   }
   suspected_ = ids.size();
   const std::string list = absl::StrJoin(ids, " ");
-  auto told = std::exchange(told_of_none_, {});
   for (Framework* framework : listeners) {
-    const auto subscribed = framework->reregistered_time;
-    if (ids.empty() && framework->connected()) {
-      told_of_none_[framework->id] = subscribed;
-      if (told.contains(framework->id) && told[framework->id] == subscribed)
-        continue;
-    }
     SendMessage(*framework, "", wire::kSuspectedAgents, list);
   }
 }

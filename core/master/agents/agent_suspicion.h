@@ -8,9 +8,6 @@
 #define QUORATE_CORE_MASTER_AGENTS_AGENT_SUSPICION_H_
 
 #include <cstddef>
-#include <map>
-#include <optional>
-#include <string>
 
 #include "core/master/offers/offers.h"
 #include "core/master/state/context.h"
@@ -37,9 +34,6 @@ class AgentSuspicion {
   Offers& offers_;
   bool probing_ = false;
   size_t suspected_ = 0;
-  // The frameworks whose last list was empty, with the time of that
-  // subscription.
-  std::map<std::string, std::optional<io::WallTime>> told_of_none_;
   // The number of recovered agents in the previous round.
   size_t recovered_ = 0;
   // For how many rounds they have been missing; it stops at the limit.

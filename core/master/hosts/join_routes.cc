@@ -12,6 +12,8 @@
 #include "core/master/http/confirmed_read.h"
 #include "core/master/settings/stored.h"
 #include "core/master/state/events.h"
+#include "core/registry/records.h"
+#include "core/settings/rollout.h"
 #include "io/transport/transport.h"
 
 namespace quorate::master {
@@ -282,13 +284,16 @@ void JoinRoutes::Renew(const Request& request, const Value& body,
 // knows nothing of.
 bool JoinRoutes::MayHoldAnswers() const {
   const registry::RegistryState& state = context_.registry->state();
+  const settings::Stored rollout =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord)
+          .value_or(settings::Stored());
   const auto is_master = [](const auto& each) {
     return each.second.master() && !each.second.has_removed();
   };
   return state.hosts().size() <= kRenewalsPerSecond &&
          std::ranges::count_if(state.hosts(), is_master) == 1 &&
          authority_.Masters().size() == 1 && !IsRotatingKeys(state) &&
-         !IsChangingSettings(state);
+         !rollout.has_turn() && settings::RunningChange(rollout) == nullptr;
 }
 
 void JoinRoutes::Hold(const std::string& host, Response response,

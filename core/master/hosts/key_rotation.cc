@@ -59,6 +59,12 @@ std::map<std::string, std::string> KeyRecipients(
   return recipients;
 }
 
+bool IsChangingSettings(const registry::RegistryState& state) {
+  const auto stored =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+  return stored && settings::RunningChange(*stored) != nullptr;
+}
+
 std::string RemovalId(const HostRecord& host) {
   return absl::StrCat(host.ip(), " ", host.removed().nanoseconds());
 }
@@ -72,12 +78,6 @@ registry::Operation KeyChange(Context& context, const KeyRecord& record,
 }
 
 }  // namespace
-
-bool IsChangingSettings(const registry::RegistryState& state) {
-  const auto stored =
-      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
-  return stored && settings::RunningChange(*stored) != nullptr;
-}
 
 bool IsRotatingKeys(const registry::RegistryState& state) {
   return ReadKeyRecord(state).running();

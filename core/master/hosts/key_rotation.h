@@ -22,7 +22,6 @@ namespace quorate::master {
 class KeyRecord;
 
 bool IsRotatingKeys(const registry::RegistryState& state);
-bool IsChangingSettings(const registry::RegistryState& state);
 
 // Returns the names of the removed masters whose keys are still valid.
 std::vector<std::string> RemovedKeyHolders(

@@ -216,6 +216,12 @@ struct Lifecycle {
     if (!CanFloat(values.settings())) floating->Stop();
   }
 
+  void OnChange(haproxy::CertificateCopy& certificates,
+                haproxy::Watcher& watcher) {
+    certificates.Update(watcher);
+    floating->Poll();
+  }
+
   void OnSettled(const haproxy::Services& services) {
     has_settled = true;
     reporter->OnSettled(services);
@@ -308,10 +314,8 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   };
   parts.process->Start(WithoutServices(values, saved), [&] {
     parts.systemd->Ready();
-    watcher = &FollowClusters(marathon, old, clusters, updater, [&] {
-      certificates.Update(*watcher);
-      parts.floating->Poll();
-    });
+    watcher = &FollowClusters(marathon, old, clusters, updater,
+                              [&] { parts.OnChange(certificates, *watcher); });
     parts.Announce(loop, environment, values, *watcher);
   });
   environment.Run();

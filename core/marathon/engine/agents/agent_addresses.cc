@@ -23,10 +23,14 @@ const std::vector<std::string>& AgentAddresses::Get(const io::Endpoint& master,
     }
   }
   io::Clock& clock = environment_.clock();
+  if (connection_ && connection_->server() != master) {
+    connection_.reset();
+    unanswered_ = 0;
+  }
   if (unanswered_ > 0 || master.ip.empty() || clock.Now() < next_read_)
     return addresses_;
   next_read_ = clock.Now() + kPause;
-  if (!connection_ || connection_->server() != master) {
+  if (!connection_) {
     connection_ = std::make_unique<http::ClientConnection>(
         clock, environment_.network(), master, http::ClientOptions());
   }
