@@ -73,7 +73,8 @@ std::string VolumeFinder::Explain(const Job& job) const {
     const auto it = places_.find(name);
     if (it == places_.end()) {
       absl::StrAppend(&text,
-                      " is on no agent that has room; see 'mesos volume show ",
+                      " does not exist, or its host is down or full; see "
+                      "'mesos volume show ",
                       name, "'");
     } else if (!it->second.open) {
       absl::StrAppend(&text, " on ", it->second.hostname,

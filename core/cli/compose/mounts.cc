@@ -449,7 +449,9 @@ class MountTranslator {
           "--skip-docker-socket deploys the project without such services");
     if (!path.starts_with('/'))
       return mount.Refuse("needs an absolute path as its source");
-    if (!IsSystemPath(path)) {
+    // A global service is meant to read each host's own files.
+    if (!IsSystemPath(path) &&
+        !(read_only_ && app_.mode == ServiceMode::kEveryAgent)) {
       needs_anchor_ = !NeedsSeveralAgents();
       mount.Warn(absl::StrCat(
           path,

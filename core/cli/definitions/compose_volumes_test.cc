@@ -23,6 +23,14 @@ TEST_F(ComposeTest, VolumesKeepTheirNames) {
             "/shop/home.d/x /srv/x /shop/host.anchor");
 }
 
+TEST_F(ComposeTest, AGlobalServiceReadsTheFilesOfEachHostWithoutAWarning) {
+  const std::string global = "deploy: {mode: global}, volumes: ";
+  ASSERT_EQ(Web(global + "['/var/log:/logs:ro']"), "");
+  EXPECT_EQ(warnings_, "");
+  ASSERT_EQ(Web(global + "['/var/log:/logs']"), "");
+  EXPECT_HAS(warnings_, "is a path of each agent");
+}
+
 TEST_F(ComposeTest, EachVolumeOfAnImageKeepsItsData) {
   options_.images["i"].image = {
       .name = "i", .digest = "sha256:1", .volumes = {"/d/", "/tmp"}};

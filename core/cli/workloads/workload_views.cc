@@ -56,6 +56,9 @@ std::vector<std::string> WhyAppLines(const Workload& app) {
   if (absl::StrContains(reason, "none has arrived")) {
     lines.emplace_back(
         "  'mesos why marathon' tells why Marathon gets no offers");
+  } else if (absl::StrContains(reason + ";", "waiting for a host;")) {
+    lines.emplace_back(
+        "  if this lasts, 'mesos why marathon' tells why no host is available");
   }
   if (const auto& failure = summary.last_failure) {
     lines.push_back(absl::StrCat(

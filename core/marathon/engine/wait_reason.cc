@@ -14,6 +14,7 @@
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/state/shortages.h"
 
@@ -45,7 +46,7 @@ std::string OfferReasons(const OfferStatistics& offers) {
     parts.push_back(StrCat(RejectionName(static_cast<Rejection>(i)), " on ",
                            agents[i], agents[i] == 1 ? " agent" : " agents"));
   }
-  return parts.empty() ? "none has arrived" : absl::StrJoin(parts, ", ");
+  return absl::StrJoin(parts, ", ");
 }
 
 std::string QueueReason(const State& state, const Workload& workload,
@@ -63,8 +64,11 @@ std::string QueueReason(const State& state, const Workload& workload,
   }
   std::string lack = MissingPortsText(state, spec);
   if (lack.empty()) lack = workload.queue->lack_of_room;
-  return StrCat(subject, " waiting for offers (",
-                OfferReasons(workload.queue->offers), ")",
+  std::string refusals = OfferReasons(workload.queue->offers);
+  const bool is_compose = IsComposeService(spec);
+  if (refusals.empty() && !is_compose) refusals = "none has arrived";
+  return StrCat(subject, " waiting for ", is_compose ? "a host" : "offers",
+                refusals.empty() ? "" : StrCat(" (", refusals, ")"),
                 lack.empty() ? "" : ": ", lack);
 }
 

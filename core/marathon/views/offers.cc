@@ -71,7 +71,7 @@ std::string ScalarShortfall(const Workload& workload, const ScalarNeed& need) {
   if (most < 0 || offered >= needed) return "";
   return absl::StrCat(
       "an instance needs ", ScalarToText(needed), " ", need.unit,
-      ", and the agents that lack them offer at most ", ScalarToText(offered));
+      ", and the agents that lack them have at most ", ScalarToText(offered));
 }
 
 std::string ConstraintShortfall(const Workload& workload,

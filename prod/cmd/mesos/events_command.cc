@@ -209,9 +209,9 @@ void ShowEvents(Session& session) {
 
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
     Session& session, const std::string& name) {
-  MergedHistory all =
-      FetchHistory(session, ExpandServiceName(session, name),
-                   absl::StrCat("&tasks=true&limit=", kMaxEventLines));
+  const std::string expanded = ExpandServiceName(session, name);
+  MergedHistory all = FetchHistory(
+      session, expanded, absl::StrCat("&tasks=true&limit=", kMaxEventLines));
   if (!all.error.ok()) return all.error;
   if (all.events.empty()) {
     return absl::NotFoundError(cli::Printable(absl::StrCat(
@@ -223,7 +223,7 @@ absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(
     if (std::ranges::count(owners, event.name) == 0)
       owners.push_back(event.name);
   }
-  const absl::StatusOr<std::string> owner = cli::ResolveName(name, owners);
+  const absl::StatusOr<std::string> owner = cli::ResolveName(expanded, owners);
   if (!owner.ok()) return owner.status();
   std::erase_if(all.events,
                 [&](const auto& each) { return each.name != *owner; });

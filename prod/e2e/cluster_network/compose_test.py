@@ -103,7 +103,7 @@ class ComposeTest(unittest.TestCase):
         self.enter("shop", DB % "my_db" + WEB)
         self.write("www/page", "hello")
         self.write("www/private", "no")
-        self.mesos("deploy compose.yaml")
+        self.assertNotIn("offers", self.mesos("deploy compose.yaml"))
         for port in (80, 8081, 31080):
             await_true("it is served", lambda: self.get(port).body == b"hello")
         self.assertNotEqual(self.get(80, "/private").status, 200)
@@ -119,6 +119,8 @@ class ComposeTest(unittest.TestCase):
         self.assertEqual(again["message"], "nothing to change")
         self.write(".env", "WORD=one\nDIRECT=53")
         self.assertIn("no agent offers", self.mesos("deploy .", 1))
+        self.mesos("stop")
+        self.assertIn("one", self.mesos("logs --previous my_db"))
 
     def test_new_policies_and_routes_keep_the_container(self):
         cache = ("  cache:\n    <<: *common\n"
