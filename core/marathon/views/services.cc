@@ -66,9 +66,17 @@ Instances RoutedInstancesOf(const State& state, const std::string& id) {
   return primary ? Instances{primary} : Instances();
 }
 
+// True if it works, and the order to stop it cannot reach its agent.
+bool OutlastsItsKill(const Instance& instance) {
+  return instance.decommissioned && instance.suspicion != Suspicion::kNone &&
+         instance.condition() == Condition::kRunning && instance.PassesChecks();
+}
+
 // The running instances. If none is known to serve, those that only the master
-// or Marathon has lost count as serving, since no address would be worse.
-std::vector<ListedInstance> ListInstances(const Instances& all) {
+// or Marathon has lost count as serving, since no address would be worse. So do
+// those that cannot be stopped yet, unless the user wants none.
+std::vector<ListedInstance> ListInstances(const RunSpec& app,
+                                          const Instances& all) {
   // A primary serves to its end, since no other instance can take its clients.
   if (all.size() == 1 && all.front()->tasks.front().promoted_at)
     return {{all.front(), "serving"}};
@@ -78,7 +86,8 @@ std::vector<ListedInstance> ListInstances(const Instances& all) {
   });
   std::vector<ListedInstance> listed;
   for (const Instance* instance : all) {
-    if (in_doubt && (instance->MayStillServe() || MayListen(*instance))) {
+    if (in_doubt && (instance->MayStillServe() || MayListen(*instance) ||
+                     (app.instances > 0 && OutlastsItsKill(*instance)))) {
       listed.push_back({instance, "serving"});
     } else if (instance->condition() == Condition::kRunning) {
       listed.push_back({instance, StateOf(*instance)});
@@ -189,7 +198,7 @@ void PutServicePorts(const RunSpec& app, const Instances& instances,
   std::vector<int> wanted = ServicePorts(app);
   wanted.resize(declared.size());
   std::vector<std::vector<Endpoint>> endpoints(wanted.size());
-  for (const ListedInstance& listed : ListInstances(instances)) {
+  for (const ListedInstance& listed : ListInstances(app, instances)) {
     const Instance* const instance = listed.instance;
     const std::vector<int> own = ServicePorts(*instance->spec);
     const std::vector<BoundPort> ports = BoundPorts(*instance);
@@ -261,7 +270,7 @@ bool Serves(const Instance& instance) { return StateOf(instance) == "serving"; }
 
 void PutServiceInstances(const State& state, const RunSpec& app,
                          ObjectWriter& out) {
-  out.PutEach("instances", ListInstances(RoutedInstancesOf(state, app.id)),
+  out.PutEach("instances", ListInstances(app, RoutedInstancesOf(state, app.id)),
               WriteServiceInstance);
 }
 

@@ -273,14 +273,17 @@ void AgentReregistration::OnReadmitted(const std::string& id) {
   if (is_new) {
     agent = &admission_.Add(message.agent_info(), TotalResourcesOf(message),
                             *connection);
-    recovery_.Forget(id);
   } else {
     links_.Attach(*agent, *connection);
     context_.cluster.SetAddress(*agent, connection->address());
     Refresh(*agent, message, is_first);
   }
   Readmit(*agent, message, is_first);
-  if (is_new) health_.Ping(id);
+  if (is_new) {
+    // Its tasks are read first, for which it matters whether it was expected.
+    recovery_.Forget(id);
+    health_.Ping(id);
+  }
   connection->set_completed(request.fingerprint);
   Recycle(std::move(request.message));
 }

@@ -572,8 +572,14 @@ void Tasks::Readmit(Agent& agent, Framework& framework,
   context_.cluster.Notify(
       is_new ? &ClusterObserver::OnTaskAdded : &ClusterObserver::OnTaskUpdated,
       task);
-  if (framework.unreachable_tasks.Find(id) == nullptr) return;
-  context_.cluster.DropUnreachable(framework, id);
+  // Frameworks ask about the agents that a new master waits for. Any other task
+  // that it does not know may have been reported as unreachable.
+  if (framework.unreachable_tasks.Find(id) != nullptr) {
+    context_.cluster.DropUnreachable(framework, id);
+  } else if (!is_new ||
+             context_.cluster.recovered_agents().contains(agent.id)) {
+    return;
+  }
   if (IsTerminal(listed.state())) return;
   SendUpdate(
       framework,
