@@ -2,6 +2,8 @@
 //
 // * Every agent stays in the cluster, and the deletion ends the app.
 // * The status is not "healthy" meanwhile.
+//
+// On the host of the only master, the operator has to make space by hand.
 
 #include <algorithm>
 #include <utility>
@@ -28,6 +30,7 @@ class DiskHog final : public Feature {
   }
 
   void Tick() override {
+    if (has_made_space_) return;
     for (const Instance* hog : stack_.instances.Running(kHog)) {
       FileSystem& files = hog->host->files();
       for (Node* node : stack_.product.hosts.Beside(*hog->host)) {
@@ -45,7 +48,7 @@ class DiskHog final : public Feature {
 
   void EndFaults() override {
     for (int attempt = 0; may_exist_ && attempt < 10; ++attempt) {
-      stack_.world.RunFor(20s);
+      MakeSpace();
       Delete();
     }
   }
@@ -57,6 +60,7 @@ class DiskHog final : public Feature {
     const char* const earlier = stack_.outages.ExcuseFor(
         Path::Command().Masters().Relays().Agents().Drains(), began);
     may_exist_ = true;
+    has_made_space_ = false;
     const std::string login = std::exchange(stack_.mesos.login, LoginOf("bob"));
     stack_.mesos.Deploy("hog", kHogFile, "--detach");
     stack_.mesos.login = login;
@@ -64,10 +68,13 @@ class DiskHog final : public Feature {
     const bool says_healthy =
         stack_.mesos.Run("status", {.user = "admin"}).status.ok();
     const bool were_connected = AreAgentsConnected();
+    if (StopsTheOnlyMaster()) MakeSpace();
     Delete();
     const bool are_connected = were_connected && AreAgentsConnected();
     if (!Judge("a full disk costs no agent",
                Path()
+                   .Unless(has_made_space_,
+                           "the app has filled the disk of the only master")
                    .Unless(earlier != nullptr, earlier)
                    .Unless(stack_.faults.latest() > began,
                            "another fault has followed")))
@@ -78,6 +85,24 @@ class DiskHog final : public Feature {
     } else if (says_healthy) {
       Fail("the status is healthy, although an agent's disk is full");
     }
+  }
+
+  bool StopsTheOnlyMaster() const {
+    const std::vector<MasterNode*>& masters = stack_.product.cluster.masters();
+    return masters.size() == 1 && masters.front()->files().last_full();
+  }
+
+  void MakeSpace() {
+    has_made_space_ = true;
+    stack_.transcript.Add("the operator deletes the hog's files");
+    for (const Instance& each : stack_.instances.history()) {
+      if (each.app != kHog) continue;
+      FileSystem& files = each.host->files();
+      const auto place = files.Locate(each.spec.directory);
+      if (place.ok() && place->node != nullptr)
+        files.Link(*place->node, "big", nullptr);
+    }
+    stack_.world.RunFor(20s);
   }
 
   bool AreAgentsConnected() {
@@ -101,6 +126,7 @@ class DiskHog final : public Feature {
   }
 
   bool may_exist_ = false;
+  bool has_made_space_ = false;
   io::Instant next_report_;
 };
 
