@@ -118,9 +118,12 @@ void KernelNetwork::ReadRoute(const std::string& line) {
 std::string KernelNetwork::AddContainer(const std::string& id,
                                         const std::string& subnet) {
   const size_t count = addresses_.size();
-  addresses_[id] = absl::StrCat(FirstThreeBytes(subnet), 2 + count % 252);
+  // A restarted agent may add a container again.
+  std::string& address = addresses_[id];
+  if (!address.starts_with(FirstThreeBytes(subnet)))
+    address = absl::StrCat(FirstThreeBytes(subnet), 2 + count % 252);
   return absl::StrCat(R"({"interfaces":[{"name":"veth)", count,
-                      R"("}],"ips":[{"address":")", addresses_[id], "/24\"}]}");
+                      R"("}],"ips":[{"address":")", address, "/24\"}]}");
 }
 
 std::string KernelNetwork::AddressOf(const std::string& id) const {

@@ -113,7 +113,9 @@ void Faults::End() {
 void Faults::OnFault(const FaultInjector::Report& fault) {
   latest_ = world_.now();
   outages_.Add(fault);
-  // One line stands for a whole machine.
+  // One line stands for a whole machine, and a few for a partition.
+  if (std::exchange(reported_at_, latest_) != latest_) reports_ = 0;
+  if (fault.peer != nullptr && ++reports_ > 6) return;
   const bool is_shared =
       fault.peer == nullptr && fault.effect != Outages::Effect::kSlow &&
       (fault.effect != Outages::Effect::kStopped || fault.host->asleep());

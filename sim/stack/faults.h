@@ -74,6 +74,8 @@ class Faults {
   bool is_phase_ = false;
   io::Instant began_;
   io::Instant latest_;
+  io::Instant reported_at_;
+  int reports_ = 0;  // The faults of links that began at that instant.
   uint64_t steps_to_fault_ = 0;      // Zero if no fault is to be aimed.
   std::vector<const Host*> agents_;  // Those of the operation's steps so far.
   std::map<std::string, io::Instant> last_running_;  // By name.
