@@ -13,13 +13,16 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewAccess,         NewHosts,       NewDiskHog,  NewData,
-    NewDeployments,    NewJobs,        NewCapacity, NewRequests,
-    NewGreedyTeam,     NewBatchWork,   NewNetwork,  NewConnections,
-    NewMoves,          NewImports,     NewEvents,   NewHttps,
-    NewAppModes,       NewReleases,    NewProjects, NewReplicas,
-    NewPlannedChanges, NewDockerNames, NewRestarts, NewAccounts,
-    NewWebPages,       NewRecovery,    NewProblems};
+    NewAccess,         NewHosts,          NewDiskHog,        NewData,
+    NewDeployments,    NewJobs,           NewCapacity,       NewRequests,
+    NewGreedyTeam,     NewBatchWork,      NewNetwork,        NewConnections,
+    NewMoves,          NewImports,        NewEvents,         NewHttps,
+    NewAppModes,       NewReleases,       NewProjects,       NewReplicas,
+    NewPlannedChanges, NewDockerNames,    NewRestarts,       NewAccounts,
+    NewBackups,        NewClusterBackups, NewFailovers,      NewQuotas,
+    NewReadiness,      NewScripts,        NewSecretVersions, NewPolicies,
+    NewPlacement,      NewChores,         NewWebPages,       NewRecovery,
+    NewProblems};
 
 class StackSwarm {
  public:

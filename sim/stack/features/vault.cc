@@ -1,0 +1,107 @@
+#include "sim/stack/features/vault.h"
+
+#include <algorithm>
+
+#include "absl/strings/substitute.h"
+#include "core/volume_protocol/name.h"
+#include "io/status_macros.h"
+#include "sim/containers/containers.h"
+#include "sim/containers/script.h"
+
+namespace quorate::sim::stack {
+namespace {
+
+constexpr size_t kRowBytes = 7;
+
+absl::Status WriteRow(FileSystem& files, const std::string& directory,
+                      size_t offset, const std::string& row) {
+  if (offset == 0) AppendToFile(files, directory + "/rows", "");
+  const auto file = files.Find(directory + "/rows", true);
+  RETURN_IF_ERROR(file.status());
+  RETURN_IF_ERROR(files.Write(**file, offset, row));
+  RETURN_IF_ERROR(files.Sync(**file));
+  return files.SyncDirectory(*files.Find(directory, true).value());
+}
+
+}  // namespace
+
+// The last row may not have been acknowledged.
+bool Vault::Moment::Has(const std::string& rows) const {
+  return rows.starts_with(earliest) &&
+         latest.starts_with(
+             rows.substr(0, std::max(rows.size(), kRowBytes) - kRowBytes));
+}
+
+Vault::Vault(Stack& stack, const std::string& project)
+    : stack_(stack),
+      app_(absl::StrCat("/", project, "/db")),
+      volume_(absl::StrCat("/", project, "/data")) {}
+
+std::string Vault::Yaml(const char* image) {
+  return absl::Substitute(
+      "services: {db: {image: '$0', restart: always, "
+      "volumes: ['data:/data', 'wal:/wal']}}\nvolumes: {data: {}, wal: {}}",
+      image);
+}
+
+const Instance* Vault::db() const {
+  const Instances::List running = stack_.instances.Running(app_);
+  return running.empty() ? nullptr : running.front();
+}
+
+void Vault::OnStarted(const Instance& instance) {
+  if (instance.app != app_) return;
+  Transcript& transcript = stack_.transcript;
+  if (stack_.instances.Running(app_).size() > 1)
+    return transcript.Fail("two instances of ", app_, " run at once");
+  directories_ = {stack_.SourceOfMount(instance, "/data"),
+                  stack_.SourceOfMount(instance, "/wal")};
+  const std::string data = instance.ReadOnHost(directories_[0] + "/rows");
+  const std::string wal = instance.ReadOnHost(directories_[1] + "/rows");
+  const std::string both(data.begin(), std::ranges::mismatch(data, wal).in1);
+  if (std::max(data.size(), wal.size()) > both.size() + kRowBytes) {
+    return transcript.Fail(instance.ToString(),
+                           " starts on volumes of different moments, with ",
+                           data.size(), " and ", wal.size(), " bytes");
+  }
+  if (both.starts_with(rows_)) return;
+  if (std::ranges::none_of(
+          requested, [&](const Moment& each) { return each.Has(both); })) {
+    return transcript.Fail("acknowledged data is lost: ", instance.ToString(),
+                           " has ", both.size(), " of ", rows_.size(),
+                           " bytes");
+  }
+  transcript.Add(app_, " is set back from ", rows_.size(), " to ", both.size(),
+                 " bytes");
+  // Marathon returns to these rows if the database fails on the others.
+  requested.push_back({rows_, rows_});
+  replaced_.push_back(rows_);
+  rows_ = both.substr(0, both.size() - both.size() % kRowBytes);
+}
+
+void Vault::Tick() {
+  const Instance* const writer = db();
+  if (writer == nullptr || !writer->host->up() ||
+      writer->host->containers().IsFrozen(writer->spec.id))
+    return;
+  const std::string row =
+      absl::StrCat(absl::Dec(++attempts_, absl::kZeroPad6), "\n");
+  for (const std::string& directory : directories_) {
+    if (!WriteRow(writer->host->files(), directory, rows_.size(), row).ok())
+      return;
+  }
+  rows_ += row;
+}
+
+std::string Vault::RowsOfCopy(const std::string& copy_id) const {
+  for (AgentNode* agent : stack_.product.cluster.agents()) {
+    std::string work_dir;
+    agent->ChangeFlags([&](const auto& flags) { work_dir = flags.work_dir; });
+    const auto file = agent->files().Find(
+        volumes::DataDirectory(work_dir, copy_id) + "/rows", true);
+    if (file.ok()) return (*file)->content;
+  }
+  return "";
+}
+
+}  // namespace quorate::sim::stack
