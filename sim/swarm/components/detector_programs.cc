@@ -82,6 +82,9 @@ void DetectingClient::OnLeader(
   };
   if (leader && leader->address().port() != kAnnouncerPort)
     fail(" has a wrong port for epoch ");
+  // Frameworks and the UI reach an only master by its host name.
+  if (leader && term.epoch == 0 && leader->hostname() != term.ip)
+    fail(" has a wrong host name for epoch ");
   if (term.epoch == kForeignEpoch) fail(" follows another cluster's epoch ");
   if (term.epoch != 0 && term.epoch < watch.newest_epoch)
     fail(" returns to epoch ");

@@ -48,6 +48,7 @@ class DetectorSwarm {
     world_.RunFor(30s);
     AwaitFollowers("the detectors recover", 90s);
     for (int i = 0; i < 3 && !world_.failure(); ++i) MakeOneChange();
+    StartWithoutNames();
   }
 
  private:
@@ -222,6 +223,24 @@ class DetectorSwarm {
     AwaitFollowers("the detectors pass a silent master",
                    leader_fails ? 1s : 20s);
     swarm_.Reconnect();
+  }
+
+  // Clients that start while no name resolves still get an answer, and find
+  // the masters once the names are back.
+  void StartWithoutNames() {
+    for (size_t i = 0; i < masters_.size(); ++i)
+      swarm_.network().SetName(MasterName(i), "");
+    for (ProgramHost* host : clients_) host->Restart();
+    swarm_.Await("every client gets a report", 10s, [this]() -> std::string {
+      for (ProgramHost* host : clients_) {
+        const auto* client = host->program<DetectingClient>();
+        if (client == nullptr || client->reports() == 0)
+          return host->name() + " has none";
+      }
+      return "";
+    });
+    for (size_t i = 0; i < masters_.size(); ++i) Publish(i);
+    AwaitFollowers("the detectors find names that appear", 20s);
   }
 
   World& world_;

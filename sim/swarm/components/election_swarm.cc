@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "sim/swarm/components/component_swarm.h"
 #include "sim/swarm/components/election_programs.h"
 #include "sim/swarm/components/swarms.h"
@@ -32,6 +33,16 @@ std::string DrawZooKeeperUrl(const std::vector<Host*>& servers,
   return absl::StrCat("zk://", credentials, absl::StrJoin(items, comma));
 }
 
+// Returns `url` with a typo in its port or its path. A master that accepted it
+// would look for its cluster in another place.
+std::string WithTypo(const std::string& url, io::Random& random) {
+  constexpr const char* kTypos[] = {":0/",  ":21x/", ":70000/", ":/",
+                                    "/../", "/./",   "//",      "/ "};
+  const char* typo = kTypos[random.Below(std::size(kTypos))];
+  return absl::StrReplaceAll(url, {{":2181/mesos", absl::StrCat(typo, "mesos")},
+                                   {"/mesos", absl::StrCat(typo, "mesos")}});
+}
+
 class ElectionSwarm {
  public:
   ElectionSwarm(World& world, const Plan& plan)
@@ -46,6 +57,8 @@ class ElectionSwarm {
     StartZooKeeper();
     if (world_.failure()) return;
     WriteOtherZnodes();
+    // The masters may write only below their own path.
+    if (plan_.at("read-only-root") != 0) ensemble_->Restrict("/", "admin:x");
     ensemble_->faults = {
         .max_lag = std::chrono::milliseconds(plan_.at("zookeeper-lag-ms")),
         .reply_lost =
@@ -78,6 +91,9 @@ class ElectionSwarm {
         url->zookeeper->credentials.empty() != (text.find('@') == text.npos)) {
       return world_.Fail(absl::StrCat(text, " is not understood"));
     }
+    const std::string mistyped = WithTypo(text, *random_);
+    if (election::ParseMasterUrl(mistyped).ok())
+      return world_.Fail(absl::StrCat(mistyped, " is accepted"));
     run_.group = {*url->zookeeper, timeout_};
     operator_ = &swarm_.AddHost("operator");
     operator_->ensemble = &*ensemble_;
@@ -92,7 +108,10 @@ class ElectionSwarm {
   void WriteOtherZnodes() {
     if (plan_.at("former-record") != 0) run_.record = std::string(32, 'f');
     operator_->Run<ZooKeeperOperator>([this](auto& client) {
-      if (!run_.record && plan_.at("foreign-znodes") == 0) return;
+      if (!run_.record && plan_.at("foreign-znodes") == 0 &&
+          plan_.at("read-only-root") == 0) {
+        return;
+      }
       client.Create("", "");
       if (run_.record) client.Create("cluster_id", *run_.record + "\n");
       if (plan_.at("foreign-znodes") == 0) return;
@@ -272,7 +291,7 @@ Plan DrawElectionPlan(uint64_t seed) {
   plan.Add({"zookeepers", Kind::kSize, 1 + 2 * random->Below(2), 1, 7});
   plan.Add(
       {"session-ms", Kind::kOption, 2000 + random->Below(8000), 10000, 60000});
-  for (const char* name : {"former-record", "foreign-znodes"})
+  for (const char* name : {"former-record", "foreign-znodes", "read-only-root"})
     DrawOptionalKnob(*random, plan, name, Kind::kOption, 1, 3);
   for (const char* name :
        {"session-expiry", "session-move", "znode-deleted", "access-denied"}) {
