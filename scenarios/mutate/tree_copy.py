@@ -1,7 +1,7 @@
 """The copy of the source tree in which mutants are written and built.
 
 It has a Bazel server of its own, and shares the disk cache of all checkouts.
-Only .cc files change in it, so only their units are compiled.
+Only .cc files change in it, so all other units can come from that cache.
 """
 
 import io
