@@ -104,6 +104,26 @@ void TakeStraysFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
               std::back_inserter(victims));
 }
 
+// Like TakeStraysFirst, but first takes instances that share their slot, as one
+// that has returned does with its replacement. Otherwise a name would be lost.
+void TakeTwinsFirst(const InstanceSet::Bucket& bucket, const RunSpec& spec,
+                    int limit, Victims& victims) {
+  if (limit <= 0) return;
+  std::map<int, int> holders;
+  for (const Instance* instance : bucket) ++holders[instance->slot];
+  if (holders.contains(0) || holders.size() == bucket.size())
+    return TakeStraysFirst(bucket, spec, limit, victims);
+  Victims ordered;
+  TakeStraysFirst(bucket, spec, static_cast<int>(bucket.size()), ordered);
+  Victims twins;
+  Victims others;
+  for (Instance* instance : ordered)
+    (--holders[instance->slot] > 0 ? twins : others).push_back(instance);
+  twins.insert(twins.end(), others.begin(), others.end());
+  std::copy_n(twins.begin(), std::min<size_t>(limit, twins.size()),
+              std::back_inserter(victims));
+}
+
 // Chooses the instances beyond `wanted`, the least useful ones first.
 void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
                   std::initializer_list<Config> configs, Victims& victims) {
@@ -140,7 +160,7 @@ void ChooseExcess(const InstanceSet& instances, const RunSpec& spec, int wanted,
   }
   for (const Config config : configs) {
     const auto& bucket = instances.bucket(config, Availability::kAvailable);
-    TakeStraysFirst(bucket, spec, excess, victims);
+    TakeTwinsFirst(bucket, spec, excess, victims);
     excess -= static_cast<int>(bucket.size());
   }
 }
