@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <functional>
+#include <iostream>
 #include <map>
 #include <memory>
 #include <set>
@@ -264,6 +265,8 @@ TEST(Swarms, UseEveryOperationThatIsNotWaived) {
         return operations.used.contains(name) || waived.contains(name);
       });
     }
+    for (const std::string& name : missing)
+      std::cout << "seed " << seed << " has not used " << name << "\n";
   }
   for (const std::string& name : missing) {
     ADD_FAILURE() << "no swarm uses " << name

@@ -31,7 +31,7 @@ class Backups final : public AdminFeature {
     if (!enabled_) return;
     WriteProject("vault", Vault::Yaml(kImage));
     Succeeds("secret set backups/password", "key");
-    Succeeds("deploy /vault");
+    if (Succeeds("deploy /vault")) MakeBackup("");
   }
 
   std::vector<Operation> Operations() override {
@@ -128,17 +128,16 @@ class Backups final : public AdminFeature {
 
   // Returns whether the database has been set back to `moment`.
   bool SetBack(const std::string& flags, const Vault::Moment& moment) {
-    const io::Instant began = now();
     const size_t before = vault_.replaced().size();
     vault_.requested.push_back(moment);
     if (!Succeeds("volume restore /vault/data " + flags)) return false;
-    return Await("a restore that exits with 0 has taken effect", began, 0s,
-                 [&] {
-                   return vault_.replaced().size() > before &&
-                                  vault_.rows().starts_with(moment.earliest)
-                              ? ""
-                              : "the database has its former rows";
-                 });
+    const bool is_set_back = vault_.replaced().size() > before &&
+                             vault_.rows().starts_with(moment.earliest);
+    if (Judge("a restore that exits with 0 has taken effect",
+              Path().Unless(vault_.db() == nullptr, "the database is down")) &&
+        !is_set_back)
+      Fail("after a restore, ", vault_.app(), " has other rows");
+    return is_set_back;
   }
 
   void Restore(io::Random& random) {

@@ -137,7 +137,7 @@ class ClusterBackups final : public AdminFeature {
       if (status.ok()) status = Unpack(*file, *group->instances().front());
     }
     // The restore would undo what has happened to the other features' apps.
-    if (!IsClear(began) || OtherChangeSince(began - 30s)) return;
+    if (!IsClear(began) || OtherChangeSince(began - 5s)) return;
     stack_.transcript.Add("$ marathon restore; chronos restore");
     stack_.outages.AddGeneral("the restored logs are growing", 90s);
     for (const FrameworkHostGroup* group : Frameworks()) {

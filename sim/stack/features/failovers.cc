@@ -88,6 +88,8 @@ class Failovers final : public AdminFeature {
                       kClientNumber);
     }
     const std::set<std::string> busy = InProgress();
+    const json::Value certificates =
+        Call("GET /v2/quorate/certificates").value_or(json::Value());
     ShownState shown(stack_, *client_, random);
     Node* const server = DrawServer(random);
     if (!stack_.outages.IsClear(path(), began) || server == nullptr) return;
@@ -96,6 +98,9 @@ class Failovers final : public AdminFeature {
     server->process()->Terminate();
     server->Restart();
     const io::Instant restarted = stack_.faults.latest();
+    // Orders and renewals go on by their timers.
+    for (const json::Value& each : certificates["certificates"].items())
+      shown.Disregard(std::string(each["name"].AsString()));
     for (const std::string& name : busy) shown.Disregard(name);
     if (!busy.empty()) shown.DisregardNumbers();
     const auto is_alone = [&] { return stack_.faults.latest() == restarted; };

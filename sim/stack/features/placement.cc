@@ -127,9 +127,11 @@ class Placement final : public AdminFeature {
     });
   }
 
-  // Without these settings, an agent refuses to gain resources.
-  const bool enabled_ =
-      stack_.plan.at("placement") != 0 && stack_.plan.at("init-settings") != 0;
+  // Without the settings, an agent refuses to gain resources. The preemptible
+  // jobs must start on all agents at once, but wait before they take a GPU's.
+  const bool enabled_ = stack_.plan.at("placement") != 0 &&
+                        stack_.plan.at("init-settings") != 0 &&
+                        stack_.plan.at("preempt") == 0;
   int revision_ = 0;
 };
 

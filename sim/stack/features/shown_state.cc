@@ -37,7 +37,8 @@ constexpr const char* kMayDiffer[][2] = {
     {"/",
      "completed_tasks completed_executors completed_frameworks "
      "TASK_FINISHED TASK_FAILED TASK_KILLED TASK_LOST TASK_GONE"},
-    // Offers and checks begin anew.
+    // Offers, checks and the latest updates of tasks are repeated.
+    {"/state /frameworks /tasks", "timestamp"},
     {"/v2/queue", "processedOffersSummary since"},
     {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess"},
 };
@@ -49,8 +50,9 @@ constexpr const char* kFurtherTargets[][2] = {
     {"marathon", "/v2/quorate/volumes?deleted=true"},
     {"chronos", "/quorate/history"}};
 
-constexpr const char* kIdKeys[] = {"id",     "name",    "appId",  "version",
-                                   "copyId", "task_id", "volume", "host"};
+constexpr const char* kIdKeys[] = {"id",      "executor_id", "name",
+                                   "appId",   "version",     "copyId",
+                                   "task_id", "volume",      "host"};
 constexpr int kTargetsPerPattern = 4;
 
 // Has no value if the whole route may differ.
