@@ -116,7 +116,8 @@ void Outages::Heal() {
 }
 
 void Outages::NoteDrain(const Host& agent) {
-  static constexpr char kReason[] = "a host on the path is drained or shut down";
+  static constexpr char kReason[] =
+      "a host on the path is drained or shut down";
   Impair(nodes_[agent.name()].drain, kReason, 1s);
   Impair(parts_[Path::kDrains], kReason, 1s);
 }
@@ -342,7 +343,13 @@ void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (path.parts_[i]) offer(parts_[i]);
   }
-  for (const Host* node : path.programs_) offer(nodes_[node->name()].program);
+  for (const Host* node : path.programs_) {
+    // A command that names a host may be refused while that host is silent.
+    Excuse excuse = nodes_[node->name()].program;
+    excuse.breaks_until = excuse.until;
+    excuse.break_reason = excuse.reason;
+    offer(excuse);
+  }
   for (const Host* node : path.linked_) offer(nodes_[node->name()].links);
   for (const Host* node : path.poorly_linked_)
     offer(nodes_[node->name()].bad_links);

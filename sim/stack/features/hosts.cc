@@ -93,7 +93,9 @@ class Hosts final : public Feature {
       }
     }
     exit.began = began;
-    ExpectSuccess(exit, PathOfMoves().Unless(!was_sound, kUnsound));
+    ExpectSuccess(
+        exit,
+        PathOfMoves().Program(*stack_.drained).Unless(!was_sound, kUnsound));
     if (random.Below(3) != 0) Reactivate();
   }
 
