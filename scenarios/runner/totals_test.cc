@@ -1,11 +1,10 @@
-// The totals are right for more simulated time than one duration can hold.
-
 #include "scenarios/runner/totals.h"
 
 #include <string>
 
 #include "absl/strings/match.h"
 #include "gtest/gtest.h"
+#include "sim/report/check_counts.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -24,6 +23,27 @@ TEST(TotalsTest, CountsAThousandSimulatedYears) {
   EXPECT_TRUE(absl::StrContains(json, "\"simulated_seconds\":31536000000"))
       << json;
   EXPECT_EQ(totals.by_scenario().at(0).simulated, io::Duration::max());
+}
+
+TEST(TotalsTest, ListsEachCheckWithItsExemptions) {
+  sim::World world(1);
+  for (const bool under_faults : {false, true, true, true})
+    sim::CountJudged(world, "it works", under_faults);
+  sim::CountExempted(world, "it works", "a host is down", true);
+  world.Tolerate("a leader stepped down");
+  Result result;
+  result.tolerated = world.tolerated();
+  Totals totals;
+  totals.Add(result);
+
+  const std::string table = totals.ToleratedTable();
+  EXPECT_TRUE(absl::StrContains(table, " 75 %  it works\n")) << table;
+  const std::string json = totals.Json(1, 1, Options());
+  EXPECT_TRUE(absl::StrContains(
+      json, R"("tolerated":{"a leader stepped down":1},"checks":{"it works":)"
+            R"({"judged":4,"judged_under_faults":3,"exempted_under_faults":1,)"
+            R"("exempted":{"a host is down":1}}})"))
+      << json;
 }
 
 }  // namespace
