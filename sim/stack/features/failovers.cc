@@ -41,13 +41,19 @@ class Failovers final : public AdminFeature {
     return servers[random.Below(std::size(servers))];
   }
 
-  // The apps and volumes that are being changed, and the apps that crash.
+  // The apps and volumes that are being changed, and the apps that crash or
+  // expire.
   std::set<std::string> InProgress() {
     std::set<std::string> busy;
     for (const Instance& each : stack_.instances.history()) {
       if (each.app.starts_with('/') && each.wait_status > 0 &&
           WIFEXITED(*each.wait_status) && *each.ended > now() - 6min)
         busy.insert(each.app);
+    }
+    const json::Value apps = Call("GET /v2/apps").value_or(json::Value());
+    for (const json::Value& app : apps["apps"].items()) {
+      if (!app["labels"]["QUORATE_ONE_OFF"].is_null())
+        busy.emplace(app["id"].AsString());
     }
     const json::Value transfers =
         Call("GET /v2/quorate/transfers").value_or(json::Value());

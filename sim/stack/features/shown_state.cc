@@ -38,7 +38,7 @@ constexpr const char* kMayDiffer[][2] = {
      "completed_tasks completed_executors completed_frameworks "
      "TASK_FINISHED TASK_FAILED TASK_KILLED TASK_LOST TASK_GONE"},
     // Offers, checks and the latest updates of tasks are repeated.
-    {"/state /frameworks /tasks", "timestamp"},
+    {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
     {"/v2/queue", "processedOffersSummary since"},
     {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess"},
 };
