@@ -9,6 +9,7 @@
 #include "core/base/mutation.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/anonymous_volumes.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
