@@ -8,6 +8,9 @@ from scenarios.mutate.trial import Fate, Verdict
 
 Results = list[tuple[Mutant, Verdict]]
 
+# This many of a swarm's seeds that fail without a mutant are named.
+_LISTED_FAILURES = 3
+
 
 def _detail(verdict: Verdict) -> str:
     if verdict.fate == Fate.NOT_REACHED:
@@ -29,13 +32,19 @@ def describe(mutant: Mutant, verdict: Verdict) -> str:
 
 
 def describe_survey(runs: list[Run]) -> str:
-    lines = [f"{'without mutants':24}{'seeds':>8}{'CPU seconds':>13}"]
+    lines = [f"{'without mutants':24}{'seeds':>8}{'failed':>8}"
+             f"{'CPU seconds':>13}"]
+    failures = []
     for swarm in sorted({run.swarm for run in runs}):
-        costs = [run.cpu_seconds for run in runs if run.swarm == swarm]
-        lines.append(f"{swarm:24}{len(costs):8}{sum(costs):13.1f}")
+        own = [run for run in runs if run.swarm == swarm]
+        failed = sorted((run for run in own if not run.passed),
+                        key=lambda run: run.seed)
+        lines.append(f"{swarm:24}{len(own):8}{len(failed):8}"
+                     f"{sum(run.cpu_seconds for run in own):13.1f}")
+        failures += failed[:_LISTED_FAILURES]
     lines += [f"Not used, because it fails without a mutant: --scenario="
               f"{run.swarm} --seed={run.seed}, {run.ending}: {run.cause}"
-              for run in runs if not run.passed]
+              for run in failures]
     return "\n".join(lines)
 
 
