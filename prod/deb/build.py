@@ -17,6 +17,7 @@ import sys
 import tempfile
 
 from prod.deb import image, libraries, repository, stage, tarball, version
+from prod.deb.target import NATIVE, Target
 from prod.manual import help_text
 
 _CHANGELOG = """\
@@ -43,7 +44,8 @@ def _write_changelog(debian: pathlib.Path, built: version.Version) -> None:
 
 def debian_packages(source: pathlib.Path, staged: pathlib.Path,
                     output: pathlib.Path, built: version.Version,
-                    fast: bool = False) -> list[pathlib.Path]:
+                    fast: bool = False,
+                    target: Target = NATIVE) -> list[pathlib.Path]:
     """Returns the packages, which replace those of earlier builds in `output`.
     `fast` compresses less."""
     with tempfile.TemporaryDirectory() as directory:
@@ -56,6 +58,7 @@ def debian_packages(source: pathlib.Path, staged: pathlib.Path,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, umask=0o022,
             env={"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8",
                  "COMPRESSOR": "gzip" if fast else "xz",
+                 "DEB_HOST_ARCH": target.architecture,
                  "DEB_RULES_REQUIRES_ROOT": "no",
                  "SOURCE_DATE_EPOCH": str(built.time)})
         if done.returncode != 0:
@@ -76,12 +79,12 @@ def build(source: pathlib.Path, binaries: pathlib.Path, output: pathlib.Path,
         return debian_packages(source, pathlib.Path(staged), output, built)
 
 
-def release_of(binaries: pathlib.Path) -> str:
+def release_of(binaries: pathlib.Path, target: Target = NATIVE) -> str:
     """Quorate's own version, as the agent's helpers report it."""
     fetcher = binaries / "mesos-fetcher"
     if fetcher.exists():
-        text = subprocess.run([fetcher, "--version"], capture_output=True,
-                              text=True).stdout
+        text = subprocess.run([*target.emulator, fetcher, "--version"],
+                              capture_output=True, text=True).stdout
         if found := re.search(r"\(Quorate ([\d.]+)", text):
             return found[1]
     # Version 2 numbered its packages as the Mesos that it reports.
@@ -95,8 +98,14 @@ def _parse_arguments() -> argparse.Namespace:
         "tarball for other distributions, and a container image.")
     parser.add_argument("--binaries", type=pathlib.Path,
                         help=argparse.SUPPRESS)
-    parser.add_argument("--output", type=pathlib.Path, default="dist",
-                        metavar="DIRECTORY", help="where to put them (dist)")
+    parser.add_argument("--sysroot", type=pathlib.Path, help=argparse.SUPPRESS)
+    parser.add_argument(
+        "--arch", choices=sorted({NATIVE.architecture, "arm64"}),
+        default=NATIVE.architecture,
+        help="the hosts' architecture (this machine's)")
+    parser.add_argument(
+        "--output", type=pathlib.Path, metavar="DIRECTORY",
+        help="where to put them (dist, or dist/ARCH for another architecture)")
     parser.add_argument(
         "--repository", nargs="?", const="", metavar="DIRECTORY",
         help="also add the packages to a signed apt repository (repository in "
@@ -110,6 +119,9 @@ def _parse_arguments() -> argparse.Namespace:
     options = parser.parse_args()
     if options.key and options.repository is None:
         parser.error("--key signs only a repository; add --repository")
+    if options.output is None:
+        options.output = pathlib.Path(
+            "dist", "" if options.arch == NATIVE.architecture else options.arch)
     if options.rebuild < 0:
         parser.error("--rebuild takes a positive number")
     return options
@@ -117,21 +129,27 @@ def _parse_arguments() -> argparse.Namespace:
 
 def _package(options: argparse.Namespace, key: str) -> None:
     source = pathlib.Path.cwd()
-    built = version.of_source(source, release_of(options.binaries))
+    target = Target(options.sysroot)
+    if target.architecture != options.arch:
+        raise BuildError("the programs are for %s; write --arch=%s in full"
+                         % (target.architecture, options.arch))
+    built = version.of_source(source, release_of(options.binaries, target))
     if options.rebuild:
         built = dataclasses.replace(
             built, number="%s+b%d" % (built.number, options.rebuild))
     print("Packaging version %s" % built.number, file=sys.stderr)
     with tempfile.TemporaryDirectory() as directory:
         staged = pathlib.Path(directory)
-        stage.lay_out(source, options.binaries, staged, built)
-        packages = debian_packages(source, staged, options.output, built)
+        stage.lay_out(source, options.binaries, staged, built, target)
+        packages = debian_packages(source, staged, options.output, built,
+                                   target=target)
         print(*packages, sep="\n", flush=True)
         for pattern, pack in (("quorate-[0-9]*-linux-*.tar.gz", tarball.build),
                               ("quorate-[0-9]*-image.tar", image.build)):
             for earlier in options.output.glob(pattern):
                 earlier.unlink()
-            print(pack(source, staged, options.output, built), flush=True)
+            print(pack(source, staged, options.output, built, target=target),
+                  flush=True)
     if key:
         place = pathlib.Path(
             options.repository or options.output / "repository")

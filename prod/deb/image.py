@@ -1,6 +1,6 @@
 """The container image, as an archive for docker load, podman and skopeo.
 
-Its first layer is a small system made of this machine's Debian packages, so
+Its first layer is a small system made of the target's Debian packages, so
 building it needs neither root nor a network. The second is the tarball's.
 """
 
@@ -16,6 +16,7 @@ import time
 from typing import Any
 
 from prod.deb import libraries, programs, stage, tarball, version
+from prod.deb.target import NATIVE, Target
 
 _MEDIA = "application/vnd.oci.image."
 _BUSYBOX = pathlib.Path("/bin/busybox")
@@ -40,46 +41,49 @@ def _output(*argv: str) -> str:
     return subprocess.check_output(argv, text=True)
 
 
-def _add_data(root: pathlib.Path) -> None:
+def _add_data(root: pathlib.Path, target: Target) -> None:
     for path, content in _FILES.items():
         stage.new_file(root / path).write_text(content)
     for path in ("root", "run", "tmp", "var/lib", "var/tmp"):
         (root / path).mkdir(parents=True)
     for path in ("tmp", "var/tmp"):
         (root / path).chmod(0o1777)
-    shutil.copyfile("/etc/os-release", root / "etc/os-release")
+    shutil.copyfile(target.file("/etc/os-release"), root / "etc/os-release")
     for path in ("usr/share/common-licenses", "usr/share/zoneinfo"):
-        shutil.copytree("/" + path, root / path, symlinks=True)
+        shutil.copytree(target.file(path), root / path, symlinks=True)
     # Not this machine's own bundle, which may have local authorities.
-    authorities = pathlib.Path("/usr/share/ca-certificates/mozilla").iterdir()
+    authorities = target.file("/usr/share/ca-certificates/mozilla").iterdir()
     stage.new_file(root / "etc/ssl/certs/ca-certificates.crt").write_text(
         "\n".join(file.read_text() for file in sorted(authorities)))
 
 
-def _lay_out_system(root: pathlib.Path, ours: pathlib.Path) -> None:
+def _lay_out_system(root: pathlib.Path, ours: pathlib.Path,
+                    target: Target) -> None:
     """Has what the programs below `ours` and the tools need."""
-    files = set(_TOOLS)
+    files = set(map(target.file, _TOOLS))
     directory = programs.DIRECTORY.replace("usr", tarball.PREFIX, 1)
-    for program in (*_TOOLS, *(ours / directory).iterdir()):
-        files.update(file for file in libraries.loaded_by(program).values()
+    for program in (*files, *(ours / directory).iterdir()):
+        loaded = libraries.loaded_by(program, target).values()
+        files.update(file for file in loaded
                      if not file.resolve().is_relative_to(ours.resolve()))
     for file in files:
-        path = "usr" + str(file).removeprefix("/usr")
+        path = "usr" + str(target.path(file)).removeprefix("/usr")
         shutil.copy(file, stage.new_file(root / path))
-    for applet in _output(str(_BUSYBOX), "--list").split():
+    busybox = str(target.file(_BUSYBOX))
+    for applet in _output(*target.emulator, busybox, "--list").split():
         if applet != _BUSYBOX.name:
             (root / "usr/bin" / applet).symlink_to(_BUSYBOX.name)
-    for path, target in _LINKS.items():
-        stage.new_file(root / path).symlink_to(target)
-    _add_data(root)
+    for path, destination in _LINKS.items():
+        stage.new_file(root / path).symlink_to(destination)
+    _add_data(root, target)
     packages = libraries.describe(
-        [*libraries.owners(files), "ca-certificates", "tzdata"])
-    libraries.write_notices(packages, root / "usr/share/doc/system")
+        [*libraries.owners(files, target), "ca-certificates", "tzdata"], target)
+    libraries.write_notices(packages, root / "usr/share/doc/system", target)
     # Vulnerability scanners read this directory in images that lack dpkg.
     for package in packages:
         status = root / "var/lib/dpkg/status.d" / package.name
         stage.new_file(status).write_text(
-            _output("dpkg-query", "--status", package.name))
+            _output(*target.dpkg_query, "--status", package.name))
 
 
 class _Layout:
@@ -105,8 +109,8 @@ class _Layout:
         return "blobs/" + str(descriptor["digest"]).replace(":", "/")
 
 
-def _configuration(layers: list[bytes], built: version.Version) -> bytes:
-    architecture = _output("dpkg", "--print-architecture").strip()
+def _configuration(layers: list[bytes], built: version.Version,
+                   architecture: str) -> bytes:
     return json.dumps({
         "created": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(built.time)),
         "os": "linux",
@@ -123,9 +127,10 @@ def _configuration(layers: list[bytes], built: version.Version) -> bytes:
 
 
 def _write_layout(directory: pathlib.Path, layers: list[bytes],
-                  built: version.Version) -> None:
+                  built: version.Version, architecture: str) -> None:
     layout = _Layout(directory)
-    config = layout.add("config.v1+json", _configuration(layers, built))
+    config = layout.add("config.v1+json",
+                        _configuration(layers, built, architecture))
     blobs = [layout.add("layer.v1.tar+gzip", layer) for layer in layers]
     manifest = layout.add("manifest.v1+json", json.dumps({
         "schemaVersion": 2, "mediaType": _MEDIA + "manifest.v1+json",
@@ -143,19 +148,20 @@ def _write_layout(directory: pathlib.Path, layers: list[bytes],
 
 
 def build(source: pathlib.Path, staged: pathlib.Path, output: pathlib.Path,
-          built: version.Version, fast: bool = False) -> pathlib.Path:
+          built: version.Version, fast: bool = False,
+          target: Target = NATIVE) -> pathlib.Path:
     file = output / ("quorate-%s-image.tar" % built.number)
     with tempfile.TemporaryDirectory() as directory:
         system, ours, layer, layout = (
             pathlib.Path(directory, name)
             for name in ("system", "ours", "layer", "layout"))
         tarball.merge(source, staged, ours)
-        _lay_out_system(system, ours)
+        _lay_out_system(system, ours, target)
         layers = []
         for root in (system, ours):
             tarball.write_archive(root, layer, built.time, fast)
             layers.append(layer.read_bytes())
-        _write_layout(layout, layers, built)
+        _write_layout(layout, layers, built, target.architecture)
         with tarfile.open(file, "w") as archive:
             tarball.add_files(archive, layout, built.time)
     return file

@@ -11,6 +11,8 @@ import shutil
 import subprocess
 from collections.abc import Iterable
 
+from prod.deb.target import NATIVE, Target
+
 # These stay the system's. Every distribution with glibc 2.36 or later has them
 # under these names, and keeps them compatible. debian/rules names their
 # packages.
@@ -58,25 +60,27 @@ def _private(file: pathlib.Path) -> list[str]:
     return [name for name in _needed(file) if not _SYSTEM.match(name)]
 
 
-def loaded_by(program: pathlib.Path) -> dict[str, pathlib.Path]:
-    """The files that this machine loads for a program, by their names."""
+def loaded_by(program: pathlib.Path,
+              target: Target = NATIVE) -> dict[str, pathlib.Path]:
+    """The files that the target loads for a program, by their names."""
     if not _needed(program):
         return {}
-    listing = _output("ldd", program)
+    listing = _output(*target.ldd, program)
     if missing := re.findall(r"(\S+) => not found", listing):
         raise LibraryError("%s needs %s" % (program, ", ".join(missing)))
     paths = map(pathlib.Path, re.findall(r"\s(/.*) \(0x", listing))
-    return {path.name: path for path in paths}
+    return {path.name: target.file(path) if target.file(path).exists() else path
+            for path in paths}
 
 
 def bundle(program: pathlib.Path, directory: pathlib.Path,
-           runpath: str) -> list[pathlib.Path]:
+           runpath: str, target: Target = NATIVE) -> list[pathlib.Path]:
     """Copies the program's libraries to `directory`, and makes it look for them
     at `runpath`. Returns the originals of those that were not there yet."""
     pending = _private(program)
     if not pending:
         return []
-    originals = loaded_by(program)
+    originals = loaded_by(program, target)
     _output("patchelf", "--set-rpath", runpath, program)
     directory.mkdir(parents=True, exist_ok=True)
     copied = []
@@ -92,14 +96,15 @@ def bundle(program: pathlib.Path, directory: pathlib.Path,
     return copied
 
 
-def owners(files: Iterable[pathlib.Path]) -> set[str]:
+def owners(files: Iterable[pathlib.Path], target: Target = NATIVE) -> set[str]:
     """The names of the Debian packages that have these files."""
     # dpkg knows a file by its path either in /usr or in the root.
-    paths = {str(file.resolve()).removeprefix("/usr") for file in files}
+    paths = {str(target.path(file.resolve())).removeprefix("/usr")
+             for file in files}
     if not paths:
         return set()
     listing = subprocess.run(
-        ["dpkg-query", "--search", *paths, *("/usr" + p for p in paths)],
+        [*target.dpkg_query, "--search", *paths, *("/usr" + p for p in paths)],
         capture_output=True, text=True).stdout
     found = {path: name for name, path in re.findall(
         r"^([^\s:]+)(?::\w+)?: (?:/usr)?(/.*)$", listing, re.M)}
@@ -110,21 +115,22 @@ def owners(files: Iterable[pathlib.Path]) -> set[str]:
     return set(found.values())
 
 
-def describe(names: Iterable[str]) -> list[DebianPackage]:
+def describe(names: Iterable[str],
+             target: Target = NATIVE) -> list[DebianPackage]:
     listing = _output(
-        "dpkg-query", "--show", "--showformat=${Package} ${Version} "
+        *target.dpkg_query, "--show", "--showformat=${Package} ${Version} "
         "${source:Package} ${source:Version}\n", *names)
     return sorted({DebianPackage(*line.split())
                    for line in listing.splitlines()})
 
 
-def write_notices(packages: list[DebianPackage],
-                  directory: pathlib.Path) -> None:
+def write_notices(packages: list[DebianPackage], directory: pathlib.Path,
+                  target: Target = NATIVE) -> None:
     """Writes the licences of these packages, and a list of their versions."""
     directory.mkdir(parents=True)
     lines = ["# Debian package, version, source package, source version\n"]
     for package in packages:
         lines.append(" ".join(dataclasses.astuple(package)) + "\n")
-        shutil.copyfile(package.copyright,
+        shutil.copyfile(target.file(package.copyright),
                         directory / (package.name + ".copyright"))
     (directory / "versions").write_text("".join(lines))

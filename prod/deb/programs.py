@@ -5,6 +5,8 @@ import pathlib
 import subprocess
 import tempfile
 
+from prod.deb.target import NATIVE, Target
+
 # All programs are here, because they look for each other beside themselves.
 # The commands on the PATH are symbolic links.
 DIRECTORY = "usr/libexec/quorate"
@@ -53,7 +55,7 @@ PROGRAMS = (
 
 
 def copy_with_git_sha(source: pathlib.Path, target: pathlib.Path,
-                      git_sha: str) -> None:
+                      git_sha: str, system: Target = NATIVE) -> None:
     """Copies a program without its symbols. If it reports a commit, the copy
     reports `git_sha`."""
     sections = subprocess.check_output(
@@ -63,7 +65,7 @@ def copy_with_git_sha(source: pathlib.Path, target: pathlib.Path,
         content.flush()
         update = ["--update-section=%s=%s" % (_GIT_SHA_SECTION, content.name)]
         subprocess.run(
-            ["objcopy", "--strip-unneeded", "--remove-section=.comment",
+            [system.objcopy, "--strip-unneeded", "--remove-section=.comment",
              *(update if _GIT_SHA_SECTION in sections else []),
              str(source), str(target)], check=True)
     target.chmod(0o755)

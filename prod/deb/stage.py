@@ -6,6 +6,7 @@ import shutil
 import time
 
 from prod.deb import libraries, programs, version
+from prod.deb.target import NATIVE, Target
 from prod.manual import formats, help_text
 
 # Package to the files that it takes from prod/deb/systemd.
@@ -50,10 +51,9 @@ def new_file(path: pathlib.Path) -> pathlib.Path:
     return path
 
 
-def _add_command(program: programs.Program, binary: pathlib.Path,
+def _add_command(program: programs.Program, page: help_text.Help,
                  root: pathlib.Path, built: version.Version) -> None:
     name = program.name
-    page = help_text.read(binary)
     section = program.manual_section
     manual = root / ("usr/share/man/man%d/%s.%d" % (section, name, section))
     new_file(manual).write_text(formats.manual_page(
@@ -83,7 +83,7 @@ def _libraries_link(stage: pathlib.Path) -> pathlib.Path:
 
 
 def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
-                  built: version.Version) -> None:
+                  built: version.Version, target: Target) -> None:
     """Each package has its own copy of the libraries, so that it can be
     installed, upgraded and downgraded alone. To save memory, its programs
     prefer those of the package quorate, if that has the same ones."""
@@ -97,17 +97,20 @@ def _add_programs(package: str, binaries: pathlib.Path, root: pathlib.Path,
             continue
         binary = binaries / program.name
         copy = new_file(root / programs.DIRECTORY / program.name)
-        programs.copy_with_git_sha(binary, copy, built.git_sha)
-        bundled += libraries.bundle(copy, root / "usr/lib" / package, runpath)
+        programs.copy_with_git_sha(binary, copy, built.git_sha, target)
+        bundled += libraries.bundle(copy, root / "usr/lib" / package, runpath,
+                                    target)
         if program.path:
-            _add_command(program, binary, root, built)
-    names = [*libraries.owners(bundled), *_LINKED_IN.get(package, ())]
-    libraries.write_notices(libraries.describe(names),
-                            root / "usr/share/doc" / package / "bundled")
+            _add_command(program, help_text.read(binary, target.emulator), root,
+                         built)
+    names = [*libraries.owners(bundled, target), *_LINKED_IN.get(package, ())]
+    libraries.write_notices(libraries.describe(names, target),
+                            root / "usr/share/doc" / package / "bundled",
+                            target)
 
 
 def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
-            built: version.Version) -> None:
+            built: version.Version, target: Target = NATIVE) -> None:
     """Fills stage/PACKAGE. `source` is the root of the repository."""
     shutil.copytree(source / "docs", stage / "quorate/usr/share/doc/quorate",
                     ignore=shutil.ignore_patterns("BUILD.bazel"),
@@ -116,7 +119,7 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
         shutil.copyfile(file, new_file(
             stage / "quorate/usr/share/quorate/examples/postgres" / file.name))
     for package, patterns in _SERVICES.items():
-        _add_programs(package, binaries, stage / package, built)
+        _add_programs(package, binaries, stage / package, built, target)
         for pattern in patterns:
             for file in (source / "prod/deb/systemd").glob(pattern):
                 path = _DESTINATIONS[file.suffix].format(file.stem)

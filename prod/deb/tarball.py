@@ -3,13 +3,13 @@
 import gzip
 import os
 import pathlib
-import platform
 import re
 import shutil
 import tarfile
 import tempfile
 
 from prod.deb import version
+from prod.deb.target import NATIVE, Target
 
 PREFIX = "usr/local"
 
@@ -63,9 +63,10 @@ def write_archive(root: pathlib.Path, file: pathlib.Path, seconds: int,
 
 
 def build(source: pathlib.Path, stage: pathlib.Path, output: pathlib.Path,
-          built: version.Version, fast: bool = False) -> pathlib.Path:
+          built: version.Version, fast: bool = False,
+          target: Target = NATIVE) -> pathlib.Path:
     name = "quorate-" + built.number
-    file = output / ("%s-linux-%s.tar.gz" % (name, platform.machine()))
+    file = output / ("%s-linux-%s.tar.gz" % (name, target.machine))
     with tempfile.TemporaryDirectory() as directory:
         root = pathlib.Path(directory, name)
         merge(source, stage, root)

@@ -103,12 +103,13 @@ def parse(name: str, text: str) -> Help:
                  for heading, body in sections.items() if body.strip()})
 
 
-def _ask(program: pathlib.Path, *command: str) -> Help:
+def _ask(emulator: tuple[str, ...], program: pathlib.Path,
+         *command: str) -> Help:
     name = " ".join([program.name, *command])
     try:
-        done = subprocess.run([str(program), *command, "--help"], text=True,
-                              env={"LC_ALL": "C"}, capture_output=True,
-                              timeout=60)
+        done = subprocess.run([*emulator, str(program), *command, "--help"],
+                              text=True, env={"LC_ALL": "C"},
+                              capture_output=True, timeout=60)
     except OSError as error:
         raise HelpError("cannot run %s: %s" % (program, error)) from error
     if done.returncode != 0 or not done.stdout:
@@ -116,10 +117,11 @@ def _ask(program: pathlib.Path, *command: str) -> Help:
     return parse(name, done.stdout)
 
 
-def read(program: pathlib.Path) -> Help:
+def read(program: pathlib.Path, emulator: tuple[str, ...] = ()) -> Help:
     """Runs the program, and each command that its help lists, with --help."""
-    page = _ask(program)
+    page = _ask(emulator, program)
     if page.flags:
         return page
     return dataclasses.replace(page, commands=tuple(
-        _ask(program, command) for command in _COMMAND.findall(page.text)))
+        _ask(emulator, program, command)
+        for command in _COMMAND.findall(page.text)))
