@@ -133,6 +133,10 @@ bool Channel::RetryWithNewLogin(const http::Response& response) {
 void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   constexpr io::Duration kRetryDelay = std::chrono::milliseconds(500);
   const Origin failed = origin_;
+  // A change may go to the next instance if this one has not got a byte of it.
+  const bool may_have_acted = retry_ == Retry::kNever &&
+                              connection_ != nullptr &&
+                              connection_->has_connected();
   if (response.ok() ||
       (!last_refusal_ && absl::IsDeadlineExceeded(response.status())))
     last_refusal_.emplace(failed, response);
@@ -145,7 +149,8 @@ void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   const bool tried_all = ++failures_ >= options_.origins.size();
   const bool waits = retry_ == Retry::kThroughFailover && has_answered_ &&
                      transport_.clock->Now() < deadline_;
-  if (retry_ == Retry::kNever || (tried_all && !waits)) {
+  if (may_have_acted) return Finish(failed, std::move(response));
+  if (tried_all && !waits) {
     // A slow or leaderless instance says more than one that is down.
     if (last_refusal_)
       return Finish(last_refusal_->first, last_refusal_->second);

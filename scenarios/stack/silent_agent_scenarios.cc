@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/stack.h"
@@ -85,6 +86,17 @@ SCENARIO(SilentAgent, ItsSurplusEndsWhenItReturnsToALaterMaster) {
   REQUIRE_NOW(s.stack.instances.Running(kWeb).size() == 5);
   agent.Resume();
   EXPECT_SOON(s.stack.instances.Running(kWeb).size() == 4, 30s);
+}
+
+// The command's first request is the change, and its profile names that host
+// first.
+SCENARIO(SilentAgent, AChangePassesOverTheMarathonOfItsHost) {
+  FoundedShop s(world);
+  s.stack.faults.PowerOff(*s.stack.product.marathon.instances().front(), 1h);
+  world.RunFor(30s);
+  const sim::stack::Exit exit = s.stack.mesos.Run(
+      "volume restore /shop/none --backup=latest", {.user = "admin"});
+  EXPECT_NOW(exit.code == 1 && !absl::StrContains(exit.output, "no answer"));
 }
 
 }  // namespace

@@ -128,7 +128,7 @@ class Replicas final : public Feature {
   }
 
   // Each replica is tied to its host.
-  const Path rollout_ = Path::Command().Agents().Drains();
+  const Path rollout_ = Path::Command().Launches().Agents().Drains();
   Ledger ledger_;
   bool may_move_ = false;  // A move may have outlasted its command.
   io::Instant next_look_;
