@@ -341,7 +341,8 @@ SCENARIO(NamedVolumes, AJobFollowsItsVolumeAndWaitsWhileThatIsClosed) {
       R"([{"containerPath":"/data","external":{"name":"/shop/rows"}}]}})");
   world.RunFor(30s);
   EXPECT_NOW(s.starts.empty() &&
-             absl::StrContains(ask("GET", "job/dump/runs"), "is on no agent"));
+             absl::StrContains(ask("GET", "job/dump/runs"),
+                               "does not exist, or its host is down"));
   s.Deploy(VolumeUser("db"));
   REQUIRE_SOON(!s.Running("dump"), 1min);
   REQUIRE_SOON(s.Running("dump") && s.Running("/shop/db"), 1min);
