@@ -116,7 +116,7 @@ Offer::Operation::Launch MatchOffer(
     if (!pool.HasCpusAndMemory()) break;
     if (!job->role.empty() && job->role != offer.allocation_info().role())
       continue;
-    while (bytes < kMaxLaunchBytes && pool.Fits(job->definition) &&
+    while (bytes < kMaxLaunchBytes && pool.HasRoomFor(job->definition) &&
            job->constraints.Allow(attributes) &&
            MayLaunchNext(*job, pool, now) && accepts(*job)) {
       mesos::v1::TaskInfo& task = *launch.add_task_infos();

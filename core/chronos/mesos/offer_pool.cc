@@ -63,7 +63,7 @@ bool OfferPool::HasCpusAndMemory() const {
   return cpus_.total > 0 && mem_.total > 0;
 }
 
-bool OfferPool::Fits(const JobDefinition& job) const {
+bool OfferPool::HasRoomFor(const JobDefinition& job) const {
   return Thousandths(job.cpus()) <= cpus_.total &&
          Thousandths(job.mem()) <= mem_.total &&
          Thousandths(job.disk()) <= disk_.total &&

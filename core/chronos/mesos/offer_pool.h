@@ -16,7 +16,11 @@ class OfferPool {
   // resources are left out.
   explicit OfferPool(const mesos::v1::Offer& offer);
 
-  bool Fits(const JobDefinition& job) const;
+  bool HasRoomFor(const JobDefinition& job) const;
+  // The same, but an agent with free GPUs is kept for the jobs that need some.
+  bool Fits(const JobDefinition& job) const {
+    return HasRoomFor(job) && (job.gpus() > 0 || !OffersGpus());
+  }
   bool OffersGpus() const { return !gpus_.parts.empty(); }
   // False if there is not enough left for even the smallest job.
   bool HasCpusAndMemory() const;

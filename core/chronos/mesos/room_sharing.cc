@@ -51,7 +51,7 @@ std::vector<wire::RoomRequest> RoomSharing::Waiting() {
 bool RoomSharing::CouldUse(const std::string& id,
                            const mesos::v1::Offer& offer) {
   const Job& job = *engine_.table().Find(id);
-  return OfferPool(offer).Fits(job.definition) &&
+  return OfferPool(offer).HasRoomFor(job.definition) &&
          job.constraints.Allow(AttributesOf(offer)) &&
          (!agent_check_ || agent_check_(job, offer.agent_id().value()));
 }
