@@ -106,6 +106,9 @@ def parse(name: str, text: str) -> Help:
 def _ask(emulator: tuple[str, ...], program: pathlib.Path,
          *command: str) -> Help:
     name = " ".join([program.name, *command])
+    # An emulated program cannot execute the one that has this command.
+    if emulator and name == "mesos simulate":
+        program, command = program.with_name("mesos-simulate"), ()
     try:
         done = subprocess.run([*emulator, str(program), *command, "--help"],
                               text=True, env={"LC_ALL": "C"},

@@ -25,5 +25,8 @@ STATIC_LIBRARIES = [
     "-lstdc++",
     "-Wl,--end-group,-Bdynamic",
     "-lgcc_s",  # First, so that its exception support is used.
-    "-lunwind",  # For glog. Debian's archive is not position-independent.
-]
+] + select({
+    "//third_party:arm64": [],
+    # For glog. Debian's archive is not position-independent.
+    "//conditions:default": ["-lunwind"],
+})
