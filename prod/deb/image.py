@@ -63,6 +63,8 @@ def _lay_out_system(root: pathlib.Path, ours: pathlib.Path,
     files = set(map(target.file, _TOOLS))
     directory = programs.DIRECTORY.replace("usr", tarball.PREFIX, 1)
     for program in (*files, *(ours / directory).iterdir()):
+        if program.suffix == ".sh":
+            continue
         loaded = libraries.loaded_by(program, target).values()
         files.update(file for file in loaded
                      if not file.resolve().is_relative_to(ours.resolve()))
