@@ -109,7 +109,7 @@ void Outages::Heal() {
       outage.ends = std::min(outage.ends, world_.now());
   }
   const io::Instant end = world_.now() + kLongestBackOff + kRecovery;
-  for (Excuse* each : {&general_, &slow_network_}) {
+  for (Exemption* each : {&general_, &slow_network_}) {
     each->until = std::min(each->until, end);
     each->breaks_until = std::min(each->breaks_until, end);
   }
@@ -148,7 +148,7 @@ bool Outages::FollowLeaders() {
     const auto deposes = [&](const Outage& outage) {
       return service.leader != nullptr && outage.Touches(*service.leader);
     };
-    // A leader that goes without a cause excuses nothing.
+    // A leader that goes without a cause exempts nothing.
     if (std::ranges::any_of(outages_, deposes) ||
         world_.now() <= general_.until)
       FailOver(i);
@@ -235,15 +235,15 @@ void Outages::AssessPrograms(const Outage& outage) {
   if (is_link) Impair(parts_[Path::kLinks], kLinkReason, kInstant);
   for (const Node* node : product_.nodes) {
     if (!outage.Touches(*node)) continue;
-    NodeExcuses& excuses = nodes_[node->name()];
+    NodeExemptions& exemptions = nodes_[node->name()];
     if (is_link || !node->up())
-      Impair(excuses.links, kLinkReason, outage.Recovery(world_.now()));
+      Impair(exemptions.links, kLinkReason, outage.Recovery(world_.now()));
     if (outage.effect == Effect::kBadLink)
-      Impair(excuses.bad_links, kLinkReason, kInstant);
+      Impair(exemptions.bad_links, kLinkReason, kInstant);
     if (dynamic_cast<const AgentNode*>(node) != nullptr) continue;
     const char* const reason =
         is_link ? kLinkReason : "a server on the path has a fault";
-    Impair(excuses.program, reason, kInstant);
+    Impair(exemptions.program, reason, kInstant);
     Impair(parts_[Path::kServers], reason, kInstant);
   }
 }
@@ -258,7 +258,7 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
       (outage.peer != nullptr && !parts_from(Path::kMasters) &&
        !parts_from(Path::kMarathon)))
     return false;
-  NodeExcuses& excuses = nodes_[agent.name()];
+  NodeExemptions& exemptions = nodes_[agent.name()];
   const Harm harm = outage.IsSilence() ? kDelays : kBreaks;
   // Only working leaders can notice a silence, or replace an instance.
   if (now <= outage.noticed && IsImpaired(Path::kMarathon)) {
@@ -274,19 +274,19 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (is_unnoticed) {
     Impair(parts_[Path::kLaunches],
            "an agent that may get a launch has a fault", kInstant, harm);
-    excuses.unnoticed_until = now + kInstant;
+    exemptions.unnoticed_until = now + kInstant;
   }
   if (is_unnoticed || (now <= outage.replaced && (IsImpaired(Path::kMarathon) ||
                                                   IsImpaired(Path::kLaunches))))
     outage.replaced = now + kReplacement;
   if (now <= outage.replaced)
-    Impair(excuses.loss, "an instance's host has just failed", kInstant,
+    Impair(exemptions.loss, "an instance's host has just failed", kInstant,
            kDelays);
   if (!Lasts(outage)) return false;
   const char* const reason = outage.peer != nullptr
                                  ? "an agent on the path is cut from a leader"
                                  : "an agent on the path has a fault";
-  Impair(excuses.program, reason, kInstant, harm);
+  Impair(exemptions.program, reason, kInstant, harm);
   Impair(parts_[Path::kAgents], reason, kInstant, harm);
   return true;
 }
@@ -311,17 +311,17 @@ void Outages::ImpairService(int service, const char* reason, io::Duration time,
     Impair(parts_[framework], reason, time, inherited);
 }
 
-void Outages::Impair(Excuse& excuse, const char* reason, io::Duration time,
-                     Harm harm) const {
+void Outages::Impair(Exemption& exemption, const char* reason,
+                     io::Duration time, Harm harm) const {
   const io::Instant now = world_.now();
-  if (now > excuse.until) excuse.from = now;
-  if (now + time > excuse.until) {
-    excuse.until = now + time;
-    excuse.reason = reason;
+  if (now > exemption.until) exemption.from = now;
+  if (now + time > exemption.until) {
+    exemption.until = now + time;
+    exemption.reason = reason;
   }
-  if (harm == kBreaks && now + time > excuse.breaks_until) {
-    excuse.breaks_until = now + time;
-    excuse.break_reason = reason;
+  if (harm == kBreaks && now + time > exemption.breaks_until) {
+    exemption.breaks_until = now + time;
+    exemption.break_reason = reason;
   }
 }
 
@@ -329,12 +329,12 @@ bool Outages::IsImpaired(Path::Part part) const {
   return world_.now() <= std::max(parts_[part].until, general_.until);
 }
 
-// Calls `visit` with each excuse on the path that has applied since `since`.
+// Calls `visit` with each exemption on the path that has applied since `since`.
 void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
   if (FollowLeaders()) Assess();
-  const Visitor offer = [&](const Excuse& excuse) {
-    if ((path.with_delays_ ? excuse.until : excuse.breaks_until) >= since)
-      visit(excuse);
+  const Visitor offer = [&](const Exemption& exemption) {
+    if ((path.with_delays_ ? exemption.until : exemption.breaks_until) >= since)
+      visit(exemption);
   };
   if (!path.poorly_linked_.empty() || !path.linked_.empty())
     offer(slow_network_);
@@ -345,10 +345,10 @@ void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
   }
   for (const Host* node : path.programs_) {
     // A command that names a host may be refused while that host is silent.
-    Excuse excuse = nodes_[node->name()].program;
-    excuse.breaks_until = excuse.until;
-    excuse.break_reason = excuse.reason;
-    offer(excuse);
+    Exemption exemption = nodes_[node->name()].program;
+    exemption.breaks_until = exemption.until;
+    exemption.break_reason = exemption.reason;
+    offer(exemption);
   }
   for (const Host* node : path.linked_) offer(nodes_[node->name()].links);
   for (const Host* node : path.poorly_linked_)
@@ -365,42 +365,42 @@ void Outages::VisitApp(const std::string& prefix, io::Instant since,
   const std::deque<Instance>& history = instances_.history();
   for (auto each = history.rbegin(); each != history.rend(); ++each) {
     if (!each->app.starts_with(prefix)) continue;
-    const NodeExcuses& excuses = nodes_[each->host->name()];
+    const NodeExemptions& exemptions = nodes_[each->host->name()];
     // An instance that has no successor may be waiting for its host.
     const bool is_awaited =
         seen.insert(each->app).second && each->wait_status != 0;
     if (!each->ended || *each->ended >= since || is_awaited) {
-      visit(excuses.program);
-      visit(excuses.drain);
+      visit(exemptions.program);
+      visit(exemptions.drain);
     }
-    if (!each->ended || *each->ended + kInstant >= excuses.loss.from)
-      visit(excuses.loss);
+    if (!each->ended || *each->ended + kInstant >= exemptions.loss.from)
+      visit(exemptions.loss);
   }
 }
 
-const char* Outages::ExcuseFor(const Path& path, io::Instant since) {
+const char* Outages::ExemptionFor(const Path& path, io::Instant since) {
   const char* reason = nullptr;
-  Visit(path, since, [&](const Excuse& excuse) {
+  Visit(path, since, [&](const Exemption& exemption) {
     if (reason == nullptr)
-      reason = path.with_delays_ ? excuse.reason : excuse.break_reason;
+      reason = path.with_delays_ ? exemption.reason : exemption.break_reason;
   });
   return reason != nullptr ? reason : path.reason_;
 }
 
 io::Instant Outages::HeldUpSince(const Path& path, io::Instant time) {
   io::Instant earliest = time;
-  Visit(path, time, [&earliest](const Excuse& excuse) {
-    earliest = std::min(earliest, excuse.from);
+  Visit(path, time, [&earliest](const Exemption& exemption) {
+    earliest = std::min(earliest, exemption.from);
   });
   return earliest;
 }
 
 bool Outages::MayNotKnow(const Host& agent, io::Instant lost_at,
                          io::Instant time) {
-  const NodeExcuses& excuses = nodes_[agent.name()];
+  const NodeExemptions& exemptions = nodes_[agent.name()];
   return time <= lost_at + kSuspicion ||
-         (time <= excuses.unnoticed_until &&
-          lost_at + kInstant >= excuses.loss.from);
+         (time <= exemptions.unnoticed_until &&
+          lost_at + kInstant >= exemptions.loss.from);
 }
 
 }  // namespace quorate::sim::stack

@@ -1,4 +1,4 @@
-// The record of a run's faults, and of what each of them excuses.
+// The record of a run's faults, and of what each of them exempts.
 //
 // A fault impairs some parts of the cluster (path.h), while it lasts and for
 // the time in which the manual lets them recover. Which parts depends on who
@@ -76,10 +76,10 @@ class Outages {
   void Tick();
 
   // Why something on `path` may have failed between `since` and now, or null.
-  const char* ExcuseFor(const Path& path, io::Instant since);
+  const char* ExemptionFor(const Path& path, io::Instant since);
   // A check that depends on this goes uncounted; it should use Stack::Judge.
   bool IsClear(const Path& path, io::Instant since) {
-    return ExcuseFor(path, since) == nullptr;
+    return ExemptionFor(path, since) == nullptr;
   }
   // When work on `path` may have been decided that took effect after `time`.
   io::Instant HeldUpSince(const Path& path, io::Instant time);
@@ -111,7 +111,7 @@ class Outages {
     bool Touches(const Host& node) const;
   };
   // The latest unbroken interval in which a part was impaired.
-  struct Excuse {
+  struct Exemption {
     io::Instant from;
     io::Instant until = io::Instant::min();
     const char* reason = nullptr;
@@ -120,12 +120,12 @@ class Outages {
     const char* break_reason = nullptr;
   };
   enum Harm { kDelays, kBreaks };
-  struct NodeExcuses {
-    Excuse program;
-    Excuse links;
-    Excuse bad_links;
-    Excuse drain;
-    Excuse loss;  // Instances that have ended there may not be replaced yet.
+  struct NodeExemptions {
+    Exemption program;
+    Exemption links;
+    Exemption bad_links;
+    Exemption drain;
+    Exemption loss;  // Instances that have ended there may not be replaced yet.
     io::Instant unnoticed_until;
   };
   struct Service {
@@ -133,7 +133,7 @@ class Outages {
     std::function<const Node*()> find_leader;
     const Node* leader = nullptr;  // The latest.
   };
-  using Visitor = std::function<void(const Excuse&)>;
+  using Visitor = std::function<void(const Exemption&)>;
 
   void Record(const Outage& outage);
   void Assess();
@@ -149,7 +149,7 @@ class Outages {
   // The frameworks suffer `inherited` from a fault of the masters.
   void ImpairService(int service, const char* reason, io::Duration time,
                      Harm inherited = kBreaks);
-  void Impair(Excuse& excuse, const char* reason, io::Duration time,
+  void Impair(Exemption& exemption, const char* reason, io::Duration time,
               Harm harm = kBreaks) const;
   bool IsImpaired(Path::Part part) const;
   void Visit(const Path& path, io::Instant since, const Visitor& visit);
@@ -167,11 +167,11 @@ class Outages {
   uint64_t broken_links_ = 0;
   bool has_role_cut_ = false;
 
-  Excuse general_;
-  Excuse slow_network_;
-  std::array<Excuse, Path::kParts> parts_;
-  std::map<std::string, NodeExcuses> nodes_;  // By name.
-  std::map<std::string, Excuse> transfers_;   // By app.
+  Exemption general_;
+  Exemption slow_network_;
+  std::array<Exemption, Path::kParts> parts_;
+  std::map<std::string, NodeExemptions> nodes_;  // By name.
+  std::map<std::string, Exemption> transfers_;   // By app.
 };
 
 }  // namespace quorate::sim::stack

@@ -35,10 +35,11 @@ void Stack::Tick() {
 
 bool Stack::Judge(const char* check, const Path& path, io::Instant since) {
   if (drained != nullptr) outages.NoteDrain(*drained);
-  const char* const excuse = outages.ExcuseFor(path, since);
-  excuse == nullptr ? CountJudged(world, check, faults.active())
-                    : CountExempted(world, check, excuse, faults.active());
-  return excuse == nullptr;
+  const char* const exemption = outages.ExemptionFor(path, since);
+  exemption == nullptr
+      ? CountJudged(world, check, faults.active())
+      : CountExempted(world, check, exemption, faults.active());
+  return exemption == nullptr;
 }
 
 // An app that allows no surplus waits for any instance that is out of reach,

@@ -57,7 +57,7 @@ class DiskHog final : public Feature {
   void Run(io::Random& random) {
     const io::Instant began = now();
     // Its own fault is on any path, so only others exempt it.
-    const char* const earlier = stack_.outages.ExcuseFor(
+    const char* const earlier = stack_.outages.ExemptionFor(
         Path::Command().Masters().Relays().Agents().Drains(), began);
     may_exist_ = true;
     has_made_space_ = false;

@@ -48,7 +48,7 @@ class Replicas final : public Feature {
     // A stop that was decided before `drain --now` still takes place.
     Path path = Path().Marathon().Agents().Unless(
         now() <= forced_at_ + kRoutingTime, "the host is drained with --now");
-    // A shutdown cannot wait for ever.
+    // A shutdown has a time limit.
     if (stack_.drained == nullptr) path.Drains();
     if (Judge("replicas stop one at a time", path, now() - kRoutingTime) &&
         ledger_.CountReady() < Ledger::kReplicas - 1)
