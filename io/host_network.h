@@ -77,6 +77,8 @@ class HostNetwork {
       const std::string& table) = 0;
   // This number changes with any nftables table of the host.
   virtual absl::StatusOr<uint32_t> RulesGeneration() = 0;
+  // Calls `done` when that number may have changed. One job exists at a time.
+  virtual std::unique_ptr<Job> AwaitRules(std::function<void()> done) = 0;
 };
 
 }  // namespace quorate::io

@@ -60,7 +60,10 @@ Security::Security(io::Environment& environment,
 absl::Status Security::Start() {
   const absl::Status loaded = settings_.Load();
   if (loaded.ok()) {
-    settings_.Watch(environment_, [this] { guard_.OnSettingsChanged(); });
+    settings_.Watch(environment_, [this] {
+      guard_.OnSettingsChanged();
+      if (on_reload_) on_reload_();
+    });
   }
   return loaded;
 }

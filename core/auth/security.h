@@ -53,6 +53,10 @@ class Security {
 
   // Parses the settings and begins to watch their files.
   absl::Status Start();
+  // `on_reload` runs after one of those files has changed the settings.
+  void WatchSettings(std::function<void()> on_reload) {
+    on_reload_ = std::move(on_reload);
+  }
 
   const Config& config() const { return *config_; }
   Settings& settings() { return settings_; }
@@ -73,6 +77,7 @@ class Security {
   const std::shared_ptr<AuditLog> audit_;
   HttpGuard guard_;
   LinkPolicy links_;
+  std::function<void()> on_reload_;
 };
 
 }  // namespace quorate::auth

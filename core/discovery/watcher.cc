@@ -325,13 +325,13 @@ class Watcher::Session {
 
   io::Duration ProbeInterval() const {
     if (original_) return kOriginalProbeInterval;
-    const bool is_quiet_name_server =
-        watcher_.passed_barrier_ && IsIpv4Address(address_.host) &&
-        clock_.Now() - last_event_ > kQuietBeforeRest;
-    const bool has_nothing =
-        watcher_.services_.empty() && watcher_.info_.floating_address.empty();
+    const bool is_quiet = IsIpv4Address(address_.host) &&
+                          clock_.Now() - last_event_ > kQuietBeforeRest;
+    const bool awaits_peers =
+        !watcher_.passed_barrier_ && !watcher_.info_.floating_address.empty();
     const bool rests = watcher_.options_.marathons.size() == 1 &&
-                       (is_quiet_name_server || has_nothing);
+                       !awaits_peers &&
+                       (is_quiet || watcher_.services_.empty());
     return rests ? kRestingProbeInterval : kProbeInterval;
   }
 

@@ -44,14 +44,17 @@ struct TermResponses {
   std::string leader_header;  // "X-Marathon-Leader"
   std::string leader_url;
   std::optional<http::Response> after_end;  // Set when the term ends.
-  // The answer to a change that waits while the store cannot write.
-  std::optional<http::Response> while_stuck;
+  // Returns the answer to a change that waits, if the store cannot write. Call
+  // it only during the term.
+  std::function<std::optional<http::Response>()> while_stuck;
 };
 
 namespace {
 
 constexpr io::Duration kLeaderlessWarningInterval = std::chrono::seconds(15);
 constexpr io::Duration kStuckCheckInterval = std::chrono::seconds(5);
+// A leader without a standby has no decision to take about its isolation.
+constexpr io::Duration kLoneTermCheckInterval = std::chrono::seconds(15);
 
 // Names the leader in each response, and replaces the 500 of a responder that
 // is destroyed with its term.
@@ -65,7 +68,9 @@ class LeaderSink final : public http::Responder::Sink {
   // must not be a stream.
   void AnswerIfStuck(io::Clock& clock) {
     stuck_check_ = clock.RunAfter(kStuckCheckInterval, [this, &clock] {
-      term_->while_stuck ? Send(*term_->while_stuck) : AnswerIfStuck(clock);
+      if (term_->after_end) return;
+      std::optional<http::Response> answer = term_->while_stuck();
+      answer ? Send(*std::move(answer)) : AnswerIfStuck(clock);
     });
   }
 
@@ -418,9 +423,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
       return ServeTask(request, std::move(responder));
     }
     // A read waits for all earlier changes.
-    if (!write_obstacle_.empty() &&
-        (!reads || term_->store.pending_bytes() > 0)) {
-      return responder.Send(Error(503, write_obstacle_));
+    if (!reads || term_->store.pending_bytes() > 0) {
+      const std::string obstacle = WriteObstacle(address_, candidate_.log());
+      if (!obstacle.empty()) return responder.Send(Error(503, obstacle));
     }
     if (reads && rules_ != nullptr) {
       streams_.Watch(responder,
@@ -469,7 +474,7 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         .leader_url =
             absl::StrCat(io::UrlPrefix(environment_.network()), address_),
         .after_end = std::nullopt,
-        .while_stuck = std::nullopt});
+        .while_stuck = [this] { return AnswerWhileStuck(); }});
     auto leader = framework_->Lead(*term_);
     if (!leader.ok()) {
       return environment_.Exit(
@@ -484,16 +489,18 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     OnLeaderChanged();
   }
 
+  std::optional<http::Response> AnswerWhileStuck() {
+    const std::string obstacle = WriteObstacle(address_, candidate_.log());
+    if (obstacle.empty()) return std::nullopt;
+    return Error(503, obstacle + " The request may still take effect then.");
+  }
+
   void CheckTerm() {
-    term_check_ = environment_.clock().RunAfter(IsolationWatch::kTick,
-                                                [this] { CheckTerm(); });
-    write_obstacle_ = WriteObstacle(address_, candidate_.log());
-    responses_->while_stuck.reset();
-    if (!write_obstacle_.empty()) {
-      responses_->while_stuck = Error(
-          503, write_obstacle_ + " The request may still take effect then.");
-    }
     const std::string isolation = leader_->Isolation();
+    const bool rests = isolation.empty() && !candidate_.HasStandby();
+    term_check_ = environment_.clock().RunAfter(
+        rests ? kLoneTermCheckInterval : IsolationWatch::kTick,
+        [this] { CheckTerm(); });
     if (isolation_.OnTick(!isolation.empty()) && candidate_.HasStandby()) {
       isolation_.OnHandover();
       Abdicate(isolation);
@@ -569,7 +576,6 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
   std::unique_ptr<Leader> leader_;
   std::optional<TaskProxy> tasks_;  // Created on first use in each term.
   IsolationWatch isolation_;
-  std::string write_obstacle_;  // As of the last CheckTerm.
   io::Timer term_check_;
   io::Timer abdication_;
   io::Timer leaderless_;

@@ -337,6 +337,7 @@ class Master::Core final : public Leadership::Listener {
     if (!ip.ok()) return ip.status();
     ip_ = *ip;
     RETURN_IF_ERROR(security_.Start());
+    security_.WatchSettings([this] { ReviewAccounts(); });
     registry_accounts_.Start(options_.work_dir);
     leadership_.log().SetAuthenticator(Authenticator());
     leadership_.log().WatchMembers(
@@ -541,9 +542,20 @@ class Master::Core final : public Leadership::Listener {
     components_->roles.Start();
   }
 
+  void OnRegistryChanged() override {
+    ReviewAccounts();
+    if (leads()) components_->network.SweepSoon();
+  }
+
+  void ReviewAccounts() {
+    registry_accounts_.RefreshSoon();
+    if (leads()) components_->account_routes->SweepSoon();
+  }
+
   // The old components may be on the call stack, so they are replaced in the
   // next turn of the event loop.
   void OnStandby() override {
+    if (security_.config().credentials) tokens_.Start();
     recreate_timer_ =
         environment_.clock().RunAfter(io::Duration::zero(), [this] {
           CreateComponents();
@@ -566,6 +578,8 @@ class Master::Core final : public Leadership::Listener {
   }
 
   void OnLeaderKnown() override {
+    if (security_.config().credentials) tokens_.Start();
+    if (problem_log_) problem_log_->Wake();
     const LeadershipState& leadership_state = leadership_.leadership_state();
     election::LeaderAnnouncement announcement;
     if (leadership_state.leader) {

@@ -293,6 +293,7 @@ void Registrar::OnOperations(uint64_t position, const Batch& batch) {
   if (options_.observer != nullptr) {
     options_.observer->OnApplied(position, outcomes);
   }
+  if (on_change_) on_change_();
   ReportLeader();
 }
 
@@ -316,6 +317,7 @@ void Registrar::OnSnapshotPart(uint64_t position, const Snapshot& part,
   if (options_.observer != nullptr) {
     options_.observer->OnState(position, state_);
   }
+  if (on_change_) on_change_();
   ReportLeader();
 }
 

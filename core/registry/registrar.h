@@ -257,6 +257,11 @@ class Registrar final : public log::LogNode::Listener {
 
   // The result of all committed operations. A standby's trails the leader's.
   const RegistryState& state() const { return state_; }
+  // `on_change` runs whenever state() may have changed, also on a standby. It
+  // must not call the registrar.
+  void WatchState(std::function<void()> on_change) {
+    on_change_ = std::move(on_change);
+  }
 
   void OnCommitted(uint64_t position, absl::string_view payload) override;
   void OnBase(uint64_t base) override;
@@ -301,6 +306,7 @@ class Registrar final : public log::LogNode::Listener {
   const OnLost on_lost_;
   const OnLeader on_leader_;
   const OnVote on_vote_;
+  std::function<void()> on_change_;
   const bool elects_itself_;  // True if the log uses its built-in election.
   RegistryState state_;
   uint64_t applied_ = 0;  // The last position that held a registry entry.

@@ -93,6 +93,26 @@ std::unique_ptr<ContractHost> NewLinuxHost() {
   return std::make_unique<LinuxHost>();
 }
 
+TEST(LinuxHostNetwork, AnnouncesOnlyLaterChangesOfTheRules) {
+  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  prod::EventLoop loop;
+  const auto network = prod::NewLinuxHostNetwork(&loop, NewDirectory(), "prod");
+  const auto run_briefly = [&loop] {
+    const io::Timer end = loop.RunAfter(std::chrono::milliseconds(20), [] {});
+    loop.RunOnce();
+  };
+  int changes = 0;
+  for (const int round : {0, 1}) {
+    const auto job = network->AwaitRules([&changes] { ++changes; });
+    run_briefly();
+    EXPECT_EQ(changes, round);
+    WordsFrom(absl::Substitute("nft add table ip test$0", round));
+    run_briefly();
+    run_briefly();
+    EXPECT_EQ(changes, round + 1);
+  }
+}
+
 }  // namespace
 
 INSTANTIATE_TEST_SUITE_P(Prod, HostNetworkContract,

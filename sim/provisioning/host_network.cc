@@ -56,6 +56,9 @@ class HostNetwork final : public io::HostNetwork, private Backend {
 
   // Simulated hosts have no firewall of their own.
   absl::StatusOr<uint32_t> RulesGeneration() override { return 0; }
+  std::unique_ptr<io::Job> AwaitRules(std::function<void()>) override {
+    return std::make_unique<io::Job>();
+  }
 
  private:
   KernelNetwork& KernelOf(const Host& host) {

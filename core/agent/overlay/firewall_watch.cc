@@ -7,14 +7,21 @@
 namespace quorate::agent {
 
 void FirewallWatch::Start() {
+  change_ = nullptr;
   timer_ = clock_.RunAfter(kInterval, [this] { Look(); });
 }
 
 void FirewallWatch::Look() {
   if (!updater_.built()) return Start();
+  change_ = nullptr;
+  change_ = host_.AwaitRules([this] { Start(); });
   // If the generation cannot be read, kMaxAge still applies.
   const uint32_t generation = host_.RulesGeneration().value_or(generation_);
-  if (generation == generation_ && clock_.Now() < due_) return Start();
+  if (generation == generation_ && clock_.Now() < due_) {
+    timer_ = clock_.RunAfter(due_ - clock_.Now(), [this] { Look(); });
+    return;
+  }
+  change_ = nullptr;
   generation_ = generation;
   due_ = clock_.Now() + kMaxAge;
   timer_ = clock_.RunAfter(HostUpdater::kCallTimeout, [this] { Look(); });

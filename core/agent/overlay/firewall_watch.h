@@ -17,6 +17,7 @@ namespace quorate::agent {
 
 class FirewallWatch {
  public:
+  // A burst of changes causes one check in this time.
   static constexpr io::Duration kInterval = std::chrono::seconds(1);
   // Changes of legacy iptables do not show in the generation of the rules.
   static constexpr io::Duration kMaxAge = std::chrono::seconds(15);
@@ -48,6 +49,7 @@ class FirewallWatch {
   io::Instant due_ = io::Instant::min();
   std::string obstacle_;
   std::unique_ptr<io::Job> job_;
+  std::unique_ptr<io::Job> change_;
   io::Timer timer_;
 };
 

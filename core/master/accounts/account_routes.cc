@@ -173,11 +173,19 @@ void AccountRoutes::Start() {
   Sweep();
 }
 
+void AccountRoutes::SweepSoon() {
+  if (!context_.security->config().credentials) return;
+  if (std::exchange(sweep_due_, true)) return;
+  sweep_ = context_.clock().RunAfter(std::chrono::seconds(1), [this] {
+    sweep_due_ = false;
+    accounts_.Refresh();
+    Sweep();
+  });
+}
+
 // Revokes the tokens of a login that has left the file, and those that were on
 // their way to the registry when their user was removed.
 void AccountRoutes::Sweep() {
-  sweep_ =
-      context_.clock().RunAfter(std::chrono::seconds(1), [this] { Sweep(); });
   const auth::CredentialStore& logins =
       context_.security->settings().credentials();
   const absl::Status revoked = RevokeTokens([&](const Token& token) {
@@ -188,7 +196,8 @@ void AccountRoutes::Sweep() {
             (std::ranges::binary_search(swept_logins_, name) ||
              rights::FindNamed(latest_.users(), name) != nullptr));
   });
-  if (revoked.ok()) swept_logins_ = logins.Names();
+  if (!revoked.ok()) return SweepSoon();
+  swept_logins_ = logins.Names();
 }
 
 absl::Status AccountRoutes::RevokeTokens(

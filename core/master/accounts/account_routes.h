@@ -30,6 +30,8 @@ class AccountRoutes {
 
   // This master has begun to lead.
   void Start();
+  // Call this on the leader when the registry or a file of logins has changed.
+  void SweepSoon();
 
   const OlderDaemons& older_daemons() const { return older_; }
 
@@ -54,6 +56,7 @@ class AccountRoutes {
   std::vector<std::string> swept_logins_;  // Sorted.
   OlderDaemons older_{context_};
   LoginChecks login_checks_;
+  bool sweep_due_ = false;
   io::Timer sweep_;
   int hashing_ = 0;
   std::unique_ptr<io::WorkQueue> hashes_;  // Created on first use.

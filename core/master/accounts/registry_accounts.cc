@@ -19,13 +19,15 @@ void RegistryAccounts::Start(const std::string& work_dir) {
   if (!view_.settings().config().credentials) return;
   view_.Start(work_dir);
   if (!work_dir.empty()) root_login_.Open(work_dir + "/root_login.json");
-  RefreshLater();
+  RefreshSoon();
 }
 
-void RegistryAccounts::RefreshLater() {
-  timer_ = clock_.RunAfter(std::chrono::seconds(1), [this] {
+void RegistryAccounts::RefreshSoon() {
+  if (!view_.settings().config().credentials) return;
+  if (std::exchange(refresh_due_, true)) return;
+  timer_ = clock_.RunAfter(std::chrono::milliseconds(500), [this] {
+    refresh_due_ = false;
     Refresh();
-    RefreshLater();
   });
 }
 
@@ -43,7 +45,7 @@ void RegistryAccounts::Refresh() {
   // A master that is reading its log passes through old states. One that can
   // check tokens has caught up, and its older state is that of a backup.
   if (accounts.revision() < view_.stored().revision() && !tokens_.Find("").ok())
-    return;
+    return RefreshSoon();
   record_ = record;
   replica_secrets_ = std::move(secrets);
   AddRoot(accounts);

@@ -40,9 +40,10 @@ class RegistryAccounts {
   void Start(const std::string& work_dir);
   // Cheap if nothing has changed.
   void Refresh();
+  // Call this when the registry or a file of logins has changed.
+  void RefreshSoon();
 
  private:
-  void RefreshLater();
   void AddRoot(rights::Accounts& accounts);
 
   io::Clock& clock_;
@@ -53,6 +54,7 @@ class RegistryAccounts {
   std::optional<std::string> record_;
   std::vector<std::string> replica_secrets_;
   rights::KeptFile root_login_;
+  bool refresh_due_ = false;
   io::Timer timer_;
 };
 

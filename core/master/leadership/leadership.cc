@@ -72,7 +72,9 @@ Leadership::Leadership(io::Environment& environment,
                                 reason.message()));
           },
           [this](const auto& leader) { OnLogLeader(leader); },
-          [this](bool voting) { OnVoting(voting); }) {}
+          [this](bool voting) { OnVoting(voting); }) {
+  registrar_.WatchState([this] { listener_->OnRegistryChanged(); });
+}
 
 Leadership::~Leadership() = default;
 

@@ -50,6 +50,8 @@ class Leadership final : public RegistryWriter,
     virtual void OnStandby() = 0;
     // leadership_state().leader has changed.
     virtual void OnLeaderKnown() = 0;
+    // state() may have changed. The listener must not write during this call.
+    virtual void OnRegistryChanged() {}
   };
 
   // All arguments outlive this object.

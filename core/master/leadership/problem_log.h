@@ -18,8 +18,12 @@ class ProblemLog {
  public:
   using Problems = std::vector<QuorumReport::Problem>;
 
-  // `clock` outlives the object. `problems` is polled.
+  // `clock` outlives the object. `problems` is asked every few seconds while
+  // there are any or the leader has lately changed, and otherwise every minute.
   ProblemLog(io::Clock& clock, std::function<Problems()> problems);
+
+  // The leader has changed.
+  void Wake();
 
  private:
   void PollLater();
@@ -29,6 +33,7 @@ class ProblemLog {
   const std::function<Problems()> problems_;
   std::vector<std::string> lines_;  // The result of the last poll.
   int unchanged_polls_ = 0;
+  io::Instant watch_until_ = io::Instant::min();
   io::Timer timer_;
 };
 

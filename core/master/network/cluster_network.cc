@@ -37,6 +37,7 @@ std::string FrameworkIdOf(const overlay::Entry& service) {
 
 ClusterNetwork::ClusterNetwork(Context& context, Dispatch& dispatch)
     : context_(context) {
+  context.cluster.AddObserver(this);
   context.on_network_report = std::bind_front(&ClusterNetwork::OnReport, this);
   context.on_network_services =
       std::bind_front(&ClusterNetwork::OnPublication, this);
@@ -102,6 +103,7 @@ void ClusterNetwork::OnReport(const Agent& agent, const std::string& bytes) {
   condition_.agents[agent.id] = {
       report, Lease(agent, report),
       HostNameAt(context_.registry->state(), agent.info.hostname())};
+  SweepSoon();
   Store();
 }
 
@@ -156,6 +158,7 @@ void ClusterNetwork::OnPublication(const Framework& framework,
     if (!status.ok() && refused.size() < kMaxRefusedServices)
       refused[service.id().substr(0, 256)] = status;
   }
+  SweepSoon();
   Store();
 }
 
@@ -193,10 +196,19 @@ absl::Status ClusterNetwork::Configure() {
   return status;
 }
 
+void ClusterNetwork::SweepSoon() {
+  if (!leases_ || std::exchange(sweep_due_, true)) return;
+  timer_ = context_.clock().RunAfter(kSweepInterval, [this] {
+    sweep_due_ = false;
+    Sweep();
+  });
+}
+
 void ClusterNetwork::Sweep() {
-  timer_ = context_.clock().RunAfter(kSweepInterval, [this] { Sweep(); });
   condition_.settings = Configure();
   condition_.settings.Update(CheckAvailable());
+  // Nothing announces that the other masters have been upgraded.
+  if (!condition_.settings.ok()) SweepSoon();
   SweepHosts();
   SweepServices();
   SweepMemberships();
@@ -220,9 +232,6 @@ void ClusterNetwork::SweepHosts() {
     const Agent* agent = context_.cluster.FindAgent(id);
     if (agent != nullptr && agent->connected())
       member.lease = Lease(*agent, member.report);
-    for (const overlay::Membership& each : member.report.memberships()) {
-      unused_since_.erase(KeyOf(each));
-    }
   }
 }
 
@@ -245,24 +254,34 @@ void ClusterNetwork::SweepServices() {
     if (framework == nullptr || !framework->connected()) continue;
     const auto listed = listed_.find(id);
     if (listed == listed_.end() ||
-        listed->second != framework->reregistered_time)
+        listed->second != framework->reregistered_time) {
       SendMessage(*framework, "", overlay::kPublicationId, "");
+      SweepSoon();
+    }
   }
 }
 
 void ClusterNetwork::SweepMemberships() {
   const overlay::Table& table = leases_->table();
-  for (const auto* entry : table.WithPrefix(overlay::kServicePrefix)) {
-    unused_since_.erase(
-        KeyOf(overlay::MembershipOf(entry->service().networks())));
+  std::set<std::string> used;
+  for (const auto* entry : table.WithPrefix(overlay::kServicePrefix))
+    used.insert(KeyOf(overlay::MembershipOf(entry->service().networks())));
+  for (const auto& [id, member] : condition_.agents) {
+    for (const overlay::Membership& each : member.report.memberships())
+      used.insert(KeyOf(each));
   }
+  for (const std::string& key : used) unused_since_.erase(key);
   const io::Instant now = context_.clock().Now();
   for (const auto* entry : table.WithPrefix(overlay::kMembershipPrefix)) {
+    if (used.contains(entry->key())) continue;
     const auto since = unused_since_.try_emplace(entry->key(), now).first;
     if (now - since->second < kMembershipLifetime) continue;
     unused_since_.erase(since);
     leases_->Remove(entry->key());
   }
+  if (unused_since_.empty()) return;
+  expiry_ = context_.clock().RunAfter(std::chrono::minutes(1),
+                                      [this] { SweepSoon(); });
 }
 
 // One write is in flight, and the changes that arrive meanwhile share the next.
@@ -286,6 +305,7 @@ void ClusterNetwork::Store() {
         storing_ = false;
         if (!outcome.ok()) {
           LOG(WARNING) << "cannot store the cluster network yet: " << outcome;
+          SweepSoon();
           return unanswered_.insert(answers.begin(), answers.end());
         }
         OnStored(answers);

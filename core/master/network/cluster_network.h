@@ -19,8 +19,9 @@
 
 namespace quorate::master {
 
-class ClusterNetwork {
+class ClusterNetwork final : private ClusterObserver {
  public:
+  // A sweep follows a change after this time, and repeats while work remains.
   static constexpr io::Duration kSweepInterval = std::chrono::seconds(2);
   static constexpr io::Duration kMembershipLifetime = std::chrono::hours(1);
   static constexpr size_t kMaxReportBytes = 256 << 10;
@@ -30,6 +31,8 @@ class ClusterNetwork {
 
   // This master has begun to lead.
   void Start();
+  // Call this when the registry has changed.
+  void SweepSoon();
 
   // The answer to GET /network.
   std::string ReportJson() const {
@@ -38,6 +41,9 @@ class ClusterNetwork {
   }
 
  private:
+  void OnFrameworkAdded(const Framework&) override { SweepSoon(); }
+  void OnFrameworkChanged(const Framework&) override { SweepSoon(); }
+
   void OnReport(const Agent& agent, const std::string& bytes);
   void OnPublication(const Framework& framework, const std::string& bytes);
   absl::Status Lease(const Agent& agent, const overlay::Report& report);
@@ -66,7 +72,9 @@ class ClusterNetwork {
   // The subscription in which each framework last listed all its services.
   std::map<std::string, std::optional<io::WallTime>> listed_;
   std::map<std::string, io::Instant> unused_since_;  // By membership key.
+  bool sweep_due_ = false;
   io::Timer timer_;
+  io::Timer expiry_;  // Sweeps when a membership may have expired.
 };
 
 }  // namespace quorate::master

@@ -9,21 +9,25 @@ namespace {
 // deposed, so its lease is shorter.
 constexpr io::Duration kStandbyLease =
     auth::kTokenLease - std::chrono::seconds(20);
+constexpr io::Duration kRenewalInterval = std::chrono::seconds(5);
+constexpr io::Duration kRenewalRetry = std::chrono::seconds(1);
 
 }  // namespace
 
-void RegistryTokens::Start() {
-  timer_ = clock_.RunAfter(std::chrono::seconds(1), [this] {
-    FollowLeader();
-    Start();
+void RegistryTokens::Start() { FollowAfter(io::Duration::zero()); }
+
+void RegistryTokens::FollowAfter(io::Duration delay) {
+  timer_ = clock_.RunAfter(delay, [this] {
+    if (leadership_.phase == LeadershipState::Phase::kLeading) return;
+    FollowAfter(FollowLeader() ? kRenewalInterval : kRenewalRetry);
   });
 }
 
 // A master that is still reading the log may not have reached a revocation.
-void RegistryTokens::FollowLeader() {
+bool RegistryTokens::FollowLeader() {
   if (!leadership_.leader ||
       leadership_.leader->id() != leadership_.log_leader_id) {
-    return;
+    return false;
   }
   const log::LogStatus status = registrar_.log().status();
   for (const log::LogStatus::Peer& peer : status.peers) {
@@ -32,9 +36,10 @@ void RegistryTokens::FollowLeader() {
     }
     mark_ = Mark{peer.learned_upto, clock_.Now() - peer.silent};
   }
-  if (!mark_ || status.learned_upto < mark_->position) return;
+  if (!mark_ || status.learned_upto < mark_->position) return false;
   valid_until_ = mark_->time + kStandbyLease;
   mark_.reset();
+  return true;
 }
 
 absl::StatusOr<std::optional<auth::TokenGrant>> RegistryTokens::Find(

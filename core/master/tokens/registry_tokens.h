@@ -21,7 +21,8 @@ class RegistryTokens final : public auth::TokenSource {
                  const LeadershipState& leadership)
       : clock_(clock), registrar_(registrar), leadership_(leadership) {}
 
-  // Begins to renew the lease whenever this master has caught up with a leader.
+  // Begins to renew the lease whenever this master has caught up with another
+  // that leads. Call it again when the leader changes.
   void Start();
   // A quorum has confirmed that this master leads.
   void Renew() { valid_until_ = clock_.Now() + auth::kTokenLease; }
@@ -36,7 +37,9 @@ class RegistryTokens final : public auth::TokenSource {
     io::Instant time;
   };
 
-  void FollowLeader();
+  void FollowAfter(io::Duration delay);
+  // Returns whether it has renewed the lease.
+  bool FollowLeader();
 
   io::Clock& clock_;
   const registry::Registrar& registrar_;

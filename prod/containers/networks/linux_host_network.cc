@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "io/status_macros.h"
 #include "prod/containers/networks/network_changes.h"
+#include "prod/containers/networks/nftables_events.h"
 #include "prod/containers/networks/nftables_reader.h"
 #include "prod/containers/networks/probe_socket.h"
 #include "prod/containers/tools/files.h"
@@ -28,6 +29,7 @@ class LinuxHostNetwork final : public io::HostNetwork {
   LinuxHostNetwork(EventLoop* loop, std::string directory,
                    const std::string& launcher_dir)
       : tools_(loop),
+        rule_events_(loop),
         directory_(std::move(directory)),
         script_(directory_ + "/host_network.sh"),
         resolver_(std::filesystem::absolute(launcher_dir + "/mesos-resolver")) {
@@ -73,6 +75,12 @@ class LinuxHostNetwork final : public io::HostNetwork {
   absl::StatusOr<uint32_t> RulesGeneration() override {
     return nftables_.Generation();
   }
+  std::unique_ptr<io::Job> AwaitRules(std::function<void()> done) override {
+    if (rule_events_.Subscribe()) return rule_events_.Await(std::move(done));
+    // Without events, a change is possible at any time.
+    return tools_.Report(absl::OkStatus(),
+                         [done = std::move(done)](const auto&) { done(); });
+  }
 
  private:
   absl::Status Install() {
@@ -85,6 +93,7 @@ class LinuxHostNetwork final : public io::HostNetwork {
   }
 
   ToolRunner tools_;
+  NftablesEvents rule_events_;
   ProbeSocket probes_;
   NftablesReader nftables_;
   const std::string directory_;

@@ -4,32 +4,15 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <sys/file.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "prod/containers/networks/netlink_events.h"
 
 namespace quorate::prod {
 namespace {
-
-UniqueFd SubscribeToRouting() {
-  UniqueFd fd(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
-                     NETLINK_ROUTE));
-  const sockaddr_nl groups = {
-      .nl_family = AF_NETLINK,
-      .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE};
-  // One event says enough, so the kernel need not keep many.
-  const int buffer_bytes = 4096;
-  if (!fd ||
-      setsockopt(fd.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes,
-                 sizeof(buffer_bytes)) != 0 ||
-      bind(fd.get(), reinterpret_cast<const sockaddr*>(&groups),
-           sizeof(groups)) != 0)
-    return {};
-  return fd;
-}
 
 // The kernel announces no change of these rules.
 bool MayHaveLegacyRules() {
@@ -58,15 +41,14 @@ std::optional<std::string> NetworkChanges::InputsOf(const io::HostCall& call) {
 }
 
 std::optional<uint64_t> NetworkChanges::RoutingGeneration() {
-  if (!routing_events_) routing_events_ = SubscribeToRouting();
+  if (!routing_events_) {
+    routing_events_ = SubscribeToNetlink(
+        NETLINK_ROUTE, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE);
+  }
   if (!routing_events_) return std::nullopt;
-  // ENOBUFS stands for events that did not fit.
-  char first_byte;
-  while (recv(routing_events_.get(), &first_byte, 1, 0) >= 0 ||
-         errno == ENOBUFS)
-    ++routing_generation_;
-  if (errno != EAGAIN) return std::nullopt;
-  return routing_generation_;
+  const std::optional<uint64_t> events = DiscardNetlinkEvents(routing_events_);
+  if (!events) return std::nullopt;
+  return routing_generation_ += *events;
 }
 
 // A daemon of the script holds a lock on its pid file.
