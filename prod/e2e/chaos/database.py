@@ -71,10 +71,14 @@ class Database:
         self.acknowledged.add(str(number))
         self._sessions[ip] = session
 
-    def close(self) -> None:
-        for session in self._sessions.values():
+    def disconnect(self, ip: str) -> None:
+        if session := self._sessions.pop(ip, None):
             session.kill()
             session.communicate()
+
+    def close(self) -> None:
+        for ip in list(self._sessions):
+            self.disconnect(ip)
 
     def damage(self, ip: str, expected: set[str]) -> str:
         """Describes missing rows or wrong sums, or is empty."""

@@ -172,6 +172,10 @@ def _await_all_resolved(cluster: Cluster) -> None:
 
 def _boot(run: Run, host: Machine) -> None:
     cluster = run.cluster
+    # These connections ended when the host went down, and no client has used
+    # them since. The next request would report that as a failure of the boot.
+    for database in cluster.databases:
+        database.disconnect(cluster.site.ip(host))
     with run.phase("boot", host):
         cluster.site.power_on(host)
         _take_back(cluster, host)
