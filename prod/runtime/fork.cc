@@ -327,8 +327,11 @@ absl::StatusOr<Child> PlanAndFork(const Command& command, ForkServer* server) {
   plan.go = go.read.get();
   plan.main_pid = main_pid.write.get();
 
-  const absl::StatusOr<pid_t> forked =
+  absl::StatusOr<pid_t> forked =
       server != nullptr ? server->Fork(plan) : ForkHere(plan, go);
+  // qemu-user lacks the CLONE_PARENT that the server needs.
+  if (server != nullptr && forked.status() == ErrnoStatus(EINVAL, "fork"))
+    forked = ForkHere(plan, go);
   if (!forked.ok()) return forked.status();
   const pid_t pid = *forked;
   Child child;
