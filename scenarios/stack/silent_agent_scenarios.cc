@@ -68,6 +68,24 @@ SCENARIO(SilentAgent, TheLastInstanceServesUntilItCanBeStopped) {
   EXPECT_SOON(db.ended.has_value(), 10s);
 }
 
+// The restart begins before the agent is suspected, or once it is unreachable.
+SCENARIO(SilentAgent, TheLastInstanceAlsoServesWhileItIsUnreachable) {
+  FoundedShop s(world);
+  for (const io::Duration silence : {io::Duration(0s), io::Duration(100s)}) {
+    const sim::stack::Instance& db = *s.stack.instances.Running(kDb).at(0);
+    auto& agent = static_cast<sim::Node&>(*db.host);
+    agent.Pause();
+    world.RunFor(silence);
+    REQUIRE_NOW(s.stack.mesos.Run("restart /shop/db --detach").status.ok());
+    world.RunFor(100s);
+    EXPECT_NOW(s.Routes(kDb, 1) && !db.ended);
+    agent.Resume();
+    REQUIRE_SOON(db.ended && s.stack.instances.Healthy(kDb).size() == 1, 30s);
+    world.RunFor(15s);
+    REQUIRE_NOW(s.stack.IsSound());
+  }
+}
+
 // A master that has never seen the agent's tasks reports them at its return.
 SCENARIO(SilentAgent, ItsSurplusEndsWhenItReturnsToALaterMaster) {
   FoundedShop s(world);

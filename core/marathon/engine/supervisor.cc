@@ -90,6 +90,9 @@ void Supervisor::StopSurplus(Workload& workload) {
     tracker_.Decommission(*replaced);
   std::vector<Instance*> victims = VictimsOf(workload);
   if (!UnstartedDependency(context_.state, workload).empty()) victims.clear();
+  std::erase_if(victims, [&](const Instance* each) {
+    return ServesUntilHostAnswers(workload, *each);
+  });
   RejectGrowthWithoutRoom(context_, workload, victims);
   if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
   RememberHomes(context_, workload, victims);

@@ -3,6 +3,9 @@
 #include <algorithm>
 
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/residency.h"
+#include "core/marathon/state/workload.h"
 
 namespace quorate::marathon {
 namespace {
@@ -63,6 +66,20 @@ std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted) {
       expired, [](const Instance* each) { return !each->MayStillServe(); });
   expired.resize(std::max(0, static_cast<int>(expired.size()) - kept));
   return expired;
+}
+
+bool ServesUntilHostAnswers(const Workload& workload,
+                            const Instance& instance) {
+  if (workload.instances.all().size() != 1 || workload.Wanted() == 0 ||
+      workload.instances.IsCurrent(instance) || !instance.MayStillServe())
+    return false;
+  const RunSpec& successor = *workload.active;
+  return (HasPersistentVolumes(*instance.spec) &&
+          HasPersistentVolumes(successor)) ||
+         std::ranges::any_of(NamedVolumesOf(successor),
+                             [&](const std::string& name) {
+                               return UsesVolume(instance, name);
+                             });
 }
 
 }  // namespace quorate::marathon

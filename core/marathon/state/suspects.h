@@ -12,6 +12,8 @@
 
 namespace quorate::marathon {
 
+struct Workload;
+
 // That of its definition, unless the launch of a Compose service has shown that
 // it keeps data in a VOLUME of its image.
 EarlyReplacement EarlyReplacementOf(const Instance& instance);
@@ -26,6 +28,11 @@ bool HasSuspectOn(const InstanceSet& instances, const std::string& agent_id);
 // The expired instances that are no longer worth keeping: all of them if
 // `wanted` others are available, and otherwise those beyond that number.
 std::vector<Instance*> ChooseExpired(const InstanceSet& instances, int wanted);
+
+// True for an app's only instance if it is outdated, may still serve on a host
+// that is out of reach, and has a volume that its successor needs. Until that
+// host answers, giving it up would gain nothing and take its routes away.
+bool ServesUntilHostAnswers(const Workload& workload, const Instance& instance);
 
 }  // namespace quorate::marathon
 

@@ -73,8 +73,8 @@ bool OutlastsItsKill(const Instance& instance) {
 }
 
 // The running instances. If none is known to serve, those that only the master
-// or Marathon has lost count as serving, since no address would be worse. So do
-// those that cannot be stopped yet, unless the user wants none.
+// or Marathon has lost count as serving, since no address would be worse. Those
+// that cannot be stopped yet are the last resort, unless the user wants none.
 std::vector<ListedInstance> ListInstances(const RunSpec& app,
                                           const Instances& all) {
   // A primary serves to its end, since no other instance can take its clients.
@@ -84,10 +84,16 @@ std::vector<ListedInstance> ListInstances(const RunSpec& app,
     return each->condition() == Condition::kRunning && Serves(*each) &&
            each->unanswered_probes == 0;
   });
+  const bool needs_last_resort =
+      app.instances > 0 && std::ranges::none_of(all, [](const Instance* each) {
+        return each->condition() == Condition::kRunning &&
+               each->suspicion == Suspicion::kNone &&
+               (Serves(*each) || each->MayStillServe());
+      });
   std::vector<ListedInstance> listed;
   for (const Instance* instance : all) {
     if (in_doubt && (instance->MayStillServe() || MayListen(*instance) ||
-                     (app.instances > 0 && OutlastsItsKill(*instance)))) {
+                     (needs_last_resort && OutlastsItsKill(*instance)))) {
       listed.push_back({instance, "serving"});
     } else if (instance->condition() == Condition::kRunning) {
       listed.push_back({instance, StateOf(*instance)});

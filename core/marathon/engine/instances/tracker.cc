@@ -21,6 +21,7 @@
 #include "core/marathon/state/durations.h"
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/state/slots.h"
+#include "core/marathon/state/suspects.h"
 #include "core/marathon/tasks/ids.h"
 #include "core/wire/pending_end.h"
 
@@ -94,6 +95,13 @@ bool WouldDisplace(const Workload& workload, const Instance& instance) {
          workload.instances.Count(Availability::kAvailable) +
                  workload.instances.Count(Availability::kInactive) >
              workload.active->instances;
+}
+
+// Follow would expunge an unreachable instance that is being stopped. If that
+// only costs its routes, the planner decides anew when the host answers.
+void ReconsiderStop(const Workload& workload, Instance& instance) {
+  if (std::exchange(instance.decommissioned, false))
+    instance.decommissioned = !ServesUntilHostAnswers(workload, instance);
 }
 
 }  // namespace
@@ -263,6 +271,8 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
   Update(instance, [&] {
     effect = ApplyStatus(status, instance, index, context_.clock.WallNow());
     if (!was_reachable && !instance.unreachable_since) instance.expired = false;
+    if (was_reachable && instance.unreachable_since)
+      ReconsiderStop(context_.state.WorkloadOf(instance), instance);
   });
   suspicions_.OnReported(instance);
   if (context_.recorder)
