@@ -394,6 +394,9 @@ Transfer::Done Transfer::WriteTarget() {
 }
 
 Transfer::Done Transfer::RunTask(const Place& place, Variables variables) {
+  constexpr int kMaxLostLaunches = 5;
+  if (task_ && task_->WasLaunchLost() && ++lost_launches_ <= kMaxLostLaunches)
+    task_.reset();
   if (!task_) {
     const std::string action = steps_[step_].action;
     const bool writes = &place == &target_;

@@ -147,6 +147,7 @@ class Transfer {
   std::set<std::string> roles_;
   Steps steps_;
   std::map<std::string, int> launches_;  // By action.
+  int lost_launches_ = 0;
   std::string key_;
   Place source_;
   Place target_;

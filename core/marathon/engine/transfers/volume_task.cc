@@ -101,6 +101,15 @@ void VolumeTask::Kill() {
   if (launched() && !ended_) context_.killer.Kill(id_, plan_.agent->id);
 }
 
+bool VolumeTask::WasLaunchLost() const {
+  using mesos::v1::TaskStatus;
+  constexpr TaskStatus::Reason kLosses[] = {
+      TaskStatus::REASON_AGENT_RESTARTED, TaskStatus::REASON_AGENT_DISCONNECTED,
+      TaskStatus::REASON_INVALID_OFFERS, TaskStatus::REASON_RECONCILIATION};
+  return end_.state() == mesos::v1::TASK_DROPPED &&
+         std::ranges::count(kLosses, end_.reason()) > 0;
+}
+
 bool VolumeTask::TakeResources(OfferSlot& slot, ResourceList* taken) {
   OpenOffer& offer = slot.offer;
   if (!plan_.reservation.empty()) {

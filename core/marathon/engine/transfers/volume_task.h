@@ -58,6 +58,9 @@ class VolumeTask {
   // snapshot lacks room or time, and otherwise with Aborted or Unavailable.
   absl::StatusOr<bool> Poll();
   bool launched() const { return output_ != nullptr; }
+  // True if it has never started, because an agent or a master has restarted or
+  // lost a connection. Another launch may well succeed.
+  bool WasLaunchLost() const;
   const std::string& source_address() const { return plan_.source_address; }
   const Plan& plan() const { return plan_; }
   // The complete lines at the end of its output.
