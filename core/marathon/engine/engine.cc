@@ -209,7 +209,7 @@ class Engine::Core final : public scheduler::Scheduler,
                        named_volumes, environment_.random()}};
   StrandedResidents stranded;
   Maintenance maintenance;
-  HostShutdowns shutdowns{context, calls, tracker, maintenance};
+  HostShutdowns shutdowns{context, calls, maintenance};
   Evacuations evacuations{context, calls, maintenance, transfers};
   StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;

@@ -21,6 +21,8 @@ using wire::EvacuationRequest;
 constexpr io::Duration kNormalSilence = std::chrono::seconds(3);
 // How long the checks give an agent to find a new leader.
 constexpr io::Duration kAgentPatience = std::chrono::seconds(10);
+// How long Marathon may take to stop the last services, one after another.
+constexpr io::Duration kStopPatience = std::chrono::seconds(60);
 constexpr size_t kMaxLineBytes = 1000;
 
 std::set<std::string> AnsweringMarathons(const Cluster& cluster) {
@@ -238,7 +240,22 @@ HostStep::Result HostStep::CheckVolumes() {
   return true;
 }
 
+// The agent's kills would hit instances that still get requests.
+HostStep::Result HostStep::StopServices() {
+  io::Duration patience = kStopPatience;
+  if (request().has_max_grace_period_ns())
+    patience =
+        std::min(patience, io::Duration(request().max_grace_period_ns()));
+  // Only the agent's kills tell Marathon that a volume is gone with its host.
+  if (request().now() || request().leave_volumes() || elapsed() >= patience ||
+      change_ != nullptr)
+    return true;
+  return Direct(EvacuationRequest::STOP_INSTANCES,
+                OccupantsOf(context_, operation_).marathons);
+}
+
 HostStep::Result HostStep::Kill() {
+  if (Result stopped = StopServices(); !stopped.value_or(false)) return stopped;
   mesos::v1::DrainConfig config;
   config.set_mark_gone(request().mark_gone());
   if (request().has_max_grace_period_ns()) {

@@ -88,6 +88,8 @@ class HostStep {
   // Returns true when all these Marathons have completed `action`.
   Result Direct(MarathonPoll::Action action,
                 const std::set<std::string>& marathons);
+  // Returns true when the kills no longer wait for Marathon's own stops.
+  Result StopServices();
   // Returns true if all have reported.
   bool AwaitReports(const MarathonPoll::Reports& reports);
   // Adds a line to `waiting_` unless the agents are connected.

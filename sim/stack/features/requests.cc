@@ -61,15 +61,11 @@ class Requests final : public Feature {
       if (route.is_name || !route.entry->up() ||
           last == route.last_served.end())
         continue;
-      const Path path =
-          PathOf(route)
-              .Program(*instance.host)
-              .Unless(instance.host == stack_.drained &&
-                          stack_.shop.is_drained_at_once,
-                      "the host is drained with --now")
-              .Unless(stack_.shop.file.at(route.app).has_volume &&
-                          !stack_.outages.IsClear(Path().Drains(), now()),
-                      "its volume keeps it on a host that is being emptied");
+      const Path path = PathOf(route)
+                            .Program(*instance.host)
+                            .Unless(instance.host == stack_.drained &&
+                                        stack_.shop.is_drained_at_once,
+                                    "the host is drained with --now");
       if (Judge("a stop cuts no request", path, now() - 5s) &&
           now() < last->second + kTimeInFlight)
         Fail(instance.ToString(), " is stopped during a request to ",

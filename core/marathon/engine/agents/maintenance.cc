@@ -2,6 +2,7 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/marathon/placement/matcher.h"
@@ -69,6 +70,35 @@ void Maintenance::SetMoveRequested(Instance& instance, bool requested) {
             << " off " << instance.agent->hostname;
   tracker_.SetMoveRequested(instance, requested);
   Apply(instance);
+}
+
+std::vector<Instance*> Maintenance::InstancesOn(
+    const std::string& agent_id) const {
+  std::vector<Instance*> all;
+  for (auto& [spec_id, workload] : context_.state.workloads) {
+    for (const auto& [id, instance] : workload.instances.all()) {
+      if (instance.agent->id == agent_id)
+        all.push_back(workload.instances.Find(id));
+    }
+  }
+  return all;
+}
+
+void Maintenance::StopNext(const std::string& agent_id) {
+  std::vector<Instance*> all = InstancesOn(agent_id);
+  std::set<std::string> needed;
+  for (const Instance* instance : all) {
+    const std::vector<std::string>& ids = instance->spec->dependencies;
+    needed.insert(ids.begin(), ids.end());
+  }
+  std::erase_if(all, [&](const Instance* instance) {
+    return needed.contains(instance->spec->id);
+  });
+  const auto is_global = [](const Instance* instance) {
+    return RunsOnEveryAgent(*instance->spec);
+  };
+  if (!std::ranges::all_of(all, is_global)) std::erase_if(all, is_global);
+  for (Instance* instance : all) tracker_.Decommission(*instance);
 }
 
 void Maintenance::ApplySoon() {

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/engine/call_queue.h"
@@ -39,6 +40,12 @@ class Maintenance {
   // Requests the move of `instance`, or withdraws the request. A resident
   // instance stays, and is only marked as one that a drain is about to stop.
   void SetMoveRequested(Instance& instance, bool requested);
+
+  std::vector<Instance*> InstancesOn(const std::string& agent_id) const;
+  // Withdraws and stops those of the agent's instances whose turn it is:
+  // dependants before their dependencies, and the apps that run on every agent
+  // last. Call it until none is left.
+  void StopNext(const std::string& agent_id);
 
  private:
   // Marks the instances that have to move, and no others.

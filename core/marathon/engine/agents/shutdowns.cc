@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
-#include <utility>
 
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/recorder.h"
@@ -30,15 +28,9 @@ void HostShutdowns::OnNotice(const std::string& agent_id,
   leaving_[agent_id] = context_.clock.RunAfter(
       wire::kPowerOffExpiry,
       [this, agent_id] { leaving_.erase(leaving_.find(agent_id)); });
-  std::vector<Instance*> all;
-  for (auto& [spec_id, workload] : context_.state.workloads) {
-    for (const auto& [id, instance] : workload.instances.all()) {
-      if (instance.agent->id == agent_id)
-        all.push_back(workload.instances.Find(id));
-    }
-  }
-  notice.set_busy(notice.stopping() ? Stop(std::move(all))
-                                    : Move(agent_id, all));
+  const std::vector<Instance*> all = maintenance_.InstancesOn(agent_id);
+  notice.set_busy(notice.stopping() ? !all.empty() : Move(agent_id, all));
+  if (notice.stopping()) maintenance_.StopNext(agent_id);
   calls_.Send(
       PrivateMessage(agent_id, wire::kPowerOff, notice.SerializeAsString()));
 }
@@ -62,24 +54,6 @@ bool HostShutdowns::Move(const std::string& agent_id,
            (!queue ||
             context_.clock.Now() - queue->began < kShutdownRoomPatience);
   });
-}
-
-bool HostShutdowns::Stop(std::vector<Instance*> all) {
-  if (all.empty()) return false;
-  std::set<std::string> needed;
-  for (const Instance* instance : all) {
-    const std::vector<std::string>& ids = instance->spec->dependencies;
-    needed.insert(ids.begin(), ids.end());
-  }
-  std::erase_if(all, [&](const Instance* instance) {
-    return needed.contains(instance->spec->id);
-  });
-  const auto is_global = [](const Instance* instance) {
-    return RunsOnEveryAgent(*instance->spec);
-  };
-  if (!std::ranges::all_of(all, is_global)) std::erase_if(all, is_global);
-  for (Instance* instance : all) tracker_.Decommission(*instance);
-  return true;
 }
 
 }  // namespace quorate::marathon

@@ -1,8 +1,7 @@
 // Clears an agent whose host is shutting down (wire/evacuation/power_off.h).
 //
 // At first its instances move as in a drain. Then those that remain are
-// withdrawn and stopped: dependants before their dependencies, and the apps
-// that run on every agent last. The agent limits the time of both phases.
+// withdrawn and stopped. The agent limits the time of both phases.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_AGENTS_SHUTDOWNS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_AGENTS_SHUTDOWNS_H_
@@ -18,23 +17,17 @@ namespace quorate::marathon {
 
 class HostShutdowns {
  public:
-  HostShutdowns(Context& context, CallQueue& calls, Tracker& tracker,
-                Maintenance& maintenance)
-      : context_(context),
-        calls_(calls),
-        tracker_(tracker),
-        maintenance_(maintenance) {}
+  HostShutdowns(Context& context, CallQueue& calls, Maintenance& maintenance)
+      : context_(context), calls_(calls), maintenance_(maintenance) {}
 
   void OnNotice(const std::string& agent_id, wire::PowerOffNotice notice);
 
  private:
-  // Both return true while the agent should wait.
+  // Returns true while the agent should wait.
   bool Move(const std::string& agent_id, const std::vector<Instance*>& all);
-  bool Stop(std::vector<Instance*> all);
 
   Context& context_;
   CallQueue& calls_;
-  Tracker& tracker_;
   Maintenance& maintenance_;
   std::map<std::string, io::Timer> leaving_;  // The expiry, by agent id.
 };

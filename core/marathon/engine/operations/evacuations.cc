@@ -316,6 +316,10 @@ void Evacuations::Act(const Request& request, Report& report) {
       for (const std::string& id : request.agent_ids())
         MoveInstances(id, report);
       return AwaitReplacements(context_, request, report);
+    case Request::STOP_INSTANCES:
+      for (const std::string& id : request.agent_ids())
+        StopInstances(id, report);
+      return;
     case Request::WITHDRAW:
       return Withdraw(request);
     case Request::RETIRE_BALANCER:
@@ -358,6 +362,15 @@ void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
     const auto& [count, reason] = app;
     report.add_waiting(absl::StrCat(id, ": ", count, " left on the agent",
                                     reason.empty() ? "" : "; ", reason));
+  }
+}
+
+void Evacuations::StopInstances(const std::string& agent_id, Report& report) {
+  maintenance_.StopNext(agent_id);
+  for (const Instance* each : maintenance_.InstancesOn(agent_id)) {
+    if (each->condition() < Condition::kKilling &&
+        report.waiting_size() < wire::kMaxEvacuationLines)
+      report.add_waiting(each->spec->id + ": waiting for its last requests");
   }
 }
 

@@ -70,6 +70,7 @@ class Evacuations {
 
   void Act(const Request& request, Report& report);
   void MoveInstances(const std::string& agent_id, Report& report);
+  void StopInstances(const std::string& agent_id, Report& report);
   void MoveVolumes(const Request& request, Report& report);
   void Withdraw(const Request& request);
 
