@@ -177,6 +177,20 @@ SCENARIO(Problems, ASilentBalancerIsMissedUntilItIsForgotten) {
       90s);
 }
 
+SCENARIO(Problems, ASilentNameServerIsMissedUntilItIsForgotten) {
+  WatchedSite site(world);
+  world.RunFor(10s);
+  sim::Node& server = *site.product.name_servers.front();
+  const std::string forget = "balancer --forget=dns@" + server.ip();
+  server.LosePower();
+  EXPECT_SOON(site.webhook.Fires("name_server_silent"), 90s);
+  site.product.marathon.Leader()->LosePower();
+  world.RunFor(90s);
+  EXPECT_NOW(site.Answers("status", 3, forget.c_str()));
+  EXPECT_NOW(site.Answers(forget, 0, ""));
+  EXPECT_SOON(!site.webhook.Fires("name_server_silent"), 90s);
+}
+
 SCENARIO(Problems, AVolumeFillsItsDiskUntilItsAgentSaysOtherwise) {
   WatchedSite site(world);
   REQUIRE_NOW(site.stack.mesos

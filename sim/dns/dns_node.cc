@@ -20,7 +20,7 @@ class DnsNode::Bridge final : public Program, private dns::NameServer {
                  [this](const discovery::Services& all) {
                    publisher_.Update(all, watcher_.info());
                  }) {
-    watcher_.ReportAsNameServer(node.name(),
+    watcher_.ReportAsNameServer(node.name() + "@" + node.ip(),
                                 [this] { return publisher_.passed_barrier(); });
   }
 

@@ -24,7 +24,8 @@ unless one holds it and all others stand by.
 flags
   --floating_address=IP  gives them an unused IPv4 address, which moves to
                          another one when its host fails; none removes it
-  --forget=NAME          stops missing one that is gone for good
+  --forget=NAME          stops missing one that is gone for good, or the name
+                         server dns@IP
 )";
 
 constexpr int kSecondsToFloat = 40;
@@ -56,9 +57,14 @@ void SetFloatingAddress(Session& session, const std::string& ip) {
   session.Check(answer);
 }
 
-void ForgetBalancer(Session& session, const client::BalancerList& list,
+void ForgetBalancer(Session& session,
+                    const client::Answer<client::BalancerList>& list,
                     const std::string& name) {
-  if (std::ranges::count(list.balancers, name, &client::Balancer::name) == 0) {
+  const bool is_name_server = std::ranges::any_of(
+      list.source["nameServers"].items(),
+      [&](const json::Value& each) { return each.AsString() == name; });
+  if (!is_name_server &&
+      std::ranges::count(list.balancers, name, &client::Balancer::name) == 0) {
     session.Fail(absl::StrCat("Marathon lists no load balancer '",
                               Printable(name), "'; see 'mesos balancer'"));
   }

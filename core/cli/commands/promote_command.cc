@@ -16,8 +16,9 @@ namespace {
 constexpr char kPromoteUsage[] = R"(usage: mesos promote [flags] APP
 
 Lets an upgrade that is held at its canaries replace the remaining instances,
-and shows progress until it ends. The label QUORATE_CANARY_INSTANCES holds an
-upgrade. 'mesos rollback APP' gives it up instead.
+and shows progress until it and the deployments that wait for it have ended. The
+label QUORATE_CANARY_INSTANCES holds an upgrade. 'mesos rollback APP' gives it
+up instead.
 
   --force           promote although the canaries are not all available
   --detach          return without waiting for the upgrade
@@ -39,7 +40,17 @@ void Promote(Session& session) {
   const std::string line = Printable(absl::StrCat(id, " is promoted"));
   if (detach) return session.Show(answer.source, {line});
   session.Progress(line);
-  FollowDeployment(session, answer.deployment_id);
+  std::vector<std::string> pending = {answer.deployment_id};
+  DeployResult result;
+  while (!pending.empty() && result.kind == DeployResult::Kind::kSucceeded) {
+    result = RunDeployment(session, {}, {.follow = pending.back()});
+    pending.pop_back();
+    for (const std::string& older : result.awaited_by) {
+      session.Progress("the earlier deployment " + older + " goes on");
+      pending.push_back(older);
+    }
+  }
+  ExitWith(session, result);
 }
 
 }  // namespace quorate::cli::commands

@@ -372,7 +372,11 @@ void Deployer::Poll() {
 
 void Deployer::OnProgress(
     const client::Answer<client::DeploymentProgress>& progress) {
-  if (!progress.is_running()) return OnOutcome(progress);
+  if (!progress.is_running()) {
+    for (const Value& id : progress.source["awaitedBy"].items())
+      result_.awaited_by.push_back(Printable(id.AsString()));
+    return OnOutcome(progress);
+  }
   const std::string step = absl::StrCat("step ", progress.current_step, "/",
                                         progress.total_steps, " ");
   for (const client::AppSummary& app : progress.actions) {

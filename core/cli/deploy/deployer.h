@@ -66,6 +66,8 @@ struct DeployResult {
   // The unsuccessful run of a one-shot app, or empty.
   std::string task_id = {};
   std::string agent_id = {};
+  // The older deployments that go on now that this one has ended.
+  std::vector<std::string> awaited_by = {};
 };
 
 class Deployer {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "core/framework_host/framework_host.h"
 #include "core/framework_host/request_audit.h"
+#include "core/http/url.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
 #include "core/marathon/engine/transfers/transfers.h"
@@ -179,13 +180,19 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
           })),
       requests_(std::make_unique<RequestMetrics>(clock)),
       warnings_(std::make_unique<WarningCache>()),
-      balancers_(std::make_unique<BalancerReports>(clock, options_.store)) {
+      balancers_(std::make_unique<BalancerReports>(clock, options_.store)),
+      name_servers_(std::make_unique<BalancerReports>(clock, options_.store,
+                                                      "name-server:")) {
   engine_.AnswerMaster(problems::kChannel,
                        std::bind_front(&Api::ReportProblems, this));
   engine_.evacuations().set_hooks(
       {.authorize = std::bind_front(AuthorizeDrain, std::cref(host_)),
-       .retire_balancer =
-           std::bind_front(&BalancerReports::Retire, balancers_.get())});
+       .retire_balancer = [this](const std::string& name) {
+         absl::Status status = balancers_->Retire(name);
+         if (http::IsIpv4Address(name))
+           status.Update(name_servers_->Retire(name));
+         return status;
+       }});
 }
 
 Api::~Api() {
@@ -266,6 +273,7 @@ http::Response Api::Handle(const http::Request& request,
                      .events = *events_,
                      .warnings = *warnings_,
                      .balancers = *balancers_,
+                     .name_servers = *name_servers_,
                      .shell = host_,
                      .clock = clock_,
                      .rules = options_.rules,
@@ -288,6 +296,7 @@ std::string Api::ReportProblems(const std::string& question) {
                .events = *events_,
                .warnings = *warnings_,
                .balancers = *balancers_,
+               .name_servers = *name_servers_,
                .shell = host_,
                .clock = clock_,
                .rules = options_.rules,

@@ -70,6 +70,7 @@ class Api {
   const std::unique_ptr<RequestMetrics> requests_;
   const std::unique_ptr<WarningCache> warnings_;
   const std::unique_ptr<BalancerReports> balancers_;
+  const std::unique_ptr<BalancerReports> name_servers_;
   const io::Instant elected_at_ = clock_.Now();
 };
 

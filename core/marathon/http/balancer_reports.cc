@@ -16,9 +16,8 @@
 namespace quorate::marathon {
 namespace {
 
-// The balancer's name follows. The value is its address, if it has told one, or
-// kRetiredBalancer.
-constexpr absl::string_view kBalancerPrefix = "balancer:";
+// The value that is stored for a balancer is this, or its address if it has
+// told one.
 constexpr char kRetiredBalancer[] = "retired";
 
 bool IsBalancerName(const std::string& name) {
@@ -30,14 +29,15 @@ bool IsBalancerName(const std::string& name) {
 
 }  // namespace
 
-BalancerReports::BalancerReports(io::Clock& clock, store::Store* store)
-    : clock_(clock), store_(store) {
+BalancerReports::BalancerReports(io::Clock& clock, store::Store* store,
+                                 const char* key_prefix)
+    : clock_(clock), store_(store), key_prefix_(key_prefix) {
   if (store_ == nullptr) return;
-  const auto range = store::WithPrefix(store_->state(), kBalancerPrefix);
+  const auto range = store::WithPrefix(store_->state(), key_prefix_);
   // A backup may be restored on other hosts.
   const bool restored = store_->state().contains(keys::kRestored);
   for (const auto& [key, value] : store::State(range.begin(), range.end())) {
-    const std::string name = key.substr(kBalancerPrefix.size());
+    const std::string name = key.substr(key_prefix_.size());
     if (restored) {
       Save(name, std::nullopt);
     } else if (value == kRetiredBalancer) {
@@ -53,7 +53,7 @@ void BalancerReports::Save(const std::string& name,
                            std::optional<std::string> value) {
   if (store_ == nullptr) return;
   store::Transaction change;
-  std::string key = absl::StrCat(kBalancerPrefix, name);
+  std::string key = absl::StrCat(key_prefix_, name);
   value ? change.Put(std::move(key), *std::move(value))
         : change.Delete(std::move(key));
   store_->Commit(std::move(change), nullptr);
@@ -69,6 +69,12 @@ void BalancerReports::Remember(const std::string& name, Sighting seen) {
       last_report_, {}, [](const auto& entry) { return entry.second.time; });
   Save(oldest->first, std::nullopt);
   last_report_.erase(oldest);
+}
+
+void BalancerReports::NoteNameServer(const std::string& address) {
+  const std::string name = kNameServerPrefix + address;
+  if (!retired_.contains(name))
+    Remember(name, {.time = clock_.Now(), .address = address});
 }
 
 absl::Status BalancerReports::Put(const std::string& name,

@@ -1,7 +1,7 @@
 // What load balancers have reported that they do not serve. The reports are
 // kept only in the leader's memory, and each balancer repeats its own. The
 // names are stored, so a silent balancer is missed until it returns or is
-// retired.
+// retired. A second object misses name servers in the same way.
 
 #ifndef QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
 #define QUORATE_CORE_MARATHON_HTTP_BALANCER_REPORTS_H_
@@ -32,8 +32,16 @@ class BalancerReports {
   static constexpr size_t kMaxTotalBytes = 32 << 20;  // Of ids and messages.
   static constexpr size_t kMaxNotes = 40;  // That are shown for one app.
 
+  // A name server's name is this, followed by its address.
+  static constexpr char kNameServerPrefix[] = "dns@";
+
   // The arguments outlive this object. Without a store, no name is kept.
-  explicit BalancerReports(io::Clock& clock, store::Store* store = nullptr);
+  // `key_prefix` begins its keys there.
+  explicit BalancerReports(io::Clock& clock, store::Store* store = nullptr,
+                           const char* key_prefix = "balancer:");
+
+  // Notes that the name server with this IPv4 address is alive.
+  void NoteNameServer(const std::string& address);
 
   // Replaces the report of the balancer `name` with
   // {"problems": [{"id": ..., "message": ...}]}. InvalidArgument if either is
@@ -95,6 +103,7 @@ class BalancerReports {
 
   io::Clock& clock_;
   store::Store* const store_;
+  const std::string key_prefix_;
   std::map<std::string, Report> reports_;  // By name. None is empty.
   std::map<std::string, Sighting> last_report_;
   std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.

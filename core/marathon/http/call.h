@@ -35,6 +35,7 @@ struct Call {
   EventStream& events;
   WarningCache& warnings;
   BalancerReports& balancers;
+  BalancerReports& name_servers;
   framework_host::FrameworkHost& shell;
   io::Clock& clock;
   const SpecRules& rules;

@@ -158,8 +158,16 @@ http::Response GetProgress(const Call& call) {
   }
   const std::optional<DeploymentOutcome> outcome = FindOutcome(call);
   if (!outcome) return UnknownDeployment(call);
-  return ObjectResponse(
-      [&](ObjectWriter& out) { WriteOutcome(*outcome, out); });
+  std::vector<std::string> awaited_by;
+  for (const auto& [id, other] : call.state().deployments) {
+    if (other.plan->awaited.contains(outcome->id) &&
+        ReadsAllOf(call, *other.plan->change))
+      awaited_by.push_back(id);
+  }
+  return ObjectResponse([&](ObjectWriter& out) {
+    WriteOutcome(*outcome, out);
+    out.PutIfSet("awaitedBy", awaited_by);
+  });
 }
 
 http::Response ListBalancers(const Call& call) {
@@ -174,6 +182,10 @@ http::Response ListBalancers(const Call& call) {
           item.Put("silentSeconds", each.silence / std::chrono::seconds(1));
           item.Put("reporting", each.silence < BalancerReports::kLifetime);
         });
+    std::vector<std::string> name_servers = call.name_servers.Awaited();
+    for (const BalancerReports::Balancer& each : call.name_servers.List())
+      name_servers.push_back(each.name);
+    out.PutIfSet("nameServers", name_servers);
   });
 }
 
@@ -202,7 +214,10 @@ http::Response DeleteFloatingAddress(const Call& call) {
 }
 
 http::Response RetireBalancer(const Call& call) {
-  const absl::Status status = call.balancers.Retire(call.name);
+  const bool is_name_server =
+      call.name.starts_with(BalancerReports::kNameServerPrefix);
+  const absl::Status status =
+      (is_name_server ? call.name_servers : call.balancers).Retire(call.name);
   return status.ok() ? EmptyResponse(204) : ErrorResponse(status);
 }
 

@@ -174,6 +174,27 @@ void AddBalancerProblems(const Call& call, problems::Findings& out) {
   }
 }
 
+void AddNameServerProblems(const Call& call, Found& out) {
+  const auto add = [&](const std::string& name, io::Duration grace) {
+    const std::string address(
+        absl::StripPrefix(name, BalancerReports::kNameServerPrefix));
+    out.push_back(
+        {.kind = "name_server_silent",
+         .subject = "host:" + address,
+         .summary = "the name server on " + address + " does not report",
+         .remedy = "start marathon-dns there; if it is gone for good, run "
+                   "'mesos balancer --forget=" +
+                   name + "'",
+         .host = address,
+         .grace = grace});
+  };
+  for (const BalancerReports::Balancer& each : call.name_servers.List()) {
+    if (each.silence >= BalancerReports::kLifetime) add(each.name, {});
+  }
+  for (const std::string& name : call.name_servers.Awaited())
+    add(name, BalancerReports::kLifetime);
+}
+
 void AddRouteProblem(const Call& call, const std::string& id, Found& out) {
   std::vector<std::string> notes;
   call.balancers.AddNotes(id, notes);
@@ -227,6 +248,7 @@ void AddProblems(const Call& call, io::Duration tenure,
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
   AddBalancerProblems(call, findings);
+  AddNameServerProblems(call, out);
   AddVolumeProblems(call, tenure, findings);
 }
 

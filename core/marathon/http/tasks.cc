@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/framework_host/framework_host.h"
+#include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/name_servers.h"
 #include "core/marathon/http/balancer_reports.h"
@@ -170,6 +171,9 @@ absl::Status NoteNameServer(const Call& call) {
   // One team's server must not delay the deployments of the others.
   if (call.caller.May(rights::Right::kMonitor, kRootId)) {
     call.engine.name_servers().OnReport(*name, passed);
+    // A server that other hosts can ask ends its name with @ADDRESS.
+    const std::string address = name->substr(name->rfind('@') + 1);
+    if (http::IsIpv4Address(address)) call.name_servers.NoteNameServer(address);
   }
   return absl::OkStatus();
 }

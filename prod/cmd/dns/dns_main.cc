@@ -9,6 +9,7 @@
 
 #include "core/base/version.h"
 #include "core/dns/publisher.h"
+#include "core/http/url.h"
 #include "prod/bridge/marathon_link.h"
 #include "prod/bridge/metrics_port.h"
 #include "prod/bridge/process.h"
@@ -64,6 +65,16 @@ void AddMetrics(const dns::Publisher::Statistics& statistics,
           static_cast<double>(statistics.problems));
 }
 
+// Marathon misses a server that has told it an address.
+std::string NameToReport(io::Random& random, const dns::Settings& settings) {
+  for (const std::string& address : settings.bind_addresses) {
+    if (address != "0.0.0.0" && !address.starts_with("127.") &&
+        http::IsIpv4Address(address))
+      return random.Uuid() + "@" + address;
+  }
+  return random.Uuid();
+}
+
 [[noreturn]] void Run(int argc, char** argv) {
   bridge::Invocation invocation(argc, argv);
   flags::FlagSet flags(Describe());
@@ -112,7 +123,7 @@ void AddMetrics(const dns::Publisher::Statistics& statistics,
           publisher.Update(all, marathon.watcher()->info());
         },
         /*with_instances=*/true);
-    watcher.ReportAsNameServer(environment.random().Uuid(),
+    watcher.ReportAsNameServer(NameToReport(environment.random(), settings),
                                [&] { return publisher.passed_barrier(); });
   });
   environment.Run();

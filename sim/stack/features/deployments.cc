@@ -73,9 +73,10 @@ class Deployments final : public Feature {
     const Exit exit = Deploy(stack_.shop.file, {.force = true});
     ExpectSuccess(exit, WholeShop());
     if (!exit.held()) return;
-    ExpectSuccess(Promote(/*force=*/false), WholeShop());
-    // This waits for the deployments that have waited for the promoted one.
-    ExpectSuccess(Deploy(stack_.shop.file, {}), WholeShop());
+    const Exit promotion = Promote(/*force=*/false);
+    ExpectSuccess(promotion, WholeShop());
+    for (const auto& [id, app] : stack_.shop.file)
+      CheckResult(promotion, id, stack_.shop.file);
   }
 
  private:

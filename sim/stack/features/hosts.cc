@@ -16,10 +16,11 @@ namespace quorate::sim::stack {
 namespace {
 
 // The manual's times until the status shows a silent server, agent without
-// suspicion, load balancer and app, with some seconds for the news.
+// suspicion, load balancer or name server, and app, with some seconds for the
+// news.
 constexpr io::Duration kServerMissed = 15s;
 constexpr io::Duration kAgentMissed = 45s;
-constexpr io::Duration kBalancerMissed = 90s;
+constexpr io::Duration kBridgeMissed = 90s;
 constexpr io::Duration kAppMissed = 20s;
 
 class Hosts final : public Feature {
@@ -158,7 +159,9 @@ class Hosts final : public Feature {
   }
 
   io::Duration TimeToMiss(const Node& node) const {
-    if (dynamic_cast<const HaproxyNode*>(&node)) return kBalancerMissed;
+    if (dynamic_cast<const HaproxyNode*>(&node) ||
+        dynamic_cast<const DnsNode*>(&node))
+      return kBridgeMissed;
     const bool is_slow = dynamic_cast<const AgentNode*>(&node) &&
                          stack_.plan.at("init-settings") == 0;
     return is_slow ? kAgentMissed : kServerMissed;
@@ -179,10 +182,7 @@ class Hosts final : public Feature {
       if (stack_.faults.Downtime(*node) < time + (now() - began)) continue;
       // A new leader starts its clocks anew.
       expect_missed(node->name(),
-                    (time == kServerMissed ? Path() : Path().Marathon())
-                        .Unless(dynamic_cast<const DnsNode*>(node) != nullptr,
-                                "the status does not cover name servers"),
-                    time);
+                    time == kServerMissed ? Path() : Path().Marathon(), time);
     }
     for (const auto& [id, promise] : stack_.shop.promises) {
       if (promise.steady && promise.instances > 0 && !stack_.plan.at("https") &&
