@@ -322,6 +322,9 @@ void Registrar::OnSnapshotPart(uint64_t position, const Snapshot& part,
 }
 
 void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
+  // A master that leads again has the same id in a new term.
+  if (epoch != leader_epoch_ && reported_leader_ != "")
+    reported_leader_.reset();
   leader_address_ = address;
   leader_epoch_ = epoch;
   ReportLeader();
@@ -332,7 +335,7 @@ void Registrar::OnLeaderChanged(const std::string& address, uint64_t epoch) {
 void Registrar::ReportLeader() {
   if (!on_leader_) return;
   const std::optional<mesos::v1::MasterInfo>& info = state_.master();
-  const bool known = !leader_address_.empty() && info &&
+  const bool known = !leader_address_.empty() && info && leader_epoch_ > 0 &&
                      introduced_ > leader_epoch_ &&
                      io::Endpoint{info->address().ip(),
                                   static_cast<uint16_t>(info->address().port())}

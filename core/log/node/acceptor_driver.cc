@@ -76,6 +76,7 @@ void AcceptorDriver::OnHeartbeat(const MemberId& from,
   reply.set_address(options_.address.ToString());
   reply.set_stored_upto(replica_.StoredUpto());
   watch_.OnHeartbeat(from, heartbeat);
+  applier_.NoteEpoch(heartbeat.epoch());
   replica_.acceptor().OnCommit(FromProto(heartbeat.ballot()), heartbeat.epoch(),
                                heartbeat.commit());
   catch_up_.NoteCommit(heartbeat.commit(), from);

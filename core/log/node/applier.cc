@@ -166,11 +166,16 @@ void Applier::AdoptBase(const Base& base) {
   configs_.clear();
   configs_[base.config_position()] = base.config();
   applied_ = base.position();
+  epoch_ = 0;  // The skipped entries may have begun another one.
   fresh_.erase(fresh_.begin(), fresh_.lower_bound(applied_));
   replica_.Truncate(base);
   OnConfigInForce(base.config_position());
   application_->OnBase(base.position());
   on_base_();
+}
+
+void Applier::NoteEpoch(uint64_t epoch) {
+  if (epoch < applied_) epoch_ = std::max(epoch_, epoch);
 }
 
 // Removed members may be stopped only when the others have stored what was

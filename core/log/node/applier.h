@@ -37,6 +37,9 @@ class Applier {
   bool Advance();
   // Takes over the base of a peer that has truncated its log.
   void AdoptBase(const Base& base);
+  // Takes the epoch from a leader's heartbeat, if it is too late to apply the
+  // LEADER entry because that was truncated.
+  void NoteEpoch(uint64_t epoch);
   // Starts a checkpoint if the latest membership change is not yet durable.
   void StoreConfig();
   // Does nothing unless the mutation Bug::kConfigOnAccept is enabled.
@@ -52,7 +55,8 @@ class Applier {
   // at the start. Until then the membership may be a past one.
   bool recovered() const { return recovered_; }
   void MarkRecovered() { recovered_ = true; }
-  // Returns the position of the latest LEADER entry that was applied, or 0.
+  // Returns the position of the latest LEADER entry below applied(), or 0 while
+  // that is unknown.
   uint64_t epoch() const { return epoch_; }
 
   // These describe the configuration of the next position to apply. They
