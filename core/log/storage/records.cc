@@ -560,11 +560,12 @@ absl::StatusOr<Storage::ScrubResult> Records::Scrub(uint64_t position,
   for (record->Seek(KeyOf(position));
        record->Valid() && position < end && bytes < max_bytes && room;
        record->Next()) {
-    bytes += record->value().size();
     if (!IsWhole(record->key(), record->value(), cluster_id_) ||
         StateOf(record->value()) != Slot::State::kLearned) {
       continue;
     }
+    // Other records do not count, or a large one would stop the scrub for good.
+    bytes += record->value().size();
     const uint64_t found = PositionOf(record->key());
     room = missing_until(std::min(found, end));
     if (room && found < end) position = found + 1;
