@@ -44,9 +44,11 @@ absl::Status FetchStep::Check(const ContainerConfig& config) const {
 void FetchStep::Prepare(Launch& launch, Done done) {
   const ContainerConfig& config = launch.config;
   // A command task shares the sandbox of its executor, which may have its URIs.
-  const bool fetched = config.kind == ContainerConfig::Kind::kNested &&
-                       launch.parent->config.sandbox == config.sandbox &&
-                       !launch.parent->config.command.uris().empty();
+  const bool fetched =
+      config.kind == ContainerConfig::Kind::kNested &&
+      launch.parent->config.kind != ContainerConfig::Kind::kTask &&
+      launch.parent->config.sandbox == config.sandbox &&
+      !launch.parent->config.command.uris().empty();
   if (config.command.uris().empty() || fetched) return done(absl::OkStatus());
   Fetch fetch{.user = config.user, .sandbox = SandboxOf(launch)};
   for (const auto& uri : config.command.uris()) {
