@@ -436,10 +436,13 @@ absl::Status Records::LoadOnce(uint64_t base, Contents* contents) {
   std::unique_ptr<leveldb::Iterator> record(
       db_->NewIterator(ReadOptionsOf(false)));
   uint64_t next = base;  // the first position that was not looked at
-  for (record->Seek(KeyOf(base)); record->Valid(); record->Next()) {
+  // Truncated records are read too. Damage among them fails every compaction,
+  // and with it every write, until a salvage leaves it behind.
+  for (record->SeekToFirst(); record->Valid(); record->Next()) {
     const leveldb::Slice key = record->key();
     if (!IsWhole(key, record->value(), cluster_id_)) continue;
     const uint64_t position = PositionOf(key);
+    if (position < base) continue;
     const bool learned = StateOf(record->value()) == Slot::State::kLearned;
     if (position < contents->settled && learned) {
       AddHole(next, position, &contents->holes);
