@@ -128,6 +128,9 @@ void LeaderWatch::OnPreVoteReply(const MemberId& from,
 
 void LeaderWatch::OnTransfer(const Transfer& transfer) {
   if (!election_ || FromProto(transfer.ballot()) != leader_ballot_) return;
+  // This replica may have missed the election, and so never promised that
+  // round.
+  proposer_.NoteRound(leader_ballot_.round);
   Election::Output output;
   election_->OnTransfer(&output);
   CarryOut(output);
