@@ -32,6 +32,8 @@ constexpr io::Duration kLongPause = std::chrono::seconds(1);
 // The longest stay with the leader itself. It is spread out so that a new
 // leader, which is busy, does not lose all its detectors at once.
 constexpr io::Duration kMaxStay = std::chrono::seconds(30);
+// The longest stay after the detector has found no other master.
+constexpr io::Duration kMaxRepeatedStay = std::chrono::minutes(2);
 
 }  // namespace
 
@@ -152,13 +154,14 @@ void AnnouncementDetector::LeaveLeader(const LeaderAnnouncement& announcement) {
   if (left_ != asked_) left_.reset();
   const bool is_alone =
       location_.masters.size() == 1 && next_masters_.size() <= 1;
-  if (!leads || left_ || is_alone) {
+  if (!leads || is_alone) {
     leaving_ = false;
     return leave_.Cancel();
   }
   if (std::exchange(leaving_, true)) return;
-  leave_ = environment_.clock().RunAfter(
-      random_->Between(kMaxStay / 2, kMaxStay), [this] {
+  const io::Duration stay = left_ ? kMaxRepeatedStay : kMaxStay;
+  leave_ =
+      environment_.clock().RunAfter(random_->Between(stay / 2, stay), [this] {
         left_ = asked_;
         fruitless_ = -1;
         AskNext(absl::StrCat("the master at ",

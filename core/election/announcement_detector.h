@@ -79,7 +79,7 @@ class AnnouncementDetector final : public Detector,
   bool leaving_ = false;
   io::Timer leave_;
   // The leader that the detector has left, until another master announces a
-  // leader. If none does, the detector does not leave it again.
+  // leader. If none does, the detector stays longer before it tries again.
   std::optional<size_t> left_;
 
   // The cluster of the current master, and the generation and epoch of the

@@ -301,19 +301,23 @@ TEST_P(DetectorTest, ASilentLeaderIsLeftAtOnce) {
   EXPECT_TRUE(AwaitReported({"a", "b"}, milliseconds(100)));
 }
 
-// The detector leaves the leader once, and not again if no other master
-// answers.
+// The detector returns to the leader if no other master answers, and looks for
+// one again from time to time.
 TEST_P(DetectorTest, ALeaderThatAloneAnswersIsBelieved) {
   StartMaster(0, AnnouncementOfFirst("a", 5));
   // That silent host is not refusing: asking it takes its time.
   hosts_[1]->LosePower();
   StartAsker();
   ASSERT_TRUE(AwaitReported({"a"}, seconds(3)));
-  world_.RunFor(std::chrono::minutes(1));
+  int seconds_away = 0;
   for (int i = 0; i < 600; ++i) {
     world_.RunFor(seconds(1));
-    ASSERT_EQ(asked(), 0) << "after " << i << " s";
+    seconds_away += asked() != 0;
   }
+  EXPECT_LT(seconds_away, 30);
+  StartMaster(2, AnnouncementOfFirst("a", 5));
+  world_.RunFor(seconds(125));
+  EXPECT_EQ(asked(), 2);
   EXPECT_EQ(reported_.size(), 1);
 }
 
