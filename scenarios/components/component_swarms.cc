@@ -2,6 +2,8 @@
 
 #include "scenarios/scenario.h"
 #include "sim/swarm/components/swarms.h"
+#include "sim/swarm/log/disk_swarm.h"
+#include "sim/swarm/log/members_swarm.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -9,6 +11,17 @@ namespace {
 const Registration upkeep_swarm({"Swarm.Upkeep", nullptr,
                                  sim::DrawLogUpkeepPlan,
                                  sim::RunLogUpkeepSwarm});
+
+const Registration disk_swarm({"Swarm.ReplicaDisk", nullptr,
+                               sim::DrawReplicaDiskPlan,
+                               sim::RunReplicaDiskSwarm});
+
+const Registration members_swarm({"Swarm.Members", nullptr,
+                                  sim::DrawMembersPlan, sim::RunMembersSwarm});
+
+const Registration formation_swarm({"Swarm.Formation", nullptr,
+                                    sim::DrawFormationPlan,
+                                    sim::RunFormationSwarm});
 
 const Registration registry_swarm({"Swarm.Registry", nullptr,
                                    sim::DrawRegistryPlan,

@@ -12,11 +12,11 @@ namespace quorate::sim {
 
 AnnouncingMaster::AnnouncingMaster(io::Environment& environment,
                                    const std::string& ip,
-                                   const std::string& cluster_id)
+                                   const std::optional<std::string>& cluster_id)
     : announcer_(environment.clock()) {
-  if (cluster_id.empty()) return;
+  if (!cluster_id) return;
   const wire::Handshake mine{.purpose = wire::Purpose::kDetector,
-                             .cluster_id = cluster_id};
+                             .cluster_id = *cluster_id};
   port_ =
       wire::OpenPort(
           environment.clock(), environment.network(), {ip, kAnnouncerPort},
@@ -35,8 +35,10 @@ void AnnouncingMaster::Announce(const AnnouncedTerm& term) {
     leader.set_port(kAnnouncerPort);
     leader.mutable_address()->set_ip(term.ip);
     leader.mutable_address()->set_port(kAnnouncerPort);
-    announcement.set_generation(0);
-    announcement.set_epoch(term.epoch);
+  }
+  if (term.epoch != 0 && !term.hides_epoch) {
+    announcement.set_generation(term.generation);
+    announcement.set_epoch(term.epoch - term.generation);
   }
   announcer_.Announce(announcement);
 }

@@ -25,13 +25,18 @@ inline constexpr uint64_t kForeignEpoch = 1'000'000;
 struct AnnouncedTerm {
   uint64_t epoch = 0;
   std::string ip;
+  // Masters announce the epoch minus this, as the term of this generation.
+  uint32_t generation = 0;
+  // A master that ZooKeeper has told of the leader may not know its term yet.
+  bool hides_epoch = false;
 };
 
-// A master that only announces the leader, and only while it has a cluster id.
+// A master that only announces the leader. It listens only if it has a cluster
+// id, which is empty if it has no log yet.
 class AnnouncingMaster final : public Program {
  public:
   AnnouncingMaster(io::Environment& environment, const std::string& ip,
-                   const std::string& cluster_id);
+                   const std::optional<std::string>& cluster_id);
 
   void Announce(const AnnouncedTerm& term);
   size_t listeners() const { return announcer_.listeners(); }

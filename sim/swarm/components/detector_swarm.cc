@@ -3,6 +3,7 @@
 // changes, and checks the time within which every detector must follow.
 
 #include <map>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "sim/swarm/components/component_swarm.h"
@@ -17,6 +18,8 @@ constexpr char kOtherCluster[] = "oooooooooooooooo";
 // A detector has left the leader for another master by then, even if a new
 // list of masters has led it back once.
 constexpr io::Duration kDetectorsSettle = 65s;
+// A detector that had found no other master has tried again by then.
+constexpr io::Duration kDetectorsRetry = 120s;
 
 std::string MasterName(size_t index) { return absl::StrCat("master", index); }
 
@@ -40,6 +43,11 @@ class DetectorSwarm {
     swarm_.Recurring("moves", [this](io::Random& random) {
       Move(random.Below(masters_.size()));
     });
+    swarm_.Recurring("restores", [this](io::Random& random) {
+      // The epochs of a restored log begin anew.
+      term_.generation = static_cast<uint32_t>(term_.epoch);
+      Elect(random.Below(masters_.size()));
+    });
     swarm_.Recurring("leaderless", [this](io::Random&) { Announce({}); });
     swarm_.RunFaults();
     for (size_t i = 0; i < masters_.size(); ++i) Publish(i);
@@ -53,7 +61,7 @@ class DetectorSwarm {
 
  private:
   // There are two more servers than masters. A master can move to the spare
-  // one, and the last may belong to another cluster.
+  // one, and the last may belong to another cluster or to none.
   void AddServers() {
     const size_t masters = plan_.at("masters");
     for (size_t i = 0; i < masters + 2; ++i) {
@@ -75,6 +83,8 @@ class DetectorSwarm {
       } else if (plan_.at("other-cluster") != 0) {
         clusters_[host.ip()] = kOtherCluster;
         terms_[host.ip()] = {kForeignEpoch, host.ip()};
+      } else if (plan_.at("empty-master") != 0) {
+        clusters_[host.ip()] = "";
       }
       swarm_.AddVictim(host);
     }
@@ -130,7 +140,7 @@ class DetectorSwarm {
 
   void Elect(size_t master, size_t unaware = SIZE_MAX) {
     leader_ = master;
-    term_ = {term_.epoch + 1, masters_[master].ip};
+    term_ = {term_.epoch + 1, masters_[master].ip, term_.generation};
     Announce(term_, unaware);
   }
 
@@ -138,7 +148,7 @@ class DetectorSwarm {
   void Move(size_t master) {
     std::swap(masters_[master].ip, spare_);
     const std::string& ip = masters_[master].ip;
-    clusters_[spare_].clear();
+    clusters_[spare_].reset();
     clusters_[ip] = kOwnCluster;
     terms_[ip] = terms_[spare_];
     servers_[spare_]->Restart();
@@ -189,6 +199,16 @@ class DetectorSwarm {
     });
   }
 
+  // The detectors return to the leader, and must leave it again afterwards.
+  void HideStandbys() {
+    for (const io::Endpoint& master : masters_) {
+      if (master.ip != term_.ip) swarm_.Isolate(*servers_[master.ip]);
+    }
+    world_.RunFor(80s);
+    swarm_.Reconnect();
+    world_.RunFor(kDetectorsRetry);
+  }
+
   void MakeOneChange() {
     const size_t count = masters_.size();
     const uint64_t change = random_->Below(count == 1 ? 2 : 5);
@@ -199,16 +219,20 @@ class DetectorSwarm {
       world_.RunFor(15s);
       return AwaitFollowers("the detectors keep the moved masters", 20s);
     }
-    // A detector that once found no other master stays with the leader until
-    // that link breaks.
     servers_[term_.ip]->Restart();
     world_.RunFor(5s);
     AwaitFollowers("the detectors survive a restart", 5s);
+    if (count > 1 && random_->Below(3) == 0) HideStandbys();
     Settle();
     const size_t next = (leader_ + 1) % count;
     if (change == 1) {
-      Elect(next);
-      return AwaitFollowers("the detectors learn of a new leader", 1s);
+      term_ = {term_.epoch + 1, masters_[next].ip, term_.generation,
+               /*hides_epoch=*/random_->Below(2) == 0};
+      Announce(term_);
+      // The detector of an only master may be looking for others.
+      AwaitFollowers("the detectors learn of a new leader",
+                     count > 1 ? 1s : 3s);
+      return Elect(next);
     }
     if (change == 2) {
       Announce({});
@@ -248,7 +272,7 @@ class DetectorSwarm {
   const std::unique_ptr<io::Random> random_;
   // These three are by IP address. A server without a cluster does not listen.
   std::map<std::string, ProgramHost*> servers_;
-  std::map<std::string, std::string> clusters_;
+  std::map<std::string, std::optional<std::string>> clusters_;
   std::map<std::string, AnnouncedTerm> terms_;
   std::vector<io::Endpoint> masters_;
   std::string spare_;
@@ -273,6 +297,8 @@ Plan DrawDetectorPlan(uint64_t seed) {
   DrawOptionalKnob(*random, plan, "moves", Kind::kWork, 200, 3);
   DrawOptionalKnob(*random, plan, "leaderless", Kind::kWork, 300, 2);
   DrawGeneralKnobs(*random, plan);
+  DrawOptionalKnob(*random, plan, "restores", Kind::kWork, 200, 3);
+  DrawOptionalKnob(*random, plan, "empty-master", Kind::kOption, 1, 2);
   return plan;
 }
 

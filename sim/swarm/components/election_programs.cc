@@ -7,12 +7,24 @@
 #include "core/api/mesos.pb.h"
 
 namespace quorate::sim {
+namespace {
+
+mesos::v1::MasterInfo MasterNamed(const std::string& id) {
+  mesos::v1::MasterInfo info;
+  info.set_id(id);
+  info.set_ip(0);
+  info.set_port(5050);
+  return info;
+}
+
+}  // namespace
 
 ElectionMember::ElectionMember(io::Environment& environment, ElectionRun& run,
                                std::string id, bool candidate)
     : environment_(environment), run_(run), id_(std::move(id)) {
   LookUpRecord(candidate);
-  if (!candidate) {
+  // A master that may not lead follows the leader through a contender.
+  if (!candidate && environment.random().Below(2) == 0) {
     detector_ = election::NewDetector(
         environment,
         {.zookeeper = run.group.url,
@@ -20,10 +32,7 @@ ElectionMember::ElectionMember(io::Environment& environment, ElectionRun& run,
         "", [this](const auto& leader) { OnLeader(leader); });
     return;
   }
-  mesos::v1::MasterInfo me;
-  me.set_id(id_);
-  me.set_ip(0);
-  me.set_port(5050);
+  const auto me = candidate ? std::optional(MasterNamed(id_)) : std::nullopt;
   contender_ =
       election::NewZooKeeperContender(environment, run.group, me, this);
 }
@@ -45,7 +54,10 @@ void ElectionMember::LookUpRecord(bool claims) {
       absl::BytesToHexString(environment_.random().UuidBytes());
   lookup_ = std::make_unique<election::ClusterRecord>(
       environment_, run_.group, claims ? claim : "", on_found,
-      [this](const std::string&) { has_record_problem_ = true; });
+      [this](const std::string& message) {
+        has_record_problem_ = true;
+        problems_.insert(message);
+      });
 }
 
 void ElectionMember::OnLeader(
@@ -68,11 +80,19 @@ void ElectionMember::OnDeposed(const absl::Status& reason) {
 
 void ElectionMember::OnElectionProblem(const std::string& message) {
   problem_ = message;
+  if (!message.empty()) problems_.insert(message);
 }
 
 void ElectionMember::Fail(absl::string_view what) {
   run_.world.Fail(absl::StrCat(id_, " ", what));
 }
+
+// -----------------------------------------------------------------------------
+
+LeaderPublisher::LeaderPublisher(io::Environment& environment,
+                                 election::GroupOptions group)
+    : announcement_(election::NewZooKeeperAnnouncement(
+          environment, std::move(group), MasterNamed(kId), this)) {}
 
 // -----------------------------------------------------------------------------
 
@@ -96,14 +116,17 @@ void ZooKeeperOperator::Create(const std::string& name,
                    content, {}, [](const auto&) {});
 }
 
+void ZooKeeperOperator::Delete(const std::string& name) {
+  session_->Delete(absl::StrCat(group_.url.path, "/", name), -1,
+                   [](const auto&) {});
+}
+
 void ZooKeeperOperator::DeleteCandidate(size_t rank) {
   session_->GetChildren(group_.url.path, nullptr, [this, rank](auto children) {
     if (!children.ok()) return;
     std::erase_if(*children, std::not_fn(IsCandidateZnode));
     if (children->empty()) return;
-    const std::string& name = (*children)[rank % children->size()];
-    session_->Delete(absl::StrCat(group_.url.path, "/", name), -1,
-                     [](const auto&) {});
+    Delete((*children)[rank % children->size()]);
   });
 }
 

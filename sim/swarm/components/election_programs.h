@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/election/cluster_record.h"
@@ -38,6 +39,8 @@ class ElectionMember final : public Program,
   bool has_record_problem() const { return has_record_problem_; }
   // Only a candidate is told of these.
   const std::string& problem() const { return problem_; }
+  // All problems that were reported so far, also those of the lookup.
+  const std::set<std::string>& problems() const { return problems_; }
 
  private:
   void OnLeader(const std::optional<mesos::v1::MasterInfo>& leader) override;
@@ -54,9 +57,32 @@ class ElectionMember final : public Program,
   bool has_record_problem_ = false;
   std::optional<std::string> leader_;
   std::string problem_;
+  std::set<std::string> problems_;
   std::unique_ptr<election::ClusterRecord> lookup_;
   std::unique_ptr<election::Contender> contender_;
   std::unique_ptr<election::Detector> detector_;
+};
+
+// Publishes itself as a leader that was elected without ZooKeeper.
+class LeaderPublisher final : public Program,
+                              private election::Announcement::Listener {
+ public:
+  static constexpr char kId[] = "publisher";
+
+  LeaderPublisher(io::Environment& environment, election::GroupOptions group);
+
+  bool is_lost() const { return is_lost_; }
+  const std::string& problem() const { return problem_; }
+
+ private:
+  void OnAnnouncementLost(const absl::Status&) override { is_lost_ = true; }
+  void OnElectionProblem(const std::string& message) override {
+    problem_ = message;
+  }
+
+  bool is_lost_ = false;
+  std::string problem_;
+  std::unique_ptr<election::Announcement> announcement_;
 };
 
 // An operator's client of ZooKeeper. Like a person, it does not retry.
@@ -67,6 +93,7 @@ class ZooKeeperOperator final : public Program,
 
   // The names are below the group's path, which "" itself stands for.
   void Create(const std::string& name, const std::string& content);
+  void Delete(const std::string& name);
   // Deletes the candidate's znode at `rank`, modulo their number; 0 leads.
   void DeleteCandidate(size_t rank);
   // Sets `names` to the children of the group's path, soon.

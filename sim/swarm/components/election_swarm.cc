@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "sim/swarm/components/component_swarm.h"
 #include "sim/swarm/components/election_programs.h"
+#include "sim/swarm/components/master_urls.h"
 #include "sim/swarm/components/swarms.h"
 #include "sim/zookeeper/coordination.h"
 
@@ -18,30 +19,6 @@ namespace {
 
 // The time for round trips, a retry and a restart.
 constexpr io::Duration kElectionSlack = 3s;
-
-// Returns the servers' URL in one of the spellings that guides use.
-std::string DrawZooKeeperUrl(const std::vector<Host*>& servers,
-                             io::Random& random) {
-  const std::string credentials = random.Below(2) == 0 ? "user:secret@" : "";
-  const std::string port = random.Below(2) == 0 ? ":2181" : "";
-  const std::string each_path = random.Below(2) == 0 ? "/mesos" : "";
-  const std::string comma = random.Below(2) == 0 ? ", " : ",zk://";
-  std::vector<std::string> items;
-  for (const Host* server : servers)
-    items.push_back(absl::StrCat(server->ip(), port, each_path));
-  if (each_path.empty()) items.back() += "/mesos/";
-  return absl::StrCat("zk://", credentials, absl::StrJoin(items, comma));
-}
-
-// Returns `url` with a typo in its port or its path. A master that accepted it
-// would look for its cluster in another place.
-std::string WithTypo(const std::string& url, io::Random& random) {
-  constexpr const char* kTypos[] = {":0/",  ":21x/", ":70000/", ":/",
-                                    "/../", "/./",   "//",      "/ "};
-  const char* typo = kTypos[random.Below(std::size(kTypos))];
-  return absl::StrReplaceAll(url, {{":2181/mesos", absl::StrCat(typo, "mesos")},
-                                   {"/mesos", absl::StrCat(typo, "mesos")}});
-}
 
 class ElectionSwarm {
  public:
@@ -73,6 +50,8 @@ class ElectionSwarm {
     AwaitOrder("the election recovers", kElectionSlack);
     for (int i = 0; i < 4 && !world_.failure(); ++i) InjectOneFault();
     CheckZnodes();
+    if (!world_.failure()) MoveToNewPath();
+    if (!world_.failure()) CheckPublisher();
   }
 
  private:
@@ -84,17 +63,10 @@ class ElectionSwarm {
       servers.push_back(&host);
     }
     ensemble_.emplace(world_, servers);
-    const std::string text = DrawZooKeeperUrl(servers, *random_);
-    const auto url = election::ParseMasterUrl(text);
-    if (!url.ok() || !url->zookeeper || url->zookeeper->path != "/mesos" ||
-        url->zookeeper->servers.size() != servers.size() ||
-        url->zookeeper->credentials.empty() != (text.find('@') == text.npos)) {
-      return world_.Fail(absl::StrCat(text, " is not understood"));
-    }
-    const std::string mistyped = WithTypo(text, *random_);
-    if (election::ParseMasterUrl(mistyped).ok())
-      return world_.Fail(absl::StrCat(mistyped, " is accepted"));
-    run_.group = {*url->zookeeper, timeout_};
+    std::vector<std::string> ips;
+    for (const Host* server : servers) ips.push_back(server->ip());
+    run_.group = {ParseSpelledUrl(world_, ips, *random_), timeout_};
+    if (world_.failure()) return;
     operator_ = &swarm_.AddHost("operator");
     operator_->ensemble = &*ensemble_;
     operator_->factory = [this](io::Environment& environment) {
@@ -201,7 +173,7 @@ class ElectionSwarm {
       const std::string now = LeaderId();
       return now.empty() || now == leader ? "no other candidate leads" : "";
     };
-    switch (random_->Below(5)) {
+    switch (random_->Below(7)) {
       case 0:
         Leader()->LosePower();
         swarm_.Await("a dead leader is replaced", timeout_ + kElectionSlack,
@@ -217,6 +189,12 @@ class ElectionSwarm {
         world_.RunFor(3 * timeout_);
         if (LeaderId() != leader)
           world_.Fail("a broken connection has deposed the leader");
+        break;
+      case 3:
+        ContradictRecord();
+        break;
+      case 4:
+        DenyAccess();
         break;
       default:
         CutOff(AnyMember(*random_));
@@ -252,6 +230,86 @@ class ElectionSwarm {
     // Its session expires meanwhile.
     world_.RunFor(timeout_);
     swarm_.Reconnect();
+  }
+
+  // Restarts the member, which must go on naming the one real cause.
+  void ExpectProblem(ProgramHost& host, absl::string_view cause) {
+    host.Restart();
+    world_.RunFor(2 * timeout_);
+    const auto& problems = host.program<ElectionMember>()->problems();
+    if (problems.size() != 1 || !absl::StrContains(*problems.begin(), cause)) {
+      world_.Fail(absl::StrCat("instead of '", cause, "', ", host.name(),
+                               " reports: ", absl::StrJoin(problems, "; ")));
+    }
+  }
+
+  // Masters of the first release and of another cluster have used the path.
+  void ContradictRecord() {
+    // This moves a former record that no lookup has been allowed to move yet.
+    members_.back()->Restart();
+    world_.RunFor(1s);
+    operator_->Run<ZooKeeperOperator>([](auto& client) {
+      client.Create("cluster_id", std::string(32, 'e'));
+    });
+    world_.RunFor(1s);
+    ExpectProblem(AnyMember(*random_), "different clusters");
+    operator_->Run<ZooKeeperOperator>(
+        [](auto& client) { client.Delete("cluster_id"); });
+  }
+
+  void DenyAccess() {
+    ensemble_->Restrict(run_.group.url.path, "somebody:else");
+    ExpectProblem(*members_.front(), "refused");
+    ensemble_->Restrict(run_.group.url.path, "");
+  }
+
+  // A new cluster starts without a retry, and reports no problem.
+  void MoveToNewPath() {
+    run_.group.url.path += "/next/cluster";
+    run_.record.reset();
+    operator_->Restart();
+    for (ProgramHost* host : members_) host->Restart();
+    AwaitOrder("a new cluster starts", 500ms);
+    for (ProgramHost* host : members_) {
+      for (const auto& problem : host->program<ElectionMember>()->problems())
+        world_.Fail(absl::StrCat("without a fault: ", problem));
+    }
+  }
+
+  void AwaitWatchers(absl::string_view what, const std::string& leader) {
+    swarm_.Await(what, 2 * timeout_ + kElectionSlack, [&]() -> std::string {
+      for (ProgramHost* host : members_) {
+        const auto* member = host->program<ElectionMember>();
+        if (member != nullptr && member->leader() != leader)
+          return member->id() + " names another leader";
+      }
+      return "";
+    });
+  }
+
+  // The masters change to the log's own election, and publish its winner.
+  void CheckPublisher() {
+    for (uint64_t i = 0; i < plan_.at("candidates"); ++i) {
+      members_[i]->factory = nullptr;
+      members_[i]->Restart();
+    }
+    ProgramHost& host = swarm_.AddHost("publisher");
+    host.ensemble = &*ensemble_;
+    host.factory = [this](io::Environment& environment) {
+      return std::make_unique<LeaderPublisher>(environment, run_.group);
+    };
+    host.Supervise();
+    AwaitWatchers("the published leader is followed", LeaderPublisher::kId);
+    const bool is_cut_off = random_->Below(2) == 0;
+    is_cut_off ? swarm_.Isolate(host) : DeleteCandidate(0);
+    swarm_.Await("the publisher notices its loss", 2 * timeout_ + 1s, [&] {
+      const LeaderPublisher& publisher = *host.program<LeaderPublisher>();
+      if (publisher.problem().empty() == is_cut_off) return "wrong problem";
+      return publisher.is_lost() ? "" : "it reports no loss";
+    });
+    swarm_.Reconnect();
+    world_.RunFor(timeout_ + kElectionSlack);
+    AwaitWatchers("a lost publication stays lost", "");
   }
 
   // Each candidate has one znode, and a lookup has moved the former record.

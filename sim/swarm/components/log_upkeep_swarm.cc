@@ -2,12 +2,18 @@
 // steps. Besides C1 and C2, this swarm checks that:
 //
 // * every valid request succeeds, and every invalid one is refused;
+// * an entry is readable as soon as it is acknowledged;
+// * a leader hands over to the replica that it prefers, without a timeout;
+// * a replica finds no damage on a sound disk, and repairs a rotten one before
+//   a read needs it;
 // * a replica catches up with megabytes that it has missed;
 // * a truncation reaches every replica, and frees its disk;
 // * a backup restores what its replica had learned, or is found to be damaged.
 
+#include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/log/tool/offline.h"
@@ -49,10 +55,13 @@ class LogUpkeepSwarm {
       if (!AwaitLeader()) return;
       Load(i == 0 ? plan_.at("bulk-kib") << 10 : 0);
       if (random_->Below(2) == 0) Truncate();
+      if (log_.size() > 1 && Heal()) HandOver();
       if (Heal() && random_->Below(2) == 0) BackUp(AnyReplica());
     }
     for (int i = 0; i < log_.size() && Heal(); ++i)
       Await(HasReadAll(world_, log_, i), "the log is read");
+    if (log_.size() > 1 && plan_.at("bulk-kib") == 0 && Heal())
+      Rot(AnyReplica());
   }
 
  private:
@@ -78,6 +87,10 @@ class LogUpkeepSwarm {
   bool Heal() {
     log_.HealAll();
     world_.RunFor(3s);
+    for (int i = 0; i < log_.size(); ++i) {
+      if (log_.status(i).metrics["log/damaged_found"] != 0)
+        world_.Fail("a replica finds damage on a sound disk");
+    }
     return AwaitLeader() &&
            Await([this] { return log_.Converged(); }, "the replicas catch up");
   }
@@ -96,17 +109,100 @@ class LogUpkeepSwarm {
   // Makes a request of the leader, and waits for the answer.
   absl::StatusOr<uint64_t> Ask(const Request& request) {
     if (!AwaitLeader()) return absl::UnavailableError("no replica leads");
-    const int leader = log_.Leaders().front();
+    return AskAt(log_.Leaders().front(), request);
+  }
+
+  absl::StatusOr<uint64_t> AskAt(int i, const Request& request) {
     auto answer = std::make_shared<std::optional<absl::StatusOr<uint64_t>>>();
-    log_.process(leader).Run([&] {
-      request(*log_.node(leader), [answer](auto at) { *answer = at; });
-    });
-    Await([&] { return answer->has_value(); }, "the leader answers");
+    log_.process(i).Run(
+        [&] { request(*log_.node(i), [answer](auto at) { *answer = at; }); });
+    Await([&] { return answer->has_value(); }, "a replica answers");
     return answer->value_or(absl::UnavailableError("there is no answer"));
   }
 
   absl::StatusOr<uint64_t> Append(const std::string& payload) {
     return Ask([&](auto& node, auto done) { node.Append(payload, done); });
+  }
+
+  absl::Status Read(uint64_t from, uint64_t to) {
+    return Ask([=, this](auto& node, auto done) {
+             node.Read(from, to, [=, this](const auto& range) {
+               if (!range.ok()) return done(range.status());
+               log_.durability().Read("the leader", from, to, range->entries);
+               done(range->next);
+             });
+           })
+        .status();
+  }
+
+  static void Barrier(log::LogNode& node,
+                      const log::LogNode::OnAppended& done) {
+    node.Barrier([done](const absl::Status& status) {
+      status.ok() ? done(uint64_t{0}) : done(status);
+    });
+  }
+
+  // Appends that wait share positions, which must fit into the journal, and are
+  // answered in order. The truncations between them remove nothing.
+  void AppendBurst() {
+    const uint64_t count = 1 + random_->Below(12);
+    const uint64_t size = random_->Below(8) == 0 ? 100 << 10 : 10;
+    const auto answered = std::make_shared<uint64_t>(0);
+    const auto burst = [&](log::LogNode& node, const auto& done) {
+      for (uint64_t n = 0; n < count; ++n) {
+        if (random_->Below(4) == 0) node.Truncate(0, [](const auto&) {});
+        const std::string payload = random_->Uuid() + std::string(size, 'x');
+        node.Append(payload, [=, this](const absl::StatusOr<uint64_t>& at) {
+          if ((*answered)++ != n)
+            world_.Fail("appends are answered out of order");
+          if (at.ok()) log_.durability().Acknowledged(*at, payload);
+          if (!at.ok() || *answered == count) done(at);
+        });
+      }
+    };
+    ExpectOk(Ask(burst).status(), "a burst of appends");
+  }
+
+  void HandOver() {
+    const int old = log_.Leaders().front();
+    const int next =
+        (old + 1 + static_cast<int>(random_->Below(log_.size() - 1))) %
+        log_.size();
+    log_.process(old).Run([&] {
+      log_.node(old)->TransferLeadershipTo(log_.address(next).ToString());
+    });
+    log_.TransferLeadership(old);  // This only ends the term in the trace.
+    world_.RunFor(300ms);
+    if (log_.Leaders() != std::vector{next})
+      return world_.Fail("the preferred successor does not lead");
+    const Request requests[] = {
+        Barrier, [](auto& node, auto done) { node.Append("refused", done); },
+        [](auto& node, auto done) { node.Truncate(0, done); }};
+    for (const Request& request : requests) {
+      Expect(AskAt(old, request).status(),
+             absl::StatusCode::kFailedPrecondition, "a request to a follower");
+    }
+  }
+
+  // A restart moves the records into tables, of which each then loses a block.
+  void Rot(int i) {
+    log_.ChangeOptions(i, [](auto& options) { options.scrub_interval = 5s; });
+    log_.Kill(i);
+    if (!Heal()) return;
+    for (const auto& [path, file] : log_.Files(i)) {
+      if (!path.ends_with(".ldb")) continue;
+      file->content[random_->Below(file->content.size())] ^= 1;
+      file->durable = file->content;
+    }
+    log_.SetDiskState(i, DiskState::kDamaged);
+    // Repairs fetch five positions a second.
+    world_.RunFor(10s + static_cast<int>(log_.agreement().learned()) * 200ms);
+    // A compaction that meets the damage ends the process.
+    if (!log_.up(i)) return world_.Tolerate("LevelDB met a rotten table");
+    const auto outcome = std::make_shared<std::optional<absl::Status>>();
+    log_.ReadBack(i, [outcome](const absl::Status& read) { *outcome = read; });
+    if (Await([&] { return outcome->has_value(); }, "a read is answered"))
+      ExpectOk(**outcome, "a read after a scrub");
   }
 
   // Appends a few small entries, or `bulk` bytes in large ones.
@@ -117,7 +213,17 @@ class LogUpkeepSwarm {
       const absl::StatusOr<uint64_t> position = Append(payload);
       if (!ExpectOk(position.status(), "an append")) return;
       log_.durability().Acknowledged(*position, payload);
+      if (random_->Below(4) == 0)
+        ExpectOk(Read(*position, *position + 1), "a read of a new entry");
     }
+    AppendBurst();
+    const uint64_t end = log_.agreement().learned();
+    Expect(Read(end, end + 1), absl::StatusCode::kOutOfRange,
+           "a read beyond the end");
+    Expect(Read(end, end - 1), absl::StatusCode::kOutOfRange,
+           "a read of a reversed range");
+    ExpectOk(Read(end, end), "a read of nothing");
+    ExpectOk(Ask(Barrier).status(), "a barrier");
     Expect(Append(std::string(kUpkeepSegmentBytes, 'x')).status(),
            absl::StatusCode::kInvalidArgument, "an append of a whole segment");
   }

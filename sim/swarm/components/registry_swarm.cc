@@ -1,20 +1,24 @@
-// Besides C1 and C5, this swarm checks that:
+// Besides C1, C5 and registry_entries.h, this swarm checks that:
 //
 // * a registrar says when it stops leading, and only then refuses operations;
 // * all registrars name the same leader for an epoch;
 // * after healing, every operation is answered, every registrar votes, knows
-//   the leader and has its state, and snapshots keep the log short.
+//   the leader and has its state, and snapshots keep the log short;
+// * a registrar that is no member follows the log, and is told that it cannot
+//   lead.
 
 #include <map>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/log/paxos/log.pb.h"
 #include "core/registry/registrar.h"
 #include "core/wire/port.h"
 #include "sim/checkers/cluster/registry_linearizability.h"
 #include "sim/checkers/log/log_agreement.h"
 #include "sim/swarm/components/component_swarm.h"
+#include "sim/swarm/components/registry_entries.h"
 #include "sim/swarm/components/registry_operations.h"
 #include "sim/swarm/components/swarms.h"
 
@@ -39,6 +43,7 @@ struct RegistryRun {
   const Plan& plan;
   LogAgreement agreement{world};
   RegistryLinearizability linearizability{world};
+  RegistryEntries entries{world, plan.at("snapshot-bytes")};
   std::vector<io::Endpoint> addresses;
   std::map<uint64_t, std::string> leaders;  // By epoch.
 };
@@ -94,12 +99,15 @@ class RegistrarProgram final : public Program {
   const Registrar& registrar() const { return registrar_; }
   const std::string& id() const { return info_.id(); }
   bool acting() const { return acting_; }
+  // The outcome of the latest recovery.
+  const absl::Status& recovery() const { return recovery_; }
 
   void Recover() {
     if (acting_ || std::exchange(recovering_, true)) return;
     registrar_.Recover(info_, [this](absl::StatusOr<uint64_t> epoch) {
       if (!std::exchange(recovering_, false))
         Fail("answers a recovery that is not under way");
+      recovery_ = epoch.status();
       acting_ = epoch.ok();
       acting_ ? run_.NoteLeader(*epoch, id()) : StandBy();
     });
@@ -122,11 +130,12 @@ class RegistrarProgram final : public Program {
   }
 
   // Returns what keeps this registrar from being at rest under `leader`.
-  std::string Unsettled(const RegistrarProgram& leader) const {
+  std::string Unsettled(const RegistrarProgram& leader, bool is_member) const {
     if (unanswered_ > 0 || registrar_.queued_bytes() > 0)
       return id() + " has operations without an answer";
-    if (!voting_) return id() + " does not report its vote";
-    if (leader_ != leader.id()) return id() + " does not name the leader";
+    if (voting_ != is_member) return id() + " misreports its vote";
+    if (leader_ != leader.id() || epoch_ != run_.leaders.rbegin()->first)
+      return id() + " does not name the leader and its epoch";
     if (RegistryModel::DigestOf(registrar_.state()) !=
         RegistryModel::DigestOf(leader.registrar_.state())) {
       return id() + " has another state than the leader";
@@ -155,10 +164,9 @@ class RegistrarProgram final : public Program {
   void OnLeader(const std::optional<Registrar::Leader>& leader) {
     leader_ = leader ? leader->info.id() : "";
     if (!leader) return;
-    // A replica learns an epoch from the entry that begins it.
-    if (leader->epoch < registrar_.log().status().base)
-      return run_.world.Tolerate("a truncation hid the leader's epoch");
-    run_.NoteLeader(leader->epoch, leader_);
+    epoch_ = leader->epoch;
+    if (!run_.agreement.IsEpoch(epoch_)) Fail("names a term that never began");
+    run_.NoteLeader(epoch_, leader_);
   }
 
   io::Environment& environment_;
@@ -168,6 +176,8 @@ class RegistrarProgram final : public Program {
   bool acting_ = false;
   bool voting_ = false;
   std::string leader_;
+  uint64_t epoch_ = 0;
+  absl::Status recovery_;
   int unanswered_ = 0;
   io::Timer standby_;
   Registrar registrar_;
@@ -181,12 +191,11 @@ class RegistrySwarm {
     run_.agreement.appends_differ = false;
     run_.agreement.on_entry = [this](uint64_t position, const auto& entry) {
       run_.linearizability.Entry(position, entry);
+      if (entry.type() != log::APPEND) return;
+      for (const auto& payload : entry.payload()) run_.entries.Check(payload);
     };
     for (uint64_t i = 0; i < 2 * plan.at("quorum") - 1; ++i) {
-      ProgramHost& host = swarm_.AddHost(absl::StrCat("master", i));
-      host.factory = [this, &host](io::Environment& environment) {
-        return std::make_unique<RegistrarProgram>(environment, run_, host);
-      };
+      ProgramHost& host = AddRegistrar(absl::StrCat("master", i));
       hosts_.push_back(&host);
       run_.addresses.push_back({host.ip(), kRegistrarPort});
     }
@@ -208,9 +217,18 @@ class RegistrySwarm {
     run_.world.RunFor(35s);
     AwaitOrder("the registry recovers");
     CheckCalmService();
+    if (!run_.world.failure()) CheckNonMember();
   }
 
  private:
+  ProgramHost& AddRegistrar(const std::string& name) {
+    ProgramHost& host = swarm_.AddHost(name);
+    host.factory = [this, &host](io::Environment& environment) {
+      return std::make_unique<RegistrarProgram>(environment, run_, host);
+    };
+    return host;
+  }
+
   ProgramHost& AnyHost(io::Random& random) {
     return *hosts_[random.Below(hosts_.size())];
   }
@@ -226,7 +244,9 @@ class RegistrySwarm {
   // A burst goes to every registrar, and those that do not lead refuse it.
   void Submit(io::Random& random) {
     for (uint64_t n = 1 + random.Below(8); n > 0; --n) {
-      const registry::Operation operation = DrawRegistryOperation(random);
+      registry::Operation operation = DrawRegistryOperation(random);
+      // It may come from an agent or a framework of a later release.
+      if (n == 1) run_.entries.AddUnknownField(operation);
       for (ProgramHost* host : hosts_) {
         host->Run<RegistrarProgram>([=](auto& it) { it.Apply(operation); });
       }
@@ -239,7 +259,7 @@ class RegistrySwarm {
     for (ProgramHost* host : hosts_) {
       const auto* program = host->program<RegistrarProgram>();
       if (program == nullptr) return host->name() + " is down";
-      std::string wrong = program->Unsettled(*leader);
+      std::string wrong = program->Unsettled(*leader, /*is_member=*/true);
       if (!wrong.empty()) return wrong;
     }
     return "";
@@ -275,6 +295,21 @@ class RegistrySwarm {
     AnyHost(*random).Restart();
     run_.world.RunFor(3s);
     AwaitOrder("a restarted registrar agrees");
+  }
+
+  void CheckNonMember() {
+    ProgramHost& host = AddRegistrar("extra");
+    host.Supervise();
+    host.Run<RegistrarProgram>([](auto& it) { it.Recover(); });
+    swarm_.Await("an extra registrar follows", 4s, [&]() -> std::string {
+      const auto* extra = host.program<RegistrarProgram>();
+      if (extra == nullptr || Leader() == nullptr) return "a registrar is gone";
+      if (run_.plan.at("rivals") != 0 &&
+          !absl::IsFailedPrecondition(extra->recovery())) {
+        return "it is not told that it cannot lead";
+      }
+      return extra->Unsettled(*Leader(), /*is_member=*/false);
+    });
   }
 
   RegistryRun run_;

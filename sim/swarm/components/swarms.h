@@ -16,6 +16,10 @@ namespace quorate::sim {
 Plan DrawLogUpkeepPlan(uint64_t seed);
 void RunLogUpkeepSwarm(World& world, const Plan& plan);
 
+// Empty replicas form a log under faults, but not after an operator's mistake.
+Plan DrawFormationPlan(uint64_t seed);
+void RunFormationSwarm(World& world, const Plan& plan);
+
 // Registrars apply every kind of operation, and take snapshots in small parts.
 Plan DrawRegistryPlan(uint64_t seed);
 void RunRegistrySwarm(World& world, const Plan& plan);
