@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/placement/homes.h"
+#include "core/marathon/engine/placement/kept_room.h"
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
@@ -120,6 +122,8 @@ void Launcher::Want(Workload& workload) {
   }
   Withdraw(workload);
   const EngineOptions& options = context_.options;
+  const bool goes_first =
+      RunsOnEveryAgent(*spec) || NeedsFormerRoom(context_.state, workload);
   Candidate candidate{
       .workload = &workload,
       .matcher = Matcher(
@@ -128,7 +132,7 @@ void Launcher::Want(Workload& workload) {
            .reserve_gpu_agents =
                options.gpu_resources && options.restrict_gpu_agents,
            .draining_time = options.draining_time}),
-      .turn = next_turn_++ - (RunsOnEveryAgent(*spec) ? kHeadStart : 0)};
+      .turn = next_turn_++ - (goes_first ? kHeadStart : 0)};
   Candidate& added =
       candidates_.emplace(workload.id, std::move(candidate)).first->second;
   line_.emplace(added.turn, &added);
@@ -155,6 +159,7 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
   if (latest_.size() > kMaxLatestOffers) latest_.clear();
   std::vector<std::shared_ptr<OfferSlot>> slots;
   std::map<std::string, RoleOffers> by_role;
+  const KeptRoom kept(context_.state, std::bind_front(&Launcher::Serves, this));
   for (const mesos::v1::Offer& offer : offers.offers()) {
     OfferSlot& slot = *slots.emplace_back(std::make_shared<OfferSlot>(OfferSlot{
         .offer = OpenOffer(std::make_shared<const mesos::v1::Offer>(offer),
@@ -166,6 +171,7 @@ void Launcher::OnOffers(const mesos::v1::scheduler::Event::Offers& offers) {
     if (transfers_)
       transfers_->OnOffer(slot, {context_.clock.WallNow(), home_region_});
     if (!is_for_apps) continue;
+    kept.TakeFrom(slot.offer);
     latest_[offer.agent_id().value()] = slots.back();
     RoleOffers& of_role = by_role[slot.role()];
     of_role.pool.Put(slot);
@@ -204,7 +210,7 @@ void Launcher::Serve(Candidate& candidate, RoleOffers& offers) {
   if (launched > 0) candidate.holds_since.reset();
   if (RecordUnused(candidate, offers.pool) && result.held_back > 0)
     StartHold(candidate);
-  if (launched == 0 || candidate.turn < kHeadStart) return;
+  if (launched == 0 || RunsOnEveryAgent(*candidate.matcher.spec())) return;
   line_.erase(candidate.turn);
   candidate.turn = next_turn_++;
   line_.emplace(candidate.turn, &candidate);
