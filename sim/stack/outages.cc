@@ -128,6 +128,11 @@ void Outages::NoteTransfer(const std::string& app) {
 
 void Outages::NoteMarathonFailover() { FailOver(Path::kMarathon); }
 
+void Outages::NoteFullAgents() {
+  for (const Path::Part part : {Path::kLaunches, Path::kAgents})
+    Impair(parts_[part], "the agents have no room", kRecovery);
+}
+
 void Outages::NoteLoss(const Host& agent) {
   Impair(nodes_[agent.name()].loss, "an instance has just failed", 1s);
 }

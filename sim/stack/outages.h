@@ -60,10 +60,11 @@ class Outages {
   // All faults have been healed.
   void Heal();
 
-  // These are the operator's own doing. All but the failover hold for a second.
+  // These are the operator's own doing. All but the last two hold for a second.
   void NoteDrain(const Host& agent);
   void NoteTransfer(const std::string& app);
   void NoteMarathonFailover();
+  void NoteFullAgents();
   // An instance on `agent` has been made to fail.
   void NoteLoss(const Host& agent);
 

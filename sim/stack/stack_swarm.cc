@@ -22,7 +22,7 @@ constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
     NewBackups,        NewClusterBackups, NewFailovers,      NewQuotas,
     NewReadiness,      NewScripts,        NewSecretVersions, NewPolicies,
     NewPlacement,      NewChores,         NewWebPages,       NewRecovery,
-    NewProblems};
+    NewProblems,       NewMembership,     NewCrowding};
 
 class StackSwarm {
  public:

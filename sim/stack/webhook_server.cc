@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/json/value.h"
+#include "core/problems/formats.h"
 
 namespace quorate::sim::stack {
 namespace {
@@ -20,29 +21,35 @@ class WebhookSender final : public problems::Sender {
       io::Timer timer;
     };
     auto call = std::make_unique<Call>();
-    call->timer = environment.clock().RunAfter(
+    io::Clock& clock = environment.clock();
+    const io::Instant late = clock.Now() + std::chrono::seconds(5);
+    call->timer = clock.RunAfter(
         std::chrono::milliseconds(500),
-        [this, body = std::move(request.body), done = std::move(done)] {
-          done(Receive(body));
-        });
+        [this, &clock, late, body = std::move(request.body),
+         done = std::move(done)] { done(Receive(body, clock.Now() > late)); });
     return call;
   }
 
  private:
-  absl::Status Receive(const std::string& body) const {
+  absl::Status Receive(const std::string& body, bool is_late) const {
     if (server_.refuses) return absl::UnavailableError("HTTP status 503");
     server_.heartbeats += body.empty();
     const std::set<std::string> before = server_.firing;
     const json::Value alerts = json::Parse(body.empty() ? "[]" : body).value();
+    int ends = 0;
     for (const json::Value& alert : alerts.items()) {
       const std::string id(alert["labels"]["id"].AsString());
       if (id.starts_with("test:")) continue;
       if (alert["endsAt"].is_null()) {
         server_.firing.insert(id);
-      } else if (server_.firing.erase(id) > 0) {
-        server_.ended.insert(id);
+        if (is_late) server_.left_to_expire.insert(id);
+      } else {
+        ++ends;
+        if (server_.firing.erase(id) > 0) server_.ended.insert(id);
       }
     }
+    if (ends == problems::kMaxInNotice)
+      server_.left_to_expire.insert(before.begin(), before.end());
     server_.news += server_.firing != before;
     return absl::OkStatus();
   }

@@ -23,6 +23,10 @@ struct WebhookServer {
   int news = 0;  // The requests that began or ended an alert.
   std::set<std::string> firing;
   std::set<std::string> ended;
+  // The alerts whose end a real Alertmanager may learn only because they are no
+  // longer repeated. A message had no room for more ends, or a stalled master
+  // has sent them after its successor's news.
+  std::set<std::string> left_to_expire;
 };
 
 }  // namespace quorate::sim::stack

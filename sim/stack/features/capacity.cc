@@ -1,6 +1,6 @@
 // * The cluster ends no healthy instance that its app needs for its minimum.
 // * An app with several instances survives the loss of any one host, if every
-//   agent worked while they were started. The agents always have room.
+//   agent worked while they were started, and had room.
 
 #include <algorithm>
 

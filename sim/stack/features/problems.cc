@@ -106,10 +106,8 @@ class Problems final : public Feature {
         return "the webhook lacks " + id;
     }
     for (const std::string& id : server_.firing) {
-      // A message has room for 25 ends. Alertmanager ends the others itself,
-      // once they are no longer repeated.
-      if (id.starts_with("app_down:app:/lab/")) continue;
-      if (!listed->contains(id)) return "the webhook lacks the end of " + id;
+      if (!listed->contains(id) && !server_.left_to_expire.contains(id))
+        return "the webhook lacks the end of " + id;
     }
     if (stack_.plan.at("https") != 0 &&
         !listed->contains("certificate_invalid:certificate:once.site.test") &&
