@@ -125,6 +125,10 @@ void AgentOperator::Act(const RuleLine& line, const std::string& text,
   double number = 0;
   if (verb == "wait" && absl::SimpleAtod(text, &number)) {
     w_.world.RunFor(io::Duration(static_cast<int64_t>(number * 1e9)));
+  } else if (verb == "registry") {
+    host_.record().remote.registry_error =
+        text == "up" ? absl::OkStatus()
+                     : absl::UnavailableError("connection refused");
   } else if (verb == "list") {
     result_ = {{"names", host_.List(text)}};
   } else if (verb == "ending") {
