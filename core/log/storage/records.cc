@@ -187,6 +187,16 @@ leveldb::ReadOptions ReadOptionsOf(bool fill_cache) {
   return options;
 }
 
+// Reads the records below `end`, and returns the first error.
+leveldb::Status ReadBelow(leveldb::DB& db, uint64_t end) {
+  const std::unique_ptr<leveldb::Iterator> record(
+      db.NewIterator(ReadOptionsOf(false)));
+  const std::string last = KeyOf(end);
+  record->SeekToFirst();
+  while (record->Valid() && record->key().compare(last) < 0) record->Next();
+  return record->status();
+}
+
 }  // namespace
 
 Records::Records(io::Disk& disk, const std::string& directory,
@@ -426,7 +436,14 @@ absl::StatusOr<Records::Contents> Records::Load(uint64_t base,
     Contents contents;
     contents.settled = std::max(base, settled);
     absl::Status loaded = LoadOnce(base, &contents);
-    if (loaded.ok()) return contents;
+    if (loaded.ok()) {
+      // Damage among the truncated records would fail every compaction, and
+      // with it every write.
+      const absl::Status truncated = env_.Take(ReadBelow(*db_, base));
+      env_.Drain();
+      if (!truncated.ok()) RETURN_IF_ERROR(Rewrite(base, ~uint64_t{0}));
+      return contents;
+    }
     if (salvaged || !absl::IsDataLoss(loaded)) return loaded;
     RETURN_IF_ERROR(Salvage());
   }
@@ -436,13 +453,10 @@ absl::Status Records::LoadOnce(uint64_t base, Contents* contents) {
   std::unique_ptr<leveldb::Iterator> record(
       db_->NewIterator(ReadOptionsOf(false)));
   uint64_t next = base;  // the first position that was not looked at
-  // Truncated records are read too. Damage among them fails every compaction,
-  // and with it every write, until a salvage leaves it behind.
-  for (record->SeekToFirst(); record->Valid(); record->Next()) {
+  for (record->Seek(KeyOf(base)); record->Valid(); record->Next()) {
     const leveldb::Slice key = record->key();
     if (!IsWhole(key, record->value(), cluster_id_)) continue;
     const uint64_t position = PositionOf(key);
-    if (position < base) continue;
     const bool learned = StateOf(record->value()) == Slot::State::kLearned;
     if (position < contents->settled && learned) {
       AddHole(next, position, &contents->holes);
