@@ -41,8 +41,8 @@ class Failovers final : public AdminFeature {
     return servers[random.Below(std::size(servers))];
   }
 
-  // The apps and volumes that are being changed, and the apps that crash or
-  // expire.
+  // The running deployments, the apps and volumes that are being changed, and
+  // the apps that crash or expire.
   std::set<std::string> InProgress() {
     std::set<std::string> busy;
     for (const Instance& each : stack_.instances.history()) {
@@ -64,6 +64,7 @@ class Failovers final : public AdminFeature {
     }
     const json::Value all = Call("GET /v2/deployments").value_or(json::Value());
     for (const json::Value& deployment : all.items()) {
+      busy.emplace(deployment["id"].AsString());
       for (const char* key : {"affectedApps", "affectedPods"}) {
         for (const json::Value& id : deployment[key].items())
           busy.emplace(id.AsString());
