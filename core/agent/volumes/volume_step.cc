@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
@@ -135,9 +136,24 @@ class MountMaker {
       const io::SandboxPath& sandbox,
       const std::vector<mesos::v1::Resource>& resources,
       const std::string& path) {
-    return InSandbox(FindInPersistentVolume(owner_.work_dir, resources, path)
-                         .value_or(sandbox.Child(path)),
-                     Kind::kDirectory);
+    const std::optional<io::SandboxPath> kept =
+        FindInPersistentVolume(owner_.work_dir, resources, path);
+    absl::StatusOr<std::string> source =
+        InSandbox(kept.value_or(sandbox.Child(path)), Kind::kDirectory);
+    if (!source.ok() || !kept) return source;
+    return Result(SyncParents(*kept), *source);
+  }
+
+  // A task cannot sync the name of the directory that it has mounted, so a loss
+  // of power would otherwise take that directory with all of its synced files.
+  absl::Status SyncParents(const io::SandboxPath& path) {
+    io::SandboxPath parent{path.root};
+    for (const absl::string_view name :
+         absl::StrSplit(path.relative, '/', absl::SkipEmpty())) {
+      RETURN_IF_ERROR(disk_.SyncDirectory(parent.ToString()));
+      parent = parent.Child(std::string(name));
+    }
+    return absl::OkStatus();
   }
 
   absl::StatusOr<std::string> MakeTarget(const std::string& target, Kind kind) {
