@@ -1,0 +1,535 @@
+// The life of an app or pod: its changes, its checks, and the failures of its
+// tasks and hosts.
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <vector>
+
+#include "scenarios/marathon/engine/user.h"
+#include "sim/containers/script.h"
+
+namespace quorate::scenarios::engine {
+namespace {
+
+using absl::StrCat;
+
+void Scale(User& u, App& app, int count, const std::string& query) {
+  const size_t changes = u.tasks.changes();
+  const std::string step = StrCat("instances ", app.instances, " to ", count);
+  const size_t difference = std::abs(app.instances - count);
+  app.instances = count;
+  const std::string deployment = u.Put(app, query);
+  u.Disturb();
+  u.AwaitEnd(deployment);
+  u.Require(u.tasks.changes() == changes + difference,
+            "scaling starts or ends only the difference");
+  u.AwaitHistory(app.id, "scaled", step);
+}
+
+// `submit` replaces all instances, which must stay within the strategy.
+void Replace(User& u, const App& app, int least, int most,
+             const std::function<std::string()>& submit) {
+  const TaskList before = u.tasks.Running(app);
+  const size_t started = u.tasks.Started(app).size();
+  u.Bound(app, least, std::max(most, least + 1));
+  const std::string deployment = submit();
+  u.Disturb();
+  u.AwaitEnd(deployment);
+  u.Unbound();
+  u.Require(std::ranges::none_of(before, &Task::runs) &&
+                u.tasks.Started(app).size() == started + app.instances,
+            "each instance is replaced once");
+  u.AwaitHistory(app.id, "deployed");
+}
+
+App DrawPlainApp(User& u) {
+  App app("web", u.Draw(1, 4));
+  app.is_pod = u.Draw(0, 3) == 0;
+  if (!app.is_pod && u.Draw(0, 2) == 0) {
+    app.Service().HealthCheck(u.OneOf({Check::kNone, Check::kHttp}));
+  } else {
+    app.HealthCheck(u.OneOf({Check::kNone, Check::kCommand, Check::kHttp}));
+  }
+  if (u.Draw(0, 2) == 0) app.Label("QUORATE_INDEXED", "true");
+  return app;
+}
+
+// Changes one more field for a new release. Returns what the history must say.
+std::string Vary(User& u, App& app) {
+  const int field = u.Draw(0, 3);
+  if (field == 0) {
+    app.Set("mem", StrCat(16 + app.release));
+    return "mem ";
+  }
+  if (field == 1) {
+    app.Label("note", app.release);
+    return "new variables, new labels";
+  }
+  if (field == 2 && !app.is_pod) {
+    app.script = StrCat(kForever, app.release);
+    return "new command, new variables";
+  }
+  return "new variables";
+}
+
+void ChangeAnApp(User& u) {
+  App app = DrawPlainApp(u);
+  const double health = u.OneOf({0.0, 0.5, 0.75, 1.0});
+  const double over = u.OneOf({0.0, 0.5, 1.0});
+  const std::string query = u.Toss() ? kVerify : "";
+  u.Deploy(app.Strategy(health, over), query);
+  u.AwaitHistory(app.id, "created", StrCat(app.instances, " instance"));
+  std::vector<App> earlier;
+  for (int round = 2; round <= 5; ++round) {
+    const int least = static_cast<int>(std::ceil(app.instances * health));
+    const int most = static_cast<int>(app.instances * (1 + over));
+    const int action = u.Draw(0, 3);
+    if (action == 0) {
+      Scale(u, app, (app.instances + u.Draw(0, 3)) % 5 + 1, query);
+    } else if (action == 1 && !app.is_pod) {
+      // A service stops each instance before it starts the next.
+      const int kept = std::min(least, app.instances - !app.image.empty());
+      Replace(u, app, kept, std::max(most, least + 1), [&] {
+        return u.Submit("POST", app.Path() + "/restart" + query);
+      });
+      u.AwaitHistory(app.id, "changed", "restart");
+    } else if (action == 2 && !earlier.empty()) {
+      earlier.back().instances = app.instances;
+      app = earlier.back();
+      earlier.pop_back();
+      Replace(u, app, least, most, [&] {
+        return u.Submit("POST", "/v2/quorate/rollback" + app.id);
+      });
+    } else {
+      earlier.push_back(app);
+      app.release = round;
+      const std::string change = Vary(u, app);
+      Replace(u, app, least, most, [&] { return u.Put(app, query); });
+      u.AwaitHistory(app.id, "changed", change);
+    }
+    u.RequireDeployed(app);
+    u.Checkpoint();
+  }
+}
+
+// An old version stays for as long as an instance runs it.
+void KeepVersions(User& u) {
+  App app("web");
+  u.Deploy(
+      app.Set("killSelection", "'YOUNGEST_FIRST'").PinTo(u.AnyAgent().ip()));
+  const std::string first = TextOf(u.Summary(app)["version"]);
+  const int changes = kMaxVersions + u.Draw(0, 3);
+  for (int i = 0; i < changes; ++i) {
+    app.instances = 2 + i % 2;
+    u.Deploy(app);
+  }
+  const auto versions = [&] { return u.Get(app.Path() + "/versions"); };
+  u.Require(Mentions(versions(), {first}), "a version in use is kept");
+  u.Checkpoint();
+  for (app.release = 2; app.release <= 3; ++app.release) u.Deploy(app);
+  u.Require(versions()["versions"].items().size() == kMaxVersions &&
+                !Mentions(versions(), {first}),
+            "an app keeps --zk_max_versions");
+  u.Require(u.Get("/v2/groups/versions").items().size() <= kMaxVersions + 1,
+            "the groups keep --zk_max_versions");
+}
+
+void KillTasks(User& u) {
+  App app("web", 0);
+  const bool indexed = u.Toss();
+  if (indexed) app.Label("QUORATE_INDEXED", "true");
+  app.Set("killSelection", "'OLDEST_FIRST'");
+  while (++app.instances <= 5) u.Deploy(app);
+  app.instances = 4;
+  u.Deploy(app);
+  if (u.world.failure()) return;
+  u.Require(!u.tasks.Started(app)[indexed ? 4 : 0]->runs(),
+            "scaling down follows the indexes, or killSelection");
+  for (int round = 0; round < 3; ++round) {
+    const bool scales = u.Toss();
+    const std::string query = scales ? "?scale=true" : "";
+    const Task& victim =
+        indexed && scales ? u.TaskAt(app, app.instances) : u.AnyTask(app);
+    if (indexed && scales) {
+      u.Refused("would still need index", "DELETE",
+                StrCat(app.Path(), "/tasks/", u.TaskAt(app, 1).id, query));
+    }
+    const size_t changes = u.tasks.changes();
+    u.Toss()
+        ? u.Accepted("DELETE", app.Path() + "/tasks/" + victim.id + query)
+        : u.Accepted("POST", "/v2/tasks/delete" + query,
+                     StrCat("{'ids':['", victim.id, "','", victim.id, "']}"));
+    u.Disturb();
+    app.instances -= scales;
+    u.Await([&] { return !victim.runs(); }, 30s, "a killed task ends");
+    u.AwaitRunning(app);
+    u.RequireDeployed(app);
+    u.Require(u.tasks.changes() == changes + (scales ? 1 : 2),
+              "a kill ends one task, and replaces it unless it scales");
+    u.AwaitHistory(app.id, "requested", "kill an instance");
+    u.Checkpoint();
+  }
+}
+
+// Instances that fail together count as one round.
+void BackOff(User& u) {
+  App app("web", u.Draw(1, 3));
+  app.script = u.Toss() ? "sleep 4; exit 1" : "sleep 4";
+  double delay = u.Draw(3, 5);
+  const double factor = u.OneOf({1.5, 2.0, 3.0});
+  const double longest = u.Draw(15, 25);
+  app.Set("backoffSeconds", StrCat(delay)).Set("backoffFactor", StrCat(factor));
+  u.Put(app.Set("maxLaunchDelaySeconds", StrCat(longest)));
+  const auto await_round = [&](int round) {
+    u.Await(
+        [&] {
+          return std::ssize(u.tasks.Started(app)) >= round * app.instances;
+        },
+        40s, "a failed task is launched again");
+    u.Await([&] { return u.tasks.Count(app) == 0; }, 10s, "its tasks end");
+  };
+  for (int round = 1; round <= 4; ++round) {
+    await_round(round + 1);
+    if (u.world.failure()) return;
+    const TaskList all = u.tasks.Started(app);
+    const size_t next = round * app.instances;
+    const auto wanted = std::chrono::milliseconds(std::lround(1000 * delay));
+    u.RequireBetween(all[next]->started - *all[next - 1]->ended, wanted - 100ms,
+                     wanted + 1400ms, "a launch waits for the back-off delay");
+    delay = std::min(delay * factor, longest);
+  }
+  u.AwaitShown(app, {"'status':'Delayed'", "delayed for"}, 2s);
+  const json::Value queued = u.Get("/v2/queue")["queue"][size_t{0}];
+  u.Require(queued["count"].AsInt() == app.instances &&
+                queued["delay"]["timeLeftSeconds"].AsDouble() > delay - 4,
+            "the queue shows the delay");
+  u.Accepted("DELETE", StrCat("/v2/queue", app.id, "/delay"));
+  u.Await([&] { return u.tasks.Count(app) > 0; }, 3s, "a reset ends the delay");
+  await_round(6);
+  app.script = kForever;
+  u.Deploy(app, kForce);
+}
+
+void RequireOutput(User& u, const Task& task) {
+  u.AwaitHistory(task.app, "failed", task.agent->ip());
+  const std::string path =
+      StrCat("/quorate/tasks/", task.id, "/stdout?offset=0");
+  u.Require(Mentions(u.Get(path)["data"], {"task"}),
+            "the output of a task that has ended can be read");
+}
+
+void LimitFailures(User& u) {
+  App app("web");
+  const int limit = u.Draw(2, 4);
+  u.Deploy(app.Label("QUORATE_MAX_FAILURES", limit));
+  const auto crash = [&](int times) {
+    for (int i = 0; i < times; ++i) {
+      u.AwaitRunning(app);
+      const Task& task = u.AnyTask(app);
+      u.tasks.Crash(task);
+      u.AwaitShown(app, {"'taskId':'" + task.id, "TASK_FAILED"});
+      RequireOutput(u, task);
+    }
+  };
+  crash(limit - 1);
+  u.AwaitRunning(app);
+  u.Checkpoint();
+  if (u.Toss()) {
+    u.RequireQuiet(11min, "a task that works is left alone");
+    crash(limit - 1);
+  }
+  for (const int left : {1, limit}) {
+    crash(left);
+    u.AwaitShown(app, {"'status':'Failed'", StrCat("after ", limit)});
+    u.AwaitHistory(app.id, "suspended");
+    u.Checkpoint();
+    u.RequireQuiet(20s, "a suspended app is not launched");
+    u.Toss() ? u.Accepted("POST", app.Path() + "/restart")
+             : u.Accepted("DELETE", StrCat("/v2/queue", app.id, "/delay"));
+    u.AwaitRunning(app);
+  }
+}
+
+void FailHealthChecks(User& u) {
+  constexpr io::Duration kInterval = kCheckIntervalSeconds * 1s;
+  App app("web", 2);
+  const Check kind = u.OneOf({Check::kCommand, Check::kHttp, Check::kHttp});
+  const int limit = u.OneOf({0, 3, 4});
+  io::Instant since = u.world.now();
+  u.Deploy(app.HealthCheck(kind, limit));
+  u.RequireEvent("add_health_check_event", {app.id}, since);
+  Task& task = u.AnyTask(app);
+  for (int lapse = 0; lapse < 3; ++lapse) {
+    task.SetHealthy(false);
+    u.AwaitShown(app, {"'unhealthy':1", "1 instance is unhealthy"}, 3s);
+    if (limit == 0) u.Checkpoint();
+    task.SetHealthy(true);
+    u.AwaitShown(app, {"'healthy':2"}, 3s);
+  }
+  u.AwaitHistory(app.id, "check-failed");
+  u.Checkpoint();
+  u.Require(task.runs(), "failures that are not consecutive end no task");
+  since = u.world.now();
+  task.SetHealthy(false);
+  if (limit == 0) {
+    u.RequireQuiet(20s, "a check without a limit ends no task");
+    task.SetHealthy(true);
+    return u.AwaitRunning(app);
+  }
+  u.Await([&] { return !task.runs(); }, 20s, "an unhealthy task is killed");
+  u.RequireBetween(task.ended.value_or(since) - since, (limit - 1) * kInterval,
+                   limit * kInterval + 500ms, "the limit of failures counts");
+  u.AwaitRunning(app);
+  for (const char* type :
+       {"failed_health_check_event", "unhealthy_instance_kill_event"})
+    u.RequireEvent(type, {task.instance_id()}, since);
+  u.AwaitHistory(app.id, "unhealthy");
+  u.AwaitShown(app, {"'taskId':'" + task.id});
+  app.fields.erase("healthChecks");
+  u.Deploy(app);
+  u.RequireEvent("remove_health_check_event", {app.id}, since);
+}
+
+// Without a master, it may be Marathon that is cut off.
+void FailProbesWithoutAMaster(User& u) {
+  App app("web", 2);
+  u.Deploy(app.HealthCheck(Check::kHttp));
+  Task& task = u.AnyTask(app);
+  u.cluster.masters().front()->Kill();
+  u.AwaitShown(app, {"not connected to a Mesos master", "being reconciled"});
+  task.SetHealthy(false);
+  u.RequireQuiet(u.Draw(10, 30) * 1s, "no task ends without a master");
+  const bool recovers = u.Toss();
+  task.SetHealthy(recovers);
+  u.cluster.masters().front()->Restart();
+  u.cluster.AwaitRegistered(sim::Cluster::kAgentsBound);
+  u.Await([&] { return !Mentions(u.Summary(app), {"reconciled"}); }, 1min,
+          "the instances are confirmed");
+  u.world.RunFor(8s);
+  u.Require(task.runs() == recovers,
+            "failed probes count only while there is a master");
+  u.AwaitRunning(app);
+}
+
+void AwaitReadiness(User& u) {
+  App app("web", u.Draw(1, 3));
+  const int uptime = u.OneOf({0, 12});
+  if (uptime > 0) app.Label("QUORATE_DEPLOY_MIN_UPTIME_SECONDS", uptime);
+  app.HealthCheck(u.OneOf({Check::kNone, Check::kHttp}));
+  u.Deploy(app.ReadinessCheck());
+  app.release = 2;
+  app.starts_ready = false;
+  const std::string deployment = u.Put(app, u.Toss() ? kVerify : "");
+  u.AwaitShown(app, {"not yet ready", StrCat("'running':", 2 * app.instances)});
+  int old = app.instances;
+  for (Task* task : u.tasks.Running(app, 2)) {
+    u.Checkpoint();
+    u.RequireQuiet(8s, "an upgrade waits for readiness");
+    u.Require(u.IsRunning(deployment), "a deployment waits for readiness");
+    const io::Instant since = u.world.now();
+    task->ready = true;
+    --old;
+    if (uptime > 0)
+      u.AwaitShown(app, {old == 0 ? "not yet up for 12 s" : "not yet"});
+    u.Await([&] { return u.tasks.Count(app, 1) == old; }, 20s,
+            "each ready instance replaces an old one");
+    u.RequireBetween(u.world.now() - since, uptime * 1s, uptime * 1s + 4s,
+                     "an instance counts after its minimum uptime");
+  }
+  u.AwaitEnd(deployment);
+  u.RequireDeployed(app);
+}
+
+void TimeALaunchOut(User& u) {
+  App app("web");
+  app.image = StrCat(kImage, 1);
+  sim::Remote::Image& image = u.remote.images[app.image];
+  image.behavior.delay = kLaunchTimeout + 40s;
+  image.stalls = u.Draw(0, 2) > 0;
+  const io::Instant since = u.world.now();
+  const std::string deployment = u.Put(app);
+  u.AwaitShown(app, {"1 instance is starting", "'staged':1"});
+  u.Disturb();
+  if (!image.stalls) {
+    u.AwaitEnd(deployment);
+    return u.Require(u.Summary(app)["lastTaskFailure"].is_null(),
+                     "a launch that makes progress has no timeout");
+  }
+  u.AwaitHistory(app.id, "failed", "task_launch_timeout", 2min);
+  u.RequireBetween(u.world.now() - since, kLaunchTimeout, kLaunchTimeout + 15s,
+                   "a launch has --task_launch_timeout");
+  u.AwaitShown(app, {"did not start within"});
+  image.behavior.delay = 1s;
+  u.AwaitEnd(deployment);
+  u.RequireDeployed(app);
+}
+
+void AvoidASickAgent(User& u) {
+  App app("web", u.Draw(u.agent_count(), 5));
+  app.script = StrCat("sleep 1; test -e /sick && exit 1; ", kForever);
+  sim::AgentNode& sick = u.AnyAgent();
+  sim::AppendToFile(sick.files(), "/sick", "");
+  u.Put(app);
+  u.world.RunFor(40s);
+  u.Require(
+      u.tasks.Count(app) == app.instances && u.tasks.CountOn(app, sick) == 0,
+      "launches avoid an agent on which they keep failing");
+  u.Require(std::ssize(u.tasks.Started(app)) <= app.instances + 4,
+            "an agent gets only a few attempts");
+  u.RequireQuiet(20s, "the app stays up");
+}
+
+void LoseAHost(User& u) {
+  App app("web", 2);
+  app.is_pod = u.Draw(0, 4) == 0;
+  const int inactive = app.is_pod ? 0 : u.OneOf({0, 0, 30});
+  const int expunge = app.is_pod ? 0 : inactive + u.OneOf({0, 40});
+  const bool waits = u.Toss();
+  if (waits) app.Label("QUORATE_LOST_HOST", "wait");
+  app.Set("unreachableStrategy",
+          StrCat("{'inactiveAfterSeconds':", inactive,
+                 ",'expungeAfterSeconds':", expunge, "}"));
+  u.Deploy(app);
+  const Task& lost = u.AnyTask(app);
+  const std::string host = "host:" + lost.agent->ip();
+  const auto is_replaced = [&] { return u.tasks.Started(app).size() == 3; };
+  const auto is_listed = [&] {
+    return Mentions(u.Get("/v2/tasks"), {lost.id});
+  };
+  u.Silence(*lost.agent, u.Toss());
+  const bool early = u.plan.at("suspicion") != 0 && !waits && inactive == 0;
+  u.world.RunFor(30s);
+  u.Require(is_replaced() == early, "a suspected host is treated as asked");
+  u.AwaitHistory(app.id, "unreachable", "", 90s);
+  u.AwaitHistory(host, "unreachable");
+  const io::Instant noticed = u.world.now();
+  if (inactive > 0) {
+    u.AwaitShown(app, {"1 instance is unreachable", "TASK_UNREACHABLE"});
+    if (u.Toss()) u.RestartMarathon();
+    u.Await(is_replaced, 1min, "an unreachable instance is replaced");
+    u.RequireBetween(u.world.now() - noticed, inactive * 1s - 6s,
+                     inactive * 1s + 5s, "inactiveAfterSeconds counts");
+  }
+  u.Await(is_replaced, 5s, "an unreachable instance is replaced");
+  if (u.Toss() && !early && !app.is_pod) {
+    u.Await([&] { return !is_listed(); }, 90s, "a lost instance is expunged");
+    u.RequireBetween(u.world.now() - noticed, expunge * 1s - 6s,
+                     expunge * 1s + 8s, "expungeAfterSeconds counts");
+    u.AwaitHistory(app.id, "lost", "given up");
+  }
+  u.Heal();
+  u.AwaitRunning(app, 1min);
+  u.Require(u.tasks.Started(app).size() == 3, "a return starts no task");
+}
+
+// An instance on a silent host may work, so it ends only after it is replaced.
+void ProbeASilentHost(User& u) {
+  App app("web", u.agent_count());
+  u.Deploy(app.HealthCheck(Check::kHttp));
+  u.world.RunFor(15s);
+  const Task& task = u.AnyTask(app);
+  const int extent = u.Draw(0, 2);
+  if (extent == 0) {
+    u.CutMarathonFromAgents();
+    const TaskList working = u.tasks.Running(app);
+    u.world.RunFor(1min);
+    u.Require(std::ranges::all_of(working, &Task::runs),
+              "a Marathon that reaches no host ends no task that works");
+  } else if (extent == 1) {
+    u.Silence(*task.agent, /*power_off=*/false);
+    u.RequireQuiet(4s, "a short silence replaces nothing");
+  } else {
+    u.Silence(*task.agent, /*power_off=*/false);
+    u.AwaitShown(app, {"no response from " + task.agent->ip()}, 8s);
+    u.Await([&] { return u.tasks.Count(app) > app.instances; }, 25s,
+            "an instance whose host is silent is replaced");
+  }
+  u.Bound(app, app.instances, 2 * app.instances);
+  u.Heal();
+  u.world.RunFor(20s);
+  u.AwaitRunning(app, 1min);
+  u.Require(extent != 1 || task.runs(),
+            "an instance that answers again is kept");
+}
+
+// A new master is silent for ten minutes about an agent that died with the old.
+void LoseAHostWithTheMaster(User& u) {
+  App app("web", 2);
+  u.Deploy(app.HealthCheck(u.OneOf({Check::kNone, Check::kHttp})));
+  const bool is_noticed =
+      u.plan.at("suspicion") != 0 || app.fields.contains("healthChecks");
+  u.Silence(*u.AnyTask(app).agent, /*power_off=*/true);
+  u.RestartMaster();
+  if (u.Toss()) u.RestartMarathon();
+  u.Await([&] { return u.tasks.Count(app) == 2; }, is_noticed ? 100s : 700s,
+          "an instance that was lost in a failover is replaced");
+  u.Heal();
+  u.AwaitRunning(app, 1min);
+}
+
+void WaitForAHost(User& u) {
+  App app("web", 2);
+  u.Deploy(app.Set("unreachableStrategy", "'disabled'"));
+  const Task& lost = u.AnyTask(app);
+  u.Silence(*lost.agent, /*power_off=*/false);
+  u.RequireQuiet(2min, "no instance is replaced with the strategy disabled");
+  u.AwaitShown(app, {"1 instance is unreachable"});
+  u.Checkpoint();
+  if (u.Toss()) {
+    u.Heal();
+    u.AwaitHistory(app.id, "returned");
+    u.AwaitHistory("host:" + lost.agent->ip(), "returned");
+    u.AwaitRunning(app);
+    return u.Require(lost.runs(), "an instance that returns is kept");
+  }
+  u.Accepted("DELETE", StrCat(app.Path(), "/tasks/", lost.id));
+  u.Await([&] { return u.tasks.Count(app) == 3; }, 10s,
+          "an unreachable instance is replaced on request");
+  u.Disturb();
+  u.Heal();
+  u.Await([&] { return !lost.runs(); }, 70s, "an orphan task is killed");
+}
+
+void CrashAContainer(User& u) {
+  App pod("pod", u.Draw(1, 2));
+  pod.is_pod = true;
+  u.Deploy(pod);
+  for (int round = 0; round < 2; ++round) {
+    const Task& task = u.AnyTask(pod);
+    if (u.Toss()) {
+      u.tasks.Crash(task);
+      u.AwaitHistory(pod.id, "failed", "main: ");
+      u.AwaitShown(pod, {"'taskId':'" + task.id});
+      RequireOutput(u, task);
+    } else {
+      u.Accepted("DELETE", pod.Path() + "::instances/" + task.instance_id());
+    }
+    u.AwaitHistory(pod.id, "stopped", "side: ");
+    u.AwaitRunning(pod);
+    u.Require(!task.runs(), "a pod's instance is replaced as a whole");
+    u.Checkpoint();
+  }
+}
+
+}  // namespace
+
+std::vector<Operation> AppOperations() {
+  return {{"changes", ChangeAnApp},
+          {"versions", KeepVersions},
+          {"kills", KillTasks},
+          {"back-off", BackOff},
+          {"failure-limit", LimitFailures},
+          {"health", FailHealthChecks},
+          {"no-master", FailProbesWithoutAMaster},
+          {"readiness", AwaitReadiness},
+          {"slow-launch", TimeALaunchOut},
+          {"sick-agent", AvoidASickAgent},
+          {"lost-host", LoseAHost},
+          {"silent-probes", ProbeASilentHost},
+          {"lost-in-failover", LoseAHostWithTheMaster},
+          {"awaited-host", WaitForAHost},
+          {"pod-failures", CrashAContainer}};
+}
+
+}  // namespace quorate::scenarios::engine

@@ -1,0 +1,421 @@
+// Moves, backups and restores of both kinds of volume.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "core/json/copy.h"
+#include "scenarios/marathon/engine/database.h"
+#include "scenarios/marathon/engine/user.h"
+#include "sim/containers/script.h"
+
+namespace quorate::scenarios::engine {
+namespace {
+
+using absl::StrCat;
+
+constexpr char kTransfers[] = "/v2/quorate/transfers";
+constexpr char kLatest[] = "'kind':'restore','backup':'latest'";
+
+// A database with one instance, and the transfers of its volumes.
+class Transfers {
+ public:
+  explicit Transfers(User& user)
+      : db(user,
+           user.OneOf({Database::Kind::kPersistent,
+                       Database::Kind::kPersistentPod, Database::Kind::kNamed,
+                       Database::Kind::kTwoNamed})),
+        path(kTransfers + db.Volume()),
+        u_(user) {
+    u_.Bound(db.app, 0, 1);
+    u_.world.RunFor(6s);
+  }
+
+  // Returns the transfer's id.
+  std::string Start(const std::string& fields) {
+    return TextOf(u_.Accepted("POST", path, StrCat("{", fields, "}"))
+                      .body["transfers"][size_t{0}]["id"]);
+  }
+  json::Value Find(const std::string& id) {
+    return ItemWith(u_.Get(path)["transfers"], {StrCat("'id':'", id, "'")});
+  }
+  void AwaitStep(const std::string& id, const std::string& step) {
+    u_.Await([&] { return Find(id)["step"].AsString() == step; }, 1min,
+             "a transfer reaches the step " + step);
+  }
+  // It must fail with `error`, or succeed if that is empty.
+  json::Value AwaitEnd(const std::string& id, const std::string& error = "") {
+    u_.Await([&] { return !Find(id)["finishedAt"].is_null(); }, 3min,
+             "a transfer ends");
+    json::Value record = Find(id);
+    u_.Require(
+        Mentions(record, {error.empty() ? "'succeeded'" : "'failed'", error}),
+        StrCat("a transfer ends with '", error, "': ", json::ToText(record)));
+    u_.AwaitHistory(db.Volume(), error.empty() ? "transferred" : "failed",
+                    "volume " + TextOf(record["kind"]));
+    return record;
+  }
+  json::Value Run(const std::string& fields, const std::string& error = "") {
+    return AwaitEnd(Start(fields), error);
+  }
+  std::string BackUp(const std::string& settings = "") {
+    return TextOf(
+        Run(StrCat("'kind':'backup','settings':{'repository':'s3:b',"
+                   "'passwordFile':'/key'",
+                   settings, "}"))["id"]);
+  }
+  json::Value Plan() { return u_.Get(path)["backups"][size_t{0}]; }
+
+  // The number of copies of the first volume in that state.
+  int64_t Count(const std::string& state) {
+    const json::Value all = db.Listed();
+    return std::ranges::count_if(all.items(), [&](const json::Value& each) {
+      return each["state"].AsString() == state &&
+             !Mentions(each["name"], {"wal"});
+    });
+  }
+  void AwaitCount(const std::string& state, int count,
+                  io::Duration within = 15s) {
+    u_.Await([&] { return Count(state) == count; }, within,
+             StrCat(count, " copies are listed as ", state));
+  }
+
+  Database db;
+  const std::string path;
+
+ private:
+  User& u_;
+};
+
+std::string MoveTo(const sim::AgentNode& agent) {
+  return StrCat("'kind':'move','to':'", agent.ip(), "'");
+}
+
+void MoveAndRevert(User& u) {
+  Transfers t(u);
+  sim::AgentNode& source = t.db.Host();
+  sim::AgentNode& target = u.AgentOtherThan(source);
+  u.Refused("already", "POST", t.path, StrCat("{", MoveTo(source), "}"));
+  const bool names_target = u.Toss();
+  const std::string id =
+      t.Start(names_target ? MoveTo(target) : "'kind':'move'");
+  t.AwaitStep(id, "copying");
+  u.Refused("has not ended", "POST", t.path, "{'kind':'move'}");
+  u.world.RunFor(2500ms);
+  t.db.Write();
+  const Database::Rows moved = t.db.rows;
+  if (t.db.is_named()) u.AwaitShown(t.db.app, {"is closed"});
+  u.AwaitShown(t.db.app, {"has stopped it"});
+  const json::Value move = t.AwaitEnd(id);
+  u.Require(u.tasks.Count(t.db.app) == 1 && &t.db.Host() != &source &&
+                (!names_target || &t.db.Host() == &target) &&
+                move["to"].AsString() == t.db.Host().ip() &&
+                move["switched"].AsBool() &&
+                move["stoppedSeconds"].AsDouble() > 0,
+            "a move has ended when its user runs on the target");
+  t.db.Verify();
+  t.AwaitCount("replaced", 1);
+  u.Checkpoint();
+  u.Refused(
+      "no such", "POST", t.path,
+      StrCat("{'kind':'revert','copy':'",
+             TextOf(ItemWith(
+                 t.db.Listed(),
+                 {"'in-use'",
+                  t.db.Volume()})[t.db.is_named() ? "copyId" : "instanceId"]),
+             "'}"));
+  const std::string revert =
+      StrCat("'kind':'revert','copy':'", TextOf(move["source"]), "'");
+  if (u.Toss()) {
+    t.Run(revert);
+    u.Require(&t.db.Host() == &source, "a revert returns to the kept copy");
+    t.db.rows = moved;
+  } else if (u.Toss()) {
+    t.Run(revert + ",'as':'/shop/former'");
+  }
+  t.AwaitCount("replaced", 0, 2 * kVolumeRetention + 30s);
+  t.db.Verify();
+}
+
+void InterruptAMove(User& u) {
+  Transfers t(u);
+  sim::AgentNode& source = t.db.Host();
+  sim::AgentNode& target = u.AgentOtherThan(source);
+  const int way = u.OneOf({0, 1, 2, 2, 2, 3});
+  const App filler = App("filler").Set("cpus", "3.95").PinTo(target.ip());
+  u.Deploy(filler);
+  t.Run(MoveTo(target), "no agent fits");
+  u.AwaitEnd(u.Submit("DELETE", filler.Path()));
+  const std::string id = t.Start(MoveTo(target));
+  t.AwaitStep(id,
+              u.Toss() ? "copying" : "copying the last changes and verifying");
+  if (way == 0) u.Accepted("DELETE", t.path);
+  if (way == 1) u.Accepted("DELETE", "/v2/quorate/operations?operation=" + id);
+  if (way == 2) u.RestartMarathon();
+  if (way == 3) {
+    u.Silence(target, /*power_off=*/true);
+    u.Heal();
+  }
+  const char* const errors[] = {"cancel", "cancel", "leader has changed",
+                                "the"};
+  t.AwaitEnd(id, errors[way]);
+  t.db.Verify();
+  u.Require(&t.db.Host() == &source, "a move that fails leaves the volume");
+  t.AwaitCount("incomplete", way == 2);
+  u.Checkpoint();
+  if (u.Toss()) t.AwaitCount("incomplete", 0, 2 * kVolumeRetention + 30s);
+  t.Run(MoveTo(target));
+  t.db.Verify();
+}
+
+// A move or a restore is undone if its user keeps failing on the new copy.
+void FailOnTheNewCopy(User& u) {
+  Transfers t(u);
+  const sim::AgentNode& source = t.db.Host();
+  const bool restores = u.Toss();
+  if (restores) {
+    t.BackUp();
+    t.db.Write();
+  }
+  const std::string id = t.Start(restores ? kLatest : "'kind':'move'");
+  const size_t working = u.tasks.Started(t.db.app).size();
+  u.tasks.on_change = [&] {
+    const TaskList all = u.tasks.Started(t.db.app);
+    if (all.size() > working) all.back()->healthy = false;
+  };
+  t.AwaitStep(id, "waiting for its users");
+  u.Await(
+      [&] {
+        if (!t.Find(id)["finishedAt"].is_null()) return true;
+        for (const Task* task : u.tasks.Running(t.db.app)) u.tasks.Crash(*task);
+        return false;
+      },
+      2min, "a transfer notices that its user fails");
+  u.Bound(t.db.app, 0, 1);
+  for (Task* task : u.tasks.Running(t.db.app)) task->healthy = true;
+  t.AwaitEnd(TextOf(t.AwaitEnd(id, "keeps failing")["undoneBy"]));
+  t.db.Verify();
+  u.Require(&t.db.Host() == &source, "the volume is back");
+}
+
+void BackUpAndRestore(User& u) {
+  Transfers t(u);
+  u.Refused("No repository", "POST", t.path, "{'kind':'backup'}");
+  const int keep = u.Draw(1, 2);
+  const std::string method = u.OneOf<std::string>(
+      {"", ",'stop':true", ",'live':true", ",'before':'true'"});
+  const bool is_ambiguous = t.db.app.is_pod && method.starts_with(",'before");
+  const std::string settings =
+      StrCat(",'keep':", keep, method, is_ambiguous ? ",'in':'main'" : "");
+  Texts ids;
+  std::vector<Database::Rows> rows;
+  for (int i = 0; i <= keep; ++i) {
+    const size_t starts = u.tasks.Started(t.db.app).size();
+    ids.push_back(t.BackUp(settings));
+    u.Require(
+        u.tasks.Started(t.db.app).size() == starts + (method == ",'stop':true"),
+        "a backup stops its user only on request");
+    rows.push_back(t.db.rows);
+    t.db.Verify();
+  }
+  const json::Value plan = t.Plan();
+  u.Require(std::ssize(plan["ids"].items()) == keep &&
+                Mentions(plan, {ids.back(), "lastSuccess"}),
+            "the latest backups are kept");
+  u.Checkpoint();
+  const auto restore = [&](int i) {
+    return StrCat("'kind':'restore','backup':'", ids[i], "'");
+  };
+  t.Run(restore(0), ids[0]);
+  t.Run(restore(1) + ",'settings':{'passwordFile':'/wrong'}", "password");
+  const Database::Rows latest = t.db.rows;
+  const int chosen = u.Draw(1, keep);
+  const json::Value restored =
+      t.Run(chosen == keep ? kLatest : restore(chosen));
+  t.db.rows = rows[chosen];
+  t.db.Verify();
+  u.Checkpoint();
+  t.Run(StrCat("'kind':'revert','copy':'", TextOf(restored["source"]), "'"));
+  t.db.rows = latest;
+  t.db.Verify();
+}
+
+// An unfinished backup never counts, and its lock does not stop the next one.
+void InterruptABackup(User& u) {
+  Transfers t(u);
+  t.BackUp(u.Toss() ? ",'stop':true" : "");
+  const Database::Rows saved = t.db.rows;
+  t.db.Verify();
+  const std::string id = t.Start("'kind':'backup'");
+  t.AwaitStep(id, "backing up");
+  u.world.RunFor(u.Draw(1, 2) * 700ms);
+  const bool cancels = u.Toss();
+  if (cancels) u.Accepted("DELETE", t.path);
+  if (!cancels) u.RestartMarathon();
+  t.AwaitEnd(id, cancels ? "cancel" : "leader has changed");
+  t.db.Verify();
+  t.Run(kLatest);
+  t.db.rows = saved;
+  t.db.Verify();
+  const std::string next = t.Start("'kind':'backup'");
+  u.Await([&] { return !t.Find(next)["finishedAt"].is_null(); }, 15min,
+          "a backup outlasts an abandoned lock");
+  t.AwaitEnd(next);
+  t.db.Verify();
+}
+
+// The instances of an app are moved, backed up and restored one at a time.
+void TransferSeveralInstances(User& u) {
+  Database db(u, Database::Kind::kPersistent, 2);
+  const std::string path = kTransfers + db.Volume();
+  const auto await_all = [&](size_t count) {
+    u.Await(
+        [&] {
+          const json::Value all = u.Get(path)["transfers"];
+          return all.items().size() == count &&
+                 std::ranges::all_of(all.items(), [](const json::Value& each) {
+                   return each["state"].AsString() == "succeeded";
+                 });
+        },
+        3min, "the transfers of all instances succeed");
+  };
+  u.Bound(db.app, 1, 2);
+  u.Refused("--instance or --all", "POST", path, "{'kind':'move'}");
+  u.Accepted("POST", path,
+             "{'kind':'backup','settings':{'repository':'s3:b',"
+             "'passwordFile':'/key','stop':true}}");
+  await_all(2);
+  const Database::Rows saved = db.rows;
+  db.Verify();
+  Task& sick = u.AnyTask(db.app);
+  sick.SetHealthy(false);
+  u.world.RunFor(3s);
+  u.Accepted("POST", path, "{'kind':'move','all':true}");
+  u.world.RunFor(1min);
+  u.Require(!sick.runs() || u.tasks.Started(db.app).size() == 4,
+            "a move stops no instance while another is down");
+  sick.healthy = true;
+  await_all(4);
+  db.Verify();
+  u.Accepted("POST", path, StrCat("{", kLatest, ",'all':true}"));
+  await_all(6);
+  db.rows = saved;
+  db.Verify();
+}
+
+void RestoreUnderANewName(User& u) {
+  Transfers t(u);
+  t.BackUp();
+  const std::string row = t.db.rows.empty() ? "" : *t.db.rows.begin();
+  t.db.Write();
+  const size_t changes = u.tasks.changes();
+  const std::string request = StrCat(kLatest, ",'as':'/shop/copy'");
+  const json::Value names = t.Run(request)["newVolumes"];
+  u.Require(names.items().size() ==
+                    (t.db.kind == Database::Kind::kTwoNamed ? 2 : 1) &&
+                u.tasks.changes() == changes,
+            "a restore under a new name copies each volume, and stops nothing");
+  u.Checkpoint();
+  const App reader = App("reader").NamedVolume(TextOf(names[size_t{0}]));
+  u.Deploy(reader);
+  // The containers of a pod have a directory of their volume.
+  u.Require(u.AnyTask(reader).Read() == row ||
+                u.AnyTask(reader).Read("data/content") == row,
+            "the new volume has the rows of the backup");
+  if (names.items().size() == 1) {
+    u.Refused("exists", "POST", t.path, StrCat("{", request, "}"));
+  } else {
+    t.Run(request, "exists");
+  }
+  t.db.Verify();
+}
+
+void RestoreALostHost(User& u) {
+  Transfers t(u);
+  t.BackUp();
+  const Database::Rows saved = t.db.rows;
+  t.db.Write();
+  sim::AgentNode& host = t.db.Host();
+  u.Silence(host, /*power_off=*/true);
+  u.world.RunFor(u.OneOf({5s, 100s}));
+  t.Run(kLatest, "--host_is_off");
+  t.Run(StrCat(kLatest, ",'hostIsOff':true"));
+  t.db.rows = saved;
+  t.db.Verify();
+  u.Heal();
+  u.world.RunFor(20s);
+  u.Checkpoint();
+  u.world.RunFor(kVolumeRetention + 30s);
+  u.Require(Mentions(t.db.Listed(), {"laterWrites", host.ip()}),
+            "a copy with later writes does not expire");
+  t.db.Verify();
+}
+
+void ScheduleBackups(User& u) {
+  constexpr io::Duration kPeriod = 80s;
+  Transfers t(u);
+  const auto count = [&](const std::string& state) {
+    const json::Value all = u.Get(t.path)["transfers"];
+    return std::ranges::count_if(all.items(), [&](const json::Value& each) {
+      return each["state"].AsString() == state;
+    });
+  };
+  t.BackUp(StrCat(",'everySeconds':", kPeriod / 1s,
+                  ",'before':'test -e stop && exit 1; true'",
+                  t.db.app.is_pod ? ",'in':'main'" : ""));
+  if (u.Toss()) u.RestartMarathon();
+  u.world.RunFor(2 * kPeriod + 20s);
+  u.Require(count("succeeded") == 3 && count("failed") == 0 &&
+                !t.Plan()["overdue"].AsBool(),
+            "each period has one backup");
+  sim::AppendToFile(t.db.Host().files(),
+                    u.AnyTask(t.db.app).spec.directory + "/stop", "");
+  u.world.RunFor(2 * kPeriod);
+  u.Require(count("failed") >= 2 && count("failed") <= 6 &&
+                Mentions(t.Plan(), {"'overdue':true", "exited with 1"}),
+            "a backup that fails is shown, and tried a few times in a period");
+  u.Accepted("DELETE", "/v2/quorate/backup-schedules" + t.db.Volume());
+  u.world.RunFor(20s);
+  const int64_t failed = count("failed");
+  u.Checkpoint();
+  u.world.RunFor(kPeriod);
+  u.Require(count("failed") == failed, "a schedule that is deleted ends");
+}
+
+void RetireAVolumesHost(User& u) {
+  Transfers t(u);
+  sim::AgentNode& host = t.db.Host();
+  const auto drain = [&](const std::string& fields, const Texts& texts) {
+    u.AskMaster("POST", "/maintenance/drains",
+                StrCat("{'agent':'", host.id(), "'", fields, "}"));
+    u.Disturb();
+    u.Await(
+        [&] {
+          return Mentions(u.AskMaster("GET", "/maintenance/drains"), texts);
+        },
+        4min, "a drain comes to show " + absl::StrJoin(texts, " + "));
+  };
+  drain(",'mark_gone':true", {"'refused'", t.db.Volume()});
+  drain(",'move_volumes':true", {"'succeeded'"});
+  t.db.Verify();
+  u.Require(&t.db.Host() != &host, "a drain moves volumes on request");
+  u.world.RunFor(10s);
+}
+
+}  // namespace
+
+std::vector<Operation> TransferOperations() {
+  return {{"move", MoveAndRevert},
+          {"interrupted-move", InterruptAMove},
+          {"failing-copy", FailOnTheNewCopy},
+          {"backups", BackUpAndRestore},
+          {"interrupted-backup", InterruptABackup},
+          {"several-transfers", TransferSeveralInstances},
+          {"restore-as", RestoreUnderANewName},
+          {"restore-elsewhere", RestoreALostHost},
+          {"backup-schedule", ScheduleBackups},
+          {"retired-host", RetireAVolumesHost}};
+}
+
+}  // namespace quorate::scenarios::engine
