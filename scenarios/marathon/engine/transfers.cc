@@ -403,6 +403,35 @@ void RetireAVolumesHost(User& u) {
   u.world.RunFor(10s);
 }
 
+// Neither an app nor another volume's user takes the room of a database that is
+// stopped for a while.
+void StopOnAFullHost(User& u) {
+  App rival = App("rival").NamedVolume("logs").Set("cpus", "3");
+  u.Deploy(rival);
+  const std::string host = u.AnyTask(rival).agent->ip();
+  rival.instances = 0;
+  u.Deploy(rival);
+  const App db = App("db").NamedVolume("rows").Set("cpus", "3").PinTo(host);
+  u.Deploy(db);
+  if (u.Toss()) rival = App("rival").Set("cpus", "3").PinTo(host);
+  rival.instances = 1;
+  u.Put(rival);
+  u.world.RunFor(10s);
+  const Task& first = u.AnyTask(db);
+  if (u.Toss()) {
+    u.tasks.Crash(first);
+  } else {
+    u.Accepted("POST", StrCat(kTransfers, kGroup, "/rows"),
+               "{'kind':'backup','settings':{'repository':'s3:b',"
+               "'passwordFile':'/key','stop':true}}");
+  }
+  u.Await([&] { return !first.runs() && u.tasks.Count(db) == 1; }, 2min,
+          "a database gets its room back");
+  u.Require(u.tasks.Count(rival) == 0, "the other app goes on waiting");
+  u.world.RunFor(30s);
+  u.AwaitEnd(u.Submit("DELETE", rival.Path() + kForce));
+}
+
 }  // namespace
 
 std::vector<Operation> TransferOperations() {
@@ -415,7 +444,8 @@ std::vector<Operation> TransferOperations() {
           {"restore-as", RestoreUnderANewName},
           {"restore-elsewhere", RestoreALostHost},
           {"backup-schedule", ScheduleBackups},
-          {"retired-host", RetireAVolumesHost}};
+          {"retired-host", RetireAVolumesHost},
+          {"full-host", StopOnAFullHost}};
 }
 
 }  // namespace quorate::scenarios::engine

@@ -9,6 +9,7 @@
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
+#include "core/volume_protocol/import.h"
 
 namespace quorate::marathon {
 namespace {
@@ -33,6 +34,14 @@ std::set<std::string> AgentsOfSuccessors(const State& state,
   return agents;
 }
 
+bool AwaitsTransfer(const State& state, const RunSpec& spec) {
+  return std::ranges::any_of(NamedVolumesOf(spec), [&](const auto& name) {
+    const VolumeCopy* copy = state.FindVolume(name);
+    return copy != nullptr && !copy->hold.empty() &&
+           copy->hold != volumes::kAwaitsImport;
+  });
+}
+
 }  // namespace
 
 bool NeedsFormerRoom(const State& state, const Workload& workload) {
@@ -53,7 +62,8 @@ KeptRoom::KeptRoom(
     if ((!workload.queue &&
          workload.instances.Count(Availability::kStopping) == 0) ||
         workload.suspended || workload.instances.Live() >= workload.Wanted() ||
-        gets_offers(id) || !NeedsFormerRoom(state, workload))
+        !NeedsFormerRoom(state, workload) ||
+        (gets_offers(id) && !AwaitsTransfer(state, *workload.active)))
       continue;
     for (const std::string& agent_id : AgentsOfSuccessors(state, workload))
       successors_.emplace(agent_id, workload.active);

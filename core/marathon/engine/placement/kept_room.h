@@ -19,7 +19,7 @@ namespace quorate::marathon {
 bool NeedsFormerRoom(const State& state, const Workload& workload);
 
 // The room of the successors that cannot be launched yet, because they wait for
-// the end of a task or for their back-off.
+// the end of a task or of a transfer, or for their back-off.
 class KeptRoom {
  public:
   // `gets_offers` tells whether the launches of a workload have begun.

@@ -122,8 +122,13 @@ void Launcher::Want(Workload& workload) {
   }
   Withdraw(workload);
   const EngineOptions& options = context_.options;
-  const bool goes_first =
-      RunsOnEveryAgent(*spec) || NeedsFormerRoom(context_.state, workload);
+  uint64_t turn = next_turn_++;
+  if (RunsOnEveryAgent(*spec)) {
+    turn -= kHeadStart / 2;
+  } else if (NeedsFormerRoom(context_.state, workload)) {
+    // The latest is the first: one that has waited longer never had that room.
+    turn = kHeadStart / 4 - (turn - kHeadStart);
+  }
   Candidate candidate{
       .workload = &workload,
       .matcher = Matcher(
@@ -132,7 +137,7 @@ void Launcher::Want(Workload& workload) {
            .reserve_gpu_agents =
                options.gpu_resources && options.restrict_gpu_agents,
            .draining_time = options.draining_time}),
-      .turn = next_turn_++ - (goes_first ? kHeadStart : 0)};
+      .turn = turn};
   Candidate& added =
       candidates_.emplace(workload.id, std::move(candidate)).first->second;
   line_.emplace(added.turn, &added);

@@ -123,7 +123,8 @@ class Launcher {
   std::map<std::string, Candidate> candidates_;  // By id.
   // The order of service. A candidate that has launched goes to the end.
   std::map<uint64_t, Candidate*> line_;
-  // An app that runs on every agent has no choice of offers, so it goes first.
+  // A launch that has no choice of offers goes first: the successor of an
+  // instance that needs its room, and then an app that runs on every agent.
   static constexpr uint64_t kHeadStart = uint64_t{1} << 62;
   uint64_t next_turn_ = kHeadStart;
   LatestOffers latest_;
