@@ -63,6 +63,7 @@ Occupants OccupantsOf(const Context& context, const HostOperation& operation) {
         const client::TaskId parsed = client::ParseTaskId(id);
         if (parsed.is_run()) found.runs.push_back(id);
         if (parsed.is_service()) found.marathons.insert(framework_id);
+        found.has_other_tasks |= !parsed.is_service();
       }
     }
   }

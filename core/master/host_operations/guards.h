@@ -36,6 +36,8 @@ inline bool Retires(const HostOperation::Request& request) {
 struct Occupants {
   std::set<std::string> marathons;  // Framework ids.
   std::vector<std::string> runs;    // The task ids of Chronos' runs.
+  // Whether any task is no service, such as a run or another framework's task.
+  bool has_other_tasks = false;
 };
 Occupants OccupantsOf(const Context& context, const HostOperation& operation);
 

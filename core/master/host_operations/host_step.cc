@@ -250,8 +250,11 @@ HostStep::Result HostStep::StopServices() {
   if (request().now() || request().leave_volumes() || elapsed() >= patience ||
       change_ != nullptr)
     return true;
-  return Direct(EvacuationRequest::STOP_INSTANCES,
-                OccupantsOf(context_, operation_).marathons);
+  const Occupants occupants = OccupantsOf(context_, operation_);
+  return Direct(occupants.has_other_tasks || occupants.marathons.size() > 1
+                    ? EvacuationRequest::STOP_PLACED_INSTANCES
+                    : EvacuationRequest::STOP_INSTANCES,
+                occupants.marathons);
 }
 
 HostStep::Result HostStep::Kill() {

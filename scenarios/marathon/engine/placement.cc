@@ -280,12 +280,34 @@ void HoldUpADrain(User& u) {
   if (obstacle > 0) u.AwaitRunning(app);
 }
 
+// An app that runs on every agent also outlasts another framework's tasks.
+void DrainASharedAgent(User& u) {
+  const App shipper = App("shipper").Label("QUORATE_MODE", "every-agent");
+  const App db = App("db").NamedVolume("rows");
+  sim::AgentNode& agent = Crowd(u, {db});
+  u.AwaitEnd(u.Put(shipper));
+  sim::FrameworkNode& other = *u.cluster.frameworks().front();
+  other.LaunchOnlyOn(agent.ip());
+  other.Launch("slow", "trap '' TERM; sleep 1000000");
+  u.cluster.AwaitTask("slow", "TASK_RUNNING", 3min);
+  u.cluster.checks().task_truth().KillWanted(other.id(), "slow");
+  u.AskMaster("POST", "/maintenance/drains", DrainOf(agent));
+  u.Await([&] { return u.tasks.CountOn(shipper, agent) == 0; }, 2min,
+          "a drain stops an app that runs on every agent");
+  u.Await([&] { return other.Ended("slow"); }, 1s, "it stops that app last");
+  AwaitDrain(u, {"'state':'succeeded'"});
+  u.TellMaster("REACTIVATE_AGENT", agent);
+  u.AwaitRunning(db);
+}
+
 }  // namespace
 
 std::vector<Operation> PlacementOperations() {
-  return {{"spread", SpreadInstances},  {"queue", ExplainAWait},
-          {"rebalancing", Rebalance},   {"slow-rebalancing", EndARebalancing},
-          {"evacuation", EmptyAnAgent}, {"slow-drain", HoldUpADrain}};
+  return {
+      {"spread", SpreadInstances},        {"queue", ExplainAWait},
+      {"rebalancing", Rebalance},         {"slow-rebalancing", EndARebalancing},
+      {"evacuation", EmptyAnAgent},       {"slow-drain", HoldUpADrain},
+      {"shared-drain", DrainASharedAgent}};
 }
 
 }  // namespace quorate::scenarios::engine

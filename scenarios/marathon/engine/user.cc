@@ -69,7 +69,7 @@ User::User(sim::World& run, const sim::Plan& knobs)
                       .agents = static_cast<int>(plan.at("agents")),
                       .zookeepers = 1,
                       .builtin_election = true,
-                      .frameworks = 0}),
+                      .frameworks = static_cast<int>(plan.at("shared-drain"))}),
       marathon(world, cluster, {.name = "Marathon", .instances = 1},
                MarathonOf(plan)),
       client(world, cluster.network()),

@@ -84,8 +84,7 @@ std::vector<Instance*> Maintenance::InstancesOn(
   return all;
 }
 
-void Maintenance::StopNext(const std::string& agent_id) {
-  std::vector<Instance*> all = InstancesOn(agent_id);
+void Maintenance::StopNext(std::vector<Instance*> all) {
   std::set<std::string> needed;
   for (const Instance* instance : all) {
     const std::vector<std::string>& ids = instance->spec->dependencies;

@@ -42,10 +42,10 @@ class Maintenance {
   void SetMoveRequested(Instance& instance, bool requested);
 
   std::vector<Instance*> InstancesOn(const std::string& agent_id) const;
-  // Withdraws and stops those of the agent's instances whose turn it is:
+  // Withdraws and stops those of an agent's instances whose turn it is:
   // dependants before their dependencies, and the apps that run on every agent
   // last. Call it until none is left.
-  void StopNext(const std::string& agent_id);
+  void StopNext(std::vector<Instance*> all);
 
  private:
   // Marks the instances that have to move, and no others.

@@ -30,7 +30,7 @@ void HostShutdowns::OnNotice(const std::string& agent_id,
       [this, agent_id] { leaving_.erase(leaving_.find(agent_id)); });
   const std::vector<Instance*> all = maintenance_.InstancesOn(agent_id);
   notice.set_busy(notice.stopping() ? !all.empty() : Move(agent_id, all));
-  if (notice.stopping()) maintenance_.StopNext(agent_id);
+  if (notice.stopping()) maintenance_.StopNext(all);
   calls_.Send(
       PrivateMessage(agent_id, wire::kPowerOff, notice.SerializeAsString()));
 }

@@ -317,8 +317,9 @@ void Evacuations::Act(const Request& request, Report& report) {
         MoveInstances(id, report);
       return AwaitReplacements(context_, request, report);
     case Request::STOP_INSTANCES:
+    case Request::STOP_PLACED_INSTANCES:
       for (const std::string& id : request.agent_ids())
-        StopInstances(id, report);
+        StopInstances(id, request.action() != Request::STOP_INSTANCES, report);
       return;
     case Request::WITHDRAW:
       return Withdraw(request);
@@ -365,9 +366,17 @@ void Evacuations::MoveInstances(const std::string& agent_id, Report& report) {
   }
 }
 
-void Evacuations::StopInstances(const std::string& agent_id, Report& report) {
-  maintenance_.StopNext(agent_id);
-  for (const Instance* each : maintenance_.InstancesOn(agent_id)) {
+void Evacuations::StopInstances(const std::string& agent_id, bool spares_global,
+                                Report& report) {
+  const auto remaining = [&] {
+    std::vector<Instance*> all = maintenance_.InstancesOn(agent_id);
+    std::erase_if(all, [&](const Instance* each) {
+      return spares_global && RunsOnEveryAgent(*each->spec);
+    });
+    return all;
+  };
+  maintenance_.StopNext(remaining());
+  for (const Instance* each : remaining()) {
     if (each->condition() < Condition::kKilling &&
         report.waiting_size() < wire::kMaxEvacuationLines)
       report.add_waiting(each->spec->id + ": waiting for its last requests");

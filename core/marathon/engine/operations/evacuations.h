@@ -70,7 +70,8 @@ class Evacuations {
 
   void Act(const Request& request, Report& report);
   void MoveInstances(const std::string& agent_id, Report& report);
-  void StopInstances(const std::string& agent_id, Report& report);
+  void StopInstances(const std::string& agent_id, bool spares_global,
+                     Report& report);
   void MoveVolumes(const Request& request, Report& report);
   void Withdraw(const Request& request);
 
