@@ -180,6 +180,9 @@ class HostsTest(unittest.TestCase):
         run(self.second, "mesos hosts readdress")
         self.sees("mesos ps /two --json", '"host":"10.0.0.32"')
         self.sees("curl -fsm 3 10.0.0.32:8001 10.0.0.11:8002", "one\ntwo")
+        self.sees("mesos balancer --json", "dns@10.0.0.32")
+        self.assertNotRegex(self.first.run("mesos balancer --json"),
+                            r'dns@10\.0\.0\.[12]"')
         self.sees("mesos status", "healthy")
 
     def a_cleared_host_starts_anew(self):

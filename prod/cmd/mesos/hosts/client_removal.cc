@@ -78,29 +78,6 @@ absl::Status CheckMastersKnown(Session& session, const std::string& leaving) {
   return absl::OkStatus();
 }
 
-// Otherwise `mesos status` would miss the host's load balancer.
-void RetireBalancer(Session& session, const JoinedHost& host,
-                    const std::vector<io::Endpoint>& masters) {
-  std::vector<io::Endpoint> marathons;
-  for (const io::Endpoint& master : masters) {
-    if (master.ip != host.ip)
-      marathons.push_back({master.ip, hosts::kMarathonPort});
-  }
-  Session::Client marathon(session.loop(), session.environment().network(),
-                           marathons, session.framework_timeout(),
-                           session.authorization());
-  const http::Request request{
-      .method = "DELETE",
-      .target = absl::StrCat("/v2/quorate/balancers/", host.name, "-external")};
-  const absl::Status retired = AwaitAvailable(
-      session, [&] { return session.Send(marathon, request).status(); });
-  if (retired.ok()) return;
-  session.Note(
-      absl::StrCat("'mesos status' may miss the host's load balancer until "
-                   "'mesos balancer --forget' is run: ",
-                   retired.message()));
-}
-
 void RemoveMaster(Session& session, const JoinedHost& host,
                   const std::optional<LocalMember>& member,
                   const LeaveFlags& flags) {
@@ -120,10 +97,31 @@ void RemoveMaster(Session& session, const JoinedHost& host,
   session.Progress("leaving the logs of the masters, Marathon and Chronos");
   RequireOk(session, cluster.ChangeLogs(Goal::kRemove, host.ip),
             "\nLeave the host as it is, and run the command again.");
-  RetireBalancer(session, host, member->masters);
+  RetireReporter(session, host.name + "-external", host.ip, member->masters);
 }
 
 }  // namespace
+
+void RetireReporter(Session& session, const std::string& name,
+                    const std::string& former_ip,
+                    const std::vector<io::Endpoint>& masters) {
+  std::vector<io::Endpoint> marathons;
+  for (const io::Endpoint& master : masters) {
+    if (master.ip != former_ip)
+      marathons.push_back({master.ip, hosts::kMarathonPort});
+  }
+  Session::Client marathon(session.loop(), session.environment().network(),
+                           marathons, session.framework_timeout(),
+                           session.authorization());
+  const http::Request request{.method = "DELETE",
+                              .target = "/v2/quorate/balancers/" + name};
+  const absl::Status retired = AwaitAvailable(
+      session, [&] { return session.Send(marathon, request).status(); });
+  if (retired.ok()) return;
+  session.Note(absl::StrCat("'mesos status' may miss ", name,
+                            " until 'mesos balancer --forget=", name,
+                            "' is run: ", retired.message()));
+}
 
 void RemoveFromClient(Session& session, const JoinedHost& host,
                       const LeaveFlags& flags) {

@@ -24,6 +24,12 @@ struct LeaveFlags {
 void RemoveFromClient(Session& session, const client::JoinedHost& host,
                       const LeaveFlags& flags);
 
+// Tells Marathon not to miss the load balancer or the name server `name`, which
+// was at `former_ip`. A failure is only a note.
+void RetireReporter(Session& session, const std::string& name,
+                    const std::string& former_ip,
+                    const std::vector<io::Endpoint>& masters);
+
 // A stored removal needs these too.
 void RequireOk(Session& session, const absl::Status& status,
                absl::string_view advice = "");

@@ -11,6 +11,7 @@
 #include "core/hosts/address_change.h"
 #include "core/http/url.h"
 #include "io/status_macros.h"
+#include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
@@ -174,6 +175,8 @@ void ReaddressHost(Session& session, const std::string& ip,
     RequireReaddressStep(
         session, OwnCluster(session, grant->masters)
                      .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
+    if (plan.ip != host.ip)
+      RetireReporter(session, "dns@" + host.ip, host.ip, grant->masters);
   }
   ShowReaddressed(session, host.name, plan);
 }
