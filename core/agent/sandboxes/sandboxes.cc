@@ -46,6 +46,30 @@ double ShareUsed(io::Disk& disk, const std::string& path) {
   return DiskSpace::Of(disk, path).value_or(DiskSpace()).ShareUsed();
 }
 
+// This link has the time at which a quiet run has ended.
+constexpr char kEndLink[] = "/.ended";
+
+io::WallTime LastChange(io::Disk& disk, const std::string& sandbox,
+                        const io::FileInfo& directory) {
+  io::WallTime modified = directory.modified;
+  for (const char* name : {"/stdout", "/stderr", kEndLink}) {
+    const auto file = disk.Stat(sandbox + name);
+    if (file.ok()) modified = std::max(modified, file->modified);
+  }
+  return modified;
+}
+
+// The next process of the agent knows a sandbox's age only from its files. A
+// link takes no block of a full disk, and follows nothing that a task has made.
+absl::Status MarkEnd(io::Disk& disk, const std::string& sandbox,
+                     io::WallTime now) {
+  const auto found = disk.Stat(sandbox);
+  if (!found.ok()) return found.status();
+  if (now - LastChange(disk, sandbox, *found) < std::chrono::minutes(1))
+    return absl::OkStatus();
+  return disk.Symlink("stdout", sandbox + kEndLink);
+}
+
 }  // namespace
 
 // -----------------------------------------------------------------------------
@@ -96,12 +120,7 @@ void SandboxWalk::Look(const std::string& sandbox,
   const auto found = disk_.Stat(sandbox);
   // This skips the link runs/latest.
   if (!found.ok() || found->type != io::FileInfo::Type::kDirectory) return;
-  io::WallTime modified = found->modified;
-  for (const char* output : {"/stdout", "/stderr"}) {
-    const auto printed = disk_.Stat(sandbox + output);
-    if (printed.ok()) modified = std::max(modified, printed->modified);
-  }
-  entries->push_back({sandbox, modified});
+  entries->push_back({sandbox, LastChange(disk_, sandbox, *found)});
 }
 
 // -----------------------------------------------------------------------------
@@ -133,6 +152,15 @@ void Sandboxes::Start(Known known) {
 
 void Sandboxes::Add(const std::string& sandbox) {
   Keep(clock_.Now(), sandbox);
+  const auto marked = std::make_shared<absl::Status>();
+  work_queue_->Run(
+      [this, sandbox, marked, now = clock_.WallNow()] {
+        *marked = MarkEnd(environment_.disk(), sandbox, now);
+      },
+      [marked] {
+        LOG_IF(WARNING, !marked->ok() && !absl::IsNotFound(*marked))
+            << "a sandbox may be deleted early after a restart: " << *marked;
+      });
   if (added_.size() >= kMaxLooks) CollectNow();
 }
 

@@ -111,6 +111,20 @@ TEST_F(SandboxesTest, OfEarlierProcessesAreFound) {
   EXPECT_FALSE(Exists(absl::StrCat(kFrameworks, "/framework-1")));
 }
 
+TEST_F(SandboxesTest, OfAQuietRunAgeFromItsEndAfterARestart) {
+  w.Begin();
+  w.Launch("t", "sleep 36000");
+  w.world.RunFor(minutes(601));
+  ASSERT_TRUE(w.agent()->view().tasks.empty());
+  w.agent_process->Kill();
+  w.StartAgent();
+  ASSERT_TRUE(w.AwaitRegistered());
+  w.world.RunFor(kKept - minutes(4));
+  EXPECT_TRUE(Exists(ExecutorOf("t")));
+  w.world.RunFor(minutes(6));
+  EXPECT_FALSE(Exists(ExecutorOf("t")));
+}
+
 TEST_F(SandboxesTest, OnAFullDiskOnlyThoseOfLiveRunsAreKept) {
   w.Begin();
   Run("t");
