@@ -33,7 +33,8 @@ def excludes_function(function: Node) -> bool:
 
 def excludes_statement(statement: Node) -> bool:
     text = statement.text
-    if _MACRO.match(text) or _CONSTANT.match(text):
+    # One of several statements in a macro, such as LOG_EVERY_N, has no text.
+    if not text or _MACRO.match(text) or _CONSTANT.match(text):
         return True
     if statement.kind == "COMPOUND_STMT":
         return all(map(excludes_statement, statement.children))

@@ -53,6 +53,12 @@ class DrawTest(unittest.TestCase):
              (46, "call", "mark(true)"),
              (50, "assignment", "audits_ = 1")])
 
+    def test_a_macro_of_several_statements_has_no_sites(self):
+        files = {"a.cc": b"#include <glog/logging.h>\n"
+                         b"void F(int& x) { LOG_EVERY_N(INFO, 9); x = 1; }\n"}
+        self.assertEqual(
+            [site.text for site in find_sites(files, FLAGS)["a.cc"]], ["x = 1"])
+
     def test_the_seed_fixes_the_draw(self):
         self.assertEqual(draw_sample(4, seed=1), draw_sample(4, seed=1))
         self.assertNotEqual(draw_sample(4, seed=1), draw_sample(4, seed=2))

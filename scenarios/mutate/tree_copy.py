@@ -45,9 +45,11 @@ class TreeCopy:
 
     def __init__(self, root: pathlib.Path, jobs: int) -> None:
         self.root = root
-        # The status command would hash the enclosing repository for nothing.
+        # The status command would hash the enclosing repository for nothing,
+        # and the warnings about the switches would bury an error.
         self._build = ["build", f"--jobs={jobs}", "--keep_going",
-                       "--workspace_status_command=/bin/true"]
+                       "--workspace_status_command=/bin/true",
+                       "--output_filter=DONT_MATCH_ANYTHING"]
         self._has_server = False
 
     def __enter__(self) -> "TreeCopy":
