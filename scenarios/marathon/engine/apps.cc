@@ -14,6 +14,9 @@ namespace {
 
 using absl::StrCat;
 
+// Only a task that ends by itself may delay the next launch.
+App WithLongBackOff(App app) { return app.Set("backoffSeconds", "250"); }
+
 void Scale(User& u, App& app, int count, const std::string& query) {
   const size_t changes = u.tasks.changes();
   const std::string step = StrCat("instances ", app.instances, " to ", count);
@@ -136,7 +139,7 @@ void KeepVersions(User& u) {
 }
 
 void KillTasks(User& u) {
-  App app("web", 0);
+  App app = WithLongBackOff(App("web", 0));
   const bool indexed = u.Toss();
   if (indexed) app.Label("QUORATE_INDEXED", "true");
   app.Set("killSelection", "'OLDEST_FIRST'");
@@ -253,7 +256,7 @@ void LimitFailures(User& u) {
 
 void FailHealthChecks(User& u) {
   constexpr io::Duration kInterval = kCheckIntervalSeconds * 1s;
-  App app("web", 2);
+  App app = WithLongBackOff(App("web", 2));
   const Check kind = u.OneOf({Check::kCommand, Check::kHttp, Check::kHttp});
   const int limit = u.OneOf({0, 3, 4});
   io::Instant since = u.world.now();
@@ -381,7 +384,7 @@ void AvoidASickAgent(User& u) {
 }
 
 void LoseAHost(User& u) {
-  App app("web", 2);
+  App app = WithLongBackOff(App("web", 2));
   app.is_pod = u.Draw(0, 4) == 0;
   const int inactive = app.is_pod ? 0 : u.OneOf({0, 0, 30});
   const int expunge = app.is_pod ? 0 : inactive + u.OneOf({0, 40});
@@ -469,7 +472,7 @@ void LoseAHostWithTheMaster(User& u) {
 }
 
 void WaitForAHost(User& u) {
-  App app("web", 2);
+  App app = WithLongBackOff(App("web", 2));
   u.Deploy(app.Set("unreachableStrategy", "'disabled'"));
   const Task& lost = u.AnyTask(app);
   u.Silence(*lost.agent, /*power_off=*/false);
@@ -512,6 +515,82 @@ void CrashAContainer(User& u) {
   }
 }
 
+// Failures in the grace period leave no trace, and those after it count.
+void StartSlowly(User& u) {
+  App app("web", u.Draw(1, 2));
+  app.HealthCheck(u.OneOf({Check::kCommand, Check::kHttp, Check::kHttp}), 1);
+  app.starts_healthy = false;
+  const std::string deployment = u.Put(app);
+  u.AwaitShown(app, {"not yet healthy", StrCat("'running':", app.instances)});
+  u.RequireQuiet(u.Draw(3, 6) * 1s, "no task is killed in its grace period");
+  u.Require(
+      Mentions(u.Summary(app), {"'unhealthy':0"}) &&
+          !Mentions(u.Get("/quorate/history?name=" + app.id), {"check-failed"}),
+      "failures in the grace period are not reported");
+  for (Task* task : u.tasks.Running(app)) task->SetHealthy(true);
+  u.AwaitEnd(deployment, "succeeded", 5s);
+  u.RequireDeployed(app);
+}
+
+// The results of a general check are shown, and end no task.
+void ShowCheckResults(User& u) {
+  struct Kind {
+    const char* check;
+    const char* passed;
+    const char* failed;
+  };
+  for (const Kind& kind :
+       {Kind{"'exec':{'command':{'shell':'test -e sick && exit 3; true'}}",
+             "{'exitCode':0}", "{'exitCode':3}"},
+        Kind{"'http':{'portIndex':0,'path':'/'}", "{'statusCode':200}",
+             "{'statusCode':503}"},
+        Kind{"'tcp':{'portIndex':0}", "{'succeeded':true}",
+             "{'succeeded':false}"}}) {
+    App app("web");
+    u.Deploy(app.Set("check", StrCat("{", kind.check,
+                                     ",'intervalSeconds':2,'timeoutSeconds':1,"
+                                     "'delaySeconds':0}")));
+    Task& task = u.AnyTask(app);
+    const auto await_result = [&](const std::string& result) {
+      u.Await([&] { return Mentions(u.Get("/v2/tasks"), {result}); }, 5s,
+              "a check's result is shown as " + result);
+      u.Checkpoint();
+    };
+    await_result(kind.passed);
+    task.SetHealthy(false);
+    if (Mentions(u.Get("/v2/tasks"), {"'succeeded'"})) task.acceptor.reset();
+    await_result(kind.failed);
+    u.Require(task.runs(), "a general check ends no task");
+  }
+}
+
+// Among the changes that replace no instance, only scaling down succeeds while
+// the instances are unhealthy.
+void ChangeAnUnhealthyApp(User& u) {
+  App app = App("web", 3).Service().HealthCheck(Check::kHttp, 0);
+  u.Deploy(app);
+  int limit = 1;
+  for (const int difference : {0, u.Draw(-1, 1), u.Draw(-1, 1)}) {
+    const TaskList sick = u.tasks.Running(app);
+    for (Task* task : sick) task->healthy = false;
+    u.AwaitShown(app, {StrCat("'unhealthy':", app.instances)});
+    app.instances += difference;
+    if (difference == 0) app.Label("QUORATE_MAX_FAILURES", ++limit);
+    const std::string deployment = u.Put(app);
+    u.Disturb();
+    u.world.RunFor(40s);
+    u.Require(u.IsRunning(deployment) == (difference >= 0),
+              "a change waits for health, unless it scales down");
+    for (Task* task : sick) task->healthy = true;
+    u.AwaitEnd(deployment);
+    u.AwaitRunning(app);
+    u.Require(std::ranges::count_if(sick, &Task::runs) ==
+                  app.instances - std::max(difference, 0),
+              "such a change replaces no instance");
+    u.Checkpoint();
+  }
+}
+
 }  // namespace
 
 std::vector<Operation> AppOperations() {
@@ -529,7 +608,10 @@ std::vector<Operation> AppOperations() {
           {"silent-probes", ProbeASilentHost},
           {"lost-in-failover", LoseAHostWithTheMaster},
           {"awaited-host", WaitForAHost},
-          {"pod-failures", CrashAContainer}};
+          {"pod-failures", CrashAContainer},
+          {"grace-period", StartSlowly},
+          {"checks", ShowCheckResults},
+          {"unhealthy-changes", ChangeAnUnhealthyApp}};
 }
 
 }  // namespace quorate::scenarios::engine

@@ -168,6 +168,8 @@ void AwaitNameServers(User& u) {
         .AsInt();
   };
   passed = report();
+  // This number is that of an earlier leader, whose clock was an hour ahead.
+  if (u.Toss()) passed += 1h / 1us;
   report();
   std::vector<App> next = {db, web};
   for (App& app : next) ++app.release;
@@ -215,14 +217,33 @@ void AwaitBalancers(User& u) {
             "the floating address is kept");
 }
 
+// A deployment names a service's address once the service listens behind it.
+void AnnounceAnAddress(User& u) {
+  EnableNetwork(u);
+  App web = Networked("web").Label("HAPROXY_GROUP", "external");
+  web.Label("HAPROXY_0_VHOST", "shop.test");
+  web.Label("QUORATE_DEPLOY_MIN_UPTIME_SECONDS", 40);
+  web.docker_fields = ",'portMappings':[{'containerPort':80}]";
+  const std::string deployment = u.PutProject({web});
+  u.AwaitShown(web, {"'running':1"});
+  const Task& task = u.AnyTask(web);
+  for (const int port : {u.OneOf({81, 40000}), 80}) {
+    task.sockets().listening.push_back(port);
+    u.Accepted("PUT", "/v2/quorate/balancers/a", "{'problems':[]}");
+    u.world.RunFor(2s);
+    u.Require(Mentions(u.Summary(web)["answersAt"], {"http://shop.test"}) ==
+                  (port == 80),
+              "an address is named when its port is open");
+  }
+  u.AwaitEnd(deployment);
+}
+
 }  // namespace
 
 std::vector<Operation> NetworkOperations() {
-  return {{"routes", RouteToServices},
-          {"primary", RouteToThePrimary},
-          {"sidecars", FollowWithASidecar},
-          {"name-servers", AwaitNameServers},
-          {"balancers", AwaitBalancers}};
+  return {{"routes", RouteToServices},      {"primary", RouteToThePrimary},
+          {"sidecars", FollowWithASidecar}, {"name-servers", AwaitNameServers},
+          {"balancers", AwaitBalancers},    {"addresses", AnnounceAnAddress}};
 }
 
 }  // namespace quorate::scenarios::engine

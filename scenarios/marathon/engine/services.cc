@@ -301,7 +301,12 @@ void RestartInPlace(User& u) {
 
 // The containers of a service return to the hosts that have their files.
 void ReturnHome(User& u) {
-  const App web = App("web", 2).Service();
+  App web = App("web", 2).Service();
+  // With this parameter, a restart starts each successor first.
+  if (u.Toss()) {
+    web.Strategy(1, 0).docker_fields =
+        ",'parameters':[{'key':'read-only','value':'true'}]";
+  }
   const auto hosts = [&] {
     std::multiset<std::string> all;
     for (const Task* task : u.tasks.Running(web)) all.insert(task->agent->ip());
@@ -471,6 +476,71 @@ void LookUpHostPaths(User& u) {
   look_up(5, {"'agentIds':[]"});
 }
 
+// The instances of a first start are replaced until its deadline, which may be
+// earlier or later than the default.
+void StartWithinADeadline(User& u) {
+  App web = App("web").Service().HealthCheck(Check::kHttp, 20);
+  web.starts_healthy = false;
+  const int seconds = u.OneOf({120, 420, 480});
+  web.Label("QUORATE_DEPLOY_DEADLINE_SECONDS", seconds);
+  const io::Instant deadline = u.world.now() + seconds * 1s;
+  const std::string deployment = u.PutProject({web});
+  u.Disturb();
+  u.world.RunFor(deadline - 20s - u.world.now());
+  u.Require(u.IsRunning(deployment) && u.tasks.Started(web).size() > 1,
+            "a first start is tried again until its deadline");
+  const bool recovers = u.Toss();
+  if (!recovers) {
+    u.Require(Mentions(u.AwaitEnd(deployment, "failed", 25s),
+                       {StrCat("within ", seconds, " s")}),
+              "a first start fails at its deadline");
+  }
+  u.tasks.on_change = [&] {
+    for (Task* task : u.tasks.Running(web)) task->healthy = true;
+  };
+  u.tasks.on_change();
+  if (recovers) u.AwaitEnd(deployment);
+  u.AwaitRunning(web);
+  u.Unbound();
+}
+
+// A rollback removes the apps that are new, except those that have data.
+void FailBesideNewData(User& u) {
+  const bool is_project = u.Draw(0, 3) > 0;
+  std::vector<App> apps = {App("web"), App("cache"), App("db")};
+  if (is_project) {
+    for (App& app : apps) app.Service();
+  }
+  const App web = apps[0];
+  const App& cache = apps[1];
+  const App& db =
+      is_project ? apps[2].NamedVolume("rows") : apps[2].PersistentVolume();
+  u.AwaitEnd(is_project ? u.PutProject({web}) : u.PutGroup({web}));
+  apps[0].script = "sleep 3; exit 1";
+  const std::string deployment =
+      is_project ? u.PutProject(apps) : u.PutGroup(apps, kVerify);
+  u.AwaitRollback(deployment, db.id);
+  u.AwaitRunning(db);
+  for (const App& app : {web, db}) u.RequireDeployed(app);
+  u.Require(u.tasks.Started(db).size() == 1 && u.tasks.Count(cache) == 0,
+            "a rollback spares exactly the new apps that have data");
+}
+
+// Services with one instance avoid each other, but not the other modes.
+void SpreadAProject(User& u) {
+  App shipper = App("shipper").Service().Label("QUORATE_MODE", "every-agent");
+  shipper.Set("constraints", StrCat("[['rack','IS','r", u.Draw(0, 1), "']]"));
+  u.AwaitEnd(u.Put(shipper));
+  std::set<std::string> hosts;
+  for (int i = 1; i <= u.agent_count(); ++i) {
+    const App service = App(StrCat("web", i)).Service();
+    u.Deploy(service);
+    u.Require(hosts.insert(u.AnyTask(service).agent->ip()).second,
+              "each single service gets a host of its own");
+    u.Checkpoint();
+  }
+}
+
 }  // namespace
 
 std::vector<Operation> ServiceOperations() {
@@ -486,7 +556,10 @@ std::vector<Operation> ServiceOperations() {
           {"one-offs", LeaseAOneOff},
           {"image-lookups", LookUpImages},
           {"moved-tag", MoveATag},
-          {"path-lookups", LookUpHostPaths}};
+          {"path-lookups", LookUpHostPaths},
+          {"first-deadline", StartWithinADeadline},
+          {"new-data", FailBesideNewData},
+          {"spread-project", SpreadAProject}};
 }
 
 }  // namespace quorate::scenarios::engine

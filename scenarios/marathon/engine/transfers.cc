@@ -432,6 +432,51 @@ void StopOnAFullHost(User& u) {
   u.AwaitEnd(u.Submit("DELETE", rival.Path() + kForce));
 }
 
+// Two apps share the middle one of three volumes. A backup has the volumes of
+// its own volume's users, and a move takes all three.
+void TransferAChain(User& u) {
+  const App db = App("db").NamedVolume("rows").NamedVolume("wal", "wal");
+  const App archiver =
+      App("archiver").NamedVolume("wal", "wal").NamedVolume("logs");
+  u.AwaitEnd(u.PutGroup({db, archiver}));
+  const auto write = [&](const std::string& row) {
+    absl::Status status = u.AnyTask(db).Write(row);
+    status.Update(u.AnyTask(db).Write(row, "wal"));
+    status.Update(u.AnyTask(archiver).Write(row));
+    u.Require(status.ok(), "a task can write: " + status.ToString());
+  };
+  const auto transfer = [&](const std::string& kind, const std::string& rest) {
+    u.world.RunFor(6s);
+    u.Accepted("POST", StrCat(kTransfers, kGroup, "/rows"),
+               StrCat("{'kind':'", kind, "'", rest, "}"));
+    u.AwaitHistory("/shop/rows", "transferred", "volume " + kind, 3min);
+    for (const App& app : {db, archiver}) u.AwaitRunning(app);
+  };
+  const int only = u.Draw(0, 4);  // 0 is for the backup, and 1 for the restore.
+  const auto require_rows = [&] {
+    u.Require(
+        u.AnyTask(db).Read() == "old" &&
+            u.AnyTask(archiver).Read("wal") == (only < 2 ? "new" : "old") &&
+            u.AnyTask(archiver).Read() == "new",
+        "a restore sets back exactly the volumes that belong together");
+    u.Checkpoint();
+  };
+  write("old");
+  transfer("backup",
+           StrCat(",'settings':{'repository':'s3:b','passwordFile':'/key'",
+                  only == 0 ? ",'only':true}" : "}"));
+  write("new");
+  transfer("restore",
+           StrCat(",'backup':'latest'", only == 1 ? ",'only':true" : ""));
+  require_rows();
+  const sim::AgentNode& source = *u.AnyTask(db).agent;
+  transfer("move", "");
+  u.Require(
+      u.tasks.CountOn(db, source) + u.tasks.CountOn(archiver, source) == 0,
+      "apps that share a volume move together");
+  require_rows();
+}
+
 }  // namespace
 
 std::vector<Operation> TransferOperations() {
@@ -445,7 +490,8 @@ std::vector<Operation> TransferOperations() {
           {"restore-elsewhere", RestoreALostHost},
           {"backup-schedule", ScheduleBackups},
           {"retired-host", RetireAVolumesHost},
-          {"full-host", StopOnAFullHost}};
+          {"full-host", StopOnAFullHost},
+          {"volume-chain", TransferAChain}};
 }
 
 }  // namespace quorate::scenarios::engine
