@@ -8,7 +8,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/auth/config.h"
 #include "core/auth/token.h"
 #include "core/http/recordio.h"
 #include "core/volume_protocol/channel.h"
@@ -16,6 +18,8 @@
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 #include "core/volume_protocol/messages.pb.h"
 #include "glog/logging.h"
+#include "google/protobuf/descriptor.h"
+#include "google/protobuf/message.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -47,6 +51,22 @@ std::string InputRequest(const std::string& text) {
         members, "}}"));
   }
   return request;
+}
+
+// "TYPE TEXT" becomes a message of a v0 driver.
+std::string DriverRequest(const std::string& text) {
+  const auto [name, fields] = FirstWordOf(text);
+  const auto* const type =
+      google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
+          "mesos.internal." + name);
+  CHECK(type != nullptr) << name;
+  const std::unique_ptr<google::protobuf::Message> message(
+      google::protobuf::MessageFactory::generated_factory()
+          ->GetPrototype(type)
+          ->New());
+  MergeText(fields, *message);
+  return absl::StrCat("POST /slave(1)/", type->full_name(), " ",
+                      message->SerializePartialAsString());
 }
 
 // The data in a stream of ProcessIO messages, without the last line break.
@@ -81,6 +101,7 @@ Facts AgentOperator::VariablesOf(const DrawnTask& task,
   variables["$PARENT"] = R"("parent":{"value":"$ID"})";
   variables["$CHILD"] = R"("container_id":{"value":"$NAME",$PARENT})";
   variables["$TO"] = "$TERM framework_id { value: 'framework-1' }";
+  variables["$FRAMEWORK"] = w_.Framework().ShortDebugString();
   variables["$TOKEN"] =
       auth::ExecutorToken(w_.options.security.get(),
                           {"framework-1", task.id, task.container})
@@ -105,7 +126,7 @@ void AgentOperator::Operate(DrawnTask& first) {
     if (line->verb == "set") {
       own.insert(FirstWordOf(line->text));
     } else if (line->verb == "launch") {
-      task = &ledger_.Launch(random_, {}, {line->text}, own);
+      task = &ledger_.Launch(random_, {}, absl::StrSplit(line->text, ' '), own);
       ledger_.Settle();
     } else {
       Act(*line, Expand(line->text, variables), *task);
@@ -121,7 +142,9 @@ void AgentOperator::Operate(DrawnTask& first) {
 void AgentOperator::Act(const RuleLine& line, const std::string& text,
                         DrawnTask& task) {
   const std::string& verb = line.verb;
-  if (ActAsClient(verb, text) || ActAsMaster(verb, text)) return;
+  if (ActAsClient(verb, text) || ActAsMaster(verb, text) ||
+      ActAsAdministrator(verb, text))
+    return;
   double number = 0;
   if (verb == "wait" && absl::SimpleAtod(text, &number)) {
     w_.world.RunFor(io::Duration(static_cast<int64_t>(number * 1e9)));
@@ -129,20 +152,18 @@ void AgentOperator::Act(const RuleLine& line, const std::string& text,
     host_.record().remote.registry_error =
         text == "up" ? absl::OkStatus()
                      : absl::UnavailableError("connection refused");
+  } else if (verb == "leave-free" && absl::SimpleAtod(text, &number)) {
+    host_.LeaveFree(static_cast<uint64_t>(number));
+  } else if (verb == "fail-writes") {
+    w_.agent_host.files().SetFaults({.under = text, .write_fails = 1});
+  } else if (verb == "repair") {
+    w_.agent_host.files().EndFaults();
   } else if (verb == "list") {
     result_ = {{"names", host_.List(text)}};
   } else if (verb == "ending") {
     task.may_end = true;
-  } else if (verb == "may-restart") {
-    if (random_.Below(100) < restart_percent_) Restart();
-  } else if (verb == "restart-slowly") {
-    w_.agent_host.SetDiskStall(50ms, w_.world.elapsed() + 500ms);
-    StartAgain(1ms);
-    w_.world.RunFor(10ms);
-  } else if (verb == "recover") {
-    AwaitRecovery();
-  } else if (verb == "misconfigure") {
-    Misconfigure(text);
+  } else if (verb == "freeze") {
+    w_.agent_host.containers().SetFrozen(task.container, true);
   } else if (verb == "crash") {
     CHECK(w_.agent_process->containers().Signal(task.container, SIGKILL).ok());
   } else if (verb == "write") {
@@ -151,6 +172,34 @@ void AgentOperator::Act(const RuleLine& line, const std::string& text,
     CHECK_EQ(verb, "remove") << line.place;
     w_.RemoveFile(text);
   }
+}
+
+bool AgentOperator::ActAsAdministrator(const std::string& verb,
+                                       const std::string& text) {
+  if (verb == "may-restart") {
+    if (random_.Below(100) < restart_percent_) Restart();
+  } else if (verb == "restart") {
+    Restart();
+  } else if (verb == "restart-slowly") {
+    w_.agent_host.SetDiskStall(50ms, w_.world.elapsed() + 500ms);
+    StartAgain(1ms);
+    w_.world.RunFor(10ms);
+  } else if (verb == "recover") {
+    AwaitRecovery();
+  } else if (verb == "stop") {
+    w_.agent_process->Kill();
+    w_.world.RunFor(100ms);
+  } else if (verb == "start") {
+    StartWith(text);
+  } else if (verb == "misconfigure") {
+    StartWith(text);
+    Restart();
+  } else if (verb == "start-second") {
+    StartSecondAgent();
+  } else {
+    return false;
+  }
+  return true;
 }
 
 bool AgentOperator::ActAsClient(const std::string& verb,
@@ -167,6 +216,9 @@ bool AgentOperator::ActAsClient(const std::string& verb,
     headers_.Set("Content-Type", "application/recordio");
     headers_.Set("Message-Content-Type", "application/json");
     result_ = Request(InputRequest(text));
+  } else if (verb == "driver") {
+    headers_.Set("Libprocess-From", "executor(1)@10.0.0.1:4000");
+    result_ = Request(DriverRequest(text));
   } else if (verb == "begin") {
     Begin(ApiRequest(text), background_);
   } else if (verb == "finish") {
@@ -183,6 +235,11 @@ void AgentOperator::Send(const std::string& text) {
   wire::AgentMessage message;
   const std::string term = w_.master().Term().ShortDebugString();
   MergeText(Expand(text, {{"$TERM", "term { " + term + " }"}}), message);
+  const wire::RunTask& run = message.run_task();
+  if (run.task().has_executor() && run.launch_executor()) {
+    TakeMessages();
+    executors_.insert(run.task().executor().executor_id().value());
+  }
   w_.master().Send(message);
 }
 
@@ -237,6 +294,11 @@ bool AgentOperator::ActAsMaster(const std::string& verb,
     result_.clear();
     for (const wire::AgentMessage& message : Listen())
       AddMessage(message, "", result_);
+    result_["executors"] = absl::StrJoin(executors_, " ");
+  } else if (verb == "master") {
+    w_.script.answers = text == "answers";
+  } else if (verb == "from") {
+    asker_ = text;
   } else if (verb == "inquire") {
     volumes::Question question;
     volumes::Answer answer;
@@ -262,11 +324,11 @@ bool AgentOperator::ActAsMaster(const std::string& verb,
 void AgentOperator::Ask(absl::string_view channel,
                         const google::protobuf::Message& question,
                         google::protobuf::Message& answer) {
-  Send(absl::StrCat(
-      "framework_message { $TERM framework_id { value: 'framework-1' } "
-      "sender: 'test' executor_id { value: '",
-      channel, "' } data: '", absl::CEscape(question.SerializeAsString()),
-      "' }"));
+  Send(absl::StrCat("framework_message { $TERM framework_id { value: '",
+                    asker_.empty() ? "framework-1" : std::exchange(asker_, ""),
+                    "' } sender: 'test' executor_id { value: '", channel,
+                    "' } data: '", absl::CEscape(question.SerializeAsString()),
+                    "' }"));
   for (const wire::AgentMessage& message : Listen()) {
     if (message.executor_message().executor_id().value() == channel)
       CHECK(answer.ParseFromString(message.executor_message().data()));
@@ -274,12 +336,22 @@ void AgentOperator::Ask(absl::string_view channel,
 }
 
 std::vector<wire::AgentMessage> AgentOperator::Listen() {
-  w_.script.received.clear();
+  TakeMessages();
   w_.world.RunFor(100ms);
+  return TakeMessages();
+}
+
+std::vector<wire::AgentMessage> AgentOperator::TakeMessages() {
+  for (const wire::AgentMessage& message : w_.script.received) {
+    if (message.has_reregister_agent()) executors_.clear();
+    for (const auto& each : message.reregister_agent().executors())
+      executors_.insert(each.executor_info().executor_id().value());
+    executors_.erase(message.executor_exited().executor_id().value());
+  }
   return std::exchange(w_.script.received, {});
 }
 
-void AgentOperator::Misconfigure(const std::string& flag) {
+void AgentOperator::StartWith(const std::string& flag) {
   const agent::AgentOptions original = w_.options;
   const auto [name, value] = FirstWordOf(flag);
   if (name == "hostname") w_.options.hostname = value;
@@ -287,12 +359,29 @@ void AgentOperator::Misconfigure(const std::string& flag) {
   if (name == "attributes") w_.options.attributes = value;
   if (name == "domain") w_.options.domain = value;
   if (name == "port") ++w_.options.advertise.port;
+  if (name == "no-strict") w_.options.strict = false;
+  if (name == "acls") {
+    w_.options.security = std::make_shared<auth::Config>(
+        auth::Config{.acls = auth::Source{value}});
+  }
   StartAgain(1ms);
+  NoteExit();
+  w_.options = original;
+}
+
+void AgentOperator::StartSecondAgent() {
+  sim::Process* const first = w_.agent_process;
+  ++w_.options.bind.port;
+  w_.StartAgent();
+  NoteExit();
+  --w_.options.bind.port;
+  w_.agent_process = first;
+}
+
+void AgentOperator::NoteExit() {
   w_.RunUntil([this] { return !w_.agent_process->alive(); }, 1s);
   const auto& ended = w_.agent_process->ended();
   result_ = {{"exit", ended ? ended->message : "none"}};
-  w_.options = original;
-  Restart();
 }
 
 void AgentOperator::StartAgain(io::Duration downtime) {

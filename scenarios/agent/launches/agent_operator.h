@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,8 +50,14 @@ class AgentOperator {
            google::protobuf::Message& answer);
   // Returns what the master receives in the next 100 ms.
   std::vector<wire::AgentMessage> Listen();
+  // Returns what it has received since the last call, and notes the executors.
+  std::vector<wire::AgentMessage> TakeMessages();
+  bool ActAsAdministrator(const std::string& verb, const std::string& text);
   Facts VariablesOf(const DrawnTask& task, const Facts& own) const;
-  void Misconfigure(const std::string& flag);
+  // These start an agent, and note the message with which it exits at once.
+  void StartWith(const std::string& flag);
+  void StartSecondAgent();
+  void NoteExit();
   void AwaitRecovery();
 
   sim::ExecutorWorld& w_;
@@ -60,6 +67,9 @@ class AgentOperator {
   const uint64_t restart_percent_;
   int operations_ = 0;
   http::Headers headers_;  // They replace the defaults of the next request.
+  std::string asker_;      // It replaces the framework of the next question.
+  // The custom executors whose resources a master would count as used.
+  std::set<std::string> executors_;
   Exchange background_;
   Facts result_;  // Of the latest action that has one.
 };

@@ -14,6 +14,7 @@
 #include "core/agent/networks/default_dns.h"
 #include "core/auth/config.h"
 #include "scenarios/agent/launches/agent_operator.h"
+#include "scenarios/agent/launches/endings.h"
 #include "scenarios/scenario.h"
 #include "sim/swarm/plan.h"
 
@@ -24,9 +25,9 @@ constexpr size_t kMaxSteadyTasks = 4;
 constexpr io::Duration kCollectionDelay = 40s;
 
 // Each of these knobs is also a trait of the rules.
-constexpr const char* kAgentFlags[] = {"isolated",     "cpu-quota",   "bounded",
-                                       "enforce-user", "default-dns", "gpus",
-                                       "additive",     "secured"};
+constexpr const char* kAgentFlags[] = {
+    "isolated", "cpu-quota", "bounded", "enforce-user", "default-dns",
+    "gpus",     "additive",  "secured", "v0-drivers"};
 
 sim::Plan DrawLaunchPlan(uint64_t seed) {
   using Kind = sim::Plan::Kind;
@@ -118,7 +119,9 @@ class LaunchSwarm {
     for (uint64_t i = 0; i < plan_.at("rounds") && !world_.failure(); ++i)
       RunRound();
     if (world_.failure()) return;
-    EndAllTasks();
+    Endings(w_, ledger_, operator_, *random_)
+        .EndAllTasks(Draw("restart-percent"));
+    if (world_.failure()) return;
     Audit();
     AwaitCollection();
   }
@@ -134,6 +137,7 @@ class LaunchSwarm {
     options.domain = host_.Read("/flags/domain");
     options.additive_reconfiguration = plan_.at("additive") > 0;
     options.executor_environment_variables = Facts{{"SITE", "test"}};
+    options.v0.enabled = plan_.at("v0-drivers") > 0;
     options.gc_delay = kCollectionDelay;
     options.disk_watch_interval = 10s;
     options.long_journal_bytes = 8 << 10;
@@ -337,32 +341,6 @@ class LaunchSwarm {
     if (!difference.empty())
       world_.Fail("after a restart, the API" + difference);
     Audit();
-  }
-
-  void EndAllTasks() {
-    const std::vector<DrawnTask*> live = ledger_.Live();
-    const uint64_t way = random_->Below(3);
-    if (way == 0) {
-      for (DrawnTask* task : live) ledger_.Kill(*task);
-      return ledger_.Settle();
-    }
-    for (DrawnTask* task : live) task->may_end = true;
-    operator_.Send(absl::StrCat(
-        "drain_agent { $TERM config { max_grace_period { nanoseconds: "
-        "4000000000 } mark_gone: ",
-        way == 1 ? "true" : "false", " } }"));
-    world_.RunFor(random_->Between(100ms, 1s));
-    if (Draw("restart-percent")) operator_.Restart();
-    world_.RunFor(10s);
-    ledger_.Live();
-    for (const DrawnTask* task : live) {
-      if (task->status->state() != (way == 1 ? mesos::v1::TASK_GONE_BY_OPERATOR
-                                             : mesos::v1::TASK_KILLED) ||
-          task->status->reason() !=
-              mesos::v1::TaskStatus::REASON_AGENT_DRAINING)
-        ledger_.Fail(*task,
-                     "is not drained: " + task->status->ShortDebugString());
-    }
   }
 
   void AwaitCollection() {

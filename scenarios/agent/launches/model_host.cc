@@ -82,6 +82,11 @@ ModelHost::ModelHost(sim::Host& host) : host_(host) {
   files["/frameworks/local"].content = "local";
   files["http://files.test/large"] = {std::string(60, 'x'),
                                       {.delay = std::chrono::seconds(2)}};
+  host.world().AfterEachEvent([this] {
+    if (free_percent_ == 100) return;
+    sim::FileSystem& disk = host_.files();
+    disk.capacity = disk.used() * 100 / (100 - free_percent_);
+  });
 }
 
 void ModelHost::AddImages() {
@@ -92,6 +97,9 @@ void ModelHost::AddImages() {
   add("simple");
   add("full").volumes = {"/data"};
   add("private").credentials = "c2VjcmV0";
+  // Only the names of this registry matter: no request leaves the simulator.
+  record_.remote.images["docker.io/shop/private:latest"] =
+      record_.remote.images.at("registry.test/private:latest");
   add("checked").health_check = "test -e up";
   add("slow").behavior.delay = std::chrono::seconds(13);
   add("foreign").architecture = "arm64";
@@ -128,6 +136,14 @@ void ModelHost::Install(const std::string& path, const std::string& content) {
   for (size_t end = 0; end != path.npos; end = path.find('/', end + 1))
     status.Update(disk.SyncDirectory(path.substr(0, end + 1)));
   CHECK(status.ok()) << status;
+}
+
+void ModelHost::LeaveFree(uint64_t percent) {
+  host_.files().capacity = 0;
+  // One percent of the disk then holds what the running tasks write at once.
+  constexpr size_t kFillerBytes = 4 << 20;
+  Install("/filler/data", std::string(percent < 100 ? kFillerBytes : 0, 'x'));
+  free_percent_ = percent;
 }
 
 void ModelHost::ClearRuntimeFiles() {
@@ -187,6 +203,12 @@ Facts ModelHost::Describe(const io::ContainerSpec& spec) const {
   return facts;
 }
 
+bool ModelHost::AreAlike(const std::string& a, const std::string& b) const {
+  const auto first = host_.files().Find(a, true);
+  const auto second = host_.files().Find(b, true);
+  return first.ok() && second.ok() && (*first)->type == (*second)->type;
+}
+
 // Gives bind mounts the form that they have without an image.
 void ModelHost::AddBundleMounts(const io::ContainerSpec& spec,
                                 Facts& facts) const {
@@ -203,7 +225,7 @@ void ModelHost::AddBundleMounts(const io::ContainerSpec& spec,
     if (mount["type"].AsString() != "bind") continue;
     std::string source(mount["source"].AsString());
     for (const io::Mount& pin : spec.isolation->mounts) {
-      if (pin.target == source && host_.files().Find(source, true).ok())
+      if (pin.target == source && AreAlike(source, io::Unguard(pin.source)))
         source = io::Unguard(pin.source);
     }
     std::string& words = facts["bind." + target] = source;

@@ -43,6 +43,9 @@ class ModelHost {
 
   // Writes the file and its directories durably.
   void Install(const std::string& path, const std::string& content);
+  // From now on, another program fills all but this share of the disk.
+  // With 100, it frees its space again.
+  void LeaveFree(uint64_t percent);
   // A reboot does this, because /run is in memory.
   void ClearRuntimeFiles();
   // Returns "" for anything but a file.
@@ -57,6 +60,8 @@ class ModelHost {
 
  private:
   void AddImages();
+  // Whether both paths exist, and are both files or both directories.
+  bool AreAlike(const std::string& a, const std::string& b) const;
   void AddMountedFile(const std::string& source, const std::string& target,
                       Facts& facts) const;
   void AddBundleMounts(const io::ContainerSpec& spec, Facts& facts) const;
@@ -66,6 +71,7 @@ class ModelHost {
   sim::Host& host_;
   HostRecord record_;
   int version_ = 0;
+  uint64_t free_percent_ = 100;
 };
 
 }  // namespace quorate::scenarios

@@ -228,6 +228,8 @@ void TaskLedger::OnStart(const io::ContainerSpec& spec) {
 void TaskLedger::ReadUpdates() {
   while (updates_read_ < w_.script.updates.size()) {
     const TaskStatus& status = w_.script.updates[updates_read_++];
+    // The operation that has sent such a task judges it.
+    if (status.task_id().value().starts_with("sent-")) continue;
     DrawnTask& task = tasks_.at(status.task_id().value());
     // A repeated kill may find the task gone.
     if (task.ended && task.was_killed &&
@@ -274,6 +276,8 @@ Facts TaskLedger::Observe(const DrawnTask& task) {
     if (each.id == task.container) facts["running"] = "yes";
     children += each.parent == task.container;
   }
+  if (w_.agent_host.containers().IsFrozen(task.container))
+    facts["running"] = "frozen";
   facts["children"] = absl::StrCat(children);
   for (const auto& [key, value] : task.child) facts["child." + key] = value;
   if (!task.status) return facts;
