@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sim/swarm/components/component_swarm.h"
@@ -57,6 +58,7 @@ class DetectorSwarm {
     AwaitFollowers("the detectors recover", 90s);
     for (int i = 0; i < 3 && !world_.failure(); ++i) MakeOneChange();
     StartWithoutNames();
+    if (!world_.failure()) StartFarAway();
   }
 
  private:
@@ -127,6 +129,7 @@ class DetectorSwarm {
     };
     swarm_.AddVictim(host);
     clients_.push_back(&host);
+    if (kind == 2) readers_of_files_.push_back(&host);
   }
 
   void Announce(const AnnouncedTerm& term, size_t unaware = SIZE_MAX) {
@@ -209,6 +212,17 @@ class DetectorSwarm {
     world_.RunFor(kDetectorsRetry);
   }
 
+  // The clients start as if the other masters had not joined the leader yet,
+  // and must leave it for them afterwards.
+  void ListStandbysLate() {
+    const std::vector<io::Endpoint> all =
+        std::exchange(masters_, {masters_[leader_]});
+    for (ProgramHost* host : readers_of_files_) host->Restart();
+    world_.RunFor(10s);
+    masters_ = all;
+    world_.RunFor(15s);
+  }
+
   void MakeOneChange() {
     const size_t count = masters_.size();
     const uint64_t change = random_->Below(count == 1 ? 2 : 5);
@@ -223,6 +237,7 @@ class DetectorSwarm {
     world_.RunFor(5s);
     AwaitFollowers("the detectors survive a restart", 5s);
     if (count > 1 && random_->Below(3) == 0) HideStandbys();
+    if (count > 1 && random_->Below(3) == 0) ListStandbysLate();
     Settle();
     const size_t next = (leader_ + 1) % count;
     if (change == 1) {
@@ -267,6 +282,21 @@ class DetectorSwarm {
     AwaitFollowers("the detectors find names that appear", 20s);
   }
 
+  // A client's links are so slow that every handshake exceeds the first
+  // timeout.
+  void StartFarAway() {
+    // A master without a log answers, and so shortens the next timeout again.
+    if (masters_.size() == 1 && plan_.at("empty-master") != 0) return;
+    ProgramHost& client = *clients_.back();
+    const LinkOptions slow = {.latency = random_->Between(300ms, 450ms)};
+    for (const auto& [ip, server] : servers_) {
+      swarm_.network().SetLink(client.ip(), ip, slow);
+      swarm_.network().SetLink(ip, client.ip(), slow);
+    }
+    client.Restart();
+    AwaitFollowers("a distant client finds the leader", 30s);
+  }
+
   World& world_;
   const Plan& plan_;
   const std::unique_ptr<io::Random> random_;
@@ -279,6 +309,7 @@ class DetectorSwarm {
   size_t leader_ = 0;
   AnnouncedTerm term_;
   std::vector<ProgramHost*> clients_;
+  std::vector<ProgramHost*> readers_of_files_;
   size_t detectors_ = 0;
   ComponentSwarm swarm_;
 };

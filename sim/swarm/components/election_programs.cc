@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/mesos.pb.h"
 
@@ -56,7 +57,7 @@ void ElectionMember::LookUpRecord(bool claims) {
       environment_, run_.group, claims ? claim : "", on_found,
       [this](const std::string& message) {
         has_record_problem_ = true;
-        problems_.insert(message);
+        NoteProblem(message);
       });
 }
 
@@ -80,7 +81,15 @@ void ElectionMember::OnDeposed(const absl::Status& reason) {
 
 void ElectionMember::OnElectionProblem(const std::string& message) {
   problem_ = message;
-  if (!message.empty()) problems_.insert(message);
+  if (!message.empty()) NoteProblem(message);
+}
+
+// A broken connection must not send the operator looking for a wrong ACL.
+void ElectionMember::NoteProblem(const std::string& message) {
+  problems_.insert(message);
+  const bool blames_znode = absl::StrContains(message, "refused an") ||
+                            absl::StrContains(message, "cannot be");
+  if (blames_znode && !run_.may_refuse) Fail("wrongly reports: " + message);
 }
 
 void ElectionMember::Fail(absl::string_view what) {

@@ -21,6 +21,8 @@ struct ElectionRun {
   election::GroupOptions group;
   // The content of the cluster record, once any program has found one.
   std::optional<std::string> record;
+  // Whether ZooKeeper may have refused an operation by now.
+  bool may_refuse = false;
 };
 
 // Looks the cluster record up, and follows the leader. A candidate also claims
@@ -48,6 +50,7 @@ class ElectionMember final : public Program,
   void OnDeposed(const absl::Status& reason) override;
   void OnElectionProblem(const std::string& message) override;
   void LookUpRecord(bool claims);
+  void NoteProblem(const std::string& message);
   void Fail(absl::string_view what);
 
   io::Environment& environment_;

@@ -11,6 +11,7 @@
 #include "sim/swarm/components/component_swarm.h"
 #include "sim/swarm/components/election_programs.h"
 #include "sim/swarm/components/master_urls.h"
+#include "sim/swarm/components/refusing_zookeeper.h"
 #include "sim/swarm/components/swarms.h"
 #include "sim/zookeeper/coordination.h"
 
@@ -50,6 +51,7 @@ class ElectionSwarm {
     AwaitOrder("the election recovers", kElectionSlack);
     for (int i = 0; i < 4 && !world_.failure(); ++i) InjectOneFault();
     CheckZnodes();
+    if (!world_.failure()) CheckRefusedClient(*operator_, run_.group, *random_);
     if (!world_.failure()) MoveToNewPath();
     if (!world_.failure()) CheckPublisher();
   }
@@ -131,6 +133,7 @@ class ElectionSwarm {
     });
     injector.AddKind("access-denied", [this, &injector](io::Random& random) {
       const std::string path = run_.group.url.path;
+      run_.may_refuse = true;
       ensemble_->Restrict(path, "somebody:else");
       injector.For(DrawFaultDuration(random), {},
                    [this, path] { ensemble_->Restrict(path, ""); });
@@ -173,7 +176,7 @@ class ElectionSwarm {
       const std::string now = LeaderId();
       return now.empty() || now == leader ? "no other candidate leads" : "";
     };
-    switch (random_->Below(7)) {
+    switch (random_->Below(8)) {
       case 0:
         Leader()->LosePower();
         swarm_.Await("a dead leader is replaced", timeout_ + kElectionSlack,
@@ -195,6 +198,11 @@ class ElectionSwarm {
         break;
       case 4:
         DenyAccess();
+        break;
+      case 5:
+        DeleteCandidate(1 + random_->Below(3));
+        world_.RunFor(timeout_ + kElectionSlack);
+        ListZnodes();
         break;
       default:
         CutOff(AnyMember(*random_));
@@ -258,9 +266,21 @@ class ElectionSwarm {
   }
 
   void DenyAccess() {
+    run_.may_refuse = true;
     ensemble_->Restrict(run_.group.url.path, "somebody:else");
     ExpectProblem(*members_.front(), "refused");
     ensemble_->Restrict(run_.group.url.path, "");
+  }
+
+  // A watcher learns at once that there is neither a record nor a leader.
+  void WatchUnusedPath(ProgramHost& host) {
+    host.Restart();
+    world_.RunFor(500ms);
+    const ElectionMember& watcher = *host.program<ElectionMember>();
+    if (watcher.awaits_record() || watcher.leader() != "" ||
+        !watcher.problems().empty()) {
+      world_.Fail("a watcher does not find an unused path empty");
+    }
   }
 
   // A new cluster starts without a retry, and reports no problem.
@@ -268,6 +288,7 @@ class ElectionSwarm {
     run_.group.url.path += "/next/cluster";
     run_.record.reset();
     operator_->Restart();
+    if (random_->Below(2) == 0) WatchUnusedPath(*members_.back());
     for (ProgramHost* host : members_) host->Restart();
     AwaitOrder("a new cluster starts", 500ms);
     for (ProgramHost* host : members_) {
@@ -312,19 +333,25 @@ class ElectionSwarm {
     AwaitWatchers("a lost publication stays lost", "");
   }
 
-  // Each candidate has one znode, and a lookup has moved the former record.
+  // Each candidate must have one znode.
+  std::vector<std::string> ListZnodes() {
+    operator_->Run<ZooKeeperOperator>([](auto& client) { client.List(); });
+    world_.RunFor(1s);
+    std::vector<std::string> names =
+        operator_->program<ZooKeeperOperator>()->names.value_or(
+            std::vector<std::string>());
+    if (std::ranges::count_if(names, IsCandidateZnode) !=
+        plan_.at("candidates")) {
+      world_.Fail("the wrong znodes remain: " + absl::StrJoin(names, " "));
+    }
+    return names;
+  }
+
   void CheckZnodes() {
     AnyMember(*random_).Restart();
     world_.RunFor(2 * timeout_);
-    operator_->Run<ZooKeeperOperator>([](auto& client) { client.List(); });
-    world_.RunFor(1s);
-    const auto& names = operator_->program<ZooKeeperOperator>()->names;
-    if (!names) return world_.Fail("the operator cannot list the znodes");
-    if (std::ranges::count_if(*names, IsCandidateZnode) !=
-            plan_.at("candidates") ||
-        std::ranges::count(*names, "cluster_id") != 0) {
-      world_.Fail("the wrong znodes remain: " + absl::StrJoin(*names, " "));
-    }
+    if (std::ranges::count(ListZnodes(), "cluster_id") != 0)
+      world_.Fail("no lookup has moved the former record");
   }
 
   World& world_;

@@ -6,7 +6,8 @@
 // replicas;
 // * a recorded cluster is begun anew only on a confirmed request, and only
 // once;
-// * a replica would drop each of its own messages if a field were out of range.
+// * a replica would drop each of its own messages if a field were out of range
+//   or missing.
 
 #include <glog/logging.h>
 

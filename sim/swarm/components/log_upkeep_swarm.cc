@@ -4,6 +4,7 @@
 // * every valid request succeeds, and every invalid one is refused;
 // * an entry is readable as soon as it is acknowledged;
 // * a leader hands over to the replica that it prefers, without a timeout;
+// * a leader whose process dies is replaced without a timeout too;
 // * a replica finds no damage on a sound disk, and repairs a rotten one before
 //   a read needs it;
 // * a replica catches up with megabytes that it has missed;
@@ -60,6 +61,7 @@ class LogUpkeepSwarm {
     }
     for (int i = 0; i < log_.size() && Heal(); ++i)
       Await(HasReadAll(world_, log_, i), "the log is read");
+    if (log_.size() > 1 && Heal()) KillLeader();
     if (log_.size() > 1 && plan_.at("bulk-kib") == 0 && Heal())
       Rot(AnyReplica());
   }
@@ -182,6 +184,13 @@ class LogUpkeepSwarm {
       Expect(AskAt(old, request).status(),
              absl::StatusCode::kFailedPrecondition, "a request to a follower");
     }
+  }
+
+  // The others see their links break, and no timeout can have passed yet.
+  void KillLeader() {
+    log_.Kill(log_.Leaders().front());
+    if (!world_.RunUntil([this] { return !log_.Leaders().empty(); }, 350ms))
+      world_.Fail("a dead leader is replaced only after a timeout");
   }
 
   // A restart moves the records into tables, of which each then loses a block.

@@ -64,13 +64,41 @@ void Spoil(Message& message, const FieldDescriptor* field) {
   }
 }
 
+// Makes the reply report a vote, because few real ones do, and lists the
+// optional fields that a candidate then relies on.
+template <typename Reply>
+void ListNeededFields(Reply& reply, io::Random& random,
+                      std::vector<PlacedField>& found) {
+  if (reply.result() != log::OK) return;
+  const auto need = [&found](Message& message, const char* name) {
+    if (const auto* field = message.GetDescriptor()->FindFieldByName(name))
+      found.emplace_back(&message, field);
+  };
+  for (const char* name : {"slot", "end", "from_position"}) need(reply, name);
+  log::SlotProto& slot = *reply.mutable_slot();
+  slot.Clear();
+  slot.set_state(log::SlotProto::FAULTY);
+  *slot.mutable_ballot() = reply.ballot();
+  need(slot, "ballot");
+  if (random.Below(2) == 0) return;
+  slot.set_state(log::SlotProto::ACCEPTED);
+  slot.mutable_entry()->set_type(log::NOOP);
+  need(slot, "entry");
+}
+
 }  // namespace
 
 std::string UncheckedField(log::LogMessage message, io::Random& random) {
   std::vector<PlacedField> fields;
-  ListRangedFields(message, fields);
+  if (message.has_promise_reply() && random.Below(2) == 0)
+    ListNeededFields(*message.mutable_promise_reply(), random, fields);
+  if (message.has_slot_reply() && random.Below(2) == 0)
+    ListNeededFields(*message.mutable_slot_reply(), random, fields);
+  const bool omits = !fields.empty();
+  if (!omits) ListRangedFields(message, fields);
   const auto [owner, field] = fields[random.Below(fields.size())];
-  Spoil(*owner, field);
+  omits ? owner->GetReflection()->ClearField(owner, field)
+        : Spoil(*owner, field);
   log::LogMessage parsed;
   return log::ParseMessage(message.SerializeAsString(), &parsed)
              ? field->full_name()

@@ -10,9 +10,9 @@
 
 namespace quorate::sim {
 
-// Puts one id, hash, number, address or entry of the message out of its range.
-// Returns the field's name if ParseMessage accepts the result, and otherwise
-// "".
+// Puts one id, hash, number, address or entry of the message out of its range,
+// or leaves out a part of a granted promise or query. Returns the field's name
+// if ParseMessage accepts the result, and otherwise "".
 std::string UncheckedField(log::LogMessage message, io::Random& random);
 
 }  // namespace quorate::sim

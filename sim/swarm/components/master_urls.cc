@@ -80,7 +80,12 @@ election::ZooKeeperUrl ParseSpelledUrl(World& world,
     items.push_back(absl::StrCat(ip, port, each_path));
     servers.push_back(ip + ":2181");
   }
-  if (each_path.empty()) items.back() += last_path;
+  // The path may follow any server if the later ones have ports.
+  if (each_path.empty() && !port.empty() && random.Below(2) == 0) {
+    items[random.Below(items.size())] += "/mesos";
+  } else if (each_path.empty()) {
+    items.back() += last_path;
+  }
   const std::string start =
       absl::StrCat("zk://", credentials, credentials.empty() ? "" : "@");
   const std::string text = start + absl::StrJoin(items, comma);

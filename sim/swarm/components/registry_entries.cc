@@ -10,10 +10,25 @@
 #include "core/registry/registrar.h"
 
 namespace quorate::sim {
+namespace {
 
-RegistryEntries::RegistryEntries(World& world, uint64_t snapshot_threshold)
+int ItemsIn(const google::protobuf::Message& message) {
+  const auto& access = *message.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  access.ListFields(message, &fields);
+  int items = 0;
+  for (const auto* field : fields)
+    items += field->is_repeated() ? access.FieldSize(message, field) : 1;
+  return items;
+}
+
+}  // namespace
+
+RegistryEntries::RegistryEntries(World& world, uint64_t snapshot_threshold,
+                                 uint64_t max_part_bytes)
     : world_(world),
       snapshot_threshold_(snapshot_threshold),
+      max_part_bytes_(max_part_bytes),
       random_(world.NewRandom("registry entries")) {}
 
 void RegistryEntries::AddUnknownField(google::protobuf::Message& message) {
@@ -55,6 +70,8 @@ void RegistryEntries::CheckSchedule(const registry::Batch& batch,
     return;
   }
   if (!is_due) world_.Fail("a snapshot is written before it is due");
+  if (bytes > max_part_bytes_ && ItemsIn(batch.snapshot().registry()) > 1)
+    world_.Fail("a part of a snapshot is too large");
   part_bytes_ = bytes + (batch.snapshot().first() ? 0 : part_bytes_);
   if (!batch.snapshot().last()) return;
   snapshot_bytes_ = part_bytes_;

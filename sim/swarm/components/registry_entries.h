@@ -2,6 +2,7 @@
 //
 // * a snapshot begins when, and only when, the operations since the last one
 //   exceed both the threshold and that snapshot's size;
+// * a part of a snapshot exceeds its size only for a single item;
 // * an entry would be refused if it were cut short, or had a field of a later
 //   release at any depth.
 
@@ -20,7 +21,8 @@ namespace quorate::sim {
 
 class RegistryEntries {
  public:
-  RegistryEntries(World& world, uint64_t snapshot_threshold);
+  RegistryEntries(World& world, uint64_t snapshot_threshold,
+                  uint64_t max_part_bytes);
 
   // Call this for each payload of the log, in order.
   void Check(const std::string& payload);
@@ -32,6 +34,7 @@ class RegistryEntries {
 
   World& world_;
   const uint64_t snapshot_threshold_;
+  const uint64_t max_part_bytes_;
   const std::unique_ptr<io::Random> random_;
   uint64_t operation_bytes_ = 0;
   uint64_t snapshot_bytes_ = 0;

@@ -5,7 +5,10 @@
 // * after healing, every operation is answered, every registrar votes, knows
 //   the leader and has its state, and snapshots keep the log short;
 // * a registrar that is no member follows the log, and is told that it cannot
-//   lead.
+//   lead;
+// * records are read as they were written, and wait for older masters only
+//   while those could not read them;
+// * a leader that is cut off answers within its timeout.
 
 #include <map>
 #include <optional>
@@ -13,6 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/log/paxos/log.pb.h"
+#include "core/registry/records.h"
 #include "core/registry/registrar.h"
 #include "core/wire/port.h"
 #include "sim/checkers/cluster/registry_linearizability.h"
@@ -43,7 +47,8 @@ struct RegistryRun {
   const Plan& plan;
   LogAgreement agreement{world};
   RegistryLinearizability linearizability{world};
-  RegistryEntries entries{world, plan.at("snapshot-bytes")};
+  RegistryEntries entries{world, plan.at("snapshot-bytes"),
+                          plan.at("part-bytes")};
   std::vector<io::Endpoint> addresses;
   std::map<uint64_t, std::string> leaders;  // By epoch.
 };
@@ -99,6 +104,7 @@ class RegistrarProgram final : public Program {
   const Registrar& registrar() const { return registrar_; }
   const std::string& id() const { return info_.id(); }
   bool acting() const { return acting_; }
+  int unanswered() const { return unanswered_; }
   // The outcome of the latest recovery.
   const absl::Status& recovery() const { return recovery_; }
 
@@ -205,6 +211,7 @@ class RegistrySwarm {
   void Run() {
     run_.world.RunFor(3s);
     AwaitOrder("the registry forms");
+    ExpectRecordsWritable(/*beside_older=*/false);
     swarm_.Recurring("operations", [this](auto& random) { Submit(random); });
     swarm_.Recurring("rivals", [this](io::Random& random) {
       AnyHost(random).Run<RegistrarProgram>([](auto& it) { it.Recover(); });
@@ -217,7 +224,9 @@ class RegistrySwarm {
     run_.world.RunFor(35s);
     AwaitOrder("the registry recovers");
     CheckCalmService();
+    if (!run_.world.failure()) CheckRecords();
     if (!run_.world.failure()) CheckNonMember();
+    if (!run_.world.failure() && hosts_.size() > 1) CutOffLeader();
   }
 
  private:
@@ -247,9 +256,7 @@ class RegistrySwarm {
       registry::Operation operation = DrawRegistryOperation(random);
       // It may come from an agent or a framework of a later release.
       if (n == 1) run_.entries.AddUnknownField(operation);
-      for (ProgramHost* host : hosts_) {
-        host->Run<RegistrarProgram>([=](auto& it) { it.Apply(operation); });
-      }
+      ApplyEverywhere(operation);
     }
   }
 
@@ -295,6 +302,62 @@ class RegistrySwarm {
     AnyHost(*random).Restart();
     run_.world.RunFor(3s);
     AwaitOrder("a restarted registrar agrees");
+  }
+
+  void ExpectRecordsWritable(bool beside_older) {
+    if (run_.world.failure()) return;
+    const registry::RegistryState& state = Leader()->registrar().state();
+    if (!registry::CheckRecordsWritable(state, {}).ok() ||
+        registry::CheckRecordsWritable(state, {"older"}).ok() != beside_older) {
+      run_.world.Fail("it is misjudged whether records may be written");
+    }
+  }
+
+  void ApplyEverywhere(const registry::Operation& operation) {
+    for (ProgramHost* host : hosts_)
+      host->Run<RegistrarProgram>([=](auto& it) { it.Apply(operation); });
+  }
+
+  void CheckRecords() {
+    using Record = mesos::v1::AgentID;
+    const auto random = run_.world.NewRandom("records");
+    std::map<std::string, std::string> expected;
+    registry::Operation write;
+    const auto put = [&](const std::string& name) {
+      Record record;
+      record.set_value(expected[name] = random->Uuid());
+      registry::PutRecord("record/" + name, record, write);
+    };
+    for (int n = 0; n < 8; ++n) {
+      const std::string name = absl::StrCat(random->Below(3));
+      put(name);
+      if (random->Below(2) == 0) continue;
+      expected.erase(name);
+      registry::EraseRecord("record/" + name, write);
+    }
+    put("last");
+    ApplyEverywhere(write);
+    run_.world.RunFor(1s);
+    AwaitOrder("the records are stored");
+    if (run_.world.failure()) return;
+    std::map<std::string, std::string> found;
+    for (const auto& [name, record] : registry::ReadRecords<Record>(
+             Leader()->registrar().state(), "record/")) {
+      found[name] = record.value();
+    }
+    if (found != expected) run_.world.Fail("other records are read");
+    ExpectRecordsWritable(/*beside_older=*/true);
+  }
+
+  void CutOffLeader() {
+    const RegistrarProgram* leader = Leader();
+    for (ProgramHost* host : hosts_) {
+      if (host->program<RegistrarProgram>() == leader) swarm_.Isolate(*host);
+    }
+    ApplyEverywhere(DrawRegistryOperation(*run_.world.NewRandom("cut off")));
+    run_.world.RunFor(std::chrono::milliseconds(run_.plan.at("store-ms") + 50));
+    if (leader->unanswered() > 0 || leader->acting())
+      run_.world.Fail("a leader without a quorum outlasts its timeout");
   }
 
   void CheckNonMember() {

@@ -3,6 +3,7 @@
 //
 // * a call fails only because of a fault;
 // * a write that room() admits fits, and a checkpoint makes room again;
+// * a read error at a start loses nothing, and a start needs no reserve;
 // * each start has a higher incarnation, and the identity that was stored;
 // * a replica that cannot trust its disk is refused or quarantined, and no
 //   other one is.
@@ -52,6 +53,7 @@ class ReplicaDiskSwarm {
     for (uint64_t i = 0; i < plan_.at("steps") && !world_.failure(); ++i)
       Step();
     if (!world_.failure()) Restart(Harm::kNone);
+    if (!world_.failure() && HappensIfOn("no-reserve")) StartWithoutReserve();
     if (world_.failure()) return;
     if (OneIn(4)) return LoseTrust();
     storage_.reset();
@@ -64,6 +66,10 @@ class ReplicaDiskSwarm {
   bool OneIn(uint64_t n) { return random_->Below(n) == 0; }
   bool Happens(const char* knob) {
     return random_->Below(1000) < plan_.at(knob);
+  }
+  // Draws nothing while the knob is off.
+  bool HappensIfOn(const char* knob) {
+    return plan_.at(knob) != 0 && Happens(knob);
   }
   void Expect(const absl::Status& status) {
     if (!status.ok()) world_.Fail("without a fault: " + status.ToString());
@@ -322,10 +328,37 @@ class ReplicaDiskSwarm {
       world_.Fail(absl::StrCat(what, " starts with ", status.ToString()));
   }
 
+  // A start that meets a read error may fail, but must not take it for damage.
+  void StartDamaged(Harm harm) {
+    if (HappensIfOn("bad-sector")) {
+      disk_.BreakSector();
+      const absl::Status status = Open();
+      if (status.ok()) CheckStart(std::exchange(harm, Harm::kNone));
+      if (!absl::IsUnavailable(status)) Expect(status);
+    }
+    Restart(harm);
+  }
+
+  // The disk has room for the records to open, but not for a new reserve.
+  void StartWithoutReserve() {
+    storage_.reset();
+    Expect(disk_.io().Remove(PathOf("reserve")));
+    log::Storage::Options options = options_;
+    options.reserve_bytes = 1 << 20;
+    disk_.LeaveSpace(options.reserve_bytes / 2);
+    auto storage = log::Storage::Open(disk_.io(), options);
+    disk_.LeaveSpace(0);
+    if (!storage.ok()) return Expect(storage.status());
+    storage_ = *std::move(storage);
+    if (!storage_->TakeState().disk_full)
+      world_.Fail("a start without a reserve does not report the full disk");
+    Restart(Harm::kNone);
+  }
+
   void Damage() {
     storage_.reset();
     disk_.LosePower();
-    if (!OneIn(8)) return Restart(disk_.Damage());
+    if (!OneIn(8)) return StartDamaged(disk_.Damage());
     // A single read error is forgiven, however often that happens.
     disk_.File(PathOf("journal.0")).unreadable = {0};
     ExpectRefusal(absl::StatusCode::kUnavailable, "an unreadable journal");
@@ -407,6 +440,9 @@ Plan DrawReplicaDiskPlan(uint64_t seed) {
   const uint64_t damage = random->Below(120);
   plan.Add(
       {"damage", Kind::kStrength, random->Below(4) == 0 ? 0 : damage, 0, 1000});
+  // These are the shares of the starts after damage, and of the runs.
+  plan.Add({"bad-sector", Kind::kStrength, random->Below(1000), 0, 1000});
+  plan.Add({"no-reserve", Kind::kStrength, 250, 0, 1000});
   return plan;
 }
 

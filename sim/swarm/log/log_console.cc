@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "core/log/tool/client.h"
 #include "core/log/tool/status.h"
 
@@ -21,20 +22,32 @@ LogConsole::LogConsole(World& world, LogCluster& log)
       log_(log),
       host_(world, log.network(), "console", "10.0.1.1") {}
 
+LogConsole::~LogConsole() {
+  for (const auto& process : host_.processes()) {
+    if (process->alive()) process->Terminate();
+  }
+}
+
 template <typename Result, typename Start>
-Result LogConsole::Run(const Start& start) {
-  std::optional<Result> result;
-  Process& process = host_.Start("command", [&](io::Environment& environment) {
+Result LogConsole::Run(const Start& start, bool lives_on) {
+  const auto result = std::make_shared<std::optional<Result>>();
+  const auto answer = [&world = world_, result](auto got) {
+    if (result->has_value()) world.Fail("a command ends twice");
+    *result = got;
+  };
+  const std::string name = absl::StrCat("command", host_.processes().size());
+  Process& process = host_.Start(name, [&](io::Environment& environment) {
     auto command = std::make_unique<ConsoleCommand>();
-    command->work = start(environment, [&result](auto got) { result = got; });
+    command->work = start(environment, answer);
     return command;
   });
-  if (!world_.RunUntil([&] { return result.has_value(); },
+  if (!world_.RunUntil([&] { return result->has_value(); },
                        std::chrono::seconds(30))) {
     world_.FailStuck("a command does not end");
   }
-  process.Terminate();
-  return result ? *result : Result(absl::CancelledError("the run has failed"));
+  if (!lives_on) process.Terminate();
+  return *result ? **result
+                 : Result(absl::CancelledError("the run has failed"));
 }
 
 std::vector<io::Endpoint> LogConsole::EndpointsOf(
@@ -91,10 +104,12 @@ absl::Status LogConsole::Change(log_tool::ReplicaChange::Goal goal, int replica,
                                 const std::vector<int>& servers) {
   const log_tool::ReplicaChange::Options options = {
       goal, log_.address(replica).ip, IpsOf(servers), std::chrono::seconds(10)};
-  return Run<absl::Status>([&](io::Environment& environment, auto done) {
-    return std::make_shared<log_tool::ReplicaChange>(environment, HostLog(),
-                                                     options, done);
-  });
+  return Run<absl::Status>(
+      [&](io::Environment& environment, auto done) {
+        return std::make_shared<log_tool::ReplicaChange>(environment, HostLog(),
+                                                         options, done);
+      },
+      /*lives_on=*/true);
 }
 
 }  // namespace quorate::sim

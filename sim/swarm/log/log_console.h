@@ -18,13 +18,15 @@ namespace quorate::sim {
 class LogConsole {
  public:
   LogConsole(World& world, LogCluster& log);
+  ~LogConsole();
 
   // A refusal by the replica is returned as an error.
   absl::StatusOr<log::AdminReply> Ask(const std::vector<int>& servers,
                                       const log::AdminRequest& request);
   absl::StatusOr<log::LogStatusProto> Status(const std::vector<int>& servers);
   absl::StatusOr<log_tool::LogView> Survey(const std::vector<int>& servers);
-  // The change gives up after ten seconds.
+  // The change gives up after ten seconds. Its object lives on after the
+  // answer, and must do nothing more.
   absl::Status Change(log_tool::ReplicaChange::Goal goal, int replica,
                       const std::vector<int>& servers);
 
@@ -32,7 +34,7 @@ class LogConsole {
   // `start` receives an environment and a callback, and returns the object that
   // does the work.
   template <typename Result, typename Start>
-  Result Run(const Start& start);
+  Result Run(const Start& start, bool lives_on = false);
   std::vector<io::Endpoint> EndpointsOf(const std::vector<int>& servers) const;
   std::vector<std::string> IpsOf(const std::vector<int>& servers) const;
   log_tool::HostLog HostLog() const;

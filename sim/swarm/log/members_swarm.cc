@@ -6,6 +6,7 @@
 // does;
 // * `mesos recover` forces a log only without a majority, a witness of a leader
 //   and an objection, and brings the other hosts back;
+// * a member needs no join token, and one from a backup is quarantined;
 // * after each step, every replica reports the truth (status_checks.h).
 
 #include "sim/swarm/log/members_swarm.h"
@@ -107,10 +108,13 @@ class MembersSwarm {
     facts_.cluster_id = log_.status(0).cluster_id;
     for (uint64_t i = 0; i < plan_.at("steps") && !world_.failure(); ++i) {
       if (OneIn(3)) Truncate();
+      if (plan_.at("other-token") != 0 && OneIn(2)) MistypeToken();
       Shuffle();
       Step();
       CheckService();
     }
+    if (plan_.at("restore") != 0 && facts_.quorum > 1 && !world_.failure())
+      RestoreDisk();
   }
 
  private:
@@ -230,6 +234,20 @@ class MembersSwarm {
     CheckService();
   }
 
+  void RestartWithToken(int i, const char* token) {
+    log_.Kill(i);
+    log_.SetJoinToken(i, token);
+    Start(i);
+  }
+
+  // Only a replica that wants to join needs the token.
+  void MistypeToken() {
+    RestartWithToken(members_.back(), "mistyped");
+    CheckService();
+    RestartWithToken(members_.back(), kJoinToken);
+    CheckService();
+  }
+
   void Grow() {
     const int quorum = facts_.quorum + 1;
     if (OneIn(2)) {
@@ -278,19 +296,30 @@ class MembersSwarm {
     AwaitChange(kPlainDelay, "an empty replica replaces its predecessor");
   }
 
+  // The witnesses of a disk's later starts remember them through their own
+  // restarts.
+  void RestoreDisk() {
+    Shuffle();
+    const int restored = members_.back();
+    log_.Kill(restored);
+    const FileSystem::NodePtr backup = log_.Backup(restored);
+    Start(restored);
+    CheckService();
+    for (const int i : members_) Stop(i);
+    log_.Restore(restored, backup);
+    for (const int i : members_) Start(i);
+    world_.RunFor(2s);
+    Require(log_.Quarantined(restored), "a restored disk votes");
+  }
+
   void ReplaceHost() {
     RetireOne();
     world_.RunFor(3s);
     const int i = members_.emplace_back(log_.Add(facts_.quorum));
-    const auto restart_with = [this, i](const char* token) {
-      log_.Kill(i);
-      log_.SetJoinToken(i, token);
-      Start(i);
-    };
     if (OneIn(2)) {
-      restart_with("mistyped");
+      RestartWithToken(i, "mistyped");
       Hold(kReplacementDelay + kChangeSlack, "without the join token");
-      restart_with(kJoinToken);
+      RestartWithToken(i, kJoinToken);
     }
     AwaitChange(kReplacementDelay, "a new host replaces a silent member");
   }
@@ -447,6 +476,9 @@ Plan DrawMembersPlan(uint64_t seed) {
   Plan plan;
   plan.Add({"quorum", Plan::Kind::kSize, kQuorums[random->Below(5)], 1, 3});
   plan.Add({"steps", Plan::Kind::kSize, 1 + random->Below(3), 1, 50});
+  const uint64_t other_token = random->Below(3) == 0 ? 1 : 0;
+  plan.Add({"other-token", Plan::Kind::kOption, other_token, 0, 1});
+  plan.Add({"restore", Plan::Kind::kOption, random->Below(2), 0, 1});
   return plan;
 }
 

@@ -111,10 +111,24 @@ class OfflineTools {
                 summary->blind == (model_.blind_below > 0) &&
                 summary->salvaged == disk_.io().Stat(salvaged).ok(),
             "a summary differs from the replica");
-    Expect(log_tool::Summarize(disk_.io(), "/var").status(), Code::kNotFound,
-           "a summary of another directory");
+    MistakeDirectory();
     Expect(log_tool::Format(disk_.io(), options_.directory, random_).status(),
            Code::kAlreadyExists, "formatting a replica");
+  }
+
+  // No command leaves anything in a directory that holds no replica.
+  void MistakeDirectory() {
+    io::Disk& disk = disk_.io();
+    const std::vector<std::string> before = disk.List("/var").value();
+    for (const absl::Status& status :
+         {log_tool::Summarize(disk, "/var").status(),
+          log_tool::ForEachSlot(disk, "/var", 0, kNoEnd, [](const auto&) {}),
+          log_tool::Backup(disk, "/var", kBackupFile).status(),
+          log_tool::Force(disk, "/var").status()}) {
+      Expect(status, Code::kNotFound, "a command on another directory");
+    }
+    Require(disk.List("/var").value() == before,
+            "a command changes a directory without a replica");
   }
 
   // The replica holds `entries`, and then a membership of itself alone.

@@ -1,6 +1,7 @@
 #include "sim/swarm/log/replica_disk.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -45,7 +46,21 @@ void ReplicaDisk::Arm(Trouble trouble, uint64_t calls) {
   calls_left_ = 1 + random_->Below(calls);
 }
 
+void ReplicaDisk::BreakSector() {
+  std::vector<std::string> names = {"journal.0", "journal.1"};
+  const auto records = disk_.List(InReplica("records"));
+  for (const std::string& name : records.value_or(std::vector<std::string>()))
+    names.push_back("records/" + name);
+  const std::string& name = names[random_->Below(names.size())];
+  unreadable_ = files_.Find(InReplica(name), true).value_or(nullptr);
+  if (unreadable_ == nullptr) return;
+  const uint64_t last = unreadable_->content.size() / FileSystem::kSectorBytes;
+  unreadable_->unreadable = {random_->Below(last + 1)};
+}
+
 void ReplicaDisk::Disarm() {
+  if (const auto file = std::exchange(unreadable_, nullptr))
+    file->unreadable.clear();
   calls_left_ = 0;
   troubled_ = false;
   files_.failing_writes = files_.failing_syncs = 0;

@@ -33,7 +33,14 @@ class ReplicaDisk {
   void Arm(Trouble trouble, uint64_t calls);
   // Whether the trouble has begun.
   bool troubled() const { return troubled_; }
+  // Makes a sector of the journal or of the records unreadable.
+  void BreakSector();
+  // Ends the trouble, and mends that sector.
   void Disarm();
+  // Lets the files grow by this many bytes; 0 lifts the limit.
+  void LeaveSpace(uint64_t bytes) {
+    files_.capacity = bytes == 0 ? 0 : files_.used() + bytes;
+  }
   // This and the damage require that no file is open.
   void LosePower() { files_.LosePower(*random_); }
 
@@ -57,6 +64,7 @@ class ReplicaDisk {
   Trouble trouble_ = Trouble::kDeath;
   uint64_t calls_left_ = 0;
   bool troubled_ = false;
+  FileSystem::NodePtr unreadable_;
   // True once a frame may have lost the same sector in both of its copies.
   bool journal_is_worn_ = false;
 };
