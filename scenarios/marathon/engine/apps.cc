@@ -516,9 +516,7 @@ void CrashAContainer(User& u) {
 }
 
 // Failures in the grace period leave no trace, and those after it count.
-void StartSlowly(User& u) {
-  App app("web", u.Draw(1, 2));
-  app.HealthCheck(u.OneOf({Check::kCommand, Check::kHttp, Check::kHttp}), 1);
+void PassTheGracePeriod(User& u, App app) {
   app.starts_healthy = false;
   const std::string deployment = u.Put(app);
   u.AwaitShown(app, {"not yet healthy", StrCat("'running':", app.instances)});
@@ -530,6 +528,22 @@ void StartSlowly(User& u) {
   for (Task* task : u.tasks.Running(app)) task->SetHealthy(true);
   u.AwaitEnd(deployment, "succeeded", 5s);
   u.RequireDeployed(app);
+  const io::Instant since = u.world.now();
+  Task& sick = u.AnyTask(app);
+  sick.SetHealthy(false);
+  u.Await([&] { return !sick.runs(); }, 3s, "a success ends the grace period");
+  u.RequireEvent("unhealthy_instance_kill_event", {sick.instance_id()}, since);
+  u.Await([&] { return u.tasks.Count(app) == app.instances; }, 5s,
+          "an unhealthy task is replaced at once");
+  for (Task* task : u.tasks.Running(app)) task->SetHealthy(true);
+  u.AwaitRunning(app);
+}
+
+void StartSlowly(User& u) {
+  for (const Check kind : {Check::kCommand, Check::kHttp}) {
+    App app(kind == Check::kHttp ? "web" : "worker", u.Draw(1, 2));
+    PassTheGracePeriod(u, WithLongBackOff(app.HealthCheck(kind, 1)));
+  }
 }
 
 // The results of a general check are shown, and end no task.

@@ -157,16 +157,16 @@ void LoseAVolumesHost(User& u) {
   u.Silence(host, /*power_off=*/true);
   u.world.RunFor(100s);
   AwaitListed(u, db, 1, {"'unreachable'", "hostSilent"});
+  const std::string place = (db.is_named() ? "is on " : "are on ") + host.ip();
   const int event = u.Draw(0, 2);
   if (event == 1) {
     u.TellMaster("MARK_AGENT_GONE", host);
     u.AwaitHistory("host:" + host.ip(), "lost", "removed");
-    u.AwaitShown(db.app,
-                 {host.ip(), db.is_named() ? "is on" : "marked as gone"}, 40s);
+    u.AwaitShown(db.app, {place, db.is_named() ? "" : "marked as gone"}, 40s);
   } else if (event == 2 && !db.app.is_pod) {
     u.Accepted("DELETE", db.app.Path() + "/tasks");
-    u.AwaitShown(db.app, {host.ip(), db.is_named() ? "does not answer"
-                                                   : "start agent " + id});
+    u.AwaitShown(db.app, {place, db.is_named() ? "does not answer"
+                                               : "start agent " + id});
   }
   u.RequireQuiet(30s, "no instance starts without its volumes");
   if (u.Toss()) u.RestartMarathon();
@@ -211,7 +211,8 @@ void DetachAndAdopt(User& u) {
   u.Refused("not reserved for its role", "PUT", adopt, adoption("", "[]"));
   u.Accepted("PUT", adopt, adoption("", resources));
   u.Put(db.app);
-  u.AwaitShown(db.app, {"has not moved to this cluster"});
+  u.AwaitShown(db.app,
+               {"are on " + host.ip(), "has not moved to this cluster"});
   u.Checkpoint();
   u.RequireQuiet(15s, "an adopted instance waits for its agent");
   u.Accepted("PUT", adopt, adoption(host.id(), resources));
