@@ -292,8 +292,14 @@ bool AgentOperator::ActAsMaster(const std::string& verb,
   } else if (verb == "command") {
     Send(text);
     result_.clear();
-    for (const wire::AgentMessage& message : Listen())
-      AddMessage(message, "", result_);
+    for (const wire::AgentMessage& message : Listen()) {
+      const mesos::v1::TaskStatus& status = message.status_update().status();
+      if (message.has_status_update()) {
+        AddMessage(status, "update." + status.task_id().value(), result_);
+      } else {
+        AddMessage(message, "", result_);
+      }
+    }
     result_["executors"] = absl::StrJoin(executors_, " ");
   } else if (verb == "master") {
     w_.script.answers = text == "answers";
