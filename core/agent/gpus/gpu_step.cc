@@ -108,6 +108,12 @@ void ApplyAssignment(GpuAssignment assignment, Launch& launch) {
       std::make_shared<DeviceEdits>(std::move(assignment.edits));
 }
 
+// Unlike an error of the disk, it lasts until the operator corrects the file.
+bool IsFaultOfFile(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) || absl::IsNotFound(status) ||
+         absl::IsFailedPrecondition(status);
+}
+
 }  // namespace
 
 absl::Status CheckGpuCount(size_t found, const GpuStep::Options& options) {
@@ -150,7 +156,9 @@ void GpuStep::TryToAssign(Launch& launch, size_t count, const Done& done) {
         absl::StatusOr<std::vector<Gpu>> gpus = ReadGpus(disk, options_.files);
         if (gpus.ok()) {
           known_ = *std::move(gpus);
-        } else if (count > 0) {
+        } else if (count > 0 ||
+                   (known_.empty() && !IsFaultOfFile(gpus.status()))) {
+          // Without any list, the task would see the GPUs of other tasks.
           return gpus.status();
         } else {
           LOG(WARNING) << gpus.status().message();

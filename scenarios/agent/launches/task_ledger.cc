@@ -221,13 +221,6 @@ void TaskLedger::OnStart(const io::ContainerSpec& spec) {
     if (!line->key.empty() && !IsAboutStatus(*line))
       ApplyFact(*line, task.variables, expected);
   }
-  // An agent that has never been able to read the CDI files hides no GPU.
-  if (task.saw_disk_errors && !task.traits.contains("gpu")) {
-    std::erase_if(expected, [&given](const auto& fact) {
-      return fact.first.starts_with("bind./dev/gpu") &&
-             !given.contains(fact.first);
-    });
-  }
   const std::string difference = DifferenceOf(expected, given);
   if (!difference.empty()) Fail(task, "gets a container that" + difference);
 }
