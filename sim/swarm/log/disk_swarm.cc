@@ -280,8 +280,9 @@ class ReplicaDiskSwarm {
 
   absl::Status Open() {
     auto storage = log::Storage::Open(disk_.io(), options_);
-    if (storage.ok()) storage_ = *std::move(storage);
-    return storage.status();
+    if (!storage.ok()) return storage.status();
+    storage_ = *std::move(storage);
+    return absl::OkStatus();
   }
 
   // Starts the replica until a start is not interrupted.
