@@ -44,7 +44,7 @@ class ReplicaDisk {
   // This and the damage require that no file is open.
   void LosePower() { files_.LosePower(*random_); }
 
-  // Damages one kind of the replica's files, and returns what that excuses.
+  // Damages one kind of the replica's files, and describes the damage.
   Harm Damage();
   // Damages each of the superblock's copies but `spared`.
   void DamageSuperblock(int spared);

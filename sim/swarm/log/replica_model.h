@@ -14,7 +14,7 @@
 
 namespace quorate::sim {
 
-// The damage since the last start. None of it excuses a vote that is missing
+// The damage since the last start. None of it permits a vote that is missing
 // without a trace, or a wrong entry.
 enum class Harm {
   kNone,
