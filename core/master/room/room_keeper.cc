@@ -8,9 +8,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/allocator/quota_book.h"
+#include "core/api/task_state.h"
 #include "core/budget/decoded_size.h"
 #include "core/master/hosts/agent_attributes.h"
 #include "core/master/state/events.h"
+#include "core/volume_protocol/mount.h"
 #include "core/wire/room/room.h"
 
 namespace quorate::master {
@@ -20,6 +22,8 @@ using RoomCapability = mesos::v1::FrameworkInfo::Capability;
 
 constexpr io::Duration kRoomTick = std::chrono::seconds(1);
 constexpr io::Duration kSurveyPause = std::chrono::seconds(3);
+// It covers a restart, and the back-off after the first twenty crashes.
+constexpr io::Duration kVacancyTime = std::chrono::seconds(20);
 // A tick begins no further survey after this many agents and tasks.
 constexpr size_t kWorkPerTick = 20'000;
 constexpr size_t kWorkPerCandidate = 10;
@@ -29,6 +33,17 @@ bool IsBatch(const Framework& framework) {
   return std::ranges::any_of(
       framework.info.labels().labels(),
       [](const auto& label) { return label.key() == wire::kBatchFramework; });
+}
+
+std::vector<std::string> VolumesUsedBy(const Task& task) {
+  mesos::v1::Task record;
+  task.info.Unpack(&record);
+  std::vector<std::string> names;
+  for (const mesos::v1::Volume& volume : record.container().volumes()) {
+    const std::optional<volumes::Mount> mount = volumes::MountOf(volume);
+    if (mount && mount->copy.empty()) names.push_back(mount->name);
+  }
+  return names;
 }
 
 RoomSize RequestedSize(const wire::RoomRequest& request) {
@@ -106,6 +121,39 @@ std::string DescribeRemedy(const Waiter& waiter, const RoomPlan* held,
 }
 
 }  // namespace
+
+RoomKeeper::RoomKeeper(Context& context, Offers& offers)
+    : context_(context), offers_(offers) {
+  context_.cluster.AddObserver(this);
+}
+
+RoomKeeper::~RoomKeeper() { context_.cluster.RemoveObserver(this); }
+
+// The advice reaches the batch frameworks before the offer of the task's
+// resources, which is made in a later turn of the event loop.
+void RoomKeeper::OnTaskUpdated(const Task& task) {
+  const auto is_run = [this](const Waiter* waiter) {
+    return batch_.contains(waiter->framework_id);
+  };
+  if (line_.empty() || !api::IsTerminal(task.info.state()) ||
+      batch_.contains(task.framework_id()) ||
+      std::ranges::none_of(line_, is_run))
+    return;
+  const std::vector<std::string> names = VolumesUsedBy(task);
+  if (names.empty()) return;
+  for (const std::string& name : names) {
+    vacancies_[{task.agent_id(), name}] = {
+        next_number_++, context_.clock().Now() + kVacancyTime};
+  }
+  Refresh();
+  SendAdvice(/*polls=*/false);
+}
+
+void RoomKeeper::OnTaskAdded(const Task& task) {
+  if (vacancies_.empty() || batch_.contains(task.framework_id())) return;
+  for (const std::string& name : VolumesUsedBy(task))
+    vacancies_.erase({task.agent_id(), name});
+}
 
 bool RoomKeeper::OnReport(const Framework& framework, const std::string& data) {
   wire::RoomReport report;
@@ -233,6 +281,9 @@ void RoomKeeper::Refresh() {
     const Framework* framework = context_.cluster.FindFramework(entry.first);
     return framework == nullptr || !framework->connected() ||
            context_.clock().Now() > entry.second.reported_at + wire::kRoomLease;
+  });
+  std::erase_if(vacancies_, [this](const auto& entry) {
+    return context_.clock().Now() >= entry.second.until;
   });
   BatchFrameworks before = std::exchange(batch_, {});
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
@@ -364,12 +415,15 @@ void RoomKeeper::SendAdvice(bool polls) {
     if (waiter->hold) holds.push_back(waiter->hold->number);
     any_short |= waiter->need.may_preempt;
   }
+  for (const auto& [key, vacancy] : vacancies_) holds.push_back(vacancy.number);
   const bool has_news = std::exchange(announced_holds_, holds) != holds ||
                         (polls && (any_short || !holds.empty()));
   for (const auto& [id, tasks] : batch_) {
     if (!has_news && !unsent_.contains(id)) continue;
     wire::RoomAdvice& advice = unsent_[id];
     advice.set_wants_preemptible(polls && any_short);
+    for (const auto& [key, vacancy] : vacancies_)
+      advice.add_holds()->set_agent_id(key.first);
     for (const Waiter* waiter : line_) {
       if (!waiter->hold) continue;
       wire::RoomAdvice::Hold& hold = *advice.add_holds();

@@ -6,19 +6,21 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/master/offers/offers.h"
 #include "core/master/room/waiter.h"
 #include "core/master/state/context.h"
+#include "core/master/state/observer.h"
 #include "core/wire/room/room.pb.h"
 
 namespace quorate::master {
 
-class RoomKeeper {
+class RoomKeeper : private ClusterObserver {
  public:
-  RoomKeeper(Context& context, Offers& offers)
-      : context_(context), offers_(offers) {}
+  RoomKeeper(Context& context, Offers& offers);
+  ~RoomKeeper() override;
 
   // `data` is a wire::RoomReport. Returns false, and changes nothing, if it is
   // malformed or exceeds the limits.
@@ -29,6 +31,17 @@ class RoomKeeper {
     io::Instant reported_at;
     std::map<std::string, Waiter> waiters;  // By id.
   };
+
+  // A hold for the next task of a service that cannot leave its agent.
+  struct Vacancy {
+    uint64_t number = 0;
+    io::Instant until;
+  };
+
+  // While runs wait, the end of a service's task with a named volume begins a
+  // vacancy. The launch of the volume's next user ends it.
+  void OnTaskUpdated(const Task& task) override;
+  void OnTaskAdded(const Task& task) override;
 
   void Update(const wire::RoomRequest& request, Waiter& waiter);
   void OnChoice(Waiter& waiter, const std::string& agent_id,
@@ -53,6 +66,8 @@ class RoomKeeper {
   std::map<std::string, Client> clients_;  // By framework id.
   std::vector<Waiter*> line_;              // All waiters, by place.
   BatchFrameworks batch_;
+  // By agent id and volume name.
+  std::map<std::pair<std::string, std::string>, Vacancy> vacancies_;
   std::map<std::string, wire::RoomAdvice> unsent_;  // By framework id.
   std::vector<uint64_t> announced_holds_;
   uint64_t next_number_ = 1;

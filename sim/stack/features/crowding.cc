@@ -1,4 +1,4 @@
-// Another team's apps take all free memory, and have more instances waiting.
+// Another team's apps take all free memory. More instances and a job wait.
 // The operator then restarts an app of the shop, or the database crashes.
 // capacity.cc checks that no app goes below its minimum.
 //
@@ -97,14 +97,23 @@ class Crowding final : public AdminFeature {
           .IgnoreError();  // Under faults, the hosts may then keep some room.
       stack_.world.RunFor(3s);
     }
+    Call("POST /v1/scheduler/iso8601",
+         R"({"name":"pay-crowd","runAsUser":"pay","retries":0,"cpus":0.01,)"
+         R"("mem":32,"command":"sleep 1000000"})")
+        .IgnoreError();
+    stack_.world.RunFor(8s);
   }
 
   void Disperse() {
+    const auto deletes = [this](const std::string& target) {
+      const absl::Status status = Call("DELETE " + target).status();
+      return status.ok() || absl::IsNotFound(status);
+    };
     for (int i = 0; i < 100 && is_crowded_ && !stack_.world.failure(); ++i) {
-      const absl::Status status =
-          Call("DELETE /v2/groups/pay/crowd?force=true").status();
+      const bool are_gone = deletes("/v1/scheduler/job/pay-crowd") &&
+                            deletes("/v2/groups/pay/crowd?force=true");
       stack_.world.RunFor(5s);
-      is_crowded_ = !status.ok() && !absl::IsNotFound(status);
+      is_crowded_ = !are_gone;
     }
   }
 
