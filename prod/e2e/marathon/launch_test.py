@@ -53,6 +53,7 @@ class LaunchTest(MarathonTest):
         await_true("the failure names the secret", lambda: "absent" in str(
             self.get("/v2/apps/locked")["app"].get("lastTaskFailure")))
 
+    @unittest.skipUnless(os.geteuid() == 0, "mounting a volume needs root")
     def test_the_containers_of_a_pod_share_a_volume(self):
         commands = {
             "writer": "echo $MARATHON_CONTAINER_ID > shared/name",
