@@ -116,7 +116,7 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
                     ignore=shutil.ignore_patterns("BUILD.bazel"),
                     copy_function=shutil.copyfile)
     for file in (source / "prod/examples/postgres").glob("*.*"):
-        shutil.copyfile(file, new_file(
+        shutil.copy(file, new_file(
             stage / "quorate/usr/share/quorate/examples/postgres" / file.name))
     for package, patterns in _SERVICES.items():
         _add_programs(package, binaries, stage / package, built, target)
