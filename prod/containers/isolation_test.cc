@@ -26,6 +26,7 @@
 #include "prod/containers/cgroups/cgroup.h"
 #include "prod/containers/containers.h"
 #include "prod/disk/disk.h"
+#include "prod/runtime/fork_server.h"
 
 namespace quorate::prod {
 namespace {
@@ -650,6 +651,29 @@ TEST_P(ForkServerTest, ASupervisorOfAnotherReleaseStillWorks) {
   Restart();
   EXPECT_TRUE(Runs(Start("a", "sleep 1000")));
   EXPECT_EQ(ServerPid(), 0);
+}
+
+// The launcher's ends of all pipes close when it exits.
+TEST_P(ForkServerTest, AProgramStartsIfItsLauncherExitsAfterReleasingIt) {
+  ForkServer server;
+  absl::StatusOr<Child> child =
+      ForkThrough(server, {.program = "/bin/sh",
+                           .arguments = {"sh", "-c", "exit 7"},
+                           .directory = directory_,
+                           .stdout_path = directory_ + "/a.out",
+                           .stderr_path = directory_ + "/a.err",
+                           .supervisor = options_.supervisor,
+                           .exit_file = directory_ + "/a.exit"});
+  ASSERT_TRUE(child.ok()) << child.status();
+  char byte = 0;
+  ASSERT_TRUE(Await(
+      [&] { return byte != 0 || read(child->report.get(), &byte, 1) == 1; }));
+  child->report.reset();
+  child->main_pid.reset();
+  ASSERT_EQ(write(child->go.get(), "g", 1), 1);
+  int status = 0;
+  ASSERT_EQ(waitpid(child->pid, &status, 0), child->pid);
+  EXPECT_EQ(status, W_EXITCODE(7, 0));
 }
 
 TEST_P(ForkServerTest, PassesLargeEnvironmentsAndNoDescriptors) {

@@ -299,7 +299,12 @@ void CloseAllButReport(const ForkPlan& plan) {
 void ReportMainPid(const ForkPlan& plan) {
   char text[kPidTextBytes];
   const ssize_t size = readlink("/proc/self", text, sizeof(text));
-  if (size > 0) (void)!write(plan.main_pid, text, size);
+  // The launcher may have exited. A blocked SIGPIPE would stay pending and kill
+  // the program, but ignoring the signal discards it.
+  if (size > 0 && write(plan.main_pid, text, size) < 0) {
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGPIPE, SIG_DFL);
+  }
 }
 
 // Returns only after an error.
