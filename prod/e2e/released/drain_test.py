@@ -75,7 +75,7 @@ class MixedHostsTest(JoinedHostsTest):
         first.start("agent")
         self.assertIn("was removed", self.mesos("leave", host.name))
         self.assertNotIn(host.name, self.mesos("hosts"))
-        self.assertRegex(self.mesos("tasks"), "app.*" + first.ip)
+        self.assertRegex(self.mesos("tasks"), "app.*" + first.name)
 
     def test_a_host_leaves_under_an_older_master(self):
         self.leave_beside("mesos-master")
