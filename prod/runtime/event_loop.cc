@@ -142,7 +142,9 @@ bool EventLoop::RunTimers(const std::function<bool()>& between) {
 
 bool EventLoop::RunFd(const epoll_event& event,
                       const std::function<bool()>& between) {
-  const auto it = fds_.find(event.data.u64);
+  // The struct is packed, so a reference to its field would be misaligned.
+  const uint64_t id = event.data.u64;
+  const auto it = fds_.find(id);
   if (it == fds_.end()) return false;  // Removed since it was reported.
   const std::shared_ptr<Watched> watched = it->second;
   watched->callback(event.events);
