@@ -59,6 +59,8 @@ class Failures:
             old.await_end()
             self.assertRegex(old.log(), "lost leadership")
             old.start()
+            await_true("its replica is back",
+                       lambda: old.role() in ("leading", "following"))
             # One of the others: nobody minds.
             leader = cluster.await_leader()
             other = next(m for m in cluster.masters if m is not leader)
