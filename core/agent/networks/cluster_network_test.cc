@@ -33,8 +33,12 @@ class LeasesTest : public testing::Test {
                : status.ToString();
   }
 
-  const Service& AddService(const std::string& id, const std::string& name,
-                            const char* instance = "") {
+  Service ServiceOf(const std::string& id) {
+    return leases_.table()[kServicePrefix + id].service();
+  }
+
+  Service AddService(const std::string& id, const std::string& name,
+                     const char* instance = "") {
     Service service;
     service.add_networks("/shop");
     service.add_names(name);
@@ -43,7 +47,7 @@ class LeasesTest : public testing::Test {
       service.add_instances(*address);
     }
     EXPECT_TRUE(leases_.PutService(kServicePrefix + id, service).ok());
-    return leases_.table()[kServicePrefix + id].service();
+    return ServiceOf(id);
   }
 
   void AddServices(int count) {
@@ -74,24 +78,22 @@ TEST_F(LeasesTest, AForgottenHostGetsItsSubnetOnlyIfThatIsFree) {
 TEST_F(LeasesTest, AWiderRangeServesThoseWhoWaitAndMovesNothing) {
   AddHost("a");
   AddServices(255);
-  const Service& late = AddService("late", "late", "10.8.1.2");
-  EXPECT_EQ(late.address(), 0);
+  EXPECT_EQ(AddService("late", "late", "10.8.1.2").address(), 0);
   EXPECT_THAT(Configure("10.64.0.0/16").ToString(),
               HasSubstr("is not applied"));
   ASSERT_TRUE(Configure("10.8.0.0/16").ok());
   leases_.ServeWaiting();
   EXPECT_EQ(AddHost("a"), "10.8.1.0");
-  EXPECT_EQ(AddressText(late.address()), "10.8.2.0");
+  EXPECT_EQ(AddressText(ServiceOf("late").address()), "10.8.2.0");
 }
 
 TEST_F(LeasesTest, AnOlderAppCannotTakeANameThatIsInUse) {
   AddService("old", "old");
   AddService("new", "db");
-  const Service& old = AddService("old", "db");
-  EXPECT_THAT(old.names(), ElementsAre());
+  EXPECT_THAT(AddService("old", "db").names(), ElementsAre());
   leases_.Remove("service new");
   leases_.ServeWaiting();
-  EXPECT_THAT(old.names(), ElementsAre("db"));
+  EXPECT_THAT(ServiceOf("old").names(), ElementsAre("db"));
 }
 
 TEST_F(LeasesTest, TextThatCouldChangeAConfigurationIsRefused) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "absl/strings/match.h"
@@ -82,12 +83,13 @@ TEST_P(ChecksTest, ZeroFailuresNeverKillsAndFallsSilent) {
 TEST_P(ChecksTest, AHangingCommandTimesOutAndIsKilled) {
   w.Run(MakeTask("t", "sleep 1000",
                  HealthCheck(R"("command":{"value":"sleep 500"})", 0)));
-  int ended = 0;
-  w.agent_host.containers().on_command_ended = [&](auto&&...) { ++ended; };
+  // The task's command ends after this function, with its host.
+  const auto ended = std::make_shared<int>(0);
+  w.agent_host.containers().on_command_ended = [=](auto&&...) { ++*ended; };
   ASSERT_HISTORY("t", "STARTING RUNNING RUNNING- RUNNING-");
   EXPECT_EQ(w.Last("t").message(),
             "COMMAND health check failed: timed out after 2 s");
-  EXPECT_EQ(ended, 2);
+  EXPECT_EQ(*ended, 2);
 }
 
 TEST_P(ChecksTest, HttpIsHealthyFrom200To399) {
