@@ -180,7 +180,7 @@ struct DeploymentProgress {
   std::vector<AppSummary> actions;  // The apps of the current step.
   std::string reason;
   std::string rollback_id;  // The deployment that undoes this one.
-  // The unsuccessful run of a one-shot app, or empty.
+  // The task whose output may explain a failure, or empty.
   std::string task_id;
   std::string agent_id;
   std::string rollback_of;  // The deployment that this one undoes.

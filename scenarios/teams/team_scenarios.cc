@@ -258,6 +258,25 @@ SCENARIO(Teams, MarathonKeepsTeamsApartThroughFailoversAndReloads) {
   c.Insist("bob", {"GET", "/v2/tasks"}, "TASK_RUNNING");
 }
 
+SCENARIO(Teams, AnOldOutcomeNamesNoTaskOfAnotherTeam) {
+  marathon::MarathonOptions options;
+  options.engine.max_versions = 2;
+  TeamCluster c(world, "Marathon", marathon::NewFactory(options));
+  const json::Value accepted = c.Insist(
+      "bob", {"PUT", "/v2/apps/pay/ledger",
+              "{'user': 'pay', 'cpus': 0.1, 'mem': 16, 'cmd': 'exit 1', "
+              "'labels': {'QUORATE_MODE': 'once'}}"});
+  const TeamRequest outcome = {
+      "GET",
+      StrCat("/v2/quorate/deployments/", accepted["deploymentId"].AsString())};
+  EXPECT_NOW(StrContains(
+      c.Insist("bob", outcome, "\"failed\"")["taskId"].AsString(), kPayMarker));
+  for (const char* app : {"/v2/apps/shop/web", "/v2/apps/shop/api"})
+    c.Insist("alice",
+             {"PUT", app, "{'user': 'shop', 'instances': 0, 'cmd': 'true'}"});
+  EXPECT_NOW(c.Insist("alice", outcome, "\"failed\"")["taskId"].is_null());
+}
+
 SCENARIO(Teams, ChronosKeepsTeamsApartThroughFailoversAndReloads) {
   TeamCluster c(world, "Chronos", chronos::NewFactory({}));
   const auto job = [](const std::string& name, const std::string& user) {

@@ -1,6 +1,7 @@
 #include "core/cli/commands/deployments.h"
 
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
@@ -15,13 +16,16 @@ namespace {
 
 // The output is read with the user's own rights. The deployment's outcome,
 // which more users may see, only names the task.
-void ShowFailedRun(Session& session, const DeployResult& result) {
+void ShowFailedTask(Session& session, const DeployResult& result) {
   constexpr uint64_t kLines = 40;
-  session.Progress(
-      absl::StrCat("the last output of task ", Printable(result.task_id), ":"));
+  bool has_heading = false;
   const auto print = [&](const std::vector<std::string>& lines) {
-    for (const std::string& line : lines)
+    for (const std::string& line : lines) {
+      if (!std::exchange(has_heading, true))
+        session.Progress(
+            Printable("the last output of task " + result.task_id + ":"));
       session.Progress("  " + Printable(line));
+    }
   };
   Session::Client& relay = session.marathon();
   LineSplitter lines[2];  // Of stdout and stderr.
@@ -87,7 +91,7 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
         [&](const std::string& line) { session.Progress(line); }, done);
   });
   if (result.kind == DeployResult::Kind::kError) session.Fail(result.message);
-  if (!result.task_id.empty()) ShowFailedRun(session, result);
+  if (!result.task_id.empty()) ShowFailedTask(session, result);
   return result;
 }
 

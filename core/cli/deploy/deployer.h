@@ -63,7 +63,7 @@ struct DeployResult {
   std::string deployment_id;          // Empty if there was none.
   json::Value dry_run;                // Null if the definition was rejected.
   std::vector<std::string> warnings;  // The lines that were printed for them.
-  // The unsuccessful run of a one-shot app, or empty.
+  // The task whose output may explain a failure, or empty.
   std::string task_id = {};
   std::string agent_id = {};
   // The older deployments that go on now that this one has ended.

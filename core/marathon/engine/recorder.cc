@@ -140,9 +140,12 @@ void Recorder::OnEvent(const Event& event) {
 void Recorder::OnDeploymentEnded(const Event& event) {
   const auto& specs = event.plan->change->specs;
   if (event.type == Event::Type::kDeploymentSuccess) {
+    const char* message = event.plan->rollback_of.empty()
+                              ? "the deployment has succeeded"
+                              : "the rollback has succeeded";
     for (const auto& [id, change] : specs) {
       if (change.Restarts() || !change.before)
-        Add({id, happened::kDeployed, "the deployment has succeeded"});
+        Add({id, happened::kDeployed, message});
     }
     return;
   }

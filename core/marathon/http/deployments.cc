@@ -45,7 +45,8 @@ const Deployment* FindDeployment(const Call& call) {
 }
 
 // An outcome does not say whose it is. Once its change is no longer kept, any
-// caller that knows its id sees it, but without the reason, which names an app.
+// caller that knows its id sees it, but without the reason and the task, which
+// name an app.
 std::optional<DeploymentOutcome> FindOutcome(const Call& call) {
   const DeploymentOutcome* found = call.state().FindOutcome(call.name);
   if (found == nullptr) return std::nullopt;
@@ -54,7 +55,8 @@ std::optional<DeploymentOutcome> FindOutcome(const Call& call) {
     return ReadsAllOf(call, *change) ? std::optional(*found) : std::nullopt;
   }
   DeploymentOutcome outcome = *found;
-  if (!call.Reads(kRootId)) outcome.reason.clear();
+  if (!call.Reads(kRootId))
+    outcome.reason = outcome.task_id = outcome.agent_id = "";
   return outcome;
 }
 

@@ -53,7 +53,7 @@ struct DeploymentOutcome {
   std::string reason;       // Empty for kSucceeded.
   std::string rollback_id;  // The deployment that rolls it back, if any.
   io::WallTime finished_at;
-  // The run of a one-shot app whose output may explain a failure, or empty.
+  // The task whose output may explain a failure, or empty.
   std::string task_id;
   std::string agent_id;
 };

@@ -117,6 +117,8 @@ struct Workload {
   bool verifying = false;
   // Describes such a failure, until the deployment ends in the same turn.
   std::string rejection;
+  // The task whose output may explain why the deployment fails in this turn.
+  std::optional<TaskFailure> culprit;
   // Set while a deployment with canaries locks this id.
   std::optional<Canary> canary;
 

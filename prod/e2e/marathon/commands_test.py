@@ -102,17 +102,26 @@ class CommandsTest(MarathonTest):
         self.assertRegex(self.deploy_file(broken, status=FAILED), printed)
         self.assertEqual(self.task_ids("web"), tasks)
 
+    def test_a_failed_upgrade_prints_the_output_of_its_task(self):
+        self.deploy_file(sleeper("a"))
+        for status in 0, 7:
+            app = sleeper("a", cmd=f"echo row $((3 + 4)) >&2; exit {status}")
+            self.assertIn("\n  row 7\n",
+                          self.mesos("deploy", "-", definition=app,
+                                     status=FAILED))
+        self.assertIn("the rollback has succeeded", self.mesos("events", "/a"))
+
     def test_a_crash_loop_fails_with_the_last_failure(self):
         app = sleeper(
             "a",
-            cmd="exit 7",
+            cmd="echo row $((3 + 4)); exit 7",
             backoffSeconds=0,
             labels={"QUORATE_MAX_FAILURES": "2"},
             healthChecks=[{"protocol": "TCP"}],
         )
-        self.assertRegex(
-            self.deploy_file(app, status=FAILED), r"Suspended .* 7"
-        )
+        output = self.deploy_file(app, status=FAILED)
+        self.assertRegex(output, r"Suspended .* 7")
+        self.assertIn("\n  row 7\n", output)
         self.assertRegex(self.mesos("apps"), r"/a +app +Failed .* 7")
         self.assertIn("not in effect", self.deploy_file(app, status=FAILED))
 

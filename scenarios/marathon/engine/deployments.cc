@@ -77,6 +77,9 @@ void FailAnUpgrade(User& u) {
     u.Require(Mentions(outcome, {web.id, cause}) &&
                   outcome["rollbackId"].is_null() == stops,
               "a failure names its cause and its rollback");
+    u.Require(bad.labels.contains(kDeadline) ||
+                  Mentions(outcome["taskId"], {"web.instance-"}),
+              "a failure names the task whose output explains it");
     u.AwaitHistory(web.id, "not-deployed", cause);
     if (!stops) {
       u.AwaitEnd(TextOf(outcome["rollbackId"]));

@@ -172,6 +172,13 @@ void RejectDefinition(Context& context, Workload& workload,
   context.Touch(workload);
 }
 
+void RejectDefinition(Context& context, const Instance& instance,
+                      const Task& task, std::string reason) {
+  Workload& workload = context.state.WorkloadOf(instance);
+  workload.culprit = {.task_id = task.id, .agent_id = instance.agent->id};
+  RejectDefinition(context, workload, std::move(reason));
+}
+
 void ForgetWorkload(Context& context, const Workload& workload) {
   State& state = context.state;
   context.journal.Delete(workload);

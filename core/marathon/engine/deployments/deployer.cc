@@ -153,6 +153,23 @@ bool RollsBack(const RunSpec& spec) {
          FailurePolicy::OnFailure::kRollback;
 }
 
+// Makes the last failure of the new version the culprit. The host of a lost
+// task cannot be asked for its output.
+void BlameLastFailure(Workload& workload) {
+  const std::optional<TaskFailure>& last = workload.last_failure;
+  if (last && workload.active && last->version == workload.active->version &&
+      last->condition < Condition::kDropped)
+    workload.culprit = *last;
+}
+
+TaskFailure CulpritOf(const State& state, const DeploymentPlan& plan) {
+  for (const auto& [id, change] : plan.change->specs) {
+    const Workload& workload = *state.FindWorkload(id);
+    if (workload.culprit) return *workload.culprit;
+  }
+  return UnsuccessfulRunOf(state, plan);
+}
+
 }  // namespace
 
 Deployer::Deployer(Context& context)
@@ -468,6 +485,7 @@ void Deployer::OnEvaluated(Workload& workload) {
     const bool asked =
         workload.verifying || policy.deadline_seconds ||
         policy.on_failure != UpgradePolicy::OnFailure::kUnspecified;
+    BlameLastFailure(workload);
     return Fail(plan->id,
                 absl::StrCat(workload.id, ": ", workload.last_failure->message),
                 asked && RollsBack(spec) && plan->rollback_of.empty());
@@ -490,12 +508,13 @@ void Deployer::OnEvaluated(Workload& workload) {
 }
 
 void Deployer::OnDeadline(const std::string& id, const RunSpec& spec) {
+  Workload& workload = context_.state.WorkloadFor(spec.id);
   const std::string reason = absl::StrCat(
       spec.id, " was not deployed within ",
       UpgradePolicyOf(spec).deadline_seconds.value_or(0), " s (",
-      kDeployDeadlineLabel, "): ",
-      WaitReason(context_.state, context_.state.WorkloadFor(spec.id),
-                 context_.clock.Now()));
+      kDeployDeadlineLabel,
+      "): ", WaitReason(context_.state, workload, context_.clock.Now()));
+  if (!IsUnfinishedOneShot(workload)) BlameLastFailure(workload);
   Fail(std::string(id), reason, RollsBack(spec));
 }
 
@@ -625,13 +644,14 @@ void Deployer::End(const std::string& id, Result result,
                    const std::string& reason, const std::string& rollback_id) {
   State& state = context_.state;
   const auto [plan, step] = state.deployments.at(id);
-  const TaskFailure run = UnsuccessfulRunOf(state, *plan);
+  const TaskFailure culprit = CulpritOf(state, *plan);
   for (const auto& [spec_id, change] : plan->change->specs) {
     Workload& workload = state.WorkloadFor(spec_id);
     if (workload.deployment_id != plan->id) continue;  // A remainder has it.
     workload.deployment_id.clear();
     workload.deploying = workload.replacing = workload.verifying = false;
     workload.rejection.clear();
+    workload.culprit.reset();
     canaries_.End(workload);
     context_.Touch(workload);
   }
@@ -651,8 +671,8 @@ void Deployer::End(const std::string& id, Result result,
                             .reason = reason,
                             .rollback_id = rollback_id,
                             .finished_at = context_.clock.WallNow(),
-                            .task_id = run.task_id,
-                            .agent_id = run.agent_id});
+                            .task_id = culprit.task_id,
+                            .agent_id = culprit.agent_id});
   context_.journal.Save(state.outcomes.back());
   if (on_end_) on_end_(*plan, result);
   while (state.outcomes.size() > State::kMaxOutcomes) {

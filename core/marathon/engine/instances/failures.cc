@@ -174,8 +174,8 @@ void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
   }
   workload.suspended = true;
   failure.message =
-      absl::StrCat("the one-shot task ", failure.task_id, " on ", failure.host,
-                   " is ", TaskStateName(failure.condition),
+      absl::StrCat("the one-shot task ", failure.task_id, " on ",
+                   run.agent->name(), " is ", TaskStateName(failure.condition),
                    failure.message.empty() ? "" : ": ", failure.message);
 }
 
@@ -234,7 +234,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       CountFailure(context, workload, task);
     }
     if (rejects) {
-      RejectDefinition(context, workload,
+      RejectDefinition(context, instance, task,
                        RejectionOf(instance, task, condition, message));
     }
     RestartPortRivals(context, workload);
@@ -264,7 +264,7 @@ void RecordSetback(Context& context, const Instance& instance, Ending ending) {
   if (FailsVerification(workload, instance, ending) &&
       !IsInFirstStart(context.state, workload))
     RejectDefinition(
-        context, workload,
+        context, instance, task,
         RejectionOf(instance, task, condition, task.process.message));
   RestartPortRivals(context, workload);
 }
@@ -289,7 +289,7 @@ void RecordFailedCheck(Context& context, const Instance& instance) {
         result.consecutive_failures < retries)
       continue;
     RejectDefinition(
-        context, workload,
+        context, instance, task,
         absl::StrCat("the new task ", task.id, " on ", instance.agent->name(),
                      " has not become healthy: ", result.last_failure_cause));
   }

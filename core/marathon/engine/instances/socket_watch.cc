@@ -347,7 +347,8 @@ void SocketWatch::JudgeStart(Instance& instance, Start& start,
         FailsUpgradeIfClosed(workload, instance)) {
       if (start.answers >= kFirstPortPatience &&
           !UpgradePolicyOf(*instance.spec).deadline_seconds)
-        RejectDefinition(context_, workload, ClosedPortRejection(instance));
+        RejectDefinition(context_, instance, instance.tasks.front(),
+                         ClosedPortRejection(instance));
       return;
     }
     // An instance that breaks a route never replaces one that serves it.
