@@ -155,6 +155,7 @@ client::Run AwaitRun(Session& session, const Workload& job, uint64_t previous) {
 const char kRunUsage[] = R"(usage: mesos run [flags] JOB
        mesos run [flags] SERVICE COMMAND [ARGUMENT...]
        mesos run [flags] --rm SERVICE
+       mesos run [flags] PROJECT/SERVICE
 
 Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
 

@@ -16,6 +16,7 @@
 #include "core/cli/commands/one_off.h"
 #include "core/cli/setup/arguments.h"
 #include "core/cli/workloads/line_splitter.h"
+#include "core/cli/workloads/names.h"
 #include "core/marathon/json/object.h"
 #include "prod/cmd/mesos/task_session.h"
 
@@ -138,6 +139,7 @@ bool RunsService(const std::vector<std::string>& arguments) {
                            "master", "profile", "timeout"},
                           /*flags_first=*/false);
   return !split.ok() || split->words.size() > 1 ||
+         !std::ranges::all_of(split->words, cli::MayBeJob) ||
          std::ranges::count(split->flags, "--rm") > 0;
 }
 

@@ -213,6 +213,7 @@ class HabitsTest(Case):
         self.gives("mesos run --rm tool", "hello")
         self.fails("mesos run tool web/none", 1, "404")
         self.fails("mesos run --rm web", 125, "a second /app/web would write")
+        self.fails("mesos run app/web", 125, "a second /app/web would write")
         self.assertNotIn("-run-", self.sh("mesos apps"))
 
     def test_a_slow_reader_outlasts_the_lease_of_a_run(self):
