@@ -609,6 +609,10 @@ void AdviseJoinedHosts(QuorumReport& report) {
       remedy = absl::StrCat(
           problem.kind == "missing" ? "start it; if its host is lost, " : "",
           "run 'mesos leave HOST --dead', and 'mesos join' on a new host");
+    } else if (problem.kind == "learner") {
+      remedy =
+          "wait some seconds, since its host is joining or has just left; if "
+          "that does not help, repeat its 'mesos join' or 'mesos leave'";
     } else if (problem.kind == "even number") {
       remedy = "add one with 'mesos join', or remove one with 'mesos leave'";
     }

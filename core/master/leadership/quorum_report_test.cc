@@ -404,6 +404,16 @@ TEST(QuorumReport, OfOneThatDoesNotVote) {
           "the disk is full", "make space on its disk"}});
 }
 
+TEST(QuorumReport, AHostThatHasLeftIsNotToBeGivenAVote) {
+  Seen seen = Seen::ByTheLeader();
+  seen.log.peers.push_back(Peer(4, "not voting"));
+  seen.log.peers.back().member = false;
+  QuorumReport report = seen.Report();
+  AdviseJoinedHosts(report);
+  ASSERT_EQ(report.problems.size(), 1u);
+  EXPECT_TRUE(report.problems[0].remedy.starts_with("wait some seconds"));
+}
+
 // All masters run, but ZooKeeper does not. No master is reported as down, and
 // none as the leader.
 TEST(QuorumReport, WithoutZooKeeper) {
