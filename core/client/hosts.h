@@ -35,6 +35,7 @@ struct JoinedHost {
   std::string certificate_expires;
   std::string release;  // Of Quorate. Hosts of 3.1 report none.
   std::vector<std::string> former_ips;
+  bool silent = false;  // Its agent is suspected to have failed.
 
   void Read(const Field& field) {
     field.Required("name", name);
@@ -47,6 +48,7 @@ struct JoinedHost {
     field.Optional("certificate_expires", certificate_expires);
     field.Optional("release", release);
     field.Optional("former_ips", former_ips);
+    field.Optional("silent", silent);
   }
 };
 

@@ -72,8 +72,11 @@ void AddContainerRows(Session& session, const json::Value& app,
                Printable(PublishedPortsText(service))});
   };
   const auto list = client::As<client::AppTaskList>(app);
-  for (const client::AppTask& task : list.tasks)
-    add(task, ContainerStatus(task, session.clock().WallNow()));
+  for (const client::AppTask& task : list.tasks) {
+    add(task, std::ranges::count(summary.suspected_task_ids, task.id) > 0
+                  ? "host is silent"
+                  : ContainerStatus(task, session.clock().WallNow()));
+  }
   if (list.tasks.empty())
     add({}, service.instances == 0 ? "stopped"
                                    : absl::AsciiStrToLower(summary.status));

@@ -87,6 +87,11 @@ void HostRoutes::ListHosts(const Request&, Responder responder) {
     writer.Key("joined").String(TimeText(host.joined()));
     json::WriteStrings(agents[name], writer.Key("agent_ids"));
     writer.Key("connected").Bool(table_.IsConnected(agents[name]));
+    writer.Key("silent").Bool(
+        std::ranges::any_of(agents[name], [this](const std::string& id) {
+          const Agent* agent = context_.cluster.FindAgent(id);
+          return agent != nullptr && agent->suspected;
+        }));
     const auto report = table_.reports().find(name);
     const bool reported = report != table_.reports().end();
     writer.Key("knows_masters")

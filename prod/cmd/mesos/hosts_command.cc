@@ -62,7 +62,9 @@ void ListJoinedHosts(Session& session) {
   for (const client::JoinedHost& host : list.hosts) {
     AddPrintable(
         table, {host.name, host.ip, host.role,
-                host.connected ? "connected" : "disconnected",
+                !host.connected ? "disconnected"
+                : host.silent   ? "silent"
+                                : "connected",
                 host.certificate_expires.empty() ? "not reported by mesos-renew"
                                                  : host.certificate_expires});
   }

@@ -178,6 +178,7 @@ class LogsCommand {
 
   struct Copy {
     cli::TaskSummary task;
+    std::string label;  // For the prefix of its lines.
     std::optional<uint64_t> tail;
     std::optional<cli::LogReader> reader;
     cli::LineSplitter lines[2];  // Of stdout and stderr.
@@ -287,6 +288,11 @@ class LogsCommand {
   // Reads from the agent if its address is known, and else through a framework.
   void Read(Copy& copy) {
     const cli::TaskSummary& task = copy.task;
+    if (prefixes_ && !session_.json()) {
+      cli::TaskSummary named = task;
+      named.host = session_.HostName(task.host);
+      copy.label = named.Label();
+    }
     cli::LogReader::Options options = {follow_ && !task.has_ended(), copy.tail,
                                        session_.timeout(),
                                        session_.authorization()};
@@ -334,18 +340,18 @@ class LogsCommand {
       return session_.Write(
           stream == Stream::kOut ? STDOUT_FILENO : STDERR_FILENO, bytes);
     }
-    PrintLines(copy.task, stream,
-               copy.lines[stream == Stream::kErr].Feed(bytes));
+    PrintLines(copy, stream, copy.lines[stream == Stream::kErr].Feed(bytes));
   }
 
-  void PrintLines(const cli::TaskSummary& task, Stream stream,
+  void PrintLines(const Copy& copy, Stream stream,
                   const std::vector<std::string>& lines) {
+    const cli::TaskSummary& task = copy.task;
     const bool is_out = stream == Stream::kOut;
     const std::string service =
         services_.empty()
             ? ""
             : cli::OriginOf(task.id).owner.substr(owner_.size() + 1) + " ";
-    const std::string prefix = absl::StrCat("[", service, task.Label(), "] ");
+    const std::string prefix = absl::StrCat("[", service, copy.label, "] ");
     std::string text;
     for (const std::string& line : lines) {
       if (!session_.json()) {
@@ -377,8 +383,8 @@ class LogsCommand {
         Read(copy);
         return false;
       }
-      PrintLines(copy.task, Stream::kOut, copy.lines[0].Flush());
-      PrintLines(copy.task, Stream::kErr, copy.lines[1].Flush());
+      PrintLines(copy, Stream::kOut, copy.lines[0].Flush());
+      PrintLines(copy, Stream::kErr, copy.lines[1].Flush());
       if (!copy.result->ok()) {
         // An instance that is just starting has no files yet.
         if (owner_.empty() || !IsStarting(copy.task)) ++failures_;

@@ -16,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "core/api/nested_calls.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
@@ -86,6 +87,11 @@ absl::StatusOr<cli::Selection> SelectToEnter(Session& session,
   return known.ok() && !known->tasks.empty() ? known : selection;
 }
 
+bool IsOnSilentHost(Session& session, const cli::TaskSummary& task) {
+  const client::JoinedHost* host = session.FindHost(task.host);
+  return host != nullptr && (host->silent || !host->connected);
+}
+
 }  // namespace
 
 cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
@@ -101,6 +107,18 @@ cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
     }
   }
   cli::TaskSummary task = session.Check(cli::TaskToEnter(selection));
+  if (selection.tasks.size() > 1 && IsOnSilentHost(session, task)) {
+    std::erase_if(selection.tasks, [&](const cli::TaskSummary& each) {
+      return IsOnSilentHost(session, each);
+    });
+    if (const auto other = cli::TaskToEnter(selection); other.ok()) {
+      // A script should know this too, since replicas may have their own data.
+      session.Note(cli::Printable(absl::StrCat(session.HostName(task.host),
+                                               " does not answer; using task ",
+                                               other->id)));
+      return *other;
+    }
+  }
   // A script reads the command's own standard error.
   if (task.id != query.task && isatty(STDERR_FILENO) != 0) {
     session.Note(cli::commands::TaskSentence(session, task));

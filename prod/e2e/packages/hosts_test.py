@@ -43,6 +43,14 @@ services:
   db: {{{BASE}, mem_limit: 200m, command: "{HOLD % 150}", healthcheck:
     {{test: 'true | true', interval: 2s, timeout: 20s, retries: 2}}}}
 """,
+    "free/compose.yaml": f"""
+services: {{db: {{{BASE}, command: sleep 9999, volumes: ['data:/data']}}}}
+volumes: {{data: }}
+""",
+    "everywhere/compose.yaml": f"""
+services:
+  app: {{{BASE}, command: sh -c 'echo up; sleep 9999', deploy: {{mode: global}}}}
+""",
     "leak/compose.yaml":
         f'services: {{app: {{{BASE}, command: "{HOLD % 130}"}}}}',
     "fork/compose.yaml": f'services: {{app: {{{BASE}, command: "{FORK}"}}}}',
@@ -132,7 +140,7 @@ class HostsTest(unittest.TestCase):
         self.deploy_store("two")
         run(self.first, "mesos deploy job.json kept.json --wait=2mins")
         self.sees("mesos jobs pinned", "host2")
-        for command in ("tasks", "ps /two", "show /two/db",
+        for command in ("tasks", "ps /two", "show /two/db", "logs /two",
                         "volume list", "volume show /two/data",
                         "events host:host2", "events host:10.0.0.2",
                         "drain host2 --deactivate", "drain",
@@ -191,6 +199,30 @@ class HostsTest(unittest.TestCase):
         self.assertNotIn("veth", self.second.run("ip -4 address"))
         self.second.run("mesos init --cluster_network=172.20.0.0/14", 80)
 
+    def a_drain_names_the_hosts_of_a_volume(self):
+        self.second = self.site.boot(2, self.packages)
+        self.join("agent")
+        run(self.first, """mesos drain host1 --deactivate
+            mesos deploy free; mesos drain host1 --reactivate""")
+        self.assertIn("is now on host1. Its former data stays on host2",
+                      run(self.first, "mesos drain host2 --move_volumes"))
+        run(self.first, "mesos drain host2 --reactivate")
+
+    def a_silent_host_is_shown_and_avoided(self):
+        run(self.first, "mesos deploy everywhere")
+        self.sees("mesos logs everywhere/app", r"\[\w+ host2\] up")
+        # `exec` prefers the instance with the lowest id.
+        tasks = founded.ask(self.first, 8080, "/v2/apps/everywhere/app/tasks")
+        while min(tasks["tasks"], key=lambda t: t["id"])["host"] != "10.0.0.2":
+            run(self.first, "mesos down everywhere; mesos deploy everywhere")
+            tasks = founded.ask(self.first, 8080,
+                                "/v2/apps/everywhere/app/tasks")
+        self.site.cut_power(self.second)
+        self.sees("mesos ps everywhere", "host2 +host is silent")
+        self.sees("mesos hosts", "host2 .* silent")
+        self.assertIn("host2 does not answer",
+                      run(self.first, "mesos exec everywhere/app true"))
+
     def steps(self, *steps):
         self.site = self.enterContext(founded.Site(self.layers))
         self.first, = self.site.found(self.packages)
@@ -201,6 +233,10 @@ class HostsTest(unittest.TestCase):
 
     def test_reserve(self):
         self.steps(self.the_host_has_a_reserve)
+
+    def test_a_drained_and_a_silent_host(self):
+        self.steps(self.a_drain_names_the_hosts_of_a_volume,
+                   self.a_silent_host_is_shown_and_avoided)
 
     def test_names_and_addresses(self):
         self.steps(self.the_only_host_moves, self.commands_use_names,

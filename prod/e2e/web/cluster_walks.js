@@ -395,5 +395,7 @@ export const clusterWalks = {
     await follow("host2", card("Problems"));
     await see("Disconnected", row("host2"));
     await shoot("hosts with a problem");
+    await visit("apps/shop/db");
+    await see("Unreachable", card("Instances"));
   },
 };

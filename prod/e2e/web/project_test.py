@@ -248,6 +248,7 @@ class ProjectTest(fixture.WalkTest):
         shake_hands()
 
     def lose_a_host(self):
+        run(self.first, "RELEASE=2 mesos deploy shop")
         self.site.cut_power(self.second)
         self.walk("deadHost")
 

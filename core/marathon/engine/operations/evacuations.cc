@@ -225,8 +225,16 @@ void AwaitReplacements(const Context& context,
   }
 }
 
+std::string NameOfHost(const AgentTable& agents, const std::string& hostname) {
+  for (const auto& [id, known] : agents.all()) {
+    if (known.agent->hostname == hostname) return known.agent->name();
+  }
+  return hostname;
+}
+
 // Returns true if the move has succeeded.
-bool ReportMove(const records::Transfer& move, wire::EvacuationReport& report) {
+bool ReportMove(const AgentTable& agents, const records::Transfer& move,
+                wire::EvacuationReport& report) {
   std::string name = move.volume();
   if (!move.companions().empty())
     absl::StrAppend(&name, " (with ", absl::StrJoin(move.companions(), ", "),
@@ -235,13 +243,15 @@ bool ReportMove(const records::Transfer& move, wire::EvacuationReport& report) {
     report.add_waiting(absl::StrCat(name, ": ", move.step()));
     return false;
   }
+  const std::string from = NameOfHost(agents, move.from());
   if (move.has_undone_by()) {
-    report.add_notes(absl::StrCat(name, " is moving back to ", move.from()));
+    report.add_notes(absl::StrCat(name, " is moving back to ", from));
   } else if (move.switched()) {
-    report.add_notes(absl::StrCat(
-        name, " is now on ", move.to(), ". Its former data stays on ",
-        move.from(), " for a time; 'mesos volume restore ", move.volume(),
-        " --copy=", move.source(), "' returns to it"));
+    report.add_notes(
+        absl::StrCat(name, " is now on ", NameOfHost(agents, move.to()),
+                     ". Its former data stays on ", from,
+                     " for a time; 'mesos volume restore ", move.volume(),
+                     " --copy=", move.source(), "' returns to it"));
   }
   if (move.state() == move.SUCCEEDED) return true;
   report.set_error(absl::StrCat("the move of ", name, " failed while ",
@@ -392,7 +402,8 @@ void Evacuations::MoveVolumes(const Request& request, Report& report) {
       });
   for (const uint64_t number : moves.transfers) {
     const auto move = transfers_.all().find(number);
-    if (move != transfers_.all().end() && !ReportMove(move->second, report))
+    if (move != transfers_.all().end() &&
+        !ReportMove(context_.state.agents, move->second, report))
       return;
   }
   const auto volumes = VolumesOf(context_.state, request);
@@ -412,7 +423,7 @@ void Evacuations::MoveVolumes(const Request& request, Report& report) {
     move = &transfers_.Add(std::move(wanted), series);
   }
   moves.transfers.push_back(move->number());
-  ReportMove(*move, report);
+  ReportMove(context_.state.agents, *move, report);
 }
 
 void Evacuations::Withdraw(const Request& request) {

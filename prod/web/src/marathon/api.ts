@@ -41,6 +41,8 @@ export interface Summary extends Counts {
   /** What is not served as the definition asks, in whole sentences. */
   warnings?: string[];
   lastTaskFailure?: Failure;
+  /** The tasks whose hosts are silent. */
+  suspectedTaskIds?: string[];
 }
 
 export interface Info {

@@ -165,7 +165,7 @@ function Body({ app }: { app: Summary }) {
           ) : (
             <>
               {app.status === "Waiting" && <RejectedOffers id={id} />}
-              <Instances kind={kind} id={id} />
+              <Instances kind={kind} id={id} silent={app.suspectedTaskIds ?? []} />
               <VolumeUsage id={id} />
               <Volumes id={id} />
               <LastFailure app={app} />

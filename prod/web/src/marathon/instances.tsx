@@ -15,8 +15,12 @@ export function useSandboxLink(): (task: string, ...part: string[]) => string | 
     masterUrl && framework && masterUrl + href(["tasks", framework, task, ...part]);
 }
 
-export function Instances({ kind, id }: { kind: Kind; id: string }) {
-  const loaded = useTasks(kind, id);
+/** The last reports of the `silent` tasks may still say that they run and are healthy. */
+export function Instances({ kind, id, silent }: { kind: Kind; id: string; silent: string[] }) {
+  const { data, error } = useTasks(kind, id);
+  const rows = data?.map((row) =>
+    silent.includes(row.task) ? { ...row, state: "unreachable", health: "" } : row,
+  );
   const mayChange = useMayChange("app", id);
   const link = useSandboxLink();
   const columns: Column<TaskRow>[] = [
@@ -83,7 +87,7 @@ export function Instances({ kind, id }: { kind: Kind; id: string }) {
       columns={columns}
       sort="-since"
       maxRows={12}
-      loaded={loaded}
+      loaded={{ data: rows, error }}
       empty={<Empty title="No instances">They appear here as soon as they are placed.</Empty>}
     />
   );
