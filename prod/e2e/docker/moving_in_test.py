@@ -165,9 +165,12 @@ class VolumeTest(Case):
               web: {{image: "{founded.BUSYBOX}", command: sleep 999, init: true,
                     volumes: ["./up:/up"]}}"""})
         self.directory = "ask"
-        self.sh("""script -qefc 'env -u CI mesos deploy .' log < <(
-              timeout 60 sh -c 'until grep -qs y/N log; do sleep 0.2; done'
-              echo y)
+        # `script` holds back a line if its input ends right after that.
+        self.sh("""see() {
+              timeout 60 sh -c "until grep -qsF '$1' log; do sleep 0.2; done"
+            }
+            script -qefc 'env -u CI mesos deploy .' log < <(
+              see y/N; echo y; see 'N] y')
             mesos exec web mv /up/a /up/b""")
         self.assertIn("nothing to change", self.sh("mesos deploy ."))
 
