@@ -262,7 +262,8 @@ void Faults::CutRoles(const Nodes& side, const Nodes& other,
   for (const auto& [from, to] : role_cut_) network.Cut(from, to);
   latest_ = world_.now();
   if (!has_standby) outages_.AddGeneral("no leader reaches the agents", time);
-  outages_.SetRoleCut(true);
+  outages_.SetRoleCut(
+      true, other[0] == product_.cluster.Leader() ? side[0] : nullptr);
   injector_.For(time, {}, [this, &network] {
     for (const auto& [from, to] : role_cut_) network.ClearFaults(from, to);
     role_cut_.clear();

@@ -98,7 +98,8 @@ void Outages::AddSlowNetwork() {
   Impair(general_, kReason, 24 * 60min);
 }
 
-void Outages::SetRoleCut(bool lasts) {
+void Outages::SetRoleCut(bool lasts, const Node* without_master) {
+  without_master_ = without_master;
   has_role_cut_ = lasts;
   AddGeneral(kHandOverReason, lasts ? kHandOver : 0s);
 }
@@ -194,6 +195,8 @@ void Outages::Assess() {
     return !Lasts(outage) && now > outage.replaced;
   });
   if (has_role_cut_) Impair(parts_[Path::kLinks], kLinkReason, kInstant);
+  if (without_master_ != nullptr)
+    Impair(nodes_[without_master_->name()].program, kLinkReason, kInstant);
   if (outages_.empty()) return;
   for (int i = Path::kMasters; i <= Path::kChronos; ++i) AssessService(i);
   for (const Outage& outage : outages_) AssessPrograms(outage);

@@ -55,8 +55,9 @@ class Outages {
   // All links are slow until Heal.
   void AddSlowNetwork();
   // A cut between roles impairs all parts only while a leader has to hand over:
-  // when it begins and ends, and after each failover.
-  void SetRoleCut(bool lasts);
+  // when it begins and ends, and after each failover. A server that it parts
+  // from the leading master is impaired throughout.
+  void SetRoleCut(bool lasts, const Node* without_master = nullptr);
   // All faults have been healed.
   void Heal();
 
@@ -167,6 +168,7 @@ class Outages {
   std::vector<Outage> doomed_links_;
   uint64_t broken_links_ = 0;
   bool has_role_cut_ = false;
+  const Node* without_master_ = nullptr;
 
   Exemption general_;
   Exemption slow_network_;
