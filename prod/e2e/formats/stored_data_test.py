@@ -1,8 +1,9 @@
 """Data that earlier releases stored opens whole in this one."""
 
-import getpass
 import json
+import os
 import pathlib
+import pwd
 import re
 import subprocess
 import tempfile
@@ -196,7 +197,7 @@ class Format4Test(Format3Test):
                 {"key": "QUORATE_SECRET_SCOPE", "value": "shop"}]},
             "command": {
                 "value": 'printf %%s "$VALUE" > %s' % file,
-                "user": getpass.getuser(),
+                "user": pwd.getpwuid(os.geteuid()).pw_name,
                 "environment": {"variables": [{
                     "name": "VALUE", "type": "SECRET", "secret": {
                         "type": "REFERENCE", "reference": {"name": name}}}]}}}
