@@ -49,7 +49,8 @@ volumes: {{data: }}
 """,
     "everywhere/compose.yaml": f"""
 services:
-  app: {{{BASE}, command: sh -c 'echo up; sleep 9999', deploy: {{mode: global}}}}
+  app: {{{BASE}, command: sh -c 'echo up; sleep 9999',
+        deploy: {{mode: global}}}}
 """,
     "leak/compose.yaml":
         f'services: {{app: {{{BASE}, command: "{HOLD % 130}"}}}}',
