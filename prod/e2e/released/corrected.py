@@ -31,9 +31,6 @@ WRONG_RESULTS: dict[str, str] = {
         "The UI counted an app that crashes in a loop as deployed.",
     "prod.e2e.web.web_test.WebTest.test_each_ui_links_to_the_other_two":
         "The UI had three names and three menus.",
-    "prod.e2e.web.web_test.WebTest."
-    "test_markup_stays_text_and_output_is_followed":
-        "A master's start page showed tasks, but no apps.",
     "prod.e2e.web.secure_test.SecureTest."
     "test_pages_work_only_with_the_right_password":
         "The browser asked for a password on each port, without a logout.",

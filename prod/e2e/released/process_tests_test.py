@@ -1,6 +1,7 @@
 """Runs the process tests of the latest release against today's programs.
 
-The tests, their harness and the manual's examples come from Git, unchanged.
+The tests, their harness and the manual's examples come from Git. Only the
+list of the helper programs that the harness installs is today's.
 Each of the release's targets becomes a case here.
 """
 
@@ -17,6 +18,7 @@ from xml.etree import ElementTree
 from prod.e2e.formats import released
 from prod.e2e.harness.harness import HOST, RUNFILES
 from prod.e2e.released import corrected
+from prod.local import cluster
 
 SLOW = os.environ.get("QUORATE_RELEASED_TIER") == "slow"
 FAILED_CASE = re.compile(r"^(?:FAIL|ERROR): \w+ \(([\w.]+)\)", re.M)
@@ -53,6 +55,17 @@ def add_todays_outputs(source):
                 and not (released.CHECKOUT / name).exists()):
             (source / name).parent.mkdir(parents=True, exist_ok=True)
             (source / name).symlink_to(file)
+
+
+def install_todays_helpers(source):
+    """The packages install all helpers, but the harness copies them by name."""
+    file = source / "prod/local/cluster.py"
+    text, count = re.subn(
+        r"^AGENT_PROGRAMS = \([^)]*\)",
+        f"AGENT_PROGRAMS = {cluster.AGENT_PROGRAMS}", file.read_text(),
+        flags=re.M)
+    assert count == 1, f"{file} has no list of helpers"
+    file.write_text(text)
 
 
 def with_only_the_guides(source):
@@ -110,6 +123,7 @@ def load_tests(loader, *_):
     targets = list(targets_of(source))
     manual = with_only_the_guides(source)
     add_todays_outputs(source)
+    install_todays_helpers(source)
     # Slow tests share the host's caches, or need all of its cores.
     pool = unittest.enterModuleContext(concurrent.futures.ThreadPoolExecutor(
         1 if SLOW else 2 * os.cpu_count()))
