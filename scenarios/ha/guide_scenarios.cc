@@ -213,6 +213,10 @@ SCENARIO(Guide, OneMasterBecomesThreeWithoutItsLog) {
   masters.push_back(&AddUnwatchedMaster(c, 2));
   for (MasterNode* master : masters) REQUIRE_NOW(script.Recovers(*master, 28s));
   EXPECT_SOON(LeadsAgent(masters, agent_id), 120s);
+  // A script may still send the command, which then changes nothing.
+  EXPECT_SAFE(ReinitializeAt(world, masters, "") == 0);
+  EXPECT_NOW(ReinitializeAt(world, masters, confirm) == 3);
+  EXPECT_SOON(LeadsAgent(masters, agent_id), 10s);
 
   remove_logs();
   for (const int i : {0, 1}) masters[i]->Restart();

@@ -295,9 +295,11 @@ void Reinitialize(Session& session) {
       session.Check(session.Await<absl::StatusOr<log::AdminReply>>(
           [&](auto done) { replicas.Ask(request, done); }));
   if (reply.code() != 0) session.Fail(reply.message());
+  const uint32_t generation =
+      reply.has_status() ? reply.status().generation() : wanted.generation();
   session.Print(
       session.json()
-          ? absl::StrCat(R"({"generation":)", wanted.generation(), "}")
+          ? absl::StrCat(R"({"generation":)", generation, "}")
           : "The cluster has an empty log. The other masters and the agents "
             "join within seconds; see 'mesos status'.");
 }

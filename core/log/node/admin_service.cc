@@ -34,6 +34,7 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
         [this, from, id](const absl::Status& status, const std::string& ask) {
           AdminReply answer;
           if (!ask.empty()) answer.set_leader_address(ask);
+          if (status.ok()) *answer.mutable_status() = reporter_.StatusProto();
           Answer(from, id, status, std::move(answer));
         });
   }

@@ -55,6 +55,32 @@ void Bootstrap::OnTick(io::Instant now) {
   CarryOut(std::move(output));
 }
 
+namespace {
+
+// A script that goes from one master to three may ask for the empty log that
+// the masters have just begun by themselves. Both generations are times.
+bool HasJustSucceeded(const SuperblockProto& identity,
+                      const Reinitialize& request) {
+  constexpr int64_t kMaxSeconds = 3600;
+  return identity.members().reason() ==
+             SuccessionReason(identity.generation()) &&
+         int64_t{request.generation()} - identity.generation() < kMaxSeconds;
+}
+
+// Gives such a script the two answers that it expects.
+absl::Status ConfirmSuccession(const SuperblockProto& identity,
+                               const Reinitialize& request) {
+  const std::string id = ShortId(identity.cluster_id());
+  if (request.confirm() == id) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the masters have already replaced the removed log by themselves, so "
+      "nothing remains to be done; the command changes nothing, and succeeds, "
+      "with --confirm=",
+      id));
+}
+
+}  // namespace
+
 void Bootstrap::OnReinitialize(
     const Reinitialize& request,
     std::function<void(const absl::Status&, const std::string& ask)> done) {
@@ -64,6 +90,9 @@ void Bootstrap::OnReinitialize(
         request.generation() == replica_.identity().generation() &&
         request.confirm() == ShortId(replica_.cluster_id());
     if (is_resent) return done(absl::OkStatus(), "");
+    if (HasJustSucceeded(replica_.identity(), request)) {
+      return done(ConfirmSuccession(replica_.identity(), request), "");
+    }
     return done(absl::AlreadyExistsError(absl::StrCat(
                     "the replica at ", options_.address.ToString(),
                     " has a log, of cluster ",

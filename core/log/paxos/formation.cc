@@ -145,10 +145,17 @@ void Formation::OnTick(io::Instant now, Output* out) {
   if (Obstacle().why.empty()) {
     out->pin = seen_;
   } else if (succession_ && succession_->id == recorded_ && AwaitsLostLog() &&
-             options_.quorum > 1 && MayForm() && ObstacleSeen().why.empty()) {
+             options_.quorum > 1 && MayForm() && ObstacleSeen().why.empty() &&
+             now - since_ >= kSuccessionDelay) {
     out->genesis = Output::Genesis{*recorded_, succession_->generation, {}};
     out->genesis->members.add_members()->set_id(me_);
+    out->genesis->members.set_reason(SuccessionReason(succession_->generation));
   }
+}
+
+std::string SuccessionReason(uint32_t generation) {
+  return absl::StrCat("generation ", generation,
+                      " replaces the removed log of a single master");
 }
 
 bool Formation::MayForm() const {

@@ -138,6 +138,13 @@ class Formation {
 // The id of the cluster with these members.
 std::string ClusterIdOf(const Config& members);
 
+// For this time, the status names `mesos reinitialize` before the successor of
+// an only member begins an empty log by itself. Scripts wait for that advice.
+inline constexpr io::Duration kSuccessionDelay = std::chrono::seconds(10);
+
+// The reason in the genesis configuration of such a log.
+std::string SuccessionReason(uint32_t generation);
+
 }  // namespace quorate::log
 
 #endif  // QUORATE_CORE_LOG_PAXOS_FORMATION_H_

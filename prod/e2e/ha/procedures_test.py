@@ -214,7 +214,10 @@ class Resizing(Procedure):
                       self.mesos("reinitialize", status=None))
         self.stop_master(first, remove_log=True)
         ports = [self.start_master(2, port) for port in (first, 0, 0)]
+        self.await_output("run 'mesos reinitialize'", "status")
         self.await_recovered(*ports)
+        # A script that follows that advice late still succeeds.
+        self.confirm(self.mesos, "reinitialize")
         self.write_weight("lost")
         # Another disk might have a log of three, so its loss is confirmed.
         for port in ports:
