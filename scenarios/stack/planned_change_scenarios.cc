@@ -347,6 +347,10 @@ SCENARIO(Plan, AnOutageIsAnnouncedUnlessTheVolumeIsShared) {
   s.Expect(upgrade, true, "/env/KEY: changed");
   s.Require(!absl::StrContains(upgrade.output, "hunter2"),
             "no value of a variable is printed");
+  s.Expect(s.Run("environment: [KEY=sesame]", {80},
+                 " --dry-run --json --replace-volumes"),
+           true, "hunter2");
+  s.Expect(s.stack.mesos.Run("history --json stall/web"), true, "hunter2");
   const StallInstance& old = s.stack.instances.history().back();
   s.Require(!absl::StrContains(deploy("third", "true").output, "outage:"),
             "no outage is announced");
@@ -407,10 +411,12 @@ SCENARIO(Plan, TheCommandsThatMessagesNameWork) {
 
 SCENARIO(Plan, ARestartFollowsTheFile) {
   Stall s(world);
-  const std::string keys =
-      "ports: ['8001:80'], pull_policy: always, deploy: {update_config: "
-      "{order: start-first}}";
+  const std::string keys = "ports: ['8001:80'], pull_policy: always";
   s.Expect(s.Run(keys, {80}), true, "succeeded");
+  s.Expect(s.stack.mesos.Run("restart stall/web"), true,
+           "QUORATE_RESTART_ORDER=start-first avoids that outage");
+  s.Expect(s.Run(keys + ", labels: [QUORATE_RESTART_ORDER=start-first]", {80}),
+           true, "may drop the files");
   const StallInstance& old = s.stack.instances.history().back();
   s.Expect(s.stack.mesos.Run("restart stall/web"), true, "succeeded");
   s.Require(old.ended > s.stack.instances.history().back().started,

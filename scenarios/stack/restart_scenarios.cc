@@ -178,7 +178,9 @@ SCENARIO(Restarts, EachInstanceReturnsToTheHostWithItsFiles) {
       all.insert(s.kiosk.IdentityOf(*each));
     return all;
   };
-  for (const char* keys : {"ports: ['8001:80']", "deploy: {replicas: 3}"}) {
+  for (const char* keys :
+       {"ports: ['8001:80']", "deploy: {replicas: 3}",
+        "deploy: {replicas: 3, update_config: {order: start-first}}"}) {
     if (!s.Deploys(keys)) return;
     const std::set<std::string> before = identities();
     for (const char* line : {"restart kiosk/web", "stop kiosk", "start kiosk"})
@@ -218,10 +220,14 @@ SCENARIO(Restarts, AnInstanceEndsBeforeItsSuccessorStartsWhileTheOthersRun) {
   s.Deploys("ports: ['8001:80'], read_only: true");
   s.Holds(ranges(restart, 1, 2), "one without files starts first");
   s.Deploys("deploy: {replicas: 3, update_config: {order: start-first}}");
-  s.Holds(ranges(restart, 3, 4), "so do those whose file says so");
+  s.Holds(ranges(restart, 2, 3), "replicas with files take turns");
+  s.Deploys(
+      "deploy: {replicas: 3, update_config: {order: start-first}}, "
+      "labels: {QUORATE_RESTART_ORDER: start-first}");
+  s.Holds(ranges(restart, 3, 4), "those that give them up start first");
   s.Deploys("");
   s.Holds(ranges("scale kiosk/web 3", 1, 3) && ranges(restart, 2, 3),
-          "other replicas take turns");
+          "those of a service that was scaled take turns");
 }
 
 SCENARIO(Restarts, WithoutAPolicyACrashOrADeployedWorkerComesBack) {

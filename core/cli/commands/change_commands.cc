@@ -42,8 +42,8 @@ label QUORATE_RESTARTED_AT.
 For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
 An instance of a service stops before it starts again, and keeps its files,
-unless its file says 'order: start-first'. With 'pull_policy: always', a service
-whose tag has moved is upgraded instead.
+unless it has the label QUORATE_RESTART_ORDER=start-first. With 'pull_policy:
+always', a service whose tag has moved is upgraded instead.
 
 )";
 

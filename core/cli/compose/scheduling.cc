@@ -235,8 +235,14 @@ void TranslateUpdates(const Field& update, bool starts_first, App& app) {
         "takes two writers 'x-shared: true'");
     starts_first = false;
   }
-  app.upgrade.restart_starts_first =
-      starts_first && update["order"].present() && !app.has_replica_volumes;
+  // The label would cost the containers' files, and avoid no outage.
+  if (const auto label = app.labels.find(marathon::kRestartOrderLabel);
+      !starts_first && label != app.labels.end() &&
+      label->second == "start-first") {
+    update["order"].Warn(absl::StrCat("must be start-first, or the label ",
+                                      label->first, " has no effect"));
+    app.labels.erase(label);
+  }
   if (app.mode == ServiceMode::kEveryAgent) {
     app.upgrade.capacity.maximum_over_capacity = 0;
     if (parallelism != 1)

@@ -148,10 +148,11 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
 
 // These refuse nothing, and say what the user will notice.
 constexpr AdmissionCheck kAnnouncements[] = {
-    AnnounceOutages,     // An app is down,
-    AnnounceLeftData,    // leaves data behind,
-    AnnounceLostFiles,   // loses the files of its containers,
-    AnnounceNewVolumes,  // or starts on a volume without data.
+    AnnounceOutages,          // An app is down,
+    AnnounceLeftData,         // leaves data behind,
+    AnnounceDisposableFiles,  // gives up the files of its containers,
+    AnnounceLostFiles,        // loses them,
+    AnnounceNewVolumes,       // or starts on a volume without data.
 };
 
 // New settings finish an upgrade that was stopped halfway. A version with

@@ -23,6 +23,7 @@ void CheckWritersTogether(Review& review);
 void CheckServicesLeftOut(Review& review);
 void CheckVolumeHosts(Review& review);
 void AnnounceLeftData(Review& review);
+void AnnounceDisposableFiles(Review& review);
 void AnnounceLostFiles(Review& review);
 void AnnounceNewVolumes(Review& review);
 

@@ -14,6 +14,7 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
@@ -387,16 +388,30 @@ void AnnounceLeftData(Review& review) {
   }
 }
 
+void AnnounceDisposableFiles(Review& review) {
+  for (const auto& [id, entry] : review.change.specs) {
+    if (!entry.before || !entry.after ||
+        !UpgradePolicyOf(*entry.after).restart_starts_first)
+      continue;
+    if (!UpgradePolicyOf(*entry.before).restart_starts_first) {
+      review.Announce(Consequence::Kind::kData, id,
+                      StrCat("With the label ", kRestartOrderLabel,
+                             ", a restart, a stop or a reboot may drop the "
+                             "files that it has written outside volumes"));
+    } else if (entry.Restarts() && entry.before->instances > 0 &&
+               !ConfigDiffers(*entry.before, *entry.after)) {
+      review.Announce(Consequence::Kind::kData, id,
+                      "It starts first, and so gets new containers without the "
+                      "files that it has written outside volumes");
+    }
+  }
+}
+
 void AnnounceLostFiles(Review& review) {
   for (const auto& [id, entry] : review.change.specs) {
     if (!entry.Restarts() || RunsOnce(*entry.after)) continue;
     const Workload& workload = *review.state.FindWorkload(id);
     if (workload.instances.Live() == 0) continue;
-    if (UpgradePolicyOf(*entry.after).restart_starts_first &&
-        !ConfigDiffers(*entry.before, *entry.after))
-      review.Announce(Consequence::Kind::kData, id,
-                      "It starts first, and so gets new containers without the "
-                      "files that it has written outside volumes");
     bool hides_files = false;
     for (const auto& [source, mount] : NewVolumesOf(review, entry)) {
       const std::string& path = mount->container_path;

@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
@@ -104,6 +105,11 @@ void AnnounceOutages(Review& review) {
         "meanwhile";
     review.Announce(Consequence::Kind::kOutage, id, kText);
     review.Warn(id, kText);
+    if (CapacityOf(spec).minimum_healthy > 0)
+      review.Warn(id, absl::StrCat("If it needs no files outside volumes, the "
+                                   "label ",
+                                   kRestartOrderLabel,
+                                   "=start-first avoids that outage"));
   }
 }
 

@@ -93,6 +93,8 @@ class RestartTest(unittest.TestCase):
         self.await_starts(2)
         self.mesos("restart web")
         self.await_starts(3)
+        order = "      update_config: {order: start-first}\n"
+        self.deploy("kept", order + "    tty: true\n")
         self.mesos("exec web rm /bin/vi")
         self.mesos("stop web")
         self.mesos("restart web")
@@ -104,7 +106,8 @@ class RestartTest(unittest.TestCase):
         self.mesos("exec web test ! -e /bin/vi")
         self.deploy("kept")
         self.await_starts(1)
-        self.deploy("kept", "      update_config: {order: start-first}\n")
+        self.deploy("kept", order +
+                    "    labels: [QUORATE_RESTART_ORDER=start-first]\n")
         for _ in range(2):
             self.mesos("exec web touch /mark")
             self.mesos("restart web")

@@ -37,9 +37,6 @@ _OF_3_1 = {
 }
 _OF_3_2 = {
     "prod.e2e.cluster_network.restart_test.RestartTest."
-    "test_commands_keep_the_files_until_the_definition_changes":
-        "`mesos restart` stopped a service first, despite `start-first`.",
-    "prod.e2e.cluster_network.restart_test.RestartTest."
     "test_the_process_has_dockers_variables_and_groups":
         "A deployment succeeded although nothing listened on its ports.",
 }

@@ -56,7 +56,9 @@ const PolicyCase kPolicyCases[] = {
     {{"services: {app: {image: '$IDLE', depends_on: [db]}, db: {image: "
       "'$IDLE', healthcheck: {test: 'false', start_period: 1h}}}"},
      "0 runs; "},
-    {{"services: {app: {image: '$IDLE', labels: {QUORATE_LOST_HOST: wait}}}"},
+    {{"services: {app: {image: '$IDLE', labels: {QUORATE_LOST_HOST: wait, "
+      "QUORATE_RESTART_ORDER: start-first}, deploy: {update_config: {order: "
+      "start-first}}}}"},
      "0 ended; ",
      true}};
 

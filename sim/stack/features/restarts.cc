@@ -29,7 +29,7 @@ class Restarts final : public Feature {
                         "restart: always, healthcheck: {test: 'true', "
                         "interval: 10s}, post_start: [{command: /bin/sh -c "
                         "true}], pre_stop: [{command: /bin/sh -c true}], "
-                        "expose: [80]")),
+                        "deploy: {update_config: {order: start-first}}")),
                     Path::Rollout("/kiosk/"));
   }
 

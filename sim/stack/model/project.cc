@@ -28,6 +28,9 @@ std::string YamlOfService(const Project& project, const State& file,
   add(true, "environment: {REVISION: '", service.release, "'}");
   add(!release.restart.empty(), "restart: ", release.restart);
   add(release.has_port, "ports: ['", project.PortOf(name), ":80']");
+  add(release.order == "start-first" && storage == Storage::kNone &&
+          !release.has_secret,
+      "labels: {QUORATE_RESTART_ORDER: start-first}");
   add(release.has_secret, "secrets: [key]");
   add(release.needs_db, "depends_on: [db]");
   add(release.has_health_check,
