@@ -13,7 +13,7 @@ CORE_ORDER = (
     "flags http json",
     "api client files metrics web",
     # Protocols.
-    "discovery hosts launch_spec monitoring overlay resources "
+    "discovery exec hosts launch_spec monitoring overlay resources "
     "volume_protocol wire",
     "problems",
     # Consensus, and other decisions.

@@ -60,6 +60,7 @@
 #include "core/master/tokens/ticket_routes.h"
 #include "core/master/tokens/token_routes.h"
 #include "core/master/ui/backend.h"
+#include "core/master/ui/terminals.h"
 #include "core/master/why/why.h"
 #include "core/monitoring/certificate_expiry.h"
 #include "core/problems/report.h"
@@ -408,6 +409,7 @@ class Master::Core final : public Leadership::Listener {
     components_->context.start_time = start_time_;
     components_->context.security = &security_;
     AddTicketRoutes(components_->endpoints, components_->context, teams_);
+    ui::AddTerminalRoutes(components_->endpoints, components_->context, teams_);
     components_->context.keyring = &keyring_;
     components_->context.accounts = &accounts_;
     components_->account_routes.emplace(

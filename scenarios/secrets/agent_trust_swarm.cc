@@ -1,7 +1,8 @@
 // Swarm.AgentTrust: agents have no logins and may reserve nothing themselves.
 // While all servers have faults, an operator reserves on one and reads from it.
 // After healing that agent is registered and readable, and another one with a
-// copy of its reservations is refused.
+// copy of its reservations is refused. Only the user whom the agents' ACLs name
+// gets a terminal through the master.
 
 #include <memory>
 #include <string>
@@ -19,7 +20,17 @@ namespace {
 constexpr char kMasterAcls[] = R"({"reserve_resources": [
     {"principals": {"values": ["agent"]}, "roles": {"type": "NONE"}}]})";
 constexpr char kAgentAcls[] = R"({"permissive": false, "view_flags": [
-    {"principals": {"values": ["admin"]}, "flags": {"type": "ANY"}}]})";
+    {"principals": {"values": ["admin"]}, "flags": {"type": "ANY"}}],
+  "launch_nested_container_sessions_as_user": [
+    {"principals": {"values": ["admin"]}, "users": {"type": "ANY"}}],
+  "launch_nested_container_sessions_under_parent_with_user": [
+    {"principals": {"values": ["admin"]}, "users": {"type": "ANY"}}],
+  "attach_containers_input": [
+    {"principals": {"values": ["admin"]}, "users": {"type": "ANY"}}],
+  "wait_nested_containers": [
+    {"principals": {"values": ["admin"]}, "users": {"type": "ANY"}}]})";
+constexpr char kGreeting[] = R"(["/bin/sh", "-c", "sleep 1; echo hi; exit 3"])";
+constexpr char kGreeted[] = "{\"output\":\"aGkK\"}\n{\"exit\":3}\n";
 constexpr char kResourcesDirectory[] = "/var/lib/mesos/meta/resources";
 
 sim::Plan DrawTrustPlan(uint64_t seed) {
@@ -28,7 +39,19 @@ sim::Plan DrawTrustPlan(uint64_t seed) {
   sim::Plan plan = sim::NodeFaults::Draw(*random);
   plan.Add({"reserve", Kind::kWork, 100 + random->Below(1000), 0, 10000});
   plan.Add({"read-agent", Kind::kWork, 50 + random->Below(500), 0, 10000});
+  plan.Add({"open-terminal", Kind::kWork, 50 + random->Below(200), 0, 10000});
   return plan;
+}
+
+// The target that opens a terminal in a task that is running now.
+std::string TerminalTarget(ProtectedCluster& c) {
+  const json::Value tasks = c.Insist({"GET", "/tasks"}, "TASK_RUNNING");
+  std::string id;
+  for (const json::Value& task : tasks["tasks"].items()) {
+    if (task["state"].AsString() == "TASK_RUNNING")
+      id = std::string(task["id"].AsString());
+  }
+  return "/ui/terminal?rows=24&columns=80&task_id=" + id;
 }
 
 template <typename Node, typename Change>
@@ -53,6 +76,9 @@ class AgentTrustSwarm {
   void Run() {
     c_.Insist(Reservation("early"));  // It predates the limits.
     Distrust();
+    c_.Insist({"PUT", "/v2/apps/web?force=true",
+               "{'cpus': 0.1, 'mem': 16, 'cmd': 'sleep 1000000'}"});
+    OpenTerminals(TerminalTarget(c_));
     faults_.Add(c_.nodes());
     faults_.Recur("reserve", [this](io::Random& random) {
       for (uint64_t left = 1 + random.Below(2); left > 0; --left) {
@@ -74,6 +100,7 @@ class AgentTrustSwarm {
     faults_.Run();
     c_.AwaitAnswers();
     c_.Insist({"GET", FlagsTarget()});
+    CheckThatATerminalOpens();
     if (!world_.failure()) CheckThatACopyIsRefused();
   }
 
@@ -106,6 +133,31 @@ class AgentTrustSwarm {
                          "'reservations': [{'type': 'DYNAMIC', 'principal': "
                          "'admin', 'role': '",
                          role, "'}]}]}}")};
+  }
+
+  void OpenTerminals(const std::string& target) {
+    faults_.Recur("open-terminal", [this, target](io::Random& random) {
+      const sim::MasterNode* leader = c_.cluster.Leader();
+      if (leader == nullptr) return;
+      const bool allowed = random.Below(2) == 0;
+      c_.client.set_authorization(PasswordOf(allowed ? "admin" : "alice"));
+      c_.client.Send(leader->address(), "POST", target, kGreeting,
+                     [this, allowed](const http::Response& answer) {
+                       if (!allowed && absl::StrContains(answer.body, "aGkK"))
+                         world_.Fail("a terminal ignores the agent's ACLs");
+                     });
+    });
+  }
+
+  // The task may still be replaced after the faults.
+  void CheckThatATerminalOpens() {
+    std::string stream;
+    for (int i = 0; i < 150 && !world_.failure(); ++i, world_.RunFor(2s)) {
+      const Query query = {"POST", TerminalTarget(c_), kGreeting};
+      stream = c_.AskLeader(PasswordOf("admin"), query).body;
+      if (stream.ends_with(kGreeted)) return;
+    }
+    if (!world_.failure()) world_.FailStuck("a terminal gave " + stream);
   }
 
   std::string FlagsTarget() {
@@ -176,6 +228,45 @@ SCENARIO(Tickets, ASessionLastsWhileItsTicketIsRenewed) {
   EXPECT_NOW(!ended);
   world.RunFor(auth::kTicketLifetime + 30s);
   EXPECT_SAFE(ended);
+}
+
+SCENARIO(Tickets, ATerminalServesOnlyItsUserUntilTheLoginEnds) {
+  ProtectedCluster c(world);
+  c.Insist({"PUT", "/secrets/web/db", "value"});
+  c.Deploy("/web", "web/db");
+  const std::string target = TerminalTarget(c);
+  const json::Value token = c.Insist({"POST", "/tokens"});
+  c.AwaitStatus(token, 200);
+  const size_t containers = c.agent().containers().Running().size();
+  http::ClientConnection browser(c.client.process().clock(),
+                                 c.client.process().network(),
+                                 c.cluster.AwaitLeader(60s).address(), {});
+  std::string stream;
+  bool ended = false;
+  browser.SendForStream(
+      {.method = "POST",
+       .target = target,
+       .headers = {{"Authorization", BearerOf(token)}},
+       .body = R"(["/bin/sh", "-c", "cat"])"},
+      {.on_head = [](const http::Response&) {},
+       .on_data = [&](absl::string_view got) { absl::StrAppend(&stream, got); },
+       .on_closed = [&](const absl::Status&) { ended = true; }});
+  world.RunFor(2 * auth::kTicketLifetime);
+  REQUIRE_NOW(!ended);
+  const json::Value first =
+      json::Parse(stream.substr(0, stream.find('\n'))).value_or(json::Value());
+  const std::string input = absl::StrCat(
+      "/ui/terminal/input?rows=24&columns=80&id=", first["id"].AsString());
+  EXPECT_NOW(c.AskLeader(PasswordOf("alice"), {"POST", input, "no"}).status ==
+             410);
+  EXPECT_NOW(c.AskLeader(BearerOf(token), {"POST", input, "hi\n"}).status ==
+             200);
+  world.RunFor(10s);
+  EXPECT_NOW(absl::StrContains(stream, R"({"output":"aGkK"})"));
+  c.Insist(RevocationOf(token));
+  world.RunFor(2min);
+  EXPECT_SAFE(ended);
+  EXPECT_NOW(c.agent().containers().Running().size() == containers);
 }
 
 }  // namespace

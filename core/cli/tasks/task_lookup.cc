@@ -7,7 +7,6 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/media.h"
 #include "core/client/tasks.h"
 #include "io/status_macros.h"
 
@@ -117,35 +116,6 @@ absl::StatusOr<FoundTask> LocateTask(const State& state, const Task& task) {
     found.container = status.container_status().container_id();
   }
   return found;
-}
-
-http::Request OperatorRequest(const google::protobuf::Message& call) {
-  return {.method = "POST",
-          .target = "/api/v1",
-          .headers = {{"Content-Type", "application/x-protobuf"},
-                      {"Accept", "application/x-protobuf"}},
-          .body = api::SerializeBody(api::MediaType::kProtobuf, call)};
-}
-
-absl::Status ParseReply(const std::string& server,
-                        const absl::StatusOr<http::Response>& response,
-                        google::protobuf::Message* reply) {
-  if (!response.ok()) {
-    return absl::UnavailableError(
-        absl::StrCat(server, ": ", response.status().message()));
-  }
-  if (response->status != 200) {
-    const std::string text = absl::StrCat(
-        server, " answered ", response->status, " ", response->body);
-    if (response->status == 404) return absl::NotFoundError(text);
-    return response->status == 503 ? absl::UnavailableError(text)
-                                   : absl::UnknownError(text);
-  }
-  const absl::Status parsed =
-      api::ParseBody(api::MediaType::kProtobuf, response->body, reply);
-  if (parsed.ok()) return parsed;
-  return absl::UnknownError(
-      absl::StrCat(server, " sent a malformed response: ", parsed.message()));
 }
 
 TaskLookup::TaskLookup(io::Environment& environment,

@@ -13,6 +13,7 @@
 #include "core/cli/survey.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/election/election.h"
+#include "core/exec/operator_call.h"
 #include "core/http/client.h"
 #include "io/environment.h"
 
@@ -49,14 +50,8 @@ absl::StatusOr<FoundTask> LocateTask(
 bool IsOfFramework(const mesos::v1::master::Response::GetState& state,
                    const mesos::v1::Task& task, const std::string& framework);
 
-// POST /api/v1 with `call`, asking for protobuf.
-http::Request OperatorRequest(const google::protobuf::Message& call);
-
-// Unavailable if there is no response or its status is 503; otherwise the error
-// has the text of a refusal. `server` is for messages: "the agent at ADDRESS".
-absl::Status ParseReply(const std::string& server,
-                        const absl::StatusOr<http::Response>& response,
-                        google::protobuf::Message* reply);
+using exec::OperatorRequest;
+using exec::ParseReply;
 
 class TaskLookup {
  public:

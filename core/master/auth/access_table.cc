@@ -140,6 +140,8 @@ constexpr RouteRule kRouteRules[] = {
     // The agent gets a ticket for the caller, and authorizes these.
     {"GET", "/tickets/logs", kReadOnly, Call::GET_AGENTS},
     {"GET", "/tickets/exec", kReadOnly, Call::GET_TASKS},
+    {"POST", "/ui/terminal", kReadWrite, Call::GET_TASKS},
+    {"POST", "/ui/terminal/input", kReadWrite, Call::GET_TASKS},
     {"*", "/ui/agent/flags", kReadOnly, Call::GET_AGENTS},
     {"*", "/ui/agent/metrics", kReadOnly, Call::GET_AGENTS},
     {"*", "/ui/agent/files/browse", kReadOnly, Call::GET_AGENTS},

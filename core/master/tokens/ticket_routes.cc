@@ -95,10 +95,13 @@ std::string ContainerOfTask(const mesos::v1::Task& task) {
   return id;
 }
 
+}  // namespace
+
 // The rights decide for the principals that they list. For the others, and for
 // what the rights lack but the ACLs allow, the agent's ACLs decide.
-void ServeExecTicket(Context& context, const TeamAccess& teams,
-                     const Request& request, Responder responder) {
+std::variant<ExecGrant, Response> AdmitExec(Context& context,
+                                            const TeamAccess& teams,
+                                            const Request& request) {
   mesos::v1::Task task;
   const Framework* framework =
       FindRequestedTask(context.cluster, request, task);
@@ -123,21 +126,18 @@ void ServeExecTicket(Context& context, const TeamAccess& teams,
     ticket.granted = allowed.ok();
     if (!ticket.granted && request.approver != nullptr &&
         !request.approver->Allows(auth::Action::kLaunchSessionAsUser, user)) {
-      return responder.Send(
-          context.security->guard().Deny(request, allowed.message()));
+      return context.security->guard().Deny(request, allowed.message());
     }
   }
   if (framework == nullptr || ticket.container.empty() ||
       !(ticket.granted ||
         auth::ViewFilter(request).Task(task, framework->info))) {
-    return responder.Send(Response::Text(
+    return Response::Text(
         kNoSuchObject,
-        "No single running task has this id; `mesos tasks` lists them"));
+        "No single running task has this id; `mesos tasks` lists them");
   }
-  SendTicket(context, agent_id, ticket, std::move(responder));
+  return ExecGrant{agent_id, std::move(ticket)};
 }
-
-}  // namespace
 
 void AddTicketRoutes(Dispatch& dispatch, Context& context,
                      const TeamAccess& teams) {
@@ -154,7 +154,11 @@ void AddTicketRoutes(Dispatch& dispatch, Context& context,
        "A ticket with which the caller runs commands in the task `task_id`. "
        "`framework_id` is optional."},
       [&context, &teams](const Request& request, Responder responder) {
-        ServeExecTicket(context, teams, request, std::move(responder));
+        auto admitted = AdmitExec(context, teams, request);
+        if (auto* refusal = std::get_if<Response>(&admitted))
+          return responder.Send(std::move(*refusal));
+        const auto& [agent_id, ticket] = std::get<ExecGrant>(admitted);
+        SendTicket(context, agent_id, ticket, std::move(responder));
       });
 }
 

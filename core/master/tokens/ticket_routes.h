@@ -3,11 +3,26 @@
 #ifndef QUORATE_CORE_MASTER_TOKENS_TICKET_ROUTES_H_
 #define QUORATE_CORE_MASTER_TOKENS_TICKET_ROUTES_H_
 
+#include <string>
+#include <variant>
+
+#include "core/auth/ticket.h"
 #include "core/master/http/dispatch.h"
 #include "core/master/state/context.h"
 #include "core/master/tokens/team_access.h"
 
 namespace quorate::master {
+
+struct ExecGrant {
+  std::string agent_id;
+  auth::Ticket ticket;  // Not yet issued.
+};
+
+// Decides whether the caller may enter the task that the request's `task_id`
+// and `framework_id` name. The response is a refusal.
+std::variant<ExecGrant, http::Response> AdmitExec(Context& context,
+                                                  const TeamAccess& teams,
+                                                  const http::Request& request);
 
 // All arguments outlive the routes. Requires Context::tokens.
 void AddTicketRoutes(Dispatch& dispatch, Context& context,

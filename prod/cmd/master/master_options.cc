@@ -219,8 +219,9 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
              "some of the masters.");
   flags->Add(&relay_without_logins, "relay_without_logins",
              "Whether a master without logins passes the web UI's requests on "
-             "to Marathon and Chronos. Whoever reaches a master can then use "
-             "them, even if a firewall closes their ports.");
+             "to Marathon and Chronos, and opens terminals on agents without "
+             "logins. Whoever reaches a master can then use them, even if a "
+             "firewall closes their ports.");
   flags->Add(&cluster, "cluster",
              "A name for the cluster, shown in /state and the web UI.");
   AddHostFlags(this, flags);

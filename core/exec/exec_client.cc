@@ -1,13 +1,13 @@
-#include "core/cli/tasks/exec_client.h"
+#include "core/exec/exec_client.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/api/nested_calls.h"
-#include "core/cli/tasks/task_lookup.h"
+#include "core/exec/operator_call.h"
 #include "core/http/timeout.h"
 
-namespace quorate::cli {
+namespace quorate::exec {
 namespace {
 
 using mesos::v1::agent::Call;
@@ -39,6 +39,13 @@ Call SessionCall(const mesos::v1::ContainerID& id,
   return call;
 }
 
+http::Request RequestFor(const Call& call, const ExecClient::Options& options) {
+  http::Request request = OperatorRequest(call);
+  if (!options.authorization.empty())
+    request.headers.Set("Authorization", options.authorization);
+  return request;
+}
+
 }  // namespace
 
 ExecClient::ExecClient(io::Environment& environment, Options options,
@@ -52,8 +59,7 @@ ExecClient::ExecClient(io::Environment& environment, Options options,
           environment.clock(), environment.network(), options_.agent,
           http::ClientOptions{.connect_timeout = options_.timeout})) {
   connection_->SendForStream(
-      Authorized(OperatorRequest(SessionCall(id_, options_)),
-                 options_.authorization),
+      RequestFor(SessionCall(id_, options_), options_),
       {.on_head = [this](const http::Response& head) { OnHead(head); },
        .on_data = [this](absl::string_view bytes) { OnData(bytes); },
        .on_closed = [this](const absl::Status& end) { OnClosed(end); }});
@@ -123,8 +129,7 @@ void ExecClient::Prolong(std::string authorization) {
   prolongation_.emplace(
       environment_.clock(), environment_.network(), options_.agent,
       http::ClientOptions{.connect_timeout = options_.timeout});
-  prolongation_->Send(Authorized(OperatorRequest(call), options_.authorization),
-                      [](const auto&) {});
+  prolongation_->Send(RequestFor(call, options_), [](const auto&) {});
 }
 
 void ExecClient::OnData(absl::string_view bytes) {
@@ -156,8 +161,7 @@ void ExecClient::OnClosed(const absl::Status& end) {
       environment_.clock(), environment_.network(), options_.agent,
       http::ClientOptions{.connect_timeout = options_.timeout});
   connection_->Send(
-      Authorized(OperatorRequest(api::WaitContainerCall(id_)),
-                 options_.authorization),
+      RequestFor(api::WaitContainerCall(id_), options_),
       [this](const auto& answer) {
         mesos::v1::agent::Response reply;
         const absl::Status parsed = ParseReply(agent_name_, answer, &reply);
@@ -185,4 +189,4 @@ void ExecClient::Finish(const absl::StatusOr<int>& result) {
   callbacks_.on_done(result);
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::exec

@@ -1,4 +1,4 @@
-#include "core/cli/tasks/input_upload.h"
+#include "core/exec/input_upload.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "core/http/recordio.h"
 #include "core/http/serialize.h"
 
-namespace quorate::cli {
+namespace quorate::exec {
 namespace {
 
 using mesos::v1::agent::Call;
@@ -93,4 +93,4 @@ void InputUpload::End(const absl::Status& status) {
   callbacks_.on_ended(status);
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::exec
