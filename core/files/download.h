@@ -1,4 +1,4 @@
-// Sends a whole file as an HTTP response. Only files.cc uses this header.
+// Sends a whole file as an HTTP response.
 
 #ifndef QUORATE_CORE_FILES_DOWNLOAD_H_
 #define QUORATE_CORE_FILES_DOWNLOAD_H_

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/files/download.h"
+#include "core/files/log_lines.h"
 #include "core/files/rotated_log.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
@@ -126,6 +127,28 @@ std::string ContentJson(const Content& content, const Range& range,
     writer.Key("end").Uint(content.file_size);
   }
   writer.EndObject();
+  return text;
+}
+
+std::string LinePageJson(const LinePage& page, bool base64) {
+  std::string text;
+  json::JsonWriter writer(&text);
+  writer.StartObject().Key("lines").StartArray();
+  for (const LinePage::Lines& lines : page.lines) {
+    writer.StartObject().Key("time").Int(lines.time_ms);
+    writer.Key("offset").Uint(lines.offset);
+    if (lines.estimated) writer.Key("estimated").Bool(true);
+    if (base64) {
+      writer.Key("base64").String(absl::Base64Escape(lines.data));
+    } else {
+      // The padding turns a cut character at the end into question marks.
+      writer.Key("data").String(AsText(lines.data + "    ", lines.data.size()));
+    }
+    writer.EndObject();
+  }
+  writer.EndArray().Key("offset").Uint(page.offset).Key("next").Uint(page.next);
+  writer.Key("more").Bool(page.more).Key("tail").Uint(page.tail);
+  writer.Key("begin").Uint(page.begin).Key("end").Uint(page.end).EndObject();
   return text;
 }
 
@@ -280,9 +303,14 @@ class Files::Core {
   void Read(const std::string& path, const Range& range, size_t extra_bytes,
             OnContent done) {
     if (range.rotated) {
-      return ReadLog(path, range.offset,
-                     std::min(range.length, kMaxReadBytes) + extra_bytes,
-                     kMaxRotationAttempts, std::move(done));
+      return ReadLog<Content>(
+          path,
+          [offset = range.offset,
+           length = std::min(range.length, kMaxReadBytes) + extra_bytes](
+              io::Disk& disk, const Attached& log, io::WallTime now) {
+            return ReadRotatedLog(disk, log, offset, length, now);
+          },
+          kMaxRotationAttempts, std::move(done));
     }
     Run<Content>(
         path,
@@ -292,22 +320,27 @@ class Files::Core {
         std::move(done));
   }
 
-  void ReadLog(const std::string& path, std::optional<uint64_t> offset,
-               uint64_t length, int attempts, OnContent done) {
-    RunUnresolved<Content>(
+  // Repeats `read` while rotations interfere.
+  template <typename Result>
+  void ReadLog(const std::string& path,
+               std::function<absl::StatusOr<Result>(io::Disk&, const Attached&,
+                                                    io::WallTime)>
+                   read,
+               int attempts, std::function<void(absl::StatusOr<Result>)> done) {
+    RunUnresolved<Result>(
         path,
-        [offset, length, now = environment_.clock().WallNow()](
-            io::Disk& disk, const Attached& log) {
-          return ReadRotatedLog(disk, log, offset, length, now);
+        [read, now = environment_.clock().WallNow()](io::Disk& disk,
+                                                     const Attached& log) {
+          return read(disk, log, now);
         },
-        [=, this, done = std::move(done)](absl::StatusOr<Content> content) {
-          if (!absl::IsAborted(content.status()) || attempts == 1) {
-            return done(std::move(content));
+        [=, this, done = std::move(done)](absl::StatusOr<Result> result) {
+          if (!absl::IsAborted(result.status()) || attempts == 1) {
+            return done(std::move(result));
           }
           const auto retry = retries_.emplace(retries_.end());
           *retry = environment_.clock().RunAfter(kRotationRetry, [=, this] {
             retries_.erase(retry);
-            ReadLog(path, offset, length, attempts - 1, done);
+            ReadLog<Result>(path, read, attempts - 1, done);
           });
         });
   }
@@ -328,6 +361,9 @@ class Files::Core {
     if (path == request.query.end() || path->second.empty()) {
       return NeedPath(std::move(responder));
     }
+    const absl::StatusOr<bool> lines = ParseSwitch(request.query, "lines");
+    if (!lines.ok()) return responder.Send(ErrorResponse(lines.status()));
+    if (*lines) return HandleLines(path->second, request, std::move(responder));
     absl::StatusOr<Range> range = ParseRange(request.query);
     if (!range.ok()) return responder.Send(ErrorResponse(range.status()));
     const absl::StatusOr<bool> base64 = ParseSwitch(request.query, "base64");
@@ -339,6 +375,31 @@ class Files::Core {
                                            ContentJson(*content, range, base64))
                                      : ErrorResponse(content.status()));
          });
+  }
+
+  void HandleLines(const std::string& path, const Request& request,
+                   Responder responder) {
+    absl::StatusOr<LineQuery> query = ParseLineQuery(request.query);
+    const absl::StatusOr<bool> whole = ParseSwitch(request.query, "whole");
+    const absl::StatusOr<bool> base64 = ParseSwitch(request.query, "base64");
+    for (const auto& each : {query.status(), whole.status(), base64.status()}) {
+      if (!each.ok()) return responder.Send(ErrorResponse(each));
+    }
+    query->whole = *whole;
+    ReadLog<std::string>(
+        path,
+        [query = *query, base64 = *base64](
+            io::Disk& disk, const Attached& log,
+            io::WallTime now) -> absl::StatusOr<std::string> {
+          ASSIGN_OR_RETURN(const auto page,
+                           ReadLogLines(disk, log, query, now));
+          return LinePageJson(page, base64);
+        },
+        kMaxRotationAttempts,
+        [answer = Share(std::move(responder))](auto text) {
+          answer->Send(text.ok() ? Response::Json(*std::move(text))
+                                 : ErrorResponse(text.status()));
+        });
   }
 
   void HandleDownload(const Request& request, Responder responder) {

@@ -15,12 +15,6 @@ namespace {
 // An index that says "rotating" for longer belongs to a writer that has died.
 constexpr io::Duration kMaxRotationTime = std::chrono::seconds(10);
 
-absl::StatusOr<std::unique_ptr<io::File>> OpenAttached(io::Disk& disk,
-                                                       const Attached& file) {
-  ASSIGN_OR_RETURN(const Location location, Resolve(disk, file));
-  return OpenFile(disk, location);
-}
-
 absl::StatusOr<LogIndex> ReadIndex(io::Disk& disk, const Attached& log,
                                    io::WallTime now) {
   const auto location = Resolve(disk, {log.root, LogIndexPath(log.rest)});
@@ -51,10 +45,18 @@ absl::StatusOr<std::string> ReadPart(io::Disk& disk, const Attached& log,
   return data;
 }
 
-absl::StatusOr<Content> ReadParts(io::Disk& disk, const Attached& log,
-                                  const std::vector<uint64_t>& starts,
-                                  std::optional<uint64_t> offset,
-                                  uint64_t length) {
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<io::File>> OpenAttached(io::Disk& disk,
+                                                       const Attached& file) {
+  ASSIGN_OR_RETURN(const Location location, Resolve(disk, file));
+  return OpenFile(disk, location);
+}
+
+absl::StatusOr<Content> ReadLogParts(io::Disk& disk, const Attached& log,
+                                     const std::vector<uint64_t>& starts,
+                                     std::optional<uint64_t> offset,
+                                     uint64_t length) {
   ASSIGN_OR_RETURN(const auto current, OpenAttached(disk, log));
   ASSIGN_OR_RETURN(const auto size, current->Size());
   Content content{.file_size = starts.front() + size, .begin = starts.back()};
@@ -84,19 +86,30 @@ absl::StatusOr<Content> ReadParts(io::Disk& disk, const Attached& log,
   return content;
 }
 
-}  // namespace
+absl::Status BetweenRotations(
+    io::Disk& disk, const Attached& log, io::WallTime now,
+    const std::function<void(const std::vector<uint64_t>& starts)>& read) {
+  if (log.rest.empty()) {
+    read({0});
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const LogIndex before, ReadIndex(disk, log, now));
+  if (!before.rotating) {
+    read(before.starts);
+    ASSIGN_OR_RETURN(const LogIndex after, ReadIndex(disk, log, now));
+    if (after == before) return absl::OkStatus();
+  }
+  return absl::AbortedError("The file is being rotated; try again.");
+}
 
 absl::StatusOr<Content> ReadRotatedLog(io::Disk& disk, const Attached& log,
                                        std::optional<uint64_t> offset,
                                        uint64_t length, io::WallTime now) {
-  if (log.rest.empty()) return ReadParts(disk, log, {0}, offset, length);
-  ASSIGN_OR_RETURN(const LogIndex before, ReadIndex(disk, log, now));
-  if (!before.rotating) {
-    auto content = ReadParts(disk, log, before.starts, offset, length);
-    ASSIGN_OR_RETURN(const LogIndex after, ReadIndex(disk, log, now));
-    if (after == before) return content;
-  }
-  return absl::AbortedError("The file is being rotated; try again.");
+  absl::StatusOr<Content> content;
+  RETURN_IF_ERROR(BetweenRotations(disk, log, now, [&](const auto& starts) {
+    content = ReadLogParts(disk, log, starts, offset, length);
+  }));
+  return content;
 }
 
 }  // namespace quorate::files

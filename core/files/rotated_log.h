@@ -4,7 +4,10 @@
 #define QUORATE_CORE_FILES_ROTATED_LOG_H_
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/files/download.h"
@@ -19,6 +22,19 @@ namespace quorate::files {
 absl::StatusOr<Content> ReadRotatedLog(io::Disk& disk, const Attached& log,
                                        std::optional<uint64_t> offset,
                                        uint64_t length, io::WallTime now);
+
+// The steps of ReadRotatedLog. The first passes LogIndex::starts to `read`, and
+// returns Aborted if what that has read is void.
+absl::Status BetweenRotations(
+    io::Disk& disk, const Attached& log, io::WallTime now,
+    const std::function<void(const std::vector<uint64_t>& starts)>& read);
+absl::StatusOr<Content> ReadLogParts(io::Disk& disk, const Attached& log,
+                                     const std::vector<uint64_t>& starts,
+                                     std::optional<uint64_t> offset,
+                                     uint64_t length);
+
+absl::StatusOr<std::unique_ptr<io::File>> OpenAttached(io::Disk& disk,
+                                                       const Attached& file);
 
 }  // namespace quorate::files
 

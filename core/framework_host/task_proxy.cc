@@ -38,10 +38,12 @@ void LocateAt(const std::string& place, const std::string& task_id,
   if (location.in_task_group) location.directory = "latest/tasks/" + task_id;
 }
 
-// The parameters of /files/read that the caller chooses.
+// The parameters of /files/read and /containers that the caller chooses.
 std::string RangeParameters(const http::Request& request) {
   std::string text;
-  for (const char* key : {"offset", "length", "rotated", "base64"}) {
+  for (const char* key :
+       {"offset", "length", "rotated", "base64", "lines", "since", "until",
+        "search", "tail", "whole", "usage"}) {
     const auto value = request.query.find(key);
     if (value == request.query.end()) continue;
     absl::StrAppend(&text, "&", key, "=", PercentEncode(value->second));
@@ -124,10 +126,11 @@ void TaskProxy::Serve(const Leader& leader, const rights::Caller& caller,
       absl::StrSplit(absl::StripPrefix(request.path, kPrefix), '/');
   if (parts.size() != 2 ||
       (parts[1] != "stdout" && parts[1] != "stderr" && parts[1] != "usage" &&
-       parts[1] != "usage-history")) {
+       parts[1] != "usage-history" && parts[1] != "service-usage")) {
     return refuse(
         404,
-        "Use /quorate/tasks/TASK_ID/stdout, stderr, usage or usage-history.");
+        "Use /quorate/tasks/TASK_ID/stdout, stderr, usage, usage-history or "
+        "service-usage.");
   }
   std::optional<TaskLocation> location = leader.FindTask(parts[0]);
   if (!location) return refuse(404, "This is not the id of a task.");
@@ -218,6 +221,13 @@ void TaskProxy::AskAgent(uint64_t id) {
                             "&history=", PercentEncode(exchange.executor_id)),
                kNoSamples, &TaskProxy::OnContainers);
   }
+  if (exchange.resource == "service-usage") {
+    return Get(id,
+               absl::StrCat("/ui/agent/containers", agent,
+                            "&service=", PercentEncode(exchange.location.owner),
+                            exchange.range),
+               kNoSamples, &TaskProxy::OnServiceUsage);
+  }
   const std::string& directory = exchange.location.directory;
   const std::string path = absl::StrCat(
       exchange.by_host && !agent_id.empty() ? "/slaves/" + agent_id : "",
@@ -248,6 +258,14 @@ void TaskProxy::OnContainers(uint64_t id, const std::string& body) {
       return Succeed(id, UsageHistoryJson(each["history"]));
   }
   Fail(id, 404, is_current ? kNotRunning : kNoSamples);
+}
+
+void TaskProxy::OnServiceUsage(uint64_t id, const std::string& body) {
+  // An earlier release ignores the parameters, and lists all containers.
+  if (body.starts_with('{')) return Succeed(id, body);
+  Fail(id, 501,
+       "The task's host or the leading master keeps no usage of services. "
+       "Upgrade it.");
 }
 
 void TaskProxy::Get(uint64_t id, std::string target,

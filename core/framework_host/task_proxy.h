@@ -27,9 +27,9 @@ namespace quorate::framework_host {
 
 class TaskProxy {
  public:
-  // Followed by "TASK_ID/" and "stdout", "stderr", "usage" or "usage-history".
-  // The parameter `host`, as HOST or HOST/AGENT_ID, says where the task has
-  // run.
+  // Followed by "TASK_ID/" and "stdout", "stderr", "usage", "usage-history" or
+  // "service-usage". The parameter `host`, as HOST or HOST/AGENT_ID, says where
+  // the task has run.
   static constexpr absl::string_view kPrefix = "/quorate/tasks/";
   static constexpr size_t kMaxRequests = 128;
   static constexpr io::Duration kTimeout = std::chrono::seconds(25);
@@ -52,6 +52,7 @@ class TaskProxy {
   void OnTask(uint64_t id, const std::string& body);
   void AskAgent(uint64_t id);
   void OnContainers(uint64_t id, const std::string& body);
+  void OnServiceUsage(uint64_t id, const std::string& body);
   // `next` receives the body of a successful response.
   void Get(uint64_t id, std::string target, absl::string_view if_missing,
            Step next);

@@ -81,20 +81,36 @@ void StoreIndex(const std::string& log, const files::LogIndex& index) {
 }
 
 absl::Status ShiftFiles(const std::string& path, size_t max_files) {
+  unlink(
+      files::LogTimesPath(files::RotatedLogPath(path, max_files - 1)).c_str());
   if (max_files == 1 && unlink(path.c_str()) != 0) {
     return ErrnoStatus(errno, path);
   }
   for (size_t age = max_files - 1; age > 0; --age) {
     const std::string older = files::RotatedLogPath(path, age);
+    const std::string newer = files::RotatedLogPath(path, age - 1);
     // Unlike a rename onto it, this does not make ext4 flush the newer file.
     if (age == max_files - 1) unlink(older.c_str());
-    if (rename(files::RotatedLogPath(path, age - 1).c_str(), older.c_str()) !=
-            0 &&
-        errno != ENOENT) {
+    if (rename(newer.c_str(), older.c_str()) != 0 && errno != ENOENT) {
       return ErrnoStatus(errno, older);
     }
+    // Readers estimate the times of a file that has none.
+    rename(files::LogTimesPath(newer).c_str(),
+           files::LogTimesPath(older).c_str());
   }
   return absl::OkStatus();
+}
+
+// Anything but a regular file with one name is replaced.
+UniqueFd OpenTimes(const std::string& path, bool anew) {
+  if (!anew) {
+    absl::StatusOr<UniqueFd> file = OpenRegularFile(path, O_WRONLY | O_APPEND);
+    struct stat info;
+    if (file.ok() && fstat(file->get(), &info) == 0 && info.st_nlink == 1)
+      return *std::move(file);
+  }
+  unlink(path.c_str());
+  return CreateNewFile(path);
 }
 
 // `full` describes the file at `path`.
@@ -146,7 +162,8 @@ size_t BytesBeforeRotation(const UniqueFd& file, uint64_t size,
 }
 
 absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
-                         LogLocker& locker, absl::string_view bytes) {
+                         LogLocker& locker, LogTimesWriter& times,
+                         absl::string_view bytes) {
   while (!bytes.empty()) {
     const absl::StatusOr<UniqueFd> file = OpenLog(path);
     if (!file.ok()) return file.status();
@@ -172,6 +189,7 @@ absl::Status AppendToLog(const std::string& path, const Rotation& rotation,
     } else if (locked && Rotate(path, current, rotation.max_files).ok()) {
       continue;
     }
+    times.Mark(path, current, part.size());
     const ssize_t n =
         Retry([&] { return write(file->get(), part.data(), part.size()); });
     if (n < 0) return ErrnoStatus(errno, path);
@@ -190,12 +208,32 @@ bool LogLocker::Lock(const UniqueFd& file) {
   }
 }
 
+void LogTimesWriter::Mark(const std::string& path, const struct stat& log,
+                          size_t size) {
+  const auto offset = static_cast<uint64_t>(log.st_size);
+  // Another process has written, or the log was rotated or emptied.
+  if (!file_ || log.st_ino != inode_ || offset != end_) {
+    file_ = OpenTimes(files::LogTimesPath(path), /*anew=*/offset == 0);
+    encoder_ = {};
+  }
+  inode_ = log.st_ino;
+  end_ = offset + size;
+  const auto now = std::chrono::floor<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  const std::string mark = encoder_.Encode({offset, now.count()});
+  if (file_ && !mark.empty() &&
+      write(file_.get(), mark.data(), mark.size()) != std::ssize(mark)) {
+    file_.reset();
+  }
+}
+
 absl::Status AppendRotating(const std::string& directory,
                             const std::string& name, const Rotation& rotation,
                             absl::string_view bytes) {
   LogLocker locker;
+  LogTimesWriter times;
   return AppendToLog(absl::StrCat(directory, "/", name), rotation, locker,
-                     bytes);
+                     times, bytes);
 }
 
 void LogFile::Create() const { CreateNewFile(path_); }
@@ -204,12 +242,13 @@ void LogFile::Append(absl::string_view bytes) {
   absl::Status status;
   if (lost_bytes_ > 0) {
     status = AppendToLog(
-        path_, rotation_, locker_,
+        path_, rotation_, locker_, times_,
         absl::StrCat("\n[up to ", lost_bytes_,
                      " bytes of output were lost: ", error_, "]\n"));
     if (status.ok()) lost_bytes_ = 0;
   }
-  if (status.ok()) status = AppendToLog(path_, rotation_, locker_, bytes);
+  if (status.ok())
+    status = AppendToLog(path_, rotation_, locker_, times_, bytes);
   if (status.ok()) return;
   lost_bytes_ += bytes.size();
   error_ = std::string(status.message());

@@ -3,12 +3,15 @@
 #ifndef QUORATE_PROD_CONTAINERS_STDIO_LOG_FILE_H_
 #define QUORATE_PROD_CONTAINERS_STDIO_LOG_FILE_H_
 
+#include <sys/stat.h>
+
 #include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/files/log_times.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -21,7 +24,8 @@ struct Rotation {
 // Appends `bytes` to the file `name` in `directory`. A full file becomes
 // NAME.1, the former NAME.1 becomes NAME.2, and so on; the oldest is deleted.
 // A file ends with a whole line, unless the line is very long.
-// The log's index (core/files/log_index.h) is kept up to date.
+// The log's index and times (core/files/log_index.h and log_times.h) are kept
+// up to date.
 // If the rotation fails, or another process keeps the file locked, the file
 // grows on. Several processes may append to the same file. Anything but a
 // regular file is refused without being opened. Root does not write to a file
@@ -38,6 +42,22 @@ class LogLocker {
 
  private:
   bool failed_ = false;
+};
+
+// Writes the times of one stream. It keeps their file open, so that a mark
+// costs one system call.
+class LogTimesWriter {
+ public:
+  // Dates the `size` bytes that are about to be appended to the log at `path`,
+  // which `log` describes. After a failure they share the previous mark.
+  void Mark(const std::string& path, const struct stat& log, size_t size);
+
+ private:
+  UniqueFd file_;
+  files::MarkEncoder encoder_;
+  // The log as this writer has left it.
+  ino_t inode_ = 0;
+  uint64_t end_ = 0;
 };
 
 // One stream, written as by AppendRotating.
@@ -58,6 +78,7 @@ class LogFile {
   const std::string path_;
   const Rotation rotation_;
   LogLocker locker_;
+  LogTimesWriter times_;
   uint64_t lost_bytes_ = 0;  // Since the last successful write.
   std::string error_;
 };
