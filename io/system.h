@@ -4,6 +4,7 @@
 #define QUORATE_IO_SYSTEM_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 
@@ -18,12 +19,31 @@ struct SystemStats {
   uint64_t memory_free_bytes = 0;
 };
 
+// Counts from an arbitrary time.
+struct Traffic {
+  uint64_t received_bytes = 0;
+  uint64_t sent_bytes = 0;
+};
+
+struct SystemUsage {
+  double cpu_seconds = 0;     // Of all CPUs, since the machine has started.
+  uint64_t memory_bytes = 0;  // Without the caches that the kernel can drop.
+  std::optional<Traffic> traffic;
+};
+
 class System {
  public:
   virtual ~System() = default;
 
   // Does not block.
   virtual absl::StatusOr<SystemStats> Stats() const = 0;
+
+  // These do not block either, and return nothing if it cannot be measured.
+  virtual std::optional<SystemUsage> Used() const { return std::nullopt; }
+  // Of the container whose first process is `pid`, if it has its own network.
+  virtual std::optional<Traffic> ContainerTraffic(int64_t /*pid*/) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace quorate::io

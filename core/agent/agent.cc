@@ -76,7 +76,8 @@ std::vector<LaunchStepFactory> LaunchSteps(const AgentOptions& options,
     return NewStdioStep(environment,
                         {.launcher_dir = options.launcher_dir,
                          .max_log_bytes = options.container_log_max_bytes,
-                         .max_log_files = options.container_log_max_files},
+                         .max_log_files = options.container_log_max_files,
+                         .syslog = options.container_log_syslog},
                         consoles);
   });
   steps.emplace_back(
@@ -346,14 +347,17 @@ Commands::Context Agent::Core::CommandsContext() {
 }
 
 Endpoints::Context Agent::Core::EndpointsContext() {
-  return {.clock = environment_.clock(),
-          .containerizer = containerizer_,
-          .nested = nested_api_,
-          .files = files_,
-          .metrics = metrics_,
-          .snapshot = [this] { return MakeSnapshot(); },
-          .recovering =
-              [this] { return recovering_ || containerizer_.recovering(); }};
+  return {
+      .clock = environment_.clock(),
+      .containerizer = containerizer_,
+      .nested = nested_api_,
+      .files = files_,
+      .metrics = metrics_,
+      .snapshot = [this] { return MakeSnapshot(); },
+      .recovering =
+          [this] { return recovering_ || containerizer_.recovering(); },
+      .host = {options_.system, options_.stores_usage ? &environment_ : nullptr,
+               options_.work_dir}};
 }
 
 PowerOff::Context Agent::Core::PowerOffContext() {

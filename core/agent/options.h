@@ -103,6 +103,11 @@ struct AgentOptions {
   // The journal is compacted from this size on, and keeps as many bytes
   // reserved for a full disk.
   uint64_t long_journal_bytes = 1 << 20;
+  // Where the output of containers without a log daemon of their own also goes,
+  // as in Docker's syslog-address. Empty: nowhere.
+  std::string container_log_syslog;
+  // Whether the history of usage is kept in the work directory.
+  bool stores_usage = false;
 };
 
 }  // namespace quorate::agent

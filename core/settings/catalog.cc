@@ -19,7 +19,8 @@ constexpr size_t kMaxLabelBytes = 128;
 constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
     {"agent",
      "cdi_spec_dirs cgroups_enable_cfs container_log_max_files "
-     "container_log_max_size default_container_dns docker_registry "
+     "container_log_max_size container_log_syslog default_container_dns "
+     "docker_registry "
      "docker_stop_timeout fetcher_cache_size fetcher_max_size gc_delay "
      "gc_disk_headroom http_allowed_origins image_gc_config image_gc_delay "
      "insecure_registries no_new_privileges"},

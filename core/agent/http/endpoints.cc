@@ -137,6 +137,9 @@ void Endpoints::AddRoutes(http::Router& router) {
   AddMonitoringRoutes(router);
   router.Add("GET", "/containers",
              [this](const Request& request, Responder responder) {
+               if (request.query.contains("usage") ||
+                   request.query.contains("service"))
+                 return responder.Send(meter_.Answer(request));
                if (request.query.contains("history")) {
                  return responder.Send(http::Response::Json(usage_history_.Json(
                      request.query.at("history"), auth::ViewFilter(request))));

@@ -11,6 +11,7 @@
 #include "core/agent/http/usage_metrics.h"
 #include "core/agent/http/views.h"
 #include "core/agent/nested/nested_api.h"
+#include "core/agent/usage/meter.h"
 #include "core/api/media.h"
 #include "core/files/files.h"
 #include "core/http/router.h"
@@ -31,6 +32,7 @@ class Endpoints {
     std::function<Snapshot()> snapshot;
     // True while the agent recovers. Most endpoints then answer 503.
     std::function<bool()> recovering;
+    UsageMeter::Host host = {};
   };
 
   explicit Endpoints(Context context)
@@ -61,9 +63,12 @@ class Endpoints {
   const Context context_;
   monitoring::LoggingLevel logging_;
   UsageMetrics usage_;
-  UsageHistory usage_history_{
-      context_.clock, context_.containerizer,
-      [this]() -> const Workload& { return context_.snapshot().workload; }};
+  const std::function<const Workload&()> workload_ =
+      [this]() -> const Workload& { return context_.snapshot().workload; };
+  UsageMeter meter_{context_.clock, context_.containerizer, workload_,
+                    context_.host};
+  UsageHistory usage_history_{context_.clock, context_.containerizer, workload_,
+                              meter_};
 };
 
 }  // namespace quorate::agent

@@ -8,7 +8,8 @@ constexpr const char* kRoutes[][3] = {
     {"POST", "/api/v1/executor", "The executor API."},
     {"GET", "/containers",
      "Running containers with their status and usage. Parameter: "
-     "container_id."},
+     "container_id. With usage=SECONDS, the usage of the host or of one "
+     "service=NAME, now and in that many seconds before."},
     {"GET", "/files/browse",
      "Lists a directory of a sandbox. Parameter: path."},
     {"GET", "/files/debug", "The paths that /files serves."},
@@ -16,7 +17,8 @@ constexpr const char* kRoutes[][3] = {
     {"GET", "/files/read",
      "Reads part of a file. Parameters: path, offset, length; "
      "rotated=true includes the rotated files of a log, and base64=true keeps "
-     "bytes that are not UTF-8."},
+     "bytes that are not UTF-8. lines=true returns a log's lines with their "
+     "times, and takes since, until, search, tail and whole."},
     {"GET", "/flags", "The agent's flags."},
     {"GET", "/health", "Answers 200 while the agent runs."},
     {"GET", "/help", "This list. Parameter: format=json."},

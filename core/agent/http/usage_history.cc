@@ -5,10 +5,12 @@
 namespace quorate::agent {
 
 UsageHistory::UsageHistory(io::Clock& clock, const Containerizer& containerizer,
-                           std::function<const Workload&()> workload)
+                           std::function<const Workload&()> workload,
+                           UsageMeter& meter)
     : clock_(clock),
       containerizer_(containerizer),
       workload_(std::move(workload)),
+      meter_(meter),
       timer_(clock.RunAfter(kInterval, [this] { BeginRound(); })) {}
 
 void UsageHistory::BeginRound() {
@@ -36,6 +38,7 @@ void UsageHistory::MeasureSome() {
     if (executor == nullptr) continue;
     const auto usage = containerizer_.Statistics(executor->run->container_id);
     if (!usage.ok()) continue;  // It is starting or ending.
+    meter_.Add(*executor, *usage);
     Series& series = series_[key];
     if (series.user != executor->user) series = {.user = executor->user};
     std::erase_if(series.samples,
@@ -45,6 +48,7 @@ void UsageHistory::MeasureSome() {
          usage->cpus_limit(), usage->mem_rss_bytes(),
          usage->mem_limit_bytes()});
   }
+  if (unmeasured_.empty()) meter_.EndRound();
   timer_ = unmeasured_.empty()
                ? clock_.RunAfter(kInterval, [this] { BeginRound(); })
                : clock_.RunAfter(kPause, [this] { MeasureSome(); });

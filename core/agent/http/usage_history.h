@@ -15,6 +15,7 @@
 
 #include "core/agent/containerizer/containerizer.h"
 #include "core/agent/state/model.h"
+#include "core/agent/usage/meter.h"
 #include "core/auth/view_filter.h"
 #include "io/clock.h"
 
@@ -27,9 +28,10 @@ class UsageHistory {
   // Beyond this many executors, those that have ended are forgotten early.
   static constexpr size_t kMaxExecutors = 5000;
 
-  // The references outlive the object. Sampling begins after kInterval.
+  // The references outlive the object. Sampling begins after kInterval, and
+  // also feeds `meter`.
   UsageHistory(io::Clock& clock, const Containerizer& containerizer,
-               std::function<const Workload&()> workload);
+               std::function<const Workload&()> workload, UsageMeter& meter);
 
   // GET /containers?history=EXECUTOR_ID. Each item has a "framework_id", an
   // "executor_id" and a "history" of statistics, oldest first.
@@ -56,6 +58,7 @@ class UsageHistory {
   io::Clock& clock_;
   const Containerizer& containerizer_;
   const std::function<const Workload&()> workload_;
+  UsageMeter& meter_;
   std::map<Key, Series> series_;
   std::vector<Key> unmeasured_;  // In this round.
   io::Timer timer_;

@@ -1,10 +1,14 @@
 #include "core/agent/stdio/log_plan.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/docker/log_parameters.h"
+#include "core/client/tasks.h"
+#include "core/launch_spec/log_parameters.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -67,6 +71,45 @@ std::vector<std::string> DaemonArguments(const ContainerConfig& config,
   return words;
 }
 
+// The task's id, or else the container's.
+std::string NameInSyslog(const ContainerConfig& config) {
+  for (const auto& variable : config.command.environment().variables()) {
+    if (variable.name() == "MESOS_TASK_ID" ||
+        variable.name() == "mesos_task_id")
+      return variable.value();
+  }
+  const auto executor = config.environment.find("MESOS_EXECUTOR_ID");
+  return executor != config.environment.end() ? executor->second : config.id;
+}
+
+// Messages are tagged like "shop_web.1a2b3c4d", or with the name of a job.
+absl::StatusOr<std::vector<std::string>> AgentSyslogArguments(
+    const ContainerConfig& config, const std::string& url) {
+  constexpr size_t kMaxTagBytes = 128;
+  LogParameters log;
+  if (!launch_spec::AddLogOption("syslog-address=" + url, &log)) {
+    return absl::InvalidArgumentError(
+        "the agent's --container_log_syslog is not an address");
+  }
+  std::string tag = NameInSyslog(config);
+  if (const client::TaskId id = client::ParseTaskId(tag); id.is_run()) {
+    tag = std::string(id.name);
+  } else if (id.is_service()) {
+    tag = absl::StrCat(id.name, ".", id.instance.substr(0, 8));
+  }
+  std::ranges::replace_if(
+      tag,
+      [](char c) { return !absl::ascii_isgraph(c) || c == ':' || c == '['; },
+      '_');
+  const SyslogAddress& address = *log.syslog_address;
+  return std::vector<std::string>{"syslog",
+                                  TransportName(address.transport),
+                                  address.location,
+                                  absl::StrCat(address.port),
+                                  absl::StrCat(kDaemonFacility),
+                                  tag.substr(0, kMaxTagBytes)};
+}
+
 }  // namespace
 
 absl::StatusOr<LogPlan> PlanLogs(const ContainerConfig& config,
@@ -91,6 +134,9 @@ absl::StatusOr<LogPlan> PlanLogs(const ContainerConfig& config,
     case Driver::kJournald:
       plan.driver = DaemonArguments(config, parameters);
       break;
+  }
+  if (plan.driver.empty() && !plan.syslog.empty()) {
+    ASSIGN_OR_RETURN(plan.driver, AgentSyslogArguments(config, plan.syslog));
   }
   plan.max_bytes = log.max_bytes.value_or(plan.max_bytes);
   plan.max_files = log.max_files.value_or(plan.max_files);

@@ -19,6 +19,9 @@ struct LogPlan {
   bool discard = false;    // The output is not kept.
   // The last arguments of `mesos-executor relay`, which name the log driver.
   std::vector<std::string> driver;
+  // The address that gets the output unless the container names a log daemon or
+  // the driver `none`. It is a valid syslog-address, or empty.
+  std::string syslog = {};
 };
 
 // `defaults` has the agent's limits.

@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/stdio/log_plan.h"
+#include "io/endless_input.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -61,6 +63,9 @@ class StdioStep final : public LaunchStep {
     }
     const absl::StatusOr<LogPlan> plan = Plan(config);
     if (!plan.ok()) return done(plan.status());
+    // Plan has checked the parameters.
+    if (ParseDockerParameters(config.container)->interactive)
+      launch.spec.stdin_path = io::kEndlessInput;
     if (!terminal && IsCopiedBySupervisor(config, *plan)) {
       launch.isolation.logs = {plan->max_bytes,
                                plan->discard ? 0 : plan->max_files};
@@ -147,7 +152,8 @@ class StdioStep final : public LaunchStep {
 
   absl::StatusOr<LogPlan> Plan(const ContainerConfig& config) const {
     return PlanLogs(config, {.max_bytes = options_.max_log_bytes,
-                             .max_files = options_.max_log_files});
+                             .max_files = options_.max_log_files,
+                             .syslog = options_.syslog});
   }
 
   bool CanRelayPipes() const {
@@ -158,7 +164,8 @@ class StdioStep final : public LaunchStep {
   bool NeedsPipes(const ContainerConfig& config, const LogPlan& plan) const {
     if (plan.discard || config.tasks_are_nested || !CanRelayPipes())
       return false;
-    return plan.max_bytes > 0 || HasImage(config.container);
+    return plan.max_bytes > 0 || !plan.driver.empty() ||
+           HasImage(config.container);
   }
 
   bool IsCopiedBySupervisor(const ContainerConfig& config,

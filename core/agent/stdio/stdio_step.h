@@ -33,6 +33,7 @@ struct StdioOptions {
   std::string launcher_dir;
   uint64_t max_log_bytes = 0;  // Of one file; 0 turns rotation off.
   int max_log_files = 1;       // Of one stream, including the current file.
+  std::string syslog = {};     // See LogPlan::syslog.
 };
 
 // The step adds the terminals of containers to `consoles`, which outlives it.

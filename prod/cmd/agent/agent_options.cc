@@ -360,6 +360,7 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
   options.switch_user = values.switch_user;
   options.domain = values.domain.value_or("");
   options.system = prod::LinuxSystem();
+  options.stores_usage = true;
   options.boot_id = machine.boot_id;
   options.flags = flags.Effective();
   options.additive_reconfiguration =

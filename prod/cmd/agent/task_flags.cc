@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "core/launch_spec/log_parameters.h"
 
 namespace quorate::options {
 namespace {
@@ -36,6 +37,14 @@ absl::Status CheckFiles(const int32_t& files) {
       absl::StrCat("must be between 1 and ", kMaxLogFiles));
 }
 
+absl::Status CheckSyslog(const std::string& url) {
+  launch_spec::LogParameters log;
+  if (url.empty() || launch_spec::AddLogOption("syslog-address=" + url, &log))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "must be udp://HOST[:PORT], tcp://HOST[:PORT] or unix:///PATH");
+}
+
 }  // namespace
 
 void TaskFlags::AddTo(flags::FlagSet* flags) {
@@ -60,6 +69,12 @@ void TaskFlags::AddTo(flags::FlagSet* flags) {
             "Files that are kept of each rotated stream, including the "
             "current one.")
       .Check(CheckFiles);
+  flags
+      ->Add(&container_log_syslog, "container_log_syslog",
+            "Also sends the output of new containers to this syslog server: "
+            "udp://HOST[:PORT], tcp://HOST[:PORT] or unix:///dev/log. A "
+            "container with the log driver syslog, journald or none keeps it.")
+      .Check(CheckSyslog);
 }
 
 void TaskFlags::ApplyTo(agent::AgentOptions* options) const {
@@ -67,6 +82,7 @@ void TaskFlags::ApplyTo(agent::AgentOptions* options) const {
   options->secrets_dir = secrets_dir;
   options->container_log_max_bytes = container_log_max_size.count;
   options->container_log_max_files = container_log_max_files;
+  options->container_log_syslog = container_log_syslog;
 }
 
 }  // namespace quorate::options

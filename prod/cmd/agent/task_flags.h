@@ -16,6 +16,7 @@ struct TaskFlags {
   std::string secrets_dir;
   flags::Bytes container_log_max_size{10 << 20};
   int32_t container_log_max_files = 5;
+  std::string container_log_syslog;
 
   void AddTo(flags::FlagSet* flags);
   void ApplyTo(agent::AgentOptions* options) const;
