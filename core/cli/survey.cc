@@ -105,6 +105,7 @@ void Survey::OnAnswer(const io::Endpoint& master,
   if (!quorum.ok()) return FinishIfDone(false);
   question.report.text = response->body;
   question.report.quorum = *std::move(quorum);
+  if (options_.until_answer) return Finish();
   for (const io::Endpoint& named : MastersNamedBy(question.report)) Ask(named);
   FinishIfDone(Leads(question.report));
 }

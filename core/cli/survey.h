@@ -52,6 +52,8 @@ class Survey {
     // Ends the survey kPatience after a master reports that it leads.
     bool until_leader = false;
     std::string authorization = {};  // The header's value, or empty.
+    // Asks no further masters, and ends with the first valid response.
+    bool until_answer = false;
   };
   // The reports are sorted by address.
   using OnDone = std::function<void(std::vector<StatusReport>)>;

@@ -152,7 +152,7 @@ absl::StatusOr<std::string> SharedFiles::Certify(const Pki& pki,
                                                  io::WallTime now) const {
   std::vector<std::string> names = {host.ip};
   if (role == Role::kMaster)
-    names = {host.ip, host.name, "127.0.0.1", "localhost"};
+    names = {host.ip, host.name, "127.0.0.1", kNameOfAnyMaster};
   auto certificate = pki.Sign(authority, host.signing_request, names,
                               {now - kBackdating, now + lifetime});
   if (certificate.ok() && files.contains(kChainFile))

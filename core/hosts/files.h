@@ -31,6 +31,9 @@ inline constexpr char kIdentityFile[] = "host/identity.json";
 // hosts that join, and cannot read the other programs' directories.
 inline constexpr char kSharedFile[] = "master/shared.json";
 
+// The certificates of master hosts have this name, and those of agents do not.
+inline constexpr char kNameOfAnyMaster[] = "localhost";
+
 inline constexpr uint16_t kMasterPort = 5050;
 inline constexpr uint16_t kMarathonPort = 8080;
 inline constexpr io::Duration kDefaultLifetime = std::chrono::days(90);

@@ -71,8 +71,9 @@ std::string AllLogins(const ClusterFiles& files,
 
 }  // namespace
 
-hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain) {
-  return [&clock, &plain](const std::string& authority)
+hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain,
+                      const std::string& other_server_name) {
+  return [&clock, &plain, other_server_name](const std::string& authority)
              -> absl::StatusOr<std::unique_ptr<io::Network>> {
     if (authority.empty()) {
       return NewTlsNetwork(clock, plain,
@@ -87,7 +88,8 @@ hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain) {
         auto tls,
         NewTlsNetwork(clock, plain,
                       {.enabled = true,
-                       .ca_file = absl::StrCat("/proc/self/fd/", file.get())}));
+                       .ca_file = absl::StrCat("/proc/self/fd/", file.get()),
+                       .other_server_name = other_server_name}));
     return std::make_unique<TrustingNetwork>(std::move(file), std::move(tls));
   };
 }

@@ -14,7 +14,8 @@
 namespace quorate::prod {
 
 // `clock` and `plain` outlive the result and its networks.
-hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain);
+hosts::Trust TlsTrust(io::Clock& clock, io::Network& plain,
+                      const std::string& other_server_name = "");
 
 // Makes an authority, all secrets, and the files of the first host. Its master
 // records that host when it first leads.

@@ -134,7 +134,9 @@ class TlsConnector final : public io::Connector {
                              nullptr) == 1;
     };
     if (X509_check_ip_asc(certificate, to_.ip.c_str(), 0) == 1 ||
-        std::ranges::any_of(names_, is_named)) {
+        std::ranges::any_of(names_, is_named) ||
+        (!options().other_server_name.empty() &&
+         is_named(options().other_server_name))) {
       return Finish(std::move(connection_));
     }
     // The owner of a public certificate could point its name at any address.

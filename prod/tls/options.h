@@ -58,6 +58,8 @@ struct TlsOptions {
   std::optional<io::Endpoint> https_port;
   // Outgoing connections fall back to plain text, but ports do not accept it.
   bool dial_downgrade = false;
+  // A server's certificate may have this name instead of the dialed address.
+  std::string other_server_name = {};
 
   bool has_identity() const { return !cert_file.empty() || !keystore.empty(); }
   bool has_own_ca() const { return !ca_file.empty() || !ca_dir.empty(); }

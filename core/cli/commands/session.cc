@@ -9,18 +9,22 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/base/version.h"
+#include "core/cli/commands/environment_with_network.h"
 #include "core/cli/setup/arguments.h"
 #include "core/cli/setup/settings.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
 #include "core/client/principals.h"
+#include "core/client/refusal.h"
 #include "core/hosts/endpoints.h"
 #include "core/http/client.h"
+#include "core/http/tunnel.h"
 #include "core/http/url.h"
 #include "core/json/copy.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
+#include "io/transport/transport.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -135,6 +139,39 @@ void Session::Connect() {
   if (!authorization.ok()) FailUsage(authorization.status().message());
   authorization_ = *authorization;
   environment_ = NewEnvironment(absl::StrContains(servers_.master, "https://"));
+  if (servers_.route != Servers::Route::kDirect) UseTunnels();
+}
+
+// From the bottom, the layers are TCP, TLS to a master, the tunnel, and TLS to
+// the server at its end.
+void Session::UseTunnels() {
+  const bool tries_direct = servers_.route == Servers::Route::kDirectOrTunnel;
+  const auto location = ResolveMasters();
+  entries_ = Check(location).masters;
+  if (entries_.empty()) FailUsage("--master: a login needs host[:port],...");
+  to_entries_ = &environment_->network();
+  // A name may have an address for each master or load balancer.
+  for (const election::NamedMaster& named : location->names) {
+    std::unique_ptr<io::Connector> lookup;
+    const auto ips =
+        Await<absl::StatusOr<std::vector<std::string>>>([&](auto done) {
+          lookup = to_entries_->Resolve(named.host, done);
+          if (lookup == nullptr) done(absl::NotFoundError(named.host));
+        });
+    for (const std::string& ip : ips.value_or(std::vector<std::string>())) {
+      const io::Endpoint entry = {ip, named.port};
+      if (std::ranges::count(entries_, entry) == 0) entries_.push_back(entry);
+    }
+  }
+  auto tunneled = std::make_unique<EnvironmentWithNetwork>(*environment_);
+  tunneled->AddLayer(std::make_unique<http::TunnelNetwork>(
+      clock(), *to_entries_,
+      http::TunnelNetwork::Options{
+          entries_, [this] { return authorization_; },
+          tries_direct ? &io::WithoutTls(*to_entries_) : nullptr}));
+  tunneled->AddLayer(Check(shell_.NewTls(tunneled->network())));
+  environment_ = https_environment_ = tunneled.get();
+  tunneled_ = std::move(tunneled);
 }
 
 io::Environment* Session::NewEnvironment(bool force_tls) {
@@ -143,7 +180,7 @@ io::Environment* Session::NewEnvironment(bool force_tls) {
   return *environment;
 }
 
-absl::StatusOr<election::MasterLocation> Session::LocateMasters() {
+absl::StatusOr<election::MasterLocation> Session::ResolveMasters() {
   const absl::StatusOr<election::MasterLocation> location =
       shell_.ResolveMasters(servers_.master.empty()
                                 ? kDefaultMaster
@@ -156,6 +193,29 @@ absl::StatusOr<election::MasterLocation> Session::LocateMasters() {
   return absl::UnavailableError(text);
 }
 
+// A load balancer may choose another master for each connection, so an entry
+// only tells the masters' own addresses.
+absl::StatusOr<election::MasterLocation> Session::LocateMasters() {
+  if (servers_.route != Servers::Route::kTunnel) return ResolveMasters();
+  if (masters_behind_entries_.empty()) {
+    std::optional<Survey> survey;
+    const auto reports = Await<std::vector<StatusReport>>([&](auto done) {
+      survey.emplace(clock(), *to_entries_,
+                     Survey::Options{.masters = entries_,
+                                     .timeout = timeout(),
+                                     .authorization = authorization_,
+                                     .until_answer = true},
+                     done);
+    });
+    for (const StatusReport& report : reports) {
+      if (report.status.ok()) masters_behind_entries_ = MastersNamedBy(report);
+    }
+    if (masters_behind_entries_.empty())
+      return WithMasterHint(NoLeader(reports));
+  }
+  return election::MasterLocation{.masters = masters_behind_entries_};
+}
+
 absl::StatusOr<std::vector<io::Endpoint>> Session::MasterEndpoints() {
   ASSIGN_OR_RETURN(const election::MasterLocation location, LocateMasters());
   if (!location.zookeeper) return location.masters;
@@ -166,6 +226,11 @@ absl::StatusOr<std::vector<io::Endpoint>> Session::MasterEndpoints() {
 }
 
 absl::Status Session::WithMasterHint(const absl::Status& error) const {
+  if (client::HttpStatusOf(error) == 401 && !credential_ &&
+      !servers_.login_advice.empty()) {
+    return client::WithCause(absl::Status(error.code(), servers_.login_advice),
+                             http::Response{.status = 401});
+  }
   if (!servers_.master.empty() || !absl::IsUnavailable(error)) return error;
   return absl::UnavailableError(
       absl::StrCat(error.message(), "\n", kDefaultMaster,
@@ -331,7 +396,10 @@ void Session::FindAtMasters(Framework& framework) {
 Session::Client& Session::Require(Framework& framework,
                                   const std::string& named) {
   if (Find(framework, named) != nullptr) return *framework.client;
-  if (!servers_.chosen &&
+  if (client::HttpStatusOf(search_error_) == 401 &&
+      (servers_.chosen || servers_.master_is_named))
+    Fail(search_error_.message());
+  if (!servers_.chosen && !servers_.master_is_named &&
       Open(framework,
            &framework == &marathon_ ? servers_.fallback_marathon : "127.0.0.1")
           .ok()) {

@@ -126,9 +126,10 @@ class Session {
     return client::Decode<T>(Chronos(request));
   }
 
-  // The masters that are named, or those that ZooKeeper lists.
+  // The masters that are named, that ZooKeeper lists, or that a tunnel reaches.
   absl::StatusOr<std::vector<io::Endpoint>> MasterEndpoints();
-  // Adds how to name the masters to an error that says that none answers.
+  // Adds the remedy to an error that says that no master answers, or that they
+  // refuse the login.
   absl::Status WithMasterHint(const absl::Status& error) const;
 
   // These fail if there is no such server.
@@ -216,6 +217,8 @@ class Session {
   void LoadFlags(std::vector<std::string> flags, const Syntax& syntax);
   void Connect();
   io::Environment* NewEnvironment(bool force_tls);
+  void UseTunnels();
+  absl::StatusOr<election::MasterLocation> ResolveMasters();
   absl::StatusOr<election::MasterLocation> LocateMasters();
   bool AnswersByDefault(uint16_t port, const char* target);
   Client* Find(Framework& framework, const std::string& named);
@@ -241,6 +244,11 @@ class Session {
 
   io::Environment* environment_ = nullptr;
   io::Environment* https_environment_ = nullptr;
+  // With tunnels, both of these point to `tunneled_`.
+  std::unique_ptr<io::Environment> tunneled_;
+  io::Network* to_entries_ = nullptr;
+  std::vector<io::Endpoint> entries_;  // The addresses that open tunnels.
+  std::vector<io::Endpoint> masters_behind_entries_;
   std::optional<bool> has_master_;
   std::optional<LeaderClient> leader_;
   std::optional<json::Value> frameworks_;

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -37,6 +38,20 @@ struct Servers {
   // Where to look for a Marathon that the masters do not list, as during its
   // failover, unless the cluster is `chosen`.
   std::string fallback_marathon = "127.0.0.1";
+  // Whether a variable names the masters, which also rules out that fallback.
+  bool master_is_named = false;
+
+  enum class Route {
+    kDirect,
+    // A master opens a tunnel to any server that cannot be reached directly.
+    kDirectOrTunnel,
+    // `master` need not be a master's own address, and all connections are
+    // tunnels through it.
+    kTunnel,
+  };
+  Route route = Route::kDirect;
+  // What to tell the user if the masters refuse the login; may be empty.
+  std::string login_advice = {};
 
   bool empty() const {
     return master.empty() && marathon.empty() && chronos.empty();
@@ -112,6 +127,11 @@ class Shell {
       const std::optional<std::string>& credential) = 0;
   // The result lives as long as this object.
   virtual absl::StatusOr<io::Environment*> NewEnvironment(bool force_tls) = 0;
+  // Returns a TLS layer above `plain`, or null in a world without TLS.
+  virtual absl::StatusOr<std::unique_ptr<io::Network>> NewTls(
+      io::Network& /*plain*/) {
+    return nullptr;
+  }
   virtual absl::StatusOr<std::string> ResolveIp(const std::string& host) = 0;
   // Returns NotFound if no name resolves.
   virtual absl::StatusOr<election::MasterLocation> ResolveMasters(

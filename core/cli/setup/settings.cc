@@ -138,6 +138,7 @@ const std::vector<std::string>& ProfileVariables() {
                                     "MARATHON_URL",
                                     "MESOS_CREDENTIAL",
                                     "MESOS_TOKEN",
+                                    "MESOS_LOGIN",
                                     "LIBPROCESS_SSL_ENABLED",
                                     "LIBPROCESS_SSL_CA_FILE",
                                     "LIBPROCESS_SSL_CERT_FILE",

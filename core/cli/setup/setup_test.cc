@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_join.h"
 #include "core/cli/setup/arguments.h"
+#include "core/cli/setup/packed_login.h"
 #include "core/cli/setup/settings.h"
 #include "gtest/gtest.h"
 
@@ -127,6 +128,19 @@ TEST(FrameworkUrl, NeedsExactlyOneFrameworkOfTheName) {
                                  .value();
   EXPECT_EQ(FrameworkUrl(answer, "marathon"), "http://b");
   EXPECT_EQ(FrameworkUrl(answer, "chronos"), "");
+}
+
+TEST(PackedLoginTest, SurvivesItsTextAndRefusesAnyPart) {
+  const PackedLogin login = {"-----END CERTIFICATE-----\n",
+                             "qtk_" + std::string(64, 'a'), "a.example:5050"};
+  const std::string text = login.ToString();
+  const auto parsed = PackedLogin::Parse(text + "\n");
+  ASSERT_EQ(parsed.status(), absl::OkStatus());
+  EXPECT_EQ(parsed->authority, login.authority);
+  EXPECT_EQ(parsed->token, login.token);
+  EXPECT_EQ(parsed->addresses, login.addresses);
+  for (size_t size = 0; size <= text.find('@') + 1; ++size)
+    EXPECT_FALSE(PackedLogin::Parse(text.substr(0, size)).ok()) << size;
 }
 
 }  // namespace

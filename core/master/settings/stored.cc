@@ -18,6 +18,19 @@ uint16_t MarathonPortOf(const registry::RegistryState& state) {
   return settings::MarathonPort(StoredSettings(state));
 }
 
+std::set<uint16_t> MarathonPortsOf(const registry::RegistryState& state) {
+  std::set<uint16_t> ports = {MarathonPortOf(state)};
+  const auto stored =
+      registry::ReadRecord<settings::Stored>(state, kSettingsRecord);
+  if (stored && stored->changes_size() > 0) {
+    const settings::Change& last = *stored->changes().rbegin();
+    if (last.has_values())
+      ports.insert(
+          settings::MarathonPort(settings::ParseValues(last.values())));
+  }
+  return ports;
+}
+
 settings::Values LabelsOfHost(const registry::RegistryState& state,
                               const std::string& host) {
   const auto labels =

@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MASTER_SETTINGS_STORED_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "core/master/state/context.h"
@@ -17,6 +18,8 @@ inline constexpr char kLabelsPrefix[] = "label/";  // A host's name follows.
 // Without a change that is under way.
 settings::Values StoredSettings(const registry::RegistryState& state);
 uint16_t MarathonPortOf(const registry::RegistryState& state);
+// Includes the port to which Marathon is moving.
+std::set<uint16_t> MarathonPortsOf(const registry::RegistryState& state);
 
 settings::Values LabelsOfHost(const registry::RegistryState& state,
                               const std::string& host);

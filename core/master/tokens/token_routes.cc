@@ -102,7 +102,8 @@ absl::Status Descend(const Registry::Token& parent, bool lifetime_is_given,
   return absl::InvalidArgumentError(absl::StrCat(
       "A token cannot create one that outlives it, and this one expires at ",
       TimeText(parent.expires()),
-      "; ask for a shorter lifetime, or use a password"));
+      "; ask for a shorter lifetime, or use a password, as 'mesos login "
+      "--print --expires=TIME' does"));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,16 +12,21 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/auth/access_token.h"
 #include "core/auth/credentials.h"
+#include "core/cli/commands/environment_with_network.h"
+#include "core/cli/setup/packed_login.h"
 #include "core/cli/setup/settings.h"
 #include "core/cli/table.h"
 #include "core/client/credentials.h"
 #include "core/client/hosts.h"
 #include "core/client/refusal.h"
 #include "core/hosts/endpoints.h"
+#include "core/hosts/files.h"
 #include "core/hosts/join_token.h"
 #include "core/http/client.h"
+#include "core/http/tunnel.h"
 #include "core/json/writer.h"
 #include "io/status_macros.h"
 #include "prod/environment.h"
@@ -39,11 +45,17 @@ with a token to ~/.config/mesos. The password is not stored, and is sent only to
 a master that has a certificate of the cluster's authority. Repeat the command
 when the token has expired.
 
+MASTER is host[:port],... by which this machine reaches a master: its own or
+public address, a DNS name, a TCP load balancer or an SSH tunnel. A cluster from
+'mesos init' needs no other port.
+
   --user=NAME       your user name
   --ca_hash=HASH    the SHA-256 of the authority's file, as 'mesos init' prints
   --ca_file=FILE    that file itself, for a cluster that was set up by hand
   --profile=NAME    the profile to write (default)
   --expires=TIME    how long the token is valid (30days)
+  --print           writes no profile, and prints one line instead. A CI job needs
+                    only that line, in the secret variable MESOS_LOGIN
 )";
 
 // Sends nothing but the request, because the server cannot be verified yet.
@@ -92,6 +104,7 @@ class LoginCommand {
     session.AddFlag(&ca_hash_, "ca_hash");
     session.AddFlag(&ca_file_, "ca_file");
     session.AddFlag(&expires_, "expires");
+    session.AddFlag(&print_, "print");
     const std::string master = session.Parse({.usage = kLoginUsage,
                                               .min_words = 1,
                                               .max_words = 1,
@@ -99,10 +112,12 @@ class LoginCommand {
     name_ = session.profile().value_or("default");
     absl::AsciiStrToLower(&ca_hash_);
     CheckFlags();
-    masters_ = session.Check(options::ResolveMasters(
-        cli::NormalizeMasters(master), session.timeout()));
+    addresses_ = cli::NormalizeMasters(master);
+    masters_ =
+        session.Check(options::ResolveMasters(addresses_, session.timeout()));
     if (masters_.masters.empty())
       session.FailUsage("MASTER is the host[:port] of a master");
+    if (print_) return;
     std::error_code error;
     path_ = std::filesystem::absolute(ProfilePath(name_), error);
     if (!error) std::filesystem::create_directories(path_.parent_path(), error);
@@ -110,15 +125,83 @@ class LoginCommand {
   }
 
   void Run() {
-    TlsOptions tls;
-    tls.enabled = true;
-    tls.ca_file = StoreAuthority();
-    Environment environment(&session_.loop(), {.tls = tls});
-    const auth::Credential login =
-        session_.Check(auth::ParseSecret(user_, ReadHiddenLine()));
-    cli::LeaderClient leader(environment, {masters_, session_.timeout(),
-                                           auth::BasicAuthorization(login)});
+    const std::string authority = ReadAuthority();
+    const std::string file = print_ ? "" : StoreAuthority(authority);
+    authorization_ = auth::BasicAuthorization(
+        session_.Check(auth::ParseSecret(user_, ReadHiddenLine())));
+    Environment plain(&session_.loop(), {.tls = TlsOptions()});
+    // Only `mesos init` publishes a hash, and keeps that name from agents.
+    const auto to_entries = session_.Check(
+        TlsTrust(session_.loop(), plain.network(),
+                 ca_hash_.empty() ? "" : hosts::kNameOfAnyMaster)(authority));
+    const std::vector<io::Endpoint> members = AskForMembers(*to_entries);
+    http::TunnelNetwork tunnels(
+        session_.loop(), *to_entries,
+        {masters_.masters, [this] { return authorization_; }});
+    const bool is_outside =
+        std::ranges::find_first_of(members, masters_.masters) == members.end();
+    const bool uses_tunnels = (print_ || is_outside) && !members.empty() &&
+                              Opens(tunnels, members[0]);
+    if (print_ && !uses_tunnels) {
+      session_.Fail(
+          "--print needs a cluster from 'mesos init' of version 3.3 or later; "
+          "log in without it, and run 'mesos security token create'");
+    }
+    io::Network& below = uses_tunnels ? tunnels : plain.network();
+    cli::commands::EnvironmentWithNetwork environment(plain);
+    environment.AddLayer(
+        session_.Check(TlsTrust(session_.loop(), below)(authority)));
+    cli::LeaderClient leader(
+        environment,
+        {uses_tunnels ? election::MasterLocation{.masters = members} : masters_,
+         session_.timeout(), authorization_});
     const client::NewToken created = CreateToken(leader);
+    const std::string packed =
+        cli::PackedLogin{authority, created.text, addresses_}.ToString();
+    if (print_) return Print(packed, created.token);
+    WriteProfile(
+        uses_tunnels
+            ? absl::StrCat("# The authority is that of ", file,
+                           "\nMESOS_LOGIN=", packed, "\n")
+            : absl::StrCat(
+                  "MESOS_MASTER=\"", WriteList(leader),
+                  "\"\nMESOS_TOKEN=", created.text,
+                  "\nLIBPROCESS_SSL_ENABLED=true\nLIBPROCESS_SSL_CA_FILE=\"",
+                  file, "\"\n"),
+        created.token);
+  }
+
+ private:
+  // Returns the addresses that the masters advertise.
+  std::vector<io::Endpoint> AskForMembers(io::Network& network) {
+    std::optional<cli::Survey> survey;
+    const auto reports =
+        session_.Await<std::vector<cli::StatusReport>>([&](auto done) {
+          survey.emplace(session_.loop(), network,
+                         cli::Survey::Options{.masters = masters_.masters,
+                                              .timeout = session_.timeout(),
+                                              .authorization = authorization_,
+                                              .until_answer = true},
+                         done);
+        });
+    for (const cli::StatusReport& report : reports) {
+      if (report.status.ok()) return cli::MastersNamedBy(report);
+    }
+    FailWith(cli::NoLeader(reports));
+  }
+
+  // Whether the master has tunnels at all; `to` itself may be down.
+  bool Opens(http::TunnelNetwork& tunnels, const io::Endpoint& to) {
+    std::unique_ptr<io::Connector> connector;
+    return session_.Await<bool>([&](auto done) {
+      connector = tunnels.Connect(to, session_.timeout(), [done](auto result) {
+        done(!absl::IsUnimplemented(result.status()));
+      });
+    });
+  }
+
+  // Returns the file's path.
+  std::string WriteList(const cli::LeaderClient& leader) {
     std::set<io::Endpoint> masters(masters_.masters.begin(),
                                    masters_.masters.end());
     for (const cli::StatusReport& report : leader.reports()) {
@@ -126,13 +209,16 @@ class LoginCommand {
       for (const auto& named : cli::MastersNamedBy(report))
         masters.insert(named);
     }
-    const std::string list = path_.parent_path() / (name_ + ".masters");
+    std::string list = path_.parent_path() / (name_ + ".masters");
     Write(list, hosts::EndpointsText({masters.begin(), masters.end()}) + "\n");
-    Write(path_, absl::StrCat(
-                     "MESOS_MASTER=\"", list, "\"\nMESOS_TOKEN=", created.text,
-                     "\nLIBPROCESS_SSL_ENABLED=true\nLIBPROCESS_SSL_CA_FILE=\"",
-                     tls.ca_file, "\"\n"));
-    const client::Token& token = created.token;
+    return list;
+  }
+
+  void WriteProfile(const std::string& variables, const client::Token& token) {
+    Write(path_,
+          absl::StrCat(kLoginComment,
+                       cli::Printable(absl::StrJoin(session_.arguments(), " ")),
+                       "\n", variables));
     session_.Show(
         json::Value(
             json::Value::Object{{"profile", json::Value(path_.string())},
@@ -145,7 +231,25 @@ class LoginCommand {
                       name_ == "default" ? "" : " --profile=" + name_, "'")});
   }
 
- private:
+  void Print(const std::string& packed, const client::Token& token) {
+    session_.Show(json::Value(json::Value::Object{
+                      {"login", json::Value(packed)},
+                      {"token_id", json::Value(token.id)},
+                      {"expires", json::Value(token.expires)}}),
+                  {packed});
+    session_.Note(cli::Printable(absl::StrCat(
+        "keep this line secret, in MESOS_LOGIN; it is valid until ",
+        token.expires, ", or until 'mesos security token revoke ", token.id,
+        "'")));
+  }
+
+  [[noreturn]] void FailWith(const absl::Status& error) {
+    if (!client::IsDenied(error)) session_.Fail(error.message());
+    session_.Fail(
+        "the masters refuse this user or password; an administrator resets it "
+        "with 'mesos user passwd', or adds it to their --credentials");
+  }
+
   void CheckFlags() {
     if (user_.empty() || ca_hash_.empty() == ca_file_.empty()) {
       session_.FailUsage("give --user, and one of --ca_hash and --ca_file");
@@ -160,14 +264,14 @@ class LoginCommand {
         })) {
       session_.FailUsage("--profile is a name of letters, digits and '._-'");
     }
+    if (print_ && session_.profile())
+      session_.FailUsage("--print writes no profile; omit --profile");
     if (!session_.servers().empty()) {
       session_.FailUsage("name only MASTER, which knows the other servers");
     }
   }
 
-  // Returns the file's path. Its name comes from its content, so it replaces
-  // nothing that another profile uses.
-  std::string StoreAuthority() {
+  std::string ReadAuthority() {
     absl::StatusOr<std::string> text;
     if (!ca_file_.empty()) text = ReadSecretFile(ca_file_);
     for (const io::Endpoint& master : masters_.masters) {
@@ -177,34 +281,37 @@ class LoginCommand {
     if (!absl::StrContains(session_.Check(text), "BEGIN CERTIFICATE")) {
       session_.Fail("the authority's file holds no certificate in PEM format");
     }
+    return *text;
+  }
+
+  // Returns the file's path. Its name comes from its content, so it replaces
+  // nothing that another profile uses.
+  std::string StoreAuthority(const std::string& text) {
     std::string file =
         path_.parent_path() /
-        absl::StrCat("ca-", hosts::HexHash(*text).substr(0, 16), ".pem");
+        absl::StrCat("ca-", hosts::HexHash(text).substr(0, 16), ".pem");
     const std::string old = ReadSecretFile(path_).value_or("");
     if (!old.empty() && !absl::StrContains(old, file)) {
       session_.Fail(path_.string() +
                     " was written by hand or for another cluster; choose "
                     "another --profile=NAME, or delete that file");
     }
-    Write(file, *text);
+    Write(file, text);
     return file;
   }
 
   client::NewToken CreateToken(cli::LeaderClient& leader) {
     http::Request request{.method = "POST", .target = "/tokens"};
     json::JsonWriter writer(&request.body);
-    writer.StartObject().Key("description").String("mesos login");
+    writer.StartObject()
+        .Key("description")
+        .String(print_ ? "mesos login --print" : "mesos login");
     if (expires_)
       writer.Key("lifetime_seconds").Int(*expires_ / std::chrono::seconds(1));
     writer.EndObject();
     const auto body = session_.Await<absl::StatusOr<std::string>>(
         [&](auto done) { leader.Send(request, done); });
-    if (client::IsDenied(body.status())) {
-      session_.Fail(
-          "the masters refuse this user or password; an administrator resets "
-          "it "
-          "with 'mesos user passwd', or adds it to their --credentials");
-    }
+    if (!body.ok()) FailWith(body.status());
     const auto created =
         session_.Check(client::DecodeText<client::NewToken>(body));
     if (!auth::IsAccessToken(created.text))
@@ -222,7 +329,10 @@ class LoginCommand {
   std::string ca_hash_;
   std::string ca_file_;
   std::optional<flags::Duration> expires_;
+  bool print_ = false;
   std::string name_;
+  std::string addresses_;
+  std::string authorization_;
   std::filesystem::path path_;  // Of the profile.
   election::MasterLocation masters_;
 };

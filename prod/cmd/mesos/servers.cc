@@ -1,16 +1,20 @@
 #include "prod/cmd/mesos/servers.h"
 
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/setup/packed_login.h"
 #include "core/cli/setup/settings.h"
 #include "core/hosts/files.h"
 #include "io/status_macros.h"
 #include "prod/program.h"
+#include "prod/runtime/posix.h"
 #include "prod/security/secret_files.h"
 
 namespace quorate::prod {
@@ -38,7 +42,7 @@ void AddToEnvironment(cli::Variables variables) {
   }
 }
 
-absl::Status LoadProfile(const std::string& path) {
+absl::Status LoadProfile(const std::string& path, Servers& servers) {
   const absl::StatusOr<std::string> text = ReadSecretFile(path);
   if (!text.ok()) {
     return absl::NotFoundError(
@@ -52,7 +56,64 @@ absl::Status LoadProfile(const std::string& path) {
         absl::StrCat(path, ": ", variables.status().message()));
   }
   AddToEnvironment(*variables);
+  const auto is_used = [&](const char* name) {
+    return variables->contains(name) && variables->at(name) == Variable(name);
+  };
+  // `mesos login` wrote the profile, with this list or with MESOS_LOGIN.
+  const bool has_own_list =
+      is_used("MESOS_MASTER") && Variable("MESOS_MASTER").ends_with(".masters");
+  if (has_own_list && servers.master.empty() &&
+      Variable("LIBPROCESS_SSL_ENABLED") == "true")
+    servers.route = Servers::Route::kDirectOrTunnel;
+  if (is_used("MESOS_LOGIN") || (has_own_list && is_used("MESOS_TOKEN"))) {
+    const std::string command = text->starts_with(kLoginComment)
+                                    ? text->substr(2, text->find('\n') - 2)
+                                    : "mesos login";
+    servers.login_advice = absl::StrCat(
+        "your login has expired or was revoked; run '", command, "' again");
+  }
   return absl::OkStatus();
+}
+
+// MESOS_LOGIN sets the authority. As with a profile, --master and the other
+// variables override its addresses and its token.
+absl::Status Unpack(absl::string_view text, Servers& servers) {
+  ASSIGN_OR_RETURN(const cli::PackedLogin login, cli::PackedLogin::Parse(text));
+  // The file stays open until the process ends.
+  const int file = memfd_create("authority", MFD_CLOEXEC);
+  if (file < 0 || write(file, login.authority.data(), login.authority.size()) !=
+                      static_cast<ssize_t>(login.authority.size())) {
+    return ErrnoStatus(errno, "cannot keep the authority's certificate");
+  }
+  setenv("LIBPROCESS_SSL_CA_FILE", absl::StrCat("/proc/self/fd/", file).c_str(),
+         1);
+  setenv("LIBPROCESS_SSL_ENABLED", "true", 1);
+  AddToEnvironment({{"MESOS_TOKEN", login.token}});
+  if (servers.master.empty()) servers.master = login.addresses;
+  servers.chosen = true;
+  servers.prefers_defaults = false;
+  servers.route = Servers::Route::kTunnel;
+  if (Variable("MESOS_TOKEN") != login.token) {
+    servers.login_advice = "";
+  } else if (servers.login_advice.empty()) {
+    servers.login_advice =
+        "MESOS_LOGIN has expired or was revoked; make another with 'mesos "
+        "login --print'";
+  }
+  return absl::OkStatus();
+}
+
+// Empty unless MESOS_TOKEN is, or was meant to be, the login.
+std::string AdviceForToken() {
+  if (std::getenv("MESOS_TOKEN") == nullptr) return "";
+  if (!Variable("MESOS_TOKEN").empty()) {
+    return "the masters refuse MESOS_TOKEN, which is unknown, has been revoked "
+           "or has expired; make another with 'mesos security token create'";
+  }
+  return Variable("MESOS_CREDENTIAL").empty()
+             ? "the masters need a login, and MESOS_TOKEN is empty; set it to "
+               "what 'mesos security token create' prints"
+             : "";
 }
 
 std::optional<std::string> ReadIfPossible(const std::string& path) {
@@ -82,16 +143,21 @@ absl::Status FindServers(const std::optional<std::string>& profile,
     }
   } else {
     TakeFromEnvironment(servers);
-    if (servers.empty() && access(ProfilePath("default").c_str(), F_OK) == 0) {
+    if (servers.empty() && std::getenv("MESOS_LOGIN") == nullptr &&
+        access(ProfilePath("default").c_str(), F_OK) == 0) {
       name = "default";
     }
   }
   if (!name.empty()) {
-    RETURN_IF_ERROR(LoadProfile(ProfilePath(name)));
+    RETURN_IF_ERROR(LoadProfile(ProfilePath(name), servers));
     TakeFromEnvironment(servers);
     servers.chosen = !servers.empty();
     servers.prefers_defaults = servers.empty();
   }
+  if (const char* login = std::getenv("MESOS_LOGIN"))
+    return Unpack(login, servers);
+  servers.master_is_named = !servers.master.empty();
+  if (servers.login_advice.empty()) servers.login_advice = AdviceForToken();
   if (is_asked_for && servers.empty()) {
     return absl::InvalidArgumentError(
         ProfilePath(name) + " names no server; set MESOS_MASTER in it");

@@ -1,5 +1,5 @@
 // Finds the servers that a run of `mesos` talks to. In order of precedence:
-// flags, a profile that is asked for, the environment, the default profile, and
+// flags, a profile that is asked for, the variables, the default profile, and
 // the configuration of the services on this host.
 
 #ifndef QUORATE_PROD_CMD_MESOS_SERVERS_H_
@@ -14,6 +14,9 @@
 namespace quorate::prod {
 
 using Servers = cli::commands::Servers;
+
+// Begins the line of a profile that has the command which wrote it.
+inline constexpr char kLoginComment[] = "# mesos login ";
 
 // The file of the profile with this name, which may also be a path.
 std::string ProfilePath(const std::string& name);

@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/hosts/files.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/compose/image_builder.h"
 #include "prod/environment.h"
@@ -17,6 +18,7 @@
 #include "prod/program.h"
 #include "prod/security/secret_files.h"
 #include "prod/tls/flags.h"
+#include "prod/tls/network.h"
 
 namespace quorate::prod {
 
@@ -89,7 +91,9 @@ absl::StatusOr<std::string> ProcessShell::BuildAndPush(
 
 absl::Status ProcessShell::FindServers(
     const std::optional<std::string>& profile, Servers& servers) {
-  return prod::FindServers(profile, servers);
+  RETURN_IF_ERROR(prod::FindServers(profile, servers));
+  accepts_any_master_ = servers.route == Servers::Route::kTunnel;
+  return absl::OkStatus();
 }
 
 absl::Status ProcessShell::StoreMasters(const std::string& path,
@@ -107,9 +111,16 @@ absl::StatusOr<io::Environment*> ProcessShell::NewEnvironment(bool force_tls) {
   absl::StatusOr<TlsOptions> tls = TlsOptionsFromEnvironment();
   RETURN_IF_ERROR(tls.status());
   tls->enabled |= force_tls;
+  if (accepts_any_master_) tls->other_server_name = hosts::kNameOfAnyMaster;
   environments_.push_back(
       std::make_unique<Environment>(&loop_, EnvironmentOptions{.tls = *tls}));
   return environments_.back().get();
+}
+
+absl::StatusOr<std::unique_ptr<io::Network>> ProcessShell::NewTls(
+    io::Network& plain) {
+  ASSIGN_OR_RETURN(const TlsOptions tls, TlsOptionsFromEnvironment());
+  return NewTlsNetwork(loop_, plain, tls);
 }
 
 absl::StatusOr<std::string> ProcessShell::ResolveIp(const std::string& host) {

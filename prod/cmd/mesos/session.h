@@ -43,6 +43,8 @@ class ProcessShell final : public cli::commands::Shell {
   absl::StatusOr<std::string> Authorization(
       const std::optional<std::string>& credential) override;
   absl::StatusOr<io::Environment*> NewEnvironment(bool force_tls) override;
+  absl::StatusOr<std::unique_ptr<io::Network>> NewTls(
+      io::Network& plain) override;
   absl::StatusOr<std::string> ResolveIp(const std::string& host) override;
   absl::StatusOr<election::MasterLocation> ResolveMasters(
       const std::string& masters, io::Duration timeout) override;
@@ -50,6 +52,8 @@ class ProcessShell final : public cli::commands::Shell {
  private:
   EventLoop loop_;
   LocalFiles files_;
+  // Whether the address that the user has named may lead to any master.
+  bool accepts_any_master_ = false;
   std::vector<std::unique_ptr<io::Environment>> environments_;
 };
 

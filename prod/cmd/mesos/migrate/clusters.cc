@@ -68,6 +68,22 @@ std::vector<Origin> OriginsOf(Session& session, absl::string_view flag,
   session.FailUsage(absl::StrCat(flag, ": ", origins.status().message()));
 }
 
+migration::Transport DirectTransport(Session& session) {
+  const auto environments = std::make_shared<std::map<bool, Environment>>();
+  return {.clock = &session.loop(),
+          .network = [&session, environments](bool tls) -> io::Network& {
+            auto found = environments->find(tls);
+            if (found != environments->end()) return found->second.network();
+            TlsOptions options = session.Check(TlsOptionsFromEnvironment());
+            options.enabled = tls;
+            return environments
+                ->try_emplace(tls, &session.loop(),
+                              EnvironmentOptions{.tls = options})
+                .first->second.network();
+          },
+          .timeout = session.framework_timeout()};
+}
+
 }  // namespace
 
 migration::Export LoadExport(Session& session, const std::string& path) {
@@ -86,19 +102,13 @@ migration::Export LoadExport(Session& session, const std::string& path) {
 }
 
 migration::Transport TransportOf(Session& session) {
-  const auto environments = std::make_shared<std::map<bool, Environment>>();
-  return {.clock = &session.loop(),
-          .network = [&session, environments](bool tls) -> io::Network& {
-            auto found = environments->find(tls);
-            if (found != environments->end()) return found->second.network();
-            TlsOptions options = session.Check(TlsOptionsFromEnvironment());
-            options.enabled = tls;
-            return environments
-                ->try_emplace(tls, &session.loop(),
-                              EnvironmentOptions{.tls = options})
-                .first->second.network();
-          },
-          .timeout = session.framework_timeout()};
+  migration::Transport transport = DirectTransport(session);
+  if (session.servers().route == Servers::Route::kDirect) return transport;
+  transport.network = [&session,
+                       direct = transport.network](bool tls) -> io::Network& {
+    return tls ? session.environment().network() : direct(tls);
+  };
+  return transport;
 }
 
 migration::ClusterAddress AddressOfThisCluster(Session& session) {
@@ -155,7 +165,7 @@ OldCluster::OldCluster(Session& session) : session_(session) {
 }
 
 void OldCluster::Open(const migration::Export& file) {
-  transport_ = TransportOf(session_);
+  transport_ = DirectTransport(session_);
   // The new cluster's credential never goes to the old one.
   const auto authorization = [this](const std::optional<std::string>& own) {
     const std::optional<std::string>& path = own ? own : credential_flag_;
