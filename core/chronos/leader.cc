@@ -200,6 +200,8 @@ std::string Leader::ReportProblems(const std::string& question) {
   problems::Findings findings =
       problems::FindingsOfLog("chronos", process_.shell.DescribeReplicas());
   AddJobProblems(engine_.table(), WallNow(), findings.problems);
+  findings.secret_users = problems::SecretsInQuestion(question);
+  AddSecretUsers(engine_.table(), findings.secret_users);
   return problems::EncodeReport(question, std::move(findings));
 }
 

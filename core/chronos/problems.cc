@@ -58,4 +58,12 @@ void AddJobProblems(const JobTable& table, Millis now,
   for (const auto& [name, job] : table.jobs()) AddProblemsOfJob(job, now, out);
 }
 
+void AddSecretUsers(const JobTable& table, problems::UsersBySecret& users) {
+  if (users.empty()) return;
+  for (const auto& [name, job] : table.jobs()) {
+    for (const KeyValue& variable : job.definition.environment())
+      problems::AddUserOfSecret(variable.secret(), "job:" + name, users);
+  }
+}
+
 }  // namespace quorate::chronos

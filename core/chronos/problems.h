@@ -7,11 +7,13 @@
 
 #include "core/chronos/engine/job_table.h"
 #include "core/problems/problem.h"
+#include "core/problems/report.h"
 
 namespace quorate::chronos {
 
 void AddJobProblems(const JobTable& table, Millis now,
                     std::vector<problems::Problem>& out);
+void AddSecretUsers(const JobTable& table, problems::UsersBySecret& users);
 
 }  // namespace quorate::chronos
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/client/quorum.h"
 #include "core/problems/problems.pb.h"
 #include "core/text/text.h"
@@ -70,6 +71,22 @@ Findings FindingsOfLog(const std::string& program,
   return findings;
 }
 
+UsersBySecret SecretsInQuestion(const std::string& question) {
+  const std::vector<std::string> words = absl::StrSplit(question, ' ');
+  UsersBySecret secrets;
+  for (size_t i = 1; i < words.size(); ++i) secrets.try_emplace(words[i]);
+  return secrets;
+}
+
+void AddUserOfSecret(std::string secret, std::string user,
+                     UsersBySecret& users) {
+  constexpr size_t kMaxUsers = 100;
+  if (secret.starts_with('/')) secret.erase(0, 1);
+  const auto found = users.find(secret);
+  if (found != users.end() && found->second.size() < kMaxUsers)
+    found->second.insert(std::move(user));
+}
+
 std::string EncodeReport(const std::string& question, Findings findings) {
   std::ranges::stable_sort(findings.problems, {}, [](const Problem& each) {
     return std::pair(each.grace, each.severity != Severity::kCritical);
@@ -79,6 +96,11 @@ std::string EncodeReport(const std::string& question, Findings findings) {
   report.set_program(findings.program);
   for (const std::string& each : findings.addresses) report.add_addresses(each);
   for (const std::string& each : findings.silent) report.add_silent(each);
+  for (const auto& [name, users] : findings.secret_users) {
+    SecretUse& use = *report.add_secrets();
+    use.set_name(name);
+    for (const std::string& user : users) use.add_users(user);
+  }
   for (const Problem& each : findings.problems) {
     if (report.entries_size() < kMaxReported) {
       *report.add_entries() = EntryOf(each);

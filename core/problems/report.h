@@ -1,10 +1,12 @@
 // How a framework tells the master of its problems. It has the label kChannel,
-// and answers each MESSAGE with that executor id and an empty agent id.
+// and answers each MESSAGE with that executor id and an empty agent id. The
+// message is a number, which the names of secrets may follow after spaces.
 
 #ifndef QUORATE_CORE_PROBLEMS_REPORT_H_
 #define QUORATE_CORE_PROBLEMS_REPORT_H_
 
 #include <cstddef>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,13 +21,29 @@ inline constexpr char kChannel[] = "quorate/problems";
 inline constexpr int kMaxReported = 2000;
 inline constexpr size_t kMaxTextBytes = 1000;
 
+// What needs each secret: "/shop/web", "job:report", "version 2 of /shop".
+using UsersBySecret = std::map<std::string, std::set<std::string>>;
+
+// What the frameworks have said of one secret.
+struct SecretSearch {
+  std::set<std::string> users;
+  std::set<std::string> programs;  // Those that have answered.
+};
+
 struct Findings {
   std::string program;
   std::vector<std::string> addresses = {};
   std::vector<Problem> problems = {};
   // The reporters that cannot say at present whether their problems have ended.
   std::set<std::string> silent = {};
+  UsersBySecret secret_users = {};
 };
+
+// Has an empty entry for each secret that `question` names.
+UsersBySecret SecretsInQuestion(const std::string& question);
+// Does nothing unless `users` has an entry for `secret`.
+void AddUserOfSecret(std::string secret, std::string user,
+                     UsersBySecret& users);
 
 // Judges a framework's log. `replicas` is its answer to /quorate/replicas.
 Findings FindingsOfLog(const std::string& program, const std::string& replicas);

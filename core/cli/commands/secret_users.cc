@@ -1,6 +1,8 @@
 #include "core/cli/commands/secret_users.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -12,23 +14,59 @@
 namespace quorate::cli::commands {
 namespace {
 
+// A master of 3.2 answers with its list of secrets, which has neither key.
+struct ReportedUsers {
+  static constexpr char kSubject[] = "the master's list of a secret's users";
+
+  std::vector<std::string> users;
+  std::vector<std::string> searched;
+
+  void Read(const client::Field& in) {
+    in.Optional("users", users);
+    in.Optional("searched", searched);
+  }
+};
+
 class SecretUserSearch {
  public:
   SecretUserSearch(Session& session, const std::string& name)
       : session_(session), name_(name) {}
 
-  std::set<std::string> Run() && {
-    if (session_.FindMarathon() != nullptr) SearchMarathon();
-    if (session_.FindChronos() != nullptr) SearchChronos();
+  SecretUsers Run() && {
+    AskMaster();
+    const size_t reported = users_.size();
+    if (!IsSearched("marathon") && session_.FindMarathon() != nullptr)
+      SearchMarathon();
+    if (!IsSearched("chronos") && session_.FindChronos() != nullptr)
+      SearchChronos();
     doubt_.Update(session_.search_error());
     if (!doubt_.ok()) {
       session_.Note(absl::StrCat("not all apps and jobs were searched for ",
                                  name_, ": ", doubt_.message()));
     }
-    return std::move(users_);
+    const bool are_known = users_.size() == reported;
+    return {std::move(users_), are_known};
   }
 
  private:
+  void AskMaster() {
+    if (std::ranges::any_of(session_.arguments(), [](const std::string& word) {
+          return word.starts_with("--marathon") ||
+                 word.starts_with("--chronos");
+        }))
+      return;
+    const auto answer = session_.AskMaster<ReportedUsers>(
+        {.target = "/secrets?users=" + name_});
+    // The search of the frameworks makes up for an error.
+    if (!answer.ok()) return;
+    users_.insert(answer->users.begin(), answer->users.end());
+    searched_ = answer->searched;
+  }
+
+  bool IsSearched(const std::string& program) const {
+    return std::ranges::count(searched_, program) > 0;
+  }
+
   // The result is empty after an error: revoking a secret needs only the
   // masters.
   template <typename T>
@@ -122,13 +160,13 @@ class SecretUserSearch {
   Session& session_;
   const std::string& name_;
   std::set<std::string> users_;
-  absl::Status doubt_;  // Why `users_` may be incomplete.
+  std::vector<std::string> searched_;  // By the master.
+  absl::Status doubt_;                 // Why `users_` may be incomplete.
 };
 
 }  // namespace
 
-std::set<std::string> FindUsersOfSecret(Session& session,
-                                        const std::string& name) {
+SecretUsers FindUsersOfSecret(Session& session, const std::string& name) {
   return SecretUserSearch(session, name).Run();
 }
 

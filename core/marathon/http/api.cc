@@ -290,6 +290,8 @@ http::Response Api::Handle(const http::Request& request,
 std::string Api::ReportProblems(const std::string& question) {
   problems::Findings findings =
       problems::FindingsOfLog("marathon", host_.DescribeReplicas());
+  findings.secret_users = problems::SecretsInQuestion(question);
+  AddSecretUsers(engine_, findings.secret_users);
   const http::Request request{.target = "/v2/quorate/volumes?deleted=true"};
   std::set<std::string> affected;
   AddProblems({.engine = engine_,

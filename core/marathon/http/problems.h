@@ -15,6 +15,10 @@ namespace quorate::marathon {
 void AddProblems(const Call& call, io::Duration tenure,
                  problems::Findings& out);
 
+// Adds the apps and pods that name the secrets, now or in a running instance,
+// the project versions that a rollback may restore, and the volumes' backups.
+void AddSecretUsers(Engine& engine, problems::UsersBySecret& users);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_HTTP_PROBLEMS_H_

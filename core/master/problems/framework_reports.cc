@@ -37,8 +37,10 @@ problems::Entry FrameworkDown(const std::string& id, const std::string& name) {
 
 }  // namespace
 
-void FrameworkReports::Ask() {
-  ++question_;
+void FrameworkReports::Ask(const std::set<std::string>& secrets) {
+  question_ = absl::StrCat(++rounds_);
+  for (const std::string& name : secrets)
+    absl::StrAppend(&question_, " ", name);
   std::erase_if(sources_, [this](const auto& each) {
     const Framework* framework = context_.cluster.FindFramework(each.first);
     return framework == nullptr || !Reports(*framework);
@@ -49,7 +51,7 @@ void FrameworkReports::Ask() {
     source.current &= framework->connected();
     if (!framework->connected()) continue;
     if (!source.awaited_since) source.awaited_since = context_.clock().Now();
-    SendMessage(*framework, "", problems::kChannel, absl::StrCat(question_));
+    SendMessage(*framework, "", problems::kChannel, question_);
   }
 }
 
@@ -81,7 +83,7 @@ bool FrameworkReports::AllAnswered() const {
   return std::ranges::all_of(sources_, [this](const auto& each) {
     const Framework* framework = context_.cluster.FindFramework(each.first);
     return framework == nullptr || !framework->connected() ||
-           each.second.report.question() == absl::StrCat(question_);
+           each.second.report.question() == question_;
   });
 }
 
@@ -117,6 +119,21 @@ FrameworkReports::Survey FrameworkReports::Collect() const {
     survey.unknown.push_back(name + gap);
   }
   return survey;
+}
+
+problems::SecretSearch FrameworkReports::UsersOf(
+    const std::string& secret) const {
+  problems::SecretSearch search;
+  for (const auto& [id, source] : sources_) {
+    if (source.report.question() != question_) continue;
+    for (const problems::SecretUse& use : source.report.secrets()) {
+      if (use.name() != secret) continue;
+      search.programs.insert(text::Escaped(source.report.program()));
+      for (const std::string& user : use.users())
+        search.users.insert(text::Escaped(user));
+    }
+  }
+  return search;
 }
 
 FrameworkReports::Addresses FrameworkReports::addresses() const {

@@ -12,6 +12,7 @@
 
 #include "core/master/state/context.h"
 #include "core/problems/problems.pb.h"
+#include "core/problems/report.h"
 
 namespace quorate::master {
 
@@ -29,13 +30,16 @@ class FrameworkReports {
 
   explicit FrameworkReports(Context& context) : context_(context) {}
 
-  void Ask();
+  // The frameworks also say what uses each of `secrets`.
+  void Ask(const std::set<std::string>& secrets);
   // Returns whether `data` is a well-formed report that was asked for.
   bool OnReport(const Framework& framework, const std::string& data);
   // Whether each connected framework has answered the latest question.
   bool AllAnswered() const;
 
   Survey Collect() const;
+  // `secret` was in the latest question.
+  problems::SecretSearch UsersOf(const std::string& secret) const;
   Addresses addresses() const;
 
  private:
@@ -46,7 +50,8 @@ class FrameworkReports {
   };
 
   Context& context_;
-  uint64_t question_ = 0;
+  uint64_t rounds_ = 0;
+  std::string question_;
   std::map<std::string, Source> sources_;  // By framework id.
 };
 

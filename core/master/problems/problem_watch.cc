@@ -57,6 +57,15 @@ void ProblemWatch::Refresh(std::function<void()> done) {
   after_next_round_.push_back(std::move(done));
 }
 
+void ProblemWatch::FindUsers(
+    const std::string& secret,
+    std::function<void(const problems::SecretSearch&)> done) {
+  secrets_of_next_round_.insert(secret);
+  Refresh([this, secret, done = std::move(done)] {
+    done(reports_.UsersOf(secret));
+  });
+}
+
 void ProblemWatch::BeginRoundAfter(io::Duration delay) {
   timer_ = context_.clock().RunAfter(delay, [this] { BeginRound(); });
 }
@@ -64,7 +73,7 @@ void ProblemWatch::BeginRoundAfter(io::Duration delay) {
 void ProblemWatch::BeginRound() {
   in_round_ = true;
   after_this_round_ = std::exchange(after_next_round_, {});
-  reports_.Ask();
+  reports_.Ask(std::exchange(secrets_of_next_round_, {}));
   if (reports_.AllAnswered()) return EndRound();
   timer_ = context_.clock().RunAfter(kAnswerWait, [this] { EndRound(); });
 }

@@ -8,6 +8,7 @@
 #define QUORATE_CORE_MASTER_PROBLEMS_PROBLEM_WATCH_H_
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ class ProblemWatch {
   bool OnReport(const Framework& framework, const std::string& data);
   // Calls `done` at the end of a round that begins after this call.
   void Refresh(std::function<void()> done);
+  // Asks the frameworks in the next round. `secret` is a valid name.
+  void FindUsers(const std::string& secret,
+                 std::function<void(const problems::SecretSearch&)> done);
 
   std::vector<problems::Entry> Listed() const { return tracker_.Listed(); }
   // Says what the list may lack. See FrameworkReports::Survey for `older`.
@@ -57,6 +61,7 @@ class ProblemWatch {
   bool storing_ = false;
   std::vector<std::function<void()>> after_this_round_;
   std::vector<std::function<void()>> after_next_round_;
+  std::set<std::string> secrets_of_next_round_;
   io::Timer timer_;
 };
 

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/security.h"
 #include "core/json/writer.h"
@@ -96,7 +97,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
   };
   add("GET", "/secrets",
       "Lists the stored secrets that the caller may manage, without values. "
-      "With `deleted=true`, those that can be restored.",
+      "With `deleted=true`, those that can be restored. With `users=NAME`, "
+      "the apps, jobs, project versions and backups that need that secret.",
       &SecretRoutes::List);
   add("POST", "/secrets",
       "Encrypts all stored secrets with the first key of --secrets_key. "
@@ -108,7 +110,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       &SecretRoutes::Set);
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
-      "`purge=true` is given. `purge=kept` destroys only its earlier values.",
+      "`purge=true` is given. `purge=kept` destroys only its earlier values. "
+      "`unless_used=true` refuses if something needs it.",
       &SecretRoutes::Delete);
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
@@ -216,6 +219,23 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
                                      responder)) {
     return responder.Send(*std::move(refusal));
   }
+  if (!HasTrueParameter(request, "unless_used") ||
+      !context_.registry->state().secrets().contains(name))
+    return DeleteNow(request, std::move(responder));
+  const auto shared = std::make_shared<Responder>(std::move(responder));
+  find_users(name, [this, name, request,
+                    shared](const problems::SecretSearch& search) {
+    if (search.users.empty()) return DeleteNow(request, std::move(*shared));
+    shared->Send(Response::Text(
+        409,
+        absl::StrCat(name, " is used by ", absl::StrJoin(search.users, ", "),
+                     ", whose next start would fail; remove it from there "
+                     "first, or add --force")));
+  });
+}
+
+void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
+  const std::string name = NameInPath(request);
   const auto& secrets = context_.registry->state().secrets();
   const auto purge = request.query.find("purge");
   const bool purges = purge != request.query.end();
@@ -393,7 +413,31 @@ void SecretRoutes::Prune() {
   }
 }
 
+void SecretRoutes::ListUsers(const Request& request, Responder responder) {
+  const std::string& name = request.query.at("users");
+  if (const absl::Status valid = auth::CheckSecretName(name); !valid.ok())
+    return responder.Send(ErrorResponse(valid));
+  if (request.approver != nullptr &&
+      !request.approver->Allows(auth::Action::kManageSecrets,
+                                auth::ScopeOfSecret(name)))
+    return responder.Send(
+        Response::Text(403, "You may not manage the secrets of this scope"));
+  const auto shared = std::make_shared<Responder>(std::move(responder));
+  find_users(name, [shared](const problems::SecretSearch& search) {
+    std::string body;
+    json::JsonWriter writer(&body);
+    writer.StartObject().Key("users").StartArray();
+    for (const std::string& user : search.users) writer.String(user);
+    writer.EndArray().Key("searched").StartArray();
+    for (const std::string& program : search.programs) writer.String(program);
+    writer.EndArray().EndObject();
+    shared->Send(Response::Json(std::move(body)));
+  });
+}
+
 void SecretRoutes::List(const Request& request, Responder responder) {
+  if (request.query.contains("users"))
+    return ListUsers(request, std::move(responder));
   std::string body;
   json::JsonWriter writer(&body);
   const bool deleted = HasTrueParameter(request, "deleted");

@@ -16,6 +16,7 @@
 #include "core/master/http/dispatch.h"
 #include "core/master/secrets/watchers.h"
 #include "core/master/state/context.h"
+#include "core/problems/report.h"
 
 namespace quorate::master {
 
@@ -43,10 +44,18 @@ class SecretRoutes {
 
   SecretWatchers& watchers() { return watchers_; }
 
+  // Asks the frameworks what needs a secret. Set it before the first request.
+  std::function<void(const std::string& name,
+                     std::function<void(const problems::SecretSearch&)> done)>
+      find_users;
+
  private:
   void Set(const http::Request& request, http::Responder responder);
   void List(const http::Request& request, http::Responder responder);
   void Delete(const http::Request& request, http::Responder responder);
+  // The caller may change the secret.
+  void DeleteNow(const http::Request& request, http::Responder responder);
+  void ListUsers(const http::Request& request, http::Responder responder);
   void Restore(const http::Request& request, http::Responder responder);
   void Rekey(const http::Request& request, http::Responder responder);
   absl::Status CheckStorable(const std::string& name, size_t bytes) const;
