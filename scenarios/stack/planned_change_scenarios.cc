@@ -13,7 +13,6 @@
 #include "sim/containers/containers.h"
 #include "sim/stack/stack.h"
 #include "sim/stack/stack_swarm.h"
-#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -375,38 +374,6 @@ SCENARIO(Plan, DataThatStaysBehindIsNamed) {
   s.Expect(plan, true, "the data that it had at /a, which stays in /stall/a");
   s.Expect(plan, true,
            "/stall/b does not get the files that it has written to /b");
-}
-
-// Each remedy is taken from the message, and run in the state that printed it.
-SCENARIO(Plan, TheCommandsThatMessagesNameWork) {
-  Stall s(world);
-  const auto run = [&](const std::string& line) {
-    return s.stack.mesos.Run(line);
-  };
-  const auto follow = [&](const sim::stack::Exit& exit,
-                          const std::string& start) {
-    const size_t begin = exit.output.find("'mesos " + start);
-    if (begin == std::string::npos)
-      return s.stack.transcript.Fail("no ", start, " in ", exit.output);
-    const std::string rest =
-        exit.output.substr(begin + std::string("'mesos ").size());
-    s.Expect(run(rest.substr(0, rest.find('\''))), true, "");
-  };
-  const auto agents = s.stack.product.cluster.agents();
-  sim::AddVolumeTasks({agents.begin(), agents.end()});
-  s.Expect(run("volume create /stall/a --host=" + agents[0]->ip()), true, "");
-  s.Expect(run("volume create /stall/b --host=" + agents[1]->ip()), true, "");
-  world.RunFor(10s);
-  s.stack.mesos.files["/stall/compose.yaml"] =
-      "{services: {web: {image: registry.test/a:1, volumes: ['a:/a', "
-      "'b:/b']}}, volumes: {a: {}, b: {}}}";
-  const sim::stack::Exit refused = run("deploy /stall --dry-run");
-  s.Expect(refused, false, "could not start");
-  follow(refused, "volume move");
-  s.Expect(run("deploy /stall"), true, "succeeded");
-  s.Expect(run("delete stall/web"), true, "");
-  follow(run("volume delete /stall/a"), "volume restore");
-  follow(run("volume delete /stall/a"), "volume delete");
 }
 
 SCENARIO(Plan, ARestartFollowsTheFile) {

@@ -22,6 +22,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/version.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -290,9 +291,10 @@ void Delete(Session& session) {
       absl::IsNotFound(found.status()) && id != marathon::kRootId &&
       session.FindMarathon() != nullptr &&
       session.Marathon({.target = "/v2/groups" + client::IdPath(id)}).ok()) {
-    session.Fail(Printable(absl::StrCat(
-        id, " is a group or a Compose project; 'mesos delete --group ", id,
-        "' deletes all its apps")));
+    session.Fail(Printable(
+        absl::StrCat(id, " is a group or a Compose project; ",
+                     problems::Advice(problems::Remedy::kDeleteGroup, id),
+                     " deletes all its apps")));
   }
   const Workload workload = session.Check(found);
   if (!workload.is_job()) {
@@ -352,7 +354,8 @@ void RunJob(Session& session) {
   session.AddFlag(&detach, "detach");
   const std::string name = session.Parse({kRunUsage, 1, 1})[0];
   if (const auto project = LocalProject(session.shell());
-      project && project->root["services"].members.contains(name))
+      project && project->root["services"].members.contains(name) &&
+      project->root["services"][name]["x-schedule"].is_null())
     session.Note(Printable("looking for a job; 'mesos run --rm " + name +
                            "' runs the service"));
   const Workload job = FindJob(session, name);

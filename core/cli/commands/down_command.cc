@@ -16,6 +16,7 @@
 #include "core/client/projects.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -95,9 +96,10 @@ bool CheckOnlyServices(Session& session, const std::string& id) {
     const compose::DeployedApp* service = group->Find(app.id);
     if (app.kind.empty() || (service != nullptr && !service->origin.empty()))
       continue;
-    session.Fail(Printable(absl::StrCat(
-        app.id, " is not a Compose service; 'mesos delete --group ", id,
-        "' deletes it too")));
+    session.Fail(Printable(
+        absl::StrCat(app.id, " is not a Compose service; ",
+                     problems::Advice(problems::Remedy::kDeleteGroup, id),
+                     " deletes it too")));
   }
   return true;
 }

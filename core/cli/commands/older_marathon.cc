@@ -14,6 +14,7 @@
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -110,8 +111,8 @@ DefinitionFile ProjectAsApps(Session& session, const std::string& group,
   for (const std::string& name : translation.external_volumes) {
     if (options.cluster.volumes && !options.cluster.volumes->contains(name))
       session.Fail(
-          "the external volume does not exist; run 'mesos volume create " +
-          name + " --host=HOST'");
+          "the external volume does not exist; run " +
+          problems::Advice(problems::Remedy::kCreateExternalVolume, name));
   }
   std::map<std::string, ServiceData> sent;
   for (const json::Value& app : translation.apps)

@@ -15,6 +15,7 @@
 #include "core/cli/commands/secret_users.h"
 #include "core/cli/table.h"
 #include "core/client/credentials.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -46,7 +47,7 @@ flags of set
 
 flags of delete
   --purge      destroys the value, and all earlier ones
-  --force      does not check whether an app, a pod or a job names it
+  --force      does not check whether an app, a job or a backup needs it
 )";
 
 // Reads at most one byte more than a secret may have.
@@ -81,10 +82,11 @@ void NoteReplacement(Session& session, const std::string& name,
                      const StoredSecret& stored) {
   if (!stored.replaced) return;
   session.Note(
-      absl::StrCat("warning: this has replaced another value; for a week, "
-                   "'mesos secret restore ",
-                   name, " ", *stored.replaced, "' brings that back"));
-  const std::set<std::string> users = FindUsersOfSecret(session, name);
+      absl::StrCat("warning: this has replaced another value; for a week, ",
+                   problems::Advice(problems::Remedy::kReturnToEarlierSecret,
+                                    name, absl::StrCat(*stored.replaced)),
+                   " brings that back"));
+  const std::set<std::string> users = FindUsersOfSecret(session, name).names;
   if (users.empty()) return;
   session.Note(absl::StrCat(name, " is used by ",
                             Printable(absl::StrJoin(users, ", ")),
@@ -158,15 +160,15 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
 }
 
 // The absence of a secret shows only at a launch. Returns a warning if it is in
-// use, and fails if its value would then be lost.
+// use, and fails if its value would be lost and the master cannot prevent that.
 std::string CheckUseOfSecret(Session& session, const std::string& name,
                              bool purge) {
   // The master refuses that deletion, and knows the cause.
   if (std::ranges::count(*FetchSecrets(session, /*deleted=*/false), name,
                          &client::Secret::name) == 0)
     return "";
-  const std::set<std::string> users = FindUsersOfSecret(session, name);
-  if (users.empty()) return "";
+  const auto [users, are_known_to_master] = FindUsersOfSecret(session, name);
+  if (users.empty() || (purge && are_known_to_master)) return "";
   const std::string use =
       absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
                    ", whose next start");
@@ -174,9 +176,9 @@ std::string CheckUseOfSecret(Session& session, const std::string& name,
     session.Fail(use +
                  " would fail; remove it from there first, or add --force");
   }
-  return absl::StrCat("warning: ", use,
-                      " will fail; for up to a week, 'mesos secret restore ",
-                      name, "' brings it back");
+  return absl::StrCat("warning: ", use, " will fail; for up to a week, ",
+                      problems::Advice(problems::Remedy::kUndeleteSecret, name),
+                      " brings it back");
 }
 
 void DeleteSecret(Session& session, const std::string& name, bool purge,
@@ -185,8 +187,9 @@ void DeleteSecret(Session& session, const std::string& name, bool purge,
       force ? "" : CheckUseOfSecret(session, name, purge);
   session.Show(session.Check(session.MasterJson(
                    {.method = "DELETE",
-                    .target = absl::StrCat("/secrets/", name,
-                                           purge ? "?purge=true" : "")})),
+                    .target = absl::StrCat(
+                        "/secrets/", name, purge ? "?purge=true" : "",
+                        purge && !force ? "&unless_used=true" : "")})),
                {"deleted " + name});
   if (!warning.empty()) session.Note(warning);
 }

@@ -19,6 +19,7 @@
 #include "core/client/maintenance.h"
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -245,9 +246,13 @@ std::vector<std::string> DeletionLines(const client::VolumeList& list,
         volume.restorable
             ? absl::StrCat(
                   dry_run ? "would delete " : "deleted ", place,
-                  ", but its files remain; 'mesos volume restore ", volume.name,
-                  "' brings it back, and 'mesos volume delete ", volume.name,
-                  " --purge --copy=", volume.copy_id, "' erases them")
+                  ", but its files remain; ",
+                  problems::Advice(problems::Remedy::kUndeleteVolume,
+                                   volume.name),
+                  " brings it back, and ",
+                  problems::Advice(problems::Remedy::kPurgeDeletedVolume,
+                                   volume.name, volume.copy_id),
+                  " erases them")
             : absl::StrCat(dry_run ? "would destroy " : "destroying ", place)));
   }
   return lines;

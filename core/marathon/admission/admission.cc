@@ -12,6 +12,7 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/state/shortages.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -57,10 +58,9 @@ void CheckExternalVolumes(Review& review) {
         !review.state.CopiesOf(name).empty())
       continue;
     review.Object(
-        name,
-        absl::StrCat(
-            "the external volume does not exist; run 'mesos volume create ",
-            name, " --host=HOST'"));
+        name, absl::StrCat("the external volume does not exist; run ",
+                           problems::Advice(
+                               problems::Remedy::kCreateExternalVolume, name)));
   }
 }
 

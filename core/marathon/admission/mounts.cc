@@ -19,6 +19,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -168,8 +169,12 @@ void CheckBesideLeftOut(Review& review, const RunSpec& old, bool is_orphan) {
       review.Object(
           id,
           StrCat("It would write to ", source.name, " beside ", old.id, "; ",
-                 can_stop_first ? "add --remove-orphans to stop that first"
-                                : "run 'mesos stop " + old.id + "' first",
+                 can_stop_first
+                     ? "add --remove-orphans to stop that first"
+                     : "run " +
+                           problems::Advice(problems::Remedy::kStopOtherWriter,
+                                            old.id) +
+                           " first",
                  is_orphan ? "" : ", or deploy both"));
     }
   }
@@ -198,8 +203,9 @@ void CheckReplacedVolumes(Review& review) {
       review.Refuse(absl::FailedPreconditionError(
           StrCat(after->id, " has its data in the volume ", left->name,
                  ", and would start on the new, empty volume ", source.name,
-                 ". Correct the name, or first run 'mesos volume create ",
-                 source.name, " --host=", left->agent->name(), "'")));
+                 ". Correct the name, or first run ",
+                 problems::Advice(problems::Remedy::kCreateOtherVolume,
+                                  source.name, left->agent->name()))));
     }
   }
 }
@@ -352,8 +358,10 @@ void CheckVolumeHosts(Review& review) {
           after->id,
           StrCat("It could not start, because the volume ", first->name,
                  " is on ", first->agent->name(), ", and ", copy->name, " on ",
-                 copy->agent->name(), "; run 'mesos volume move ", copy->name,
-                 " --to=", first->agent->name(), "' first"));
+                 copy->agent->name(), "; run ",
+                 problems::Advice(problems::Remedy::kGatherVolumes, copy->name,
+                                  first->agent->name()),
+                 " first"));
       break;
     }
   }

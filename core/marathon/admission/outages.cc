@@ -12,6 +12,7 @@
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/shortages.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -81,8 +82,9 @@ void CheckSecretsOfStopped(Review& review) {
       review.Refuse(absl::FailedPreconditionError(absl::StrCat(
           id,
           " would be stopped, and could not start again without the secret ",
-          name, "; run 'mesos secret set ", name,
-          "' first. --force goes on anyway")));
+          name, "; run ",
+          problems::Advice(problems::Remedy::kSetMissingSecret, name),
+          " first. --force goes on anyway")));
     }
   }
 }

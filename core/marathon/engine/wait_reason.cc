@@ -17,6 +17,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/shortages.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -126,8 +127,9 @@ std::string VolumeReason(const State& state, const Workload& workload,
                   " (see 'mesos help volume')");
   }
   return StrCat(places, "; start agent ", first->agent->id,
-                " if it is down, or run 'mesos drain ", host,
-                " --reactivate' if it is drained");
+                " if it is down, or run ",
+                problems::Advice(problems::Remedy::kReactivateHost, host),
+                " if it is drained");
 }
 
 // Names a kept volume on an agent that lacks disk space for `queue`, if any.
@@ -209,9 +211,10 @@ std::string OtherStepReason(const State& state, const Workload& workload) {
 
 std::string HoldReason(const Workload& workload) {
   const CanaryPolicy policy = CanaryPolicyOf(*workload.active);
-  std::string reason = StrCat("held at ", policy.instances,
-                              policy.instances == 1 ? " canary" : " canaries",
-                              " until 'mesos promote ", workload.id, "'");
+  std::string reason =
+      StrCat("held at ", policy.instances,
+             policy.instances == 1 ? " canary" : " canaries", " until ",
+             problems::Advice(problems::Remedy::kPromoteCanaries, workload.id));
   if (policy.promote_after) {
     absl::StrAppend(&reason, " or ", WholeSeconds(*policy.promote_after),
                     " s of good health");

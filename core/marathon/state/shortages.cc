@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/marathon/state/ports.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 
@@ -39,8 +40,10 @@ bool LacksSecret(const State& state, const RunSpec& spec,
 std::string MissingSecretText(const std::string& source) {
   return absl::StrCat(
       "It needs a stored secret to start a new instance, unless its agent has "
-      "that in --secrets_dir; run 'mesos secret set ",
-      absl::StripPrefix(source, "/"), "'.");
+      "that in --secrets_dir; run ",
+      problems::Advice(problems::Remedy::kSetMissingSecret,
+                       absl::StripPrefix(source, "/")),
+      ".");
 }
 
 }  // namespace quorate::marathon

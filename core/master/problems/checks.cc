@@ -13,6 +13,7 @@
 #include "core/json/value.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/hosts/host_records.h"
+#include "core/problems/remedies.h"
 #include "core/problems/report.h"
 #include "core/problems/tracker.h"
 #include "core/registry/records.h"
@@ -62,9 +63,9 @@ Problem HostDown(const std::string& agent_id, const std::string& name,
       absl::StrCat(name.empty() ? "agent " : "the agent on ", shown,
                    " does not answer"),
       absl::StrCat(
-          "start the host and its mesos-agent; if it is lost, run 'mesos ",
-          joined ? "leave " + name + " --dead'"
-                 : "drain " + agent_id + " --mark_gone --now'"));
+          "start the host and its mesos-agent; if it is lost, run ",
+          joined ? "'mesos leave " + name + " --dead'"
+                 : problems::Advice(problems::Remedy::kGiveUpAgent, agent_id)));
   problem.severity = kCritical;
   problem.grace = grace;
   if (!joined) problem.part = agent_id;

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/modes.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 
@@ -32,8 +33,9 @@ std::string OneShotReason(const Workload& workload) {
   if (!IsUnfinishedOneShot(workload)) return "";
   if (workload.suspended) {
     return absl::StrCat(
-        "this one-shot app has not succeeded, and 'mesos restart ", workload.id,
-        "' runs it again");
+        "this one-shot app has not succeeded, and ",
+        problems::Advice(problems::Remedy::kRerunOneShot, workload.id),
+        " runs it again");
   }
   for (const auto& [id, run] : workload.instances.all()) {
     if (run.availability() == Availability::kAvailable)

@@ -20,6 +20,7 @@
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/replicas.h"
+#include "core/problems/remedies.h"
 #include "core/wire/evacuation/evacuation.h"
 
 namespace quorate::marathon {
@@ -271,9 +272,10 @@ bool ReportMove(const AgentTable& agents, const records::Transfer& move,
   } else if (move.switched()) {
     report.add_notes(
         absl::StrCat(name, " is now on ", NameOfHost(agents, move.to()),
-                     ". Its former data stays on ", from,
-                     " for a time; 'mesos volume restore ", move.volume(),
-                     " --copy=", move.source(), "' returns to it"));
+                     ". Its former data stays on ", from, " for a time; ",
+                     problems::Advice(problems::Remedy::kReturnToCopy,
+                                      move.volume(), move.source()),
+                     " returns to it"));
   }
   if (move.state() == move.SUCCEEDED) return true;
   report.set_error(absl::StrCat("the move of ", name, " failed while ",

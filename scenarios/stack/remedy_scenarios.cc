@@ -1,0 +1,260 @@
+// Runs each command of core/problems/remedies.h as a message has it, in the
+// state that printed the message.
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/problems/remedies.h"
+#include "scenarios/scenario.h"
+#include "sim/stack/kiosk.h"
+#include "sim/stack/stack.h"
+#include "sim/stack/stack_swarm.h"
+#include "sim/volume_tasks/volume_tasks.h"
+
+namespace quorate::scenarios {
+namespace {
+
+using problems::Remedy;
+
+// Whether `line` is `pattern` with other text for each $0 and $1.
+bool FillsPattern(absl::string_view line, absl::string_view pattern) {
+  const std::vector<std::string> words = absl::StrSplit(line, ' ');
+  const std::vector<std::string> wanted = absl::StrSplit(pattern, ' ');
+  return std::ranges::equal(
+      words, wanted, [](const std::string& word, const std::string& each) {
+        return word.starts_with(each.substr(0, each.find('$')));
+      });
+}
+
+// An administrator who does what the messages say.
+class AdvisedUser {
+  const sim::Plan plan_ = sim::stack::CalmStackPlan(3);
+
+ public:
+  explicit AdvisedUser(sim::World& world) : stack(world, plan_) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+    stack.mesos.login = sim::stack::LoginOf("admin");
+    stack.product.remote.images["registry.test/a:1"].command = "sleep 1000000";
+    const auto& agents = stack.product.cluster.agents();
+    sim::AddVolumeTasks({agents.begin(), agents.end()});
+  }
+
+  const std::string& ip(int agent) {
+    return stack.product.cluster.agents()[agent]->ip();
+  }
+
+  // These return the output, which must have `text`.
+  std::string Does(const std::string& line, const std::string& text = "") {
+    return Run(line, /*succeeds=*/true, text);
+  }
+  std::string Fails(const std::string& line, const std::string& text) {
+    return Run(line, /*succeeds=*/false, text);
+  }
+  std::string Sees(const std::string& line) {
+    return stack.mesos.Run(line).output;
+  }
+
+  // Returns the command that deploys the file. "$I" in it stands for an image.
+  std::string Writes(const std::string& project, const std::string& file) {
+    stack.mesos.files[absl::StrCat("/", project, "/compose.yaml")] =
+        absl::StrReplaceAll(file, {{"$I", "image: registry.test/a:1"}});
+    return "deploy /" + project;
+  }
+
+  // Returns the output of the command.
+  std::string Follows(Remedy remedy, const std::string& message) {
+    followed_.insert(remedy);
+    const std::vector<std::string> parts = absl::StrSplit(message, "'mesos ");
+    for (size_t i = 1; i < parts.size(); ++i) {
+      const std::string line = parts[i].substr(0, parts[i].find('\''));
+      if (FillsPattern(line, CommandOf(remedy)))
+        return Does(absl::StrReplaceAll(line, {{"HOST", ip(0)}}));
+    }
+    stack.transcript.Fail("expected '", CommandOf(remedy), "' in: ", message);
+    return "";
+  }
+
+  void RequireAllRemedies() {
+    for (int i = 0; i < static_cast<int>(Remedy::kCount); ++i) {
+      if (!followed_.contains(static_cast<Remedy>(i)))
+        stack.transcript.Fail("no step follows '",
+                              CommandOf(static_cast<Remedy>(i)), "'");
+    }
+  }
+
+  sim::stack::Stack stack;
+
+ private:
+  std::string Run(const std::string& line, bool succeeds,
+                  const std::string& text) {
+    if (stack.world.failure()) return "";
+    const sim::stack::Exit exit =
+        stack.mesos.Run(line, {.input = absl::StrCat(++inputs_)});
+    if (exit.status.ok() != succeeds || !absl::StrContains(exit.output, text))
+      stack.transcript.Fail(line, ": expected ",
+                            succeeds ? "success" : "failure", " with '", text,
+                            "', but got: ", exit.output);
+    return exit.output;
+  }
+
+  std::set<Remedy> followed_;
+  int inputs_ = 0;
+};
+
+void FollowAdviceOnMounts(AdvisedUser& u) {
+  std::string deploy =
+      u.Writes("a",
+               "{services: {web: {$I, volumes: ['x:/x', 'y:/y']}}, "
+               "volumes: {x: {external: true}, y: {}}}");
+  u.Follows(Remedy::kCreateExternalVolume, u.Fails(deploy, "does not exist"));
+  u.Does("volume create /a/y --host=" + u.ip(1));
+  u.stack.world.RunFor(10s);
+  u.Follows(Remedy::kGatherVolumes, u.Fails(deploy, "could not start"));
+  u.Does(deploy, "succeeded");
+
+  deploy =
+      u.Writes(
+          "b",
+          "{services: {one: {$I, profiles: [one], volumes: ['x:/x']}, "
+          "two: {$I, profiles: [two], volumes: ['x:/x']}}, volumes: {x: {}}}") +
+      " --compose-profile=";
+  u.Does(deploy + "one");
+  u.Follows(Remedy::kStopOtherWriter, u.Fails(deploy + "two", "beside"));
+  u.Does(deploy + "two");
+  u.Does("down b");
+
+  const auto app = [&](const char* volume) {
+    u.stack.mesos.files["/db.json"] = absl::StrCat(
+        R"({"id":"/db","cpus":0.1,"mem":32,"cmd":"sleep 1000000","container":)"
+        R"({"type":"MESOS","volumes":[{"containerPath":"data","mode":"RW",)"
+        R"("external":{"name":")",
+        volume, R"("}}]}})");
+    return "deploy /db.json";
+  };
+  u.Does(app("rows"));
+  u.Follows(Remedy::kCreateOtherVolume, u.Fails(app("other"), "new, empty"));
+  u.Does(app("other"));
+  u.Does("delete db");
+}
+
+void FollowAdviceOnVolumes(AdvisedUser& u) {
+  u.Follows(Remedy::kUndeleteVolume, u.Does("volume delete /b/x"));
+  u.Follows(Remedy::kPurgeDeletedVolume, u.Does("volume delete /b/x"));
+  u.stack.world.RunFor(10s);
+  u.Fails("volume restore /b/x", "");
+
+  const std::string home =
+      u.stack.instances.Running("/a/web").at(0)->host->ip();
+  u.Does("drain " + home);
+  u.stack.world.RunFor(20s);
+  u.Follows(Remedy::kReactivateHost,
+            u.Follows(Remedy::kExplainApp, u.Sees("status")));
+  u.Does("restart a", "succeeded");
+
+  const std::string moved = u.Does("drain --move_volumes " + home);
+  u.Does("drain --reactivate " + home);
+  u.Follows(Remedy::kReturnToCopy, moved);
+  u.Does("down a");
+}
+
+void FollowAdviceOnSecrets(AdvisedUser& u) {
+  u.Does(u.Writes("c", "{services: {db: {$I}}}"));
+  const std::string deploy = u.Writes("c",
+                                      "{services: {db: {$I, secrets: [key]}}, "
+                                      "secrets: {key: {external: true}}}");
+  u.Follows(Remedy::kSetMissingSecret, u.Does(deploy + " --dry-run --force"));
+  u.Does(deploy, "succeeded");
+  u.Follows(Remedy::kReturnToEarlierSecret, u.Does("secret set c/key"));
+  u.Follows(Remedy::kUndeleteSecret, u.Does("secret delete c/key"));
+  u.Does("restart c", "succeeded");
+}
+
+void FollowAdviceOnServices(AdvisedUser& u) {
+  u.Does("stop c");
+  u.Follows(Remedy::kStartProject, u.Fails("restart c", "No service"));
+  u.Does("stop c/db");
+  u.Follows(Remedy::kScaleStoppedService, u.Fails("restart c", "No service"));
+  u.Does("restart c");
+  u.Follows(Remedy::kDeleteGroup, u.Fails("delete /c", "is a group"));
+
+  const auto release = [&](const char* number) {
+    return u.Writes(
+        "d",
+        absl::StrCat("{services: {web: {$I, scale: 2, environment: [N=", number,
+                     "], labels: [QUORATE_CANARY_INSTANCES=1]}}}"));
+  };
+  u.Does(release("1"));
+  u.Does(release("2"));
+  u.Follows(Remedy::kPromoteCanaries, u.Sees("why d/web"));
+  u.Does("down d");
+
+  u.stack.mesos.files["/once.json"] =
+      R"({"id":"/once","cpus":0.1,"mem":32,"cmd":"sleep 20",)"
+      R"("labels":{"QUORATE_MODE":"once","QUORATE_MAX_FAILURES":"1"}})";
+  u.Does("deploy /once.json --detach");
+  u.stack.world.RunFor(10s);
+  for (const auto* run : u.stack.instances.Running("/once"))
+    sim::stack::Kiosk::Crash(*run);
+  u.stack.world.RunFor(10s);
+  u.Follows(Remedy::kRerunOneShot, u.Sees("why once"));
+}
+
+void FollowAdviceOnHosts(AdvisedUser& u) {
+  u.stack.product.name_servers.front()->LosePower();
+  u.stack.product.cluster.agents().back()->LosePower();
+  u.stack.world.RunFor(2min);
+  const std::string status = u.Fails("status", "");
+  u.Follows(Remedy::kForgetBalancer, status);
+  u.Follows(Remedy::kGiveUpAgent, status);
+  u.stack.world.RunFor(1min);
+  u.Does("status --ignore_apps");
+}
+
+SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
+  AdvisedUser user(world);
+  for (const auto step :
+       {FollowAdviceOnMounts, FollowAdviceOnVolumes, FollowAdviceOnSecrets,
+        FollowAdviceOnServices, FollowAdviceOnHosts}) {
+    if (!world.failure()) step(user);
+  }
+  if (!world.failure()) user.RequireAllRemedies();
+}
+
+SCENARIO(Remedies, TheMasterKeepsASecretThatIsInUse) {
+  AdvisedUser u(world);
+  u.Does("secret set c/key");
+  u.Does(u.Writes("c",
+                  "{services: {db: {$I, secrets: [key]}}, secrets: {key: "
+                  "{external: true}}}"));
+  u.stack.mesos.files["/job.json"] =
+      R"({"name":"c-report","schedule":"R/2100-01-01T00:00:00Z/P1D","command":"true",)"
+      R"("environmentVariables":[{"name":"KEY","secret":"c/key"}]})";
+  u.Does("deploy /job.json");
+  const auto users = u.stack.mesos.Master({.target = "/secrets?users=c/key"});
+  EXPECT_NOW(
+      users.value_or("") ==
+      R"({"users":["/c/db","job:c-report"],"searched":["chronos","marathon"]})");
+  EXPECT_NOW(
+      !u.stack.mesos.Master({.target = "/secrets?users=c/key"}, "alice").ok());
+  EXPECT_NOW(
+      !u.stack.mesos
+           .Master({.method = "DELETE",
+                    .target = "/secrets/c/key?purge=true&unless_used=true"})
+           .ok());
+  u.Does("delete c-report");
+  u.Does(u.Writes("c", "{services: {db: {$I}}}"));
+  u.Fails("secret delete --purge c/key", "is used by version 1 of /c,");
+  u.Does("secret list", "c/key");
+  u.Does("down c");
+  u.Does("secret delete --purge c/key");
+  u.Fails("secret restore c/key", "");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
