@@ -376,6 +376,33 @@ SCENARIO(Plan, DataThatStaysBehindIsNamed) {
            "/stall/b does not get the files that it has written to /b");
 }
 
+SCENARIO(Plan, SideEffectsAreNamed) {
+  Stall s(world);
+  s.Expect(s.Run("ports: ['123:123/udp', '8001:80'], labels: "
+                 "[HAPROXY_0_VHOST=a.example.com]",
+                 {80}, " --dry-run"),
+           true, "exposure: /stall/web: It takes UDP port 123");
+  s.Expect(s.Run("expose: [80], labels: [HAPROXY_0_VHOST=a.example.com, "
+                 "HAPROXY_0_ACME=true]",
+                 {80}, " --dry-run"),
+           true, "exposure: /stall/web: Until a.example.com has a certificate");
+  s.stack.mesos.files["/stall/compose.yaml"] =
+      "{services: {a: &a {image: registry.test/a:1, volumes: ['x:/x']}, b: "
+      "*a}, volumes: {x: {}}}";
+  s.Expect(s.stack.mesos.Run("deploy /stall --dry-run"), true,
+           "data: /stall/b: It writes to the volume /stall/x beside /stall/a");
+
+  s.Expect(s.Run("restart: always", {}), true, "succeeded");
+  const std::string home = s.stack.instances.history().back().host->ip();
+  const std::string loss = "without the files that it has written outside";
+  s.Require(!absl::StrContains(
+                s.stack.mesos.Run("restart stall --dry-run").output, loss),
+            "an ordinary restart loses no files");
+  s.Expect(s.stack.mesos.Run("drain --deactivate " + home), true, "");
+  world.RunFor(15s);
+  s.Expect(s.stack.mesos.Run("restart stall --dry-run"), true, loss);
+}
+
 SCENARIO(Plan, ARestartFollowsTheFile) {
   Stall s(world);
   const std::string keys = "ports: ['8001:80'], pull_policy: always";

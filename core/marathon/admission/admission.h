@@ -29,8 +29,9 @@ struct Applicant {
 // What a change will cost its user, although it may be deployed.
 struct Consequence {
   enum class Kind {
-    kOutage,  // The app will be down for a time.
-    kData,    // It will start without some data, or leave some behind.
+    kOutage,    // The app will be down for a time.
+    kData,      // It will start without some data, or leave some behind.
+    kExposure,  // Clients will reach it in a way that may be unwanted.
   };
   Kind kind;
   std::string id;
