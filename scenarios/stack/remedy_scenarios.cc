@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/crypto/secret.h"
 #include "core/problems/remedies.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
@@ -224,6 +225,35 @@ SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
     if (!world.failure()) step(user);
   }
   if (!world.failure()) user.RequireAllRemedies();
+}
+
+SCENARIO(Remedies, TheFlagsThatMessagesNameHelp) {
+  AdvisedUser u(world);
+  const std::string deploy =
+      u.Writes("a", "{services: {web: {image: registry.test/a:2}}}");
+  u.Fails(deploy + " --dry-run", "--print checks the files");
+  u.Does(deploy + " --print");
+  u.stack.mesos.Deploy("app", R"({"id":"/app","cmd":"exit 1"})",
+                       "--detach --no-verify");
+  world.RunFor(30s);
+  u.Fails("status", "'mesos status --ignore_apps'");
+  u.Does("status --ignore_apps");
+}
+
+SCENARIO(Remedies, TheGrantOfANetworkSuffices) {
+  AdvisedUser u(world);
+  u.Does("team add ops");
+  const std::string added = u.Does("user add dana");
+  const std::string last = added.substr(added.rfind(' ') + 1);
+  u.Does("user set dana --team=ops");
+  u.Does("team set ops networks+=/edge");
+  world.RunFor(30s);
+  u.stack.mesos.login =
+      auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
+  u.Does(u.Writes("ops",
+                  "{services: {a: {$I, networks: [edge]}}, networks: {edge: "
+                  "{external: true, name: /edge}}}"),
+         "knows the service only as a.ops");
 }
 
 SCENARIO(Remedies, TheMasterKeepsASecretThatIsInUse) {
