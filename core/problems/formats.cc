@@ -19,6 +19,8 @@ namespace {
 constexpr size_t kMaxUrlBytes = 2000;
 // ntfy turns a message of more than 4,096 bytes into an attachment.
 constexpr size_t kMaxMessageBytes = 3500;
+// Discord refuses more than 2,000 characters.
+constexpr size_t kMaxSlackBytes = 1900;
 
 std::string TitleOf(const Notice& notice) {
   std::vector<std::string> parts;
@@ -29,11 +31,18 @@ std::string TitleOf(const Notice& notice) {
   return absl::StrJoin(parts, ", ");
 }
 
-std::string MessageOf(const std::string& cluster, const Notice& notice) {
-  std::string text = absl::StrCat("Cluster ", cluster, ": ", TitleOf(notice));
+using Escapes = std::vector<std::pair<absl::string_view, absl::string_view>>;
+
+// The line that counts the omitted problems may exceed `max_bytes`.
+std::string MessageOf(const std::string& cluster, const Notice& notice,
+                      size_t max_bytes = kMaxMessageBytes,
+                      const Escapes& escapes = {}) {
+  std::string text = absl::StrReplaceAll(
+      absl::StrCat("Cluster ", cluster, ": ", TitleOf(notice)), escapes);
   size_t more = notice.more_began() + notice.more_ended();
-  const auto add = [&](const std::string& line) {
-    if (text.size() + line.size() > kMaxMessageBytes) {
+  const auto add = [&](std::string line) {
+    absl::StrReplaceAll(escapes, &line);
+    if (text.size() + line.size() > max_bytes) {
       ++more;
     } else {
       absl::StrAppend(&text, "\n", line);
@@ -57,12 +66,12 @@ WebhookRequest JsonRequest(std::string url, std::string body) {
 // take this format but also interpret Markdown and a bare "@everyone".
 WebhookRequest ForSlack(const std::string& url, const std::string& cluster,
                         const Notice& notice) {
-  const std::string text =
-      absl::StrReplaceAll(MessageOf(cluster, notice), {{"&", "&amp;"},
-                                                       {"<", "&lt;"},
-                                                       {">", "&gt;"},
-                                                       {"`", "'"},
-                                                       {"@", "@\u200b"}});
+  const std::string text = MessageOf(cluster, notice, kMaxSlackBytes,
+                                     {{"&", "&amp;"},
+                                      {"<", "&lt;"},
+                                      {">", "&gt;"},
+                                      {"`", "'"},
+                                      {"@", "@\u200b"}});
   std::string body;
   json::JsonWriter out(&body);
   out.StartObject().Key("text").String(absl::StrCat("```\n", text, "\n```"));

@@ -95,6 +95,17 @@ TEST(FormatsTest, ALongMessageCountsWhatItOmits) {
   EXPECT_TRUE(absl::StrContains(body, "and 47 more"));
 }
 
+TEST(FormatsTest, ASlackMessageFitsDiscordAfterEscaping) {
+  for (const char filler : {'x', '&', '@'}) {
+    const Notice notice =
+        NoticeOf({std::vector(9, AppDown(std::string(300, filler))), {}}, 0);
+    const json::Value body =
+        json::Parse(Render("slack", "http://h", "c", notice).body).value();
+    EXPECT_LE(body["text"].AsString().size(), 2000);
+    EXPECT_TRUE(absl::StrContains(body["text"].AsString(), " more; see"));
+  }
+}
+
 TEST(FormatsTest, RefusesOtherUrlsAndFormats) {
   EXPECT_EQ(CheckReceiver("ntfy", "https://u:p@h/t").value().host(), "h");
   EXPECT_FALSE(CheckReceiver("mail", "https://h").ok());

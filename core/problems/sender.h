@@ -28,7 +28,8 @@ class Sender {
   virtual ~Sender() = default;
 
   // Succeeds if the status is 2xx. No redirect is followed, and no error
-  // repeats the URL's path, which is often a password.
+  // repeats the URL's path, which is often a password. InvalidArgument means
+  // that the same request would be refused again.
   virtual std::unique_ptr<io::Job> Send(io::Environment& environment,
                                         WebhookRequest request,
                                         io::Job::Done done) const = 0;

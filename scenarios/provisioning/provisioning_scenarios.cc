@@ -174,6 +174,21 @@ SCENARIO(Provisioning, IndependentStepsRunSideBySide) {
   EXPECT_SOON(site.FailedWith("b", "Failed to pull") && site.Idle(), 2min);
 }
 
+SCENARIO(Provisioning, OnlyAPassingFaultOfAPullIsRepeated) {
+  Site site(world);
+  absl::Status& error = site.remote.registry_error;
+  error = absl::UnavailableError("happened during read: unexpected EOF");
+  site.framework.Launch(WithImage(ScriptTask("cut", "true"), kApp));
+  EXPECT_SOON(site.remote.requests[kApp] == 2, 60s);
+  error = absl::OkStatus();
+  EXPECT_SOON(site.Finished("cut"), 60s);
+
+  error = absl::UnavailableError("toomanyrequests: wait");
+  site.framework.Launch(WithImage(ScriptTask("limited", "true"), kOther));
+  EXPECT_SOON(site.FailedWith("limited", "rate limit"), 60s);
+  EXPECT_NOW(site.remote.requests[kOther] == 1);
+}
+
 // Each failure reaches the framework with its cause, leaves nothing behind, and
 // is not remembered.
 SCENARIO(Provisioning, FailuresAreReportedAndNotCached) {

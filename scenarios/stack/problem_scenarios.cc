@@ -94,6 +94,14 @@ SCENARIO(Problems, MessagesOutliveTheLeaderAndAnOutageOfTheWebhook) {
   EXPECT_SOON(site.webhook.ended.contains("app_down:app:/app0"), 30s);
 }
 
+SCENARIO(Problems, ARefusedMessageHoldsUpNoOther) {
+  WatchedSite site(world);
+  site.webhook.rejected_text = "/app0";
+  site.Pin(1, "exit 1");
+  EXPECT_SOON(site.webhook.rejections > 0, 1min);
+  EXPECT_SOON(site.webhook.Fires("webhook_failing"), 5min);
+}
+
 SCENARIO(Problems, ASilentMarathonResolvesNothing) {
   WatchedSite site(world);
   site.Pin(1, "exit 1");

@@ -33,6 +33,11 @@ class WebhookSender final : public problems::Sender {
  private:
   absl::Status Receive(const std::string& body, bool is_late) const {
     if (server_.refuses) return absl::UnavailableError("HTTP status 503");
+    if (!server_.rejected_text.empty() &&
+        body.find(server_.rejected_text) != body.npos) {
+      ++server_.rejections;
+      return absl::InvalidArgumentError("HTTP status 400");
+    }
     server_.heartbeats += body.empty();
     const std::set<std::string> before = server_.firing;
     const json::Value alerts = json::Parse(body.empty() ? "[]" : body).value();

@@ -19,6 +19,9 @@ struct WebhookServer {
   bool Fires(const std::string& prefix) const;
 
   bool refuses = false;
+  // A request whose body has this text gets status 400.
+  std::string rejected_text;
+  int rejections = 0;
   int heartbeats = 0;
   int news = 0;  // The requests that began or ended an alert.
   std::set<std::string> firing;

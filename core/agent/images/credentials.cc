@@ -115,6 +115,16 @@ std::string StoredOrOwnCredentials(absl::string_view stored,
   return login.empty() ? own : login;
 }
 
+ImageRights RightsOf(absl::string_view stored, absl::string_view registry) {
+  const json::Value config = json::Parse(stored).value_or(json::Value());
+  ImageRights rights{std::string(config["team"].AsString()), true};
+  for (const auto& [key, entry] : config["auths"].members()) {
+    if (HostOfEntry(key) == HostOfEntry(registry))
+      rights.shared_login &= config["shared"][key].AsBool();
+  }
+  return rights;
+}
+
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
                             absl::string_view password) {
   std::string result;

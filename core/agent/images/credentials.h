@@ -32,6 +32,15 @@ std::string StoredOrOwnCredentials(absl::string_view stored,
                                    const std::string& own,
                                    absl::string_view registry);
 
+// Whose stored images a task may use, whatever has become of their logins.
+struct ImageRights {
+  std::string team;  // Empty if the task has none, or the masters are of 3.2.
+  // Whether the task's credentials are ones that any task could pull with.
+  bool shared_login = false;
+};
+// For a task that uses StoredOrOwnCredentials.
+ImageRights RightsOf(absl::string_view stored, absl::string_view registry);
+
 std::string DockerConfigFor(absl::string_view registry, absl::string_view user,
                             absl::string_view password);
 

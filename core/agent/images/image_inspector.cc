@@ -45,6 +45,8 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
   lookup.credentials = StoredOrOwnCredentials(
       image.has_pull_config() ? image.pull_config() : image.stored_logins(),
       options_.docker_config, reference->registry);
+  lookup.rights = RightsOf(image.stored_logins(), reference->registry);
+  lookup.rights.shared_login &= !image.has_pull_config();
   lookup.timer = clock_.RunAfter(kTimeout, [this, &lookup] {
     OnError(lookup,
             absl::DeadlineExceededError(
@@ -90,7 +92,13 @@ void ImageInspector::Request(Lookup& lookup, ImageDocument document) {
        .insecure = IsInsecure(reference.registry)},
       document,
       [this, &lookup, document](const absl::StatusOr<std::string>& text) {
-        if (!text.ok()) return OnError(lookup, text.status());
+        if (!text.ok()) {
+          const auto pause = lookup.attempts.After(text.status().message());
+          if (!pause) return OnError(lookup, text.status());
+          lookup.retry = clock_.RunAfter(
+              *pause, [this, &lookup, document] { Request(lookup, document); });
+          return;
+        }
         document == ImageDocument::kManifest ? OnManifest(lookup, *text)
                                              : OnConfiguration(lookup, *text);
       });
@@ -117,6 +125,12 @@ void ImageInspector::OnManifest(Lookup& lookup, const std::string& text) {
   }
   if (const std::string error = PlatformError(lookup); !error.empty())
     return Finish(lookup, ImageFacts::REFUSED, error);
+  // Docker Hub would count the next request as a pull.
+  ImageReference pinned = lookup.reference;
+  pinned.digest = facts.digest();
+  if (const StoredImage* copy =
+          store_.FindCopy(pinned, lookup.credentials, lookup.rights))
+    return Describe(lookup, *copy);
   Request(lookup, ImageDocument::kConfiguration);
 }
 
@@ -131,7 +145,8 @@ void ImageInspector::OnConfiguration(Lookup& lookup, const std::string& text) {
 void ImageInspector::OnError(Lookup& lookup, const absl::Status& error) {
   const ImageReference& reference = lookup.reference;
   lookup.facts.Clear();
-  if (const StoredImage* copy = store_.FindCopy(reference, lookup.credentials);
+  if (const StoredImage* copy =
+          store_.FindCopy(reference, lookup.credentials, lookup.rights);
       copy != nullptr && lookup.may_use_copy) {
     if (const size_t at = copy->reference().find('@'); at != std::string::npos)
       lookup.facts.set_digest(copy->reference().substr(at + 1));
@@ -189,6 +204,7 @@ void ImageInspector::Finish(Lookup& lookup, ImageFacts::State state,
     lookup.facts.set_message(
         std::string(message.substr(0, kMaxLookupMessageBytes)));
   lookup.request.reset();
+  lookup.retry.Cancel();
   lookup.timer = clock_.RunAfter(
       kTimeout, [this, id = lookup.id] { lookups_.erase(lookups_.find(id)); });
 }

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/agent/images/image_store.h"
+#include "core/base/outside_call.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 #include "io/clock.h"
 #include "io/images.h"
@@ -43,6 +44,9 @@ class ImageInspector {
     std::unique_ptr<io::Job> request;
     io::Timer timer;
     std::string credentials;
+    ImageRights rights = {};
+    Attempts attempts{3};  // A user waits, so this is fewer than for a pull.
+    io::Timer retry = {};
   };
 
   void CheckLogin(Lookup& lookup, const std::string& logins);

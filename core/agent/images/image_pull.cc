@@ -44,6 +44,7 @@ ImagePull::ImagePull(Context context, io::PullSpec spec, StoredImage record,
 }
 
 std::string ImagePull::Progress() const {
+  if (!last_fault_.empty()) return "trying again after: " + last_fault_;
   if (!record_.has_id()) {
     return DownloadSizeText(downloaded_bytes_) + " downloaded so far";
   }
@@ -84,8 +85,17 @@ void ImagePull::Download() {
   ExpectData();
   download_ = context_.backend.Pull(spec_, [this](const absl::Status& status) {
     stall_.Cancel();
-    if (!status.ok()) return Finish(status);
-    ReadManifest();
+    if (status.ok()) return ReadManifest();
+    const auto pause = attempts_.After(status.message());
+    if (!pause) return Finish(status);
+    last_fault_ = std::string(status.message());
+    LOG(WARNING) << "will pull " << spec_.reference
+                 << " again: " << last_fault_;
+    // The layers that are complete stay in the store.
+    retry_ = context_.environment.clock().RunAfter(*pause, [this] {
+      last_fault_.clear();
+      MakeStaging();
+    });
   });
 }
 
@@ -131,6 +141,7 @@ void ImagePull::Finish(absl::StatusOr<StoredImage> result) {
   download_.reset();
   deadline_.Cancel();
   stall_.Cancel();
+  retry_.Cancel();
   std::exchange(done_, nullptr)(std::move(result));
 }
 

@@ -15,6 +15,7 @@
 #include "core/agent/images/store_files.h"
 #include "core/agent/launch_steps/disk_queue.h"
 #include "core/agent/launch_steps/options.h"
+#include "core/base/outside_call.h"
 #include "io/environment.h"
 #include "io/images.h"
 
@@ -36,7 +37,8 @@ class ImagePull {
   // `record` has the reference, the key and the sequence number; `spec` lacks
   // the directories. `done` runs once, later, and may destroy the pull.
   // Destroying the pull earlier stops it. The pull fails after `timeout`, and
-  // when no data has arrived for `stall_timeout`.
+  // when no data has arrived for `stall_timeout`. It repeats a download after a
+  // passing fault.
   ImagePull(Context context, io::PullSpec spec, StoredImage record,
             io::Duration timeout, Done done,
             io::Duration stall_timeout = FetcherOptions().stall_timeout);
@@ -74,6 +76,9 @@ class ImagePull {
   io::Timer deadline_;
   const io::Duration stall_timeout_;
   io::Timer stall_;
+  Attempts attempts_;
+  io::Timer retry_;
+  std::string last_fault_;  // Set while `retry_` runs.
   std::string staging_name_;
   std::set<std::string> removed_layers_;  // Since the download began.
   uint64_t downloaded_bytes_ = 0;

@@ -235,6 +235,7 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
   request->with_health = launch.config.uses_image_health;
   request->credentials = StoredOrOwnCredentials(
       launch.stored_logins, request->credentials, request->reference.registry);
+  request->rights = RightsOf(launch.stored_logins, request->reference.registry);
   const auto is_wanted = [this, id] {
     return acquiring_.contains(id) || early_pulls_.contains(id);
   };
@@ -251,6 +252,7 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
                                credentials.status()));
         }
         ImageStore::Request complete = request;
+        complete.rights.shared_login &= *credentials == request.credentials;
         complete.credentials = *std::move(credentials);
         store_.Acquire(
             id, std::move(complete),

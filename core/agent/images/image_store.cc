@@ -16,10 +16,10 @@
 namespace quorate::agent {
 namespace {
 
-std::string KeyOf(const std::string& reference, const std::string& credentials,
+std::string KeyOf(const std::string& reference, const std::string& holder,
                   bool with_health) {
   const std::string text =
-      absl::StrCat(reference, with_health ? " health " : " ", credentials);
+      absl::StrCat(reference, with_health ? " health " : " ", holder);
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   return absl::StrCat(absl::Hex(hash.high64, absl::kZeroPad16),
                       absl::Hex(hash.low64, absl::kZeroPad16));
@@ -28,6 +28,25 @@ std::string KeyOf(const std::string& reference, const std::string& credentials,
 std::string OwnCredentials(const ImageStore::Request& request) {
   return CredentialsForRegistry(request.credentials,
                                 request.reference.registry);
+}
+
+// Those whose images a task may use. A new pull belongs to the first. The
+// holder of an anonymous pull is empty, and credentials begin with a brace.
+std::vector<std::string> HoldersOf(const ImageReference& reference,
+                                   const std::string& all,
+                                   const ImageRights& rights) {
+  constexpr char kCluster[] = "cluster";
+  const std::string own = CredentialsForRegistry(all, reference.registry);
+  std::vector<std::string> holders;
+  if (rights.shared_login)
+    holders = {all.empty() ? "" : kCluster, kCluster, ""};
+  if (!rights.team.empty())
+    holders.insert(holders.end(), {"team " + rights.team, kCluster, ""});
+  // Without a login for its registry, the image may come from a mirror with any
+  // of the other logins, so it must not be stored as an anonymous pull. Earlier
+  // versions had only these holders.
+  holders.insert(holders.end(), {own.empty() ? all : own, own, all});
+  return holders;
 }
 
 absl::StatusOr<double> FreeFraction(io::Disk& disk, const std::string& path) {
@@ -78,26 +97,29 @@ void ImageStore::Open(std::function<void(absl::Status)> done) {
 void ImageStore::Acquire(const std::string& container_id, Request request,
                          OnImage done) {
   CHECK(open_);
-  // Without a login for its registry, the image may come from a mirror with any
-  // of the other logins, so it must not be stored as an anonymous pull.
-  const std::string own = OwnCredentials(request);
-  const std::string& all = request.credentials;
-  const auto key_with = [&request](const std::string& credentials) {
-    return KeyOf(request.reference.ToString(), credentials,
-                 request.with_health);
-  };
-  const std::string key = key_with(own.empty() ? all : own);
-  const Entry* cached = Find(key);
-  // An anonymous pull serves such a request too. Earlier versions always put
-  // the credentials of all registries into the key.
-  if (cached == nullptr) cached = Find(key_with(own.empty() ? own : all));
-  if (cached != nullptr && !request.force_pull) {
+  const std::string name = request.reference.ToString();
+  const std::vector<std::string> holders =
+      HoldersOf(request.reference, request.credentials, request.rights);
+  const std::string key = KeyOf(name, holders.front(), request.with_health);
+  const Entry* cached = nullptr;
+  for (const std::string& holder : holders) {
+    const Entry* found = Find(KeyOf(name, holder, request.with_health));
+    if (found &&
+        (!cached || found->image.sequence() > cached->image.sequence()))
+      cached = found;
+  }
+  // Under a digest, the registry can have nothing newer.
+  if (cached != nullptr &&
+      (!request.force_pull ||
+       (!request.reference.digest.empty() && cached->image.keeps_digest()))) {
     return done(in_use_[container_id] = cached->image);
   }
   // A pull that has started may have resolved the tag before it was moved, so
   // a forced pull joins only one that is still waiting.
   auto pull = std::ranges::find_if(pulls_, [&](const Pull& other) {
-    return other.key == key && !(request.force_pull && other.running);
+    return other.key == key &&
+           OwnCredentials(other.request) == OwnCredentials(request) &&
+           !(request.force_pull && other.running);
   });
   if (pull == pulls_.end()) {
     pull = pulls_.insert(pull, {.key = key, .request = std::move(request)});
@@ -122,22 +144,23 @@ void ImageStore::Release(const std::string& container_id) {
 }
 
 const StoredImage* ImageStore::FindCopy(const ImageReference& reference) const {
-  return FindCopy(reference, options_.docker_config);
+  return FindCopy(reference, options_.docker_config, {.shared_login = true});
 }
 
 const StoredImage* ImageStore::FindCopy(const ImageReference& reference,
-                                        const std::string& all) const {
+                                        const std::string& all,
+                                        const ImageRights& rights) const {
   const std::string name = reference.ToString();
-  const std::string own = CredentialsForRegistry(all, reference.registry);
+  const std::vector<std::string> holders = HoldersOf(reference, all, rights);
   const StoredImage* latest = nullptr;
   for (const auto& [file, entry] : images_) {
     const StoredImage& image = entry.image;
-    const auto used = [&image](const std::string& credentials) {
-      return image.key() == KeyOf(image.reference(), credentials, true) ||
-             image.key() == KeyOf(image.reference(), credentials, false);
+    const auto used = [&image](const std::string& holder) {
+      return image.key() == KeyOf(image.reference(), holder, true) ||
+             image.key() == KeyOf(image.reference(), holder, false);
     };
     if ((image.reference() == name || image.tagged_reference() == name) &&
-        (used(own) || used(all)) &&
+        std::ranges::any_of(holders, used) &&
         (latest == nullptr || image.sequence() > latest->sequence()))
       latest = &image;
   }

@@ -1,8 +1,9 @@
 // The agent's images: pulls them on demand and removes those that are unused.
 //
-// An image is cached under its reference and the credentials for its registry,
-// so a task cannot run a private image on the strength of another task's
-// credentials. Layers are shared regardless.
+// An image is cached under its reference and its holder, so a task cannot run a
+// private image on the strength of another task's credentials. The holder is
+// the cluster or the team whose login has pulled it, and otherwise the
+// credentials themselves. Layers are shared regardless.
 //
 // Unused images are removed even while pulls are in progress. Other files that
 // no image refers to wait until there is no pull, which may have added them.
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/agent/images/credentials.h"
 #include "core/agent/images/image.pb.h"
 #include "core/agent/images/image_pull.h"
 #include "core/agent/images/layer_unpacker.h"
@@ -46,6 +48,7 @@ class ImageStore {
     // Such an image is cached apart, because others may have lost that part.
     bool with_health = false;
     std::string tagged_reference;  // See StoredImage.
+    ImageRights rights = {};
   };
   using OnImage = std::function<void(const absl::StatusOr<StoredImage>&)>;
 
@@ -67,12 +70,12 @@ class ImageStore {
   // Also abandons a pending Acquire. A pull without a container stops.
   void Release(const std::string& container_id);
 
-  // The latest image that was pulled under `reference` with the agent's own
-  // credentials, or null.
+  // The latest image under `reference` that any task may use, or null.
   const StoredImage* FindCopy(const ImageReference& reference) const;
-  // The same for the Docker configuration `all`.
+  // The same for a task with the Docker configuration `all`.
   const StoredImage* FindCopy(const ImageReference& reference,
-                              const std::string& all) const;
+                              const std::string& all,
+                              const ImageRights& rights = {}) const;
 
   // A sentence on the pull that the container waits for; empty if there is
   // none.

@@ -91,5 +91,16 @@ TEST(DockerConfig, ErrorsDoNotQuoteTheText) {
               Not(HasSubstr("hunter2")));
 }
 
+TEST(ImageRights, OnlyTheClustersLoginsAreShared) {
+  constexpr char kStored[] = R"({"team":"shop","shared":{"all.test":true},
+      "auths":{"all.test":{"auth":"YTpi"},"own.test":{"auth":"YTpi"}}})";
+  EXPECT_EQ(RightsOf(kStored, "own.test").team, "shop");
+  EXPECT_FALSE(RightsOf(kStored, "own.test").shared_login);
+  EXPECT_TRUE(RightsOf(kStored, "all.test").shared_login);
+  EXPECT_TRUE(RightsOf(kStored, "public.test").shared_login);
+  // A master of 3.2 does not say whose login it sends.
+  EXPECT_FALSE(RightsOf(R"({"auths":{"a.test":{}}})", "a.test").shared_login);
+}
+
 }  // namespace
 }  // namespace quorate::agent

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/outside_call.h"
 
 namespace quorate::agent {
 namespace {
@@ -20,6 +21,16 @@ std::string AdviceFor(absl::string_view error, const ImageReference& image,
       return absl::StrContains(error, text);
     });
   };
+  if (IsRateLimit(error)) {
+    return absl::StrCat("the registry's rate limit is used up; wait, or ",
+                        has_credentials ? "use an account with a higher limit"
+                                        : "log in to get a higher limit",
+                        " with `mesos registry login`");
+  }
+  if (says({"unsupported docker v2s2 media type"})) {
+    return "the image mixes Docker's manifest with zstd or OCI layers; push it "
+           "with OCI's types, in BuildKit with oci-mediatypes=true";
+  }
   if (says({"manifest unknown", "name unknown", "StatusCode: 404"})) {
     return "the registry has no such image; check its name and tag, or push it";
   }
@@ -74,12 +85,7 @@ std::string ExplainLoginError(const absl::Status& error) {
 }
 
 bool IsRegistryOutage(const absl::Status& error) {
-  for (const char* text :
-       {"dial tcp", "connection refused", "connection reset", "timeout", "EOF",
-        "toomanyrequests", "HTTP status: 5", "from registry 5"}) {
-    if (absl::StrContains(error.message(), text)) return true;
-  }
-  return absl::IsDeadlineExceeded(error);
+  return IsPassingFault(error.message()) || absl::IsDeadlineExceeded(error);
 }
 
 std::string DownloadSizeText(uint64_t bytes) {

@@ -106,7 +106,12 @@ void Webhooks::Store(const Request& request, problems::Receiver receiver,
                 "the webhook goes to " + receiver.host(), request.actor},
                write);
   const problems::Tracker::Changes open{tracker_.Announced(), {}};
-  if (!open.began.empty() && !receivers().contains(request.name) &&
+  // The former URL may have refused the messages about them.
+  const bool has_missed = deliveries_.contains(request.name) &&
+                          !deliveries_.at(request.name).error.empty() &&
+                          QueueOf(request.name).empty();
+  if (!open.began.empty() &&
+      (has_missed || !receivers().contains(request.name)) &&
       request.format != problems::kHeartbeat)
     Enqueue(request.name, problems::NoticeOf(open, UnixSecondsOf(context_)),
             write);
@@ -253,7 +258,8 @@ void Webhooks::Deliver() {
 void Webhooks::SendNext(const std::string& name,
                         const problems::Receiver& receiver) {
   const absl::StatusOr<std::string> url = UrlOf(name, receiver);
-  if (!url.ok()) return OnSent(name, "", url.status());
+  if (!url.ok())
+    return OnSent(name, "", absl::UnavailableError(url.status().message()));
   const std::set<std::string> queue = QueueOf(name);
   const std::string key = queue.empty() ? "" : *queue.begin();
   problems::Notice notice;
@@ -270,6 +276,25 @@ void Webhooks::SendNext(const std::string& name,
       std::bind_front(&Webhooks::OnSent, this, name, key));
 }
 
+void Webhooks::ShortenOrErase(const std::string& name, const std::string& key,
+                              registry::Operation& write) const {
+  const auto& table = context_.registry->state().network();
+  const auto all = receivers();
+  problems::Notice notice;
+  // Alertmanager takes no counts, and gets all open alerts every minute. A
+  // removal that is under way must leave no message behind.
+  if (table.contains(key) && !changing_ && all.contains(name) &&
+      all.at(name).format() != problems::kAlertmanager)
+    registry::ParseRecord(table.at(key), notice);
+  if (notice.began().empty() && notice.ended().empty())
+    return registry::EraseRecord(key, write);
+  notice.set_more_began(notice.more_began() + notice.began_size());
+  notice.set_more_ended(notice.more_ended() + notice.ended_size());
+  notice.clear_began();
+  notice.clear_ended();
+  registry::PutRecord(key, notice, write);
+}
+
 // `key` is empty for a repetition.
 void Webhooks::OnSent(const std::string& name, const std::string& key,
                       const absl::Status& outcome) {
@@ -278,9 +303,10 @@ void Webhooks::OnSent(const std::string& name, const std::string& key,
   LOG_IF(WARNING, !outcome.ok() && delivery.error.empty())
       << "the webhook " << name << " fails: " << outcome.message();
   delivery.error = std::string(outcome.message());
-  delivery.busy = outcome.ok() && !key.empty();
+  const bool is_refused = absl::IsInvalidArgument(outcome);
+  delivery.busy = (outcome.ok() || is_refused) && !key.empty();
   const io::Instant now = context_.clock().Now();
-  if (!outcome.ok()) {
+  if (!outcome.ok() && !is_refused) {
     delivery.retry_at = now + delivery.backoff.Next();
     return;
   }
@@ -289,7 +315,8 @@ void Webhooks::OnSent(const std::string& name, const std::string& key,
   delivery.repeat_at = key.empty() ? now + kRepeatInterval : now;
   if (key.empty()) return;
   registry::Operation write;
-  registry::EraseRecord(key, write);
+  is_refused ? ShortenOrErase(name, key, write)
+             : registry::EraseRecord(key, write);
   // If this fails, the message is sent again.
   context_.registry->Apply(std::move(write), [&delivery](const absl::Status&) {
     delivery.busy = false;

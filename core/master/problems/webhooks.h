@@ -5,7 +5,8 @@
 //   the secret "webhook:NAME"  the URL
 //
 // A message is erased after it has been accepted, so a failover may repeat one,
-// but loses none.
+// but loses none. One that is refused for good gives way to a message with only
+// its counts, and that one to the next message.
 
 #ifndef QUORATE_CORE_MASTER_PROBLEMS_WEBHOOKS_H_
 #define QUORATE_CORE_MASTER_PROBLEMS_WEBHOOKS_H_
@@ -86,6 +87,8 @@ class Webhooks {
   absl::StatusOr<std::string> UrlOf(const std::string& name,
                                     const problems::Receiver& receiver) const;
   void SendNext(const std::string& name, const problems::Receiver& receiver);
+  void ShortenOrErase(const std::string& name, const std::string& key,
+                      registry::Operation& write) const;
   void OnSent(const std::string& name, const std::string& key,
               const absl::Status& outcome);
 

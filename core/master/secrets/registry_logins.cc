@@ -32,22 +32,30 @@ std::string TeamOfOwner(const Context& context,
   return "";
 }
 
-// Returns a Docker configuration, or "" if there is no login.
+// Returns a Docker configuration, or "" if there is no login and no team. Its
+// keys "team" and "shared" tell the agent who holds a pulled image.
 std::string LoginsFor(const Context& context,
                       const mesos::v1::FrameworkInfo& framework,
                       const std::string& owner) {
   const registry::RegistryState& state = context.registry->state();
-  auto logins = RegistryLoginsOf(state, TeamOfOwner(context, framework, owner));
-  logins.merge(RegistryLoginsOf(state, ""));
+  const std::string team = TeamOfOwner(context, framework, owner);
+  auto logins = RegistryLoginsOf(state, team);
+  json::Value::Object shared;
+  for (const auto& [host, secret] : RegistryLoginsOf(state, "")) {
+    if (logins.emplace(host, secret).first->second == secret)
+      shared[host] = json::Value(true);
+  }
   json::Value::Object entries;
   for (const auto& [host, secret] : logins) {
     const auto login = OpenRegistryLogin(*context.keyring, *secret);
     LOG_IF(WARNING, !login.ok()) << login.status().message();
     if (login.ok()) entries[host] = *login;
   }
-  if (entries.empty()) return "";
+  if (entries.empty() && team.empty()) return "";
   return json::ToText(json::Value(
-      json::Value::Object{{"auths", json::Value(std::move(entries))}}));
+      json::Value::Object{{"auths", json::Value(std::move(entries))},
+                          {"shared", json::Value(std::move(shared))},
+                          {"team", json::Value(team)}}));
 }
 
 // A secret that is not stored may be in the agent's --secrets_dir.
@@ -112,7 +120,6 @@ void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
   volumes::Question question;
   if (message.executor_id().value() != volumes::kInquiryChannel ||
       context.keyring == nullptr || !agent.authenticated() ||
-      context.registry->state().secrets().empty() ||
       !question.ParseFromString(message.data())) {
     return;
   }

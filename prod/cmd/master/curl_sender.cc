@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/outside_call.h"
 #include "io/status_macros.h"
 
 namespace quorate::prod {
@@ -116,9 +117,11 @@ absl::Status CallWebhook(const problems::WebhookRequest& request,
   if (code != CURLE_OK) return absl::UnavailableError(curl.easy_strerror(code));
   CurlLong status = 0;
   curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-  return status / 100 == 2
-             ? absl::OkStatus()
-             : absl::UnavailableError(absl::StrCat("HTTP status ", status));
+  if (status / 100 == 2) return absl::OkStatus();
+  const std::string error = absl::StrCat("HTTP status ", status);
+  return IsPassingStatus(static_cast<int>(status))
+             ? absl::UnavailableError(error)
+             : absl::InvalidArgumentError(error);
 }
 
 class CurlJob final : public io::Job {

@@ -11,7 +11,10 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/outside_call.h"
 #include "io/status_macros.h"
 #include "prod/containers/images/copy_layers.h"
 #include "prod/containers/images/overlay.h"
@@ -38,6 +41,36 @@ ToolCall::OnWritten ProgressOf(std::function<void(uint64_t)> on_progress) {
     if (written.ok() && *written < *reported + kMinProgressBytes) return;
     on_progress(*reported = written.value_or(*reported));
   };
+}
+
+// skopeo waits for a rate limit as long as the registry asks, and says so only
+// in its debug log. The caller's time limit would then hide the cause.
+ToolCall WatchingRateLimit(ToolCall call) {
+  constexpr double kLongestPauseSeconds = 10;
+  call.arguments.insert(call.arguments.begin() + 1, "--debug");
+  call.check_errors = [](absl::string_view log) {
+    constexpr absl::string_view kPause = ": sleeping for ";
+    const size_t at = log.rfind(kPause);
+    if (at == log.npos || !IsRateLimit(log)) return absl::OkStatus();
+    log.remove_prefix(at + kPause.size());
+    double seconds = 0;
+    return absl::SimpleAtod(log.substr(0, log.find(' ')), &seconds) &&
+                   seconds > kLongestPauseSeconds
+               ? absl::ResourceExhaustedError("status 429: too many requests")
+               : absl::OkStatus();
+  };
+  return call;
+}
+
+// The debug log may have signed URLs, so only a fatal line is passed on.
+absl::Status SkopeoStatus(const ToolResult& result) {
+  if (result.status.ok() || absl::IsResourceExhausted(result.status))
+    return result.status;
+  if (absl::StrContains(result.errors, "level=fatal"))
+    return WithLoggedMessage(result.status, result.errors);
+  return absl::StrContains(result.status.message(), "level=debug")
+             ? absl::UnavailableError("skopeo has crashed")
+             : result.status;
 }
 
 // A container that runs may delete a file while it is being copied.
@@ -94,7 +127,6 @@ class SkopeoImages final : public io::Images {
     // cannot store them.
     ToolCall call{
         .arguments = {*skopeo, "copy", "--quiet", "--remove-signatures",
-                      "--retry-times=2",
                       "--dest-oci-accept-uncompressed-layers",
                       "--dest-shared-blob-dir=" + spec.blob_directory,
                       spec.credentials.empty() ? "--src-no-creds"
@@ -106,9 +138,10 @@ class SkopeoImages final : public io::Images {
     if (spec.insecure) call.arguments.push_back("--src-tls-verify=false");
     call.arguments.push_back("docker://" + spec.reference);
     call.arguments.push_back("oci:.:image");
-    return tools_.Run(call, [done = std::move(done)](const ToolResult& result) {
-      done(WithLoggedMessage(result.status, result.errors));
-    });
+    return tools_.Run(WatchingRateLimit(call),
+                      [done = std::move(done)](const ToolResult& result) {
+                        done(SkopeoStatus(result));
+                      });
   }
 
   std::string Architecture() override {
@@ -124,7 +157,7 @@ class SkopeoImages final : public io::Images {
     const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
     if (!skopeo.ok()) return tools_.Report(skopeo.status(), done);
     ToolCall call{
-        .arguments = {*skopeo, "inspect", "--raw", "--retry-times=1",
+        .arguments = {*skopeo, "inspect", "--raw",
                       spec.credentials.empty() ? "--no-creds"
                                                : "--authfile=/dev/stdin"},
         .input = spec.credentials};
@@ -132,10 +165,11 @@ class SkopeoImages final : public io::Images {
       call.arguments.push_back("--config");
     if (spec.insecure) call.arguments.push_back("--tls-verify=false");
     call.arguments.push_back("docker://" + spec.reference);
-    return tools_.Run(call, [done](const ToolResult& result) {
-      if (result.status.ok()) return done(result.output);
-      done(WithLoggedMessage(result.status, result.errors));
-    });
+    return tools_.Run(WatchingRateLimit(call),
+                      [done](const ToolResult& result) {
+                        if (result.status.ok()) return done(result.output);
+                        done(SkopeoStatus(result));
+                      });
   }
 
   std::unique_ptr<io::Job> CheckLogin(const Login& login,
@@ -153,9 +187,9 @@ class SkopeoImages final : public io::Images {
                   .input = login.password};
     if (login.insecure) call.arguments.push_back("--tls-verify=false");
     call.arguments.insert(call.arguments.end(), {"--", login.registry});
-    job->tool = tools_.Run(call, [done](const ToolResult& result) {
-      done(WithLoggedMessage(result.status, result.errors));
-    });
+    job->tool = tools_.Run(
+        WatchingRateLimit(call),
+        [done](const ToolResult& result) { done(SkopeoStatus(result)); });
     return job;
   }
 

@@ -103,6 +103,7 @@ absl::Status UnpackLayer(const std::string& blob,
   if (!in) return ErrnoStatus(errno, blob);
   ASSIGN_OR_RETURN(auto reader,
                    ArchiveReader::Open(in.get(), ArchiveReader::Format::kTar));
+  reader.AllowMissingPadding();  // The pull has verified the blob's digest.
   // Character sets must not be loaded from the image after the chroot. The C
   // library reads its list of them once, at the first conversion.
   iconv_close(iconv_open("UTF-16LE", "ISO-8859-1"));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 
@@ -48,7 +49,14 @@ absl::StatusOr<ArchiveReader> ArchiveReader::Open(int fd, Format format) {
   return reader;
 }
 
+bool ArchiveReader::EndsWithoutPadding() {
+  const char* error = archive_error_string(get());
+  return ended_ = may_lack_padding_ && error != nullptr &&
+                  absl::StartsWith(error, "Truncated input file");
+}
+
 absl::StatusOr<archive_entry*> ArchiveReader::Next() {
+  if (ended_) return nullptr;
   archive_entry* entry = nullptr;
   const int result = archive_read_next_header(get(), &entry);
   if (result == ARCHIVE_EOF) return nullptr;
@@ -83,14 +91,18 @@ absl::Status ArchiveWriter::Extract(ArchiveReader& reader,
     return too_large_;
   if (archive_write_header(disk, entry) != ARCHIVE_OK)
     return ArchiveError(disk, context);
-  while (true) {
+  for (uint64_t end = 0;;) {
     const void* block = nullptr;
     size_t size = 0;
     la_int64_t offset = 0;
     const int result =
         archive_read_data_block(reader.get(), &block, &size, &offset);
     if (result == ARCHIVE_EOF) break;
-    if (result != ARCHIVE_OK) return ArchiveError(reader.get(), context);
+    if (result != ARCHIVE_OK) {
+      if (end == declared && reader.EndsWithoutPadding()) break;
+      return ArchiveError(reader.get(), context);
+    }
+    end = offset + size;
     if ((bytes_ += size) > max_bytes_) return too_large_;
     if (size > 0 && archive_write_data_block(disk, block, size, offset) < 0) {
       return ArchiveError(disk, context);

@@ -35,8 +35,17 @@ class ArchiveReader {
   bool compressed() const { return archive_filter_count(archive_.get()) > 1; }
   archive* get() const { return archive_.get(); }
 
+  // Lets a tar end right after an entry's data, as Go's reader does. The caller
+  // must know by other means that the input is whole.
+  void AllowMissingPadding() { may_lack_padding_ = true; }
+  // After a failure to read beyond an entry's data: whether that was the end.
+  bool EndsWithoutPadding();
+
  private:
   ArchiveReader() = default;
+
+  bool may_lack_padding_ = false;
+  bool ended_ = false;
 
   std::unique_ptr<archive, int (*)(archive*)> archive_{archive_read_new(),
                                                        archive_read_free};

@@ -187,6 +187,7 @@ class ToolRunner::ToolJob final : public io::Job {
     watch_ = std::make_unique<FdWatch>(runner_.loop_, process_.get(), EPOLLIN,
                                        [this](uint32_t) { OnExit(); });
     if (call.on_written != nullptr) ReportWrittenLater(call.on_written);
+    if (call.check_errors != nullptr) CheckErrorsLater(call.check_errors);
     return absl::OkStatus();
   }
 
@@ -209,10 +210,26 @@ class ToolRunner::ToolJob final : public io::Job {
     });
   }
 
+  void CheckErrorsLater(const decltype(ToolCall::check_errors)& check) {
+    checked_ = runner_.loop_->RunAfter(kWrittenInterval, [this, check] {
+      // The tool shares the file's offset, which this must not move.
+      constexpr off_t kCheckedBytes = 4096;
+      std::string tail(kCheckedBytes, '\0');
+      const int fd = streams_[2].get();
+      const off_t from =
+          std::max<off_t>(0, lseek(fd, 0, SEEK_CUR) - kCheckedBytes);
+      tail.resize(
+          std::max<ssize_t>(0, pread(fd, tail.data(), tail.size(), from)));
+      verdict_ = check(tail);
+      verdict_.ok() ? CheckErrorsLater(check) : Kill();
+    });
+  }
+
   void OnExit() {
     written_.Cancel();
+    checked_.Cancel();
     watch_.reset();
-    ToolResult result;
+    ToolResult result{.status = verdict_};
     int wait_status = 0;
     if (Retry([&] { return waitpid(pid_, &wait_status, 0); }) < 0) {
       result.status = ErrnoStatus(errno, "waiting for " + program_);
@@ -234,6 +251,8 @@ class ToolRunner::ToolJob final : public io::Job {
   std::unique_ptr<FdWatch> watch_;  // Null unless the tool runs.
   io::Timer failure_;
   io::Timer written_;
+  io::Timer checked_;
+  absl::Status verdict_;  // Of ToolCall::check_errors.
 };
 
 std::unique_ptr<io::Job> ToolRunner::Run(const ToolCall& call, Done done) {

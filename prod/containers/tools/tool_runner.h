@@ -33,6 +33,9 @@ struct ToolCall {
   // descriptor. It must not destroy the job. May be null.
   using OnWritten = std::function<void(const absl::StatusOr<uint64_t>&)>;
   OnWritten on_written;
+  // Called as often with the end of standard error. If it returns an error, the
+  // tool is killed, and that is the result's status. May be null.
+  std::function<absl::Status(absl::string_view)> check_errors = {};
 };
 
 struct ToolResult {
