@@ -86,7 +86,7 @@ void NoteReplacement(Session& session, const std::string& name,
                    problems::Advice(problems::Remedy::kReturnToEarlierSecret,
                                     name, absl::StrCat(*stored.replaced)),
                    " brings that back"));
-  const std::set<std::string> users = FindUsersOfSecret(session, name).names;
+  const std::set<std::string> users = FindUsersOfSecret(session, name);
   if (users.empty()) return;
   session.Note(absl::StrCat(name, " is used by ",
                             Printable(absl::StrJoin(users, ", ")),
@@ -160,15 +160,16 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
 }
 
 // The absence of a secret shows only at a launch. Returns a warning if it is in
-// use, and fails if its value would be lost and the master cannot prevent that.
+// use, and fails if its value would then be lost. The master checks that again,
+// but knows only of the frameworks that answer it at that moment.
 std::string CheckUseOfSecret(Session& session, const std::string& name,
                              bool purge) {
   // The master refuses that deletion, and knows the cause.
   if (std::ranges::count(*FetchSecrets(session, /*deleted=*/false), name,
                          &client::Secret::name) == 0)
     return "";
-  const auto [users, are_known_to_master] = FindUsersOfSecret(session, name);
-  if (users.empty() || (purge && are_known_to_master)) return "";
+  const std::set<std::string> users = FindUsersOfSecret(session, name);
+  if (users.empty()) return "";
   const std::string use =
       absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),
                    ", whose next start");

@@ -32,9 +32,8 @@ class SecretUserSearch {
   SecretUserSearch(Session& session, const std::string& name)
       : session_(session), name_(name) {}
 
-  SecretUsers Run() && {
+  std::set<std::string> Run() && {
     AskMaster();
-    const size_t reported = users_.size();
     if (!IsSearched("marathon") && session_.FindMarathon() != nullptr)
       SearchMarathon();
     if (!IsSearched("chronos") && session_.FindChronos() != nullptr)
@@ -44,8 +43,7 @@ class SecretUserSearch {
       session_.Note(absl::StrCat("not all apps and jobs were searched for ",
                                  name_, ": ", doubt_.message()));
     }
-    const bool are_known = users_.size() == reported;
-    return {std::move(users_), are_known};
+    return std::move(users_);
   }
 
  private:
@@ -166,7 +164,8 @@ class SecretUserSearch {
 
 }  // namespace
 
-SecretUsers FindUsersOfSecret(Session& session, const std::string& name) {
+std::set<std::string> FindUsersOfSecret(Session& session,
+                                        const std::string& name) {
   return SecretUserSearch(session, name).Run();
 }
 

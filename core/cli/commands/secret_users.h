@@ -8,16 +8,11 @@
 
 namespace quorate::cli::commands {
 
-struct SecretUsers {
-  std::set<std::string> names;
-  // Whether the leading master knows all of them, and so guards the secret.
-  bool are_known_to_master = false;
-};
-
 // Asks the leading master what needs the stored secret. The command itself
 // searches a framework that has not told the master, as one of 3.2, or that a
 // flag names. It warns if such a framework exists and fails to answer.
-SecretUsers FindUsersOfSecret(Session& session, const std::string& name);
+std::set<std::string> FindUsersOfSecret(Session& session,
+                                        const std::string& name);
 
 }  // namespace quorate::cli::commands
 
