@@ -5,7 +5,7 @@ import { API } from "../chronos/api";
 import { Problems, ProblemReport } from "../cluster/problems";
 import { follow } from "../lib/events";
 import * as format from "../lib/format";
-import { Host, hostNames, setHosts } from "../lib/hosts";
+import { byHand, Host, hostNames, setHosts } from "../lib/hosts";
 import { webUrl } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
 import { HOME, Program, reaches } from "../lib/programs";
@@ -80,9 +80,17 @@ function usePrograms() {
 
 function useHostNames(): void {
   const signedIn = useStore(session).principal;
-  const hosts = useLive<{ hosts: Host[] }>(signedIn ? "hosts" : undefined, { gap: 15_000 }).data
-    ?.hosts;
+  const { data, error } = useLive<{ hosts: Host[] }>(signedIn ? "hosts" : undefined, {
+    gap: 15_000,
+  });
+  const hosts = data?.hosts;
+  const isByHand =
+    HOME !== "master" ||
+    !signedIn ||
+    hosts?.length === 0 ||
+    (!!error && !error.transient && error.status > 403);
   useEffect(() => setHosts(hosts), [hosts]);
+  useEffect(() => byHand.set(isByHand), [isByHand]);
   useStore(hostNames);
 }
 
@@ -103,12 +111,15 @@ export function App() {
   const program = section?.program ?? HOME;
   const followed = reaches(program) && !absent[program] ? program : HOME;
   useEffect(() => follow(...STREAMS[followed]), [followed]);
+  // The pages of a service belong to its project.
+  const inProject = first === "apps" && rest.length > 0 && HOME === "master";
+  const entry = inProject ? "projects" : typeof section?.menu === "string" ? section.menu : first;
   const entries = SECTIONS.flatMap(({ path, program: owner, menu }): MenuEntry[] => {
     const base = reaches(owner) ? "" : masterUrl;
     if (typeof menu === "string" || absent[owner] || base === undefined) return [];
     const [group, icon, label = format.sentence(path)] = menu;
     const count = path === "problems" ? problems.data?.problems.length : undefined;
-    const current = path === first || path === section?.menu;
+    const current = path === entry;
     return [{ group, icon, label, count, current, href: base + href([path]) }];
   });
   const content = () => {

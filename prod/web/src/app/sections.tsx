@@ -32,6 +32,7 @@ import { TaskPage, TaskSandboxPage } from "../master/task";
 import { TasksPage } from "../master/tasks";
 import { ProjectPage } from "../projects/project";
 import { ProjectsPage } from "../projects/projects";
+import { NewProjectPage } from "../projects/source";
 import { EventsPage } from "../ui/events";
 import { IconName } from "../ui/icons";
 import { WithLogin } from "./login";
@@ -100,7 +101,6 @@ function section(
 export const SECTIONS = [
   section("projects", "marathon", ["Work", "project"], projects),
   section("problems", "master", ["Work", "alert"], () => <ProblemsPage />),
-  section("apps", "marathon", ["Work", "apps"], apps),
   section("jobs", "chronos", ["Work", "clock"], jobs),
   section("deployments", "marathon", ["Work", "deployments"], () => <DeploymentsPage />),
   section("events", HOME, ["Work", "tasks"], ([task]) => <EventsPage task={task} />),
@@ -117,6 +117,7 @@ export const SECTIONS = [
       <UsersPage />
     </WithLogin>
   )),
+  section("apps", "marathon", ["Mesos", "apps"], apps),
   section("overview", "master", ["Mesos", "overview"], () => <OverviewPage />),
   section("tasks", "master", ["Mesos", "tasks"], tasks),
   section("frameworks", "master", ["Mesos", "frameworks"], frameworks),
@@ -125,6 +126,7 @@ export const SECTIONS = [
   section("roles", "master", ["Mesos", "roles"], () => <RolesPage />),
   section("offers", "master", ["Mesos", "offers"], () => <OffersPage />),
   section("maintenance", "master", ["Mesos", "maintenance"], () => <MaintenancePage />),
+  section("new-project", "marathon", "projects", () => <NewProjectPage />),
   section("graph", "chronos", "jobs", () => <GraphPage />),
   section("new-job", "chronos", "jobs", () => <NewJobPage />),
   HOME === "chronos"

@@ -2,7 +2,7 @@
 
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
-import { TaskOutput } from "../ui/output";
+import { MergedOutput } from "../ui/merged_output";
 import { Page, Status } from "../ui/parts";
 import { jobLink, jobUrl, Run, useInfo } from "./api";
 
@@ -31,7 +31,7 @@ export function OutputPage({ name, task }: { name: string; task: string }) {
         )
       }
     >
-      <TaskOutput task={task} />
+      <MergedOutput key={task} sources={[{ task, label: "" }]} />
     </Page>
   );
 }

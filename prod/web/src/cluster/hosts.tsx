@@ -5,9 +5,10 @@ import { href } from "../lib/route";
 import { session } from "../lib/session";
 import { useStore } from "../lib/store";
 import { AgentTable, usageColumn } from "../master/agents";
-import { AgentRow, ResourceName } from "../master/api";
+import { AgentRow, onAgent, ResourceName } from "../master/api";
 import { text } from "../ui/columns";
 import { Page, Status } from "../ui/parts";
+import { UsageReport } from "../ui/real_usage";
 import { Clipped, Column, LocalTable, RemotePage } from "../ui/table";
 import { isDown, ProblemList, useProblemsOf } from "./problems";
 
@@ -25,11 +26,23 @@ function usage(name: ResourceName): Column<Row> {
   const column = usageColumn(name, true);
   return {
     ...column,
-    title: `${column.title} allocated`,
+    title: `${column.title} reserved`,
     width: 9.5,
     value: ({ agent }) => agent?.[`${name}_used`],
     cell: ({ agent }) => agent && column.cell(agent),
   };
+}
+
+/** Only the rows that are visible ask their hosts. */
+function InUse({ agent }: { agent: string }) {
+  const target = onAgent(agent, "containers", { usage: 0 });
+  const { data, error } = useLive<UsageReport>(target, { every: 5000, gap: Infinity });
+  const parts = Object.entries({ cpus: "CPU", mem_bytes: "memory", disk_bytes: "disk" });
+  const shares = parts.flatMap(([key, name]) => {
+    const [used, total] = [data?.now?.[key], data?.total?.[key]];
+    return used === undefined || !total || error ? [] : `${name} ${format.percent(used, total)}`;
+  });
+  return <span title={error?.message}>{shares.join(" · ") || "–"}</span>;
 }
 
 const COLUMNS: Column<Row>[] = [
@@ -48,6 +61,14 @@ const COLUMNS: Column<Row>[] = [
   text("Address", (row) => row.ip),
   text("Role", (row) => format.sentence(row.role), true),
   text("Labels", (row) => row.agent?.attributes.replaceAll(";", ", ") ?? "", true),
+  {
+    key: "use",
+    title: "In use",
+    width: 17,
+    minor: true,
+    unsortable: true,
+    cell: ({ agent }) => agent && <InUse key={agent.id} agent={agent.id} />,
+  },
   usage("cpus"),
   usage("mem"),
   {

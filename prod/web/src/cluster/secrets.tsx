@@ -19,11 +19,6 @@ interface Secret {
   expires?: string;
 }
 
-interface App {
-  id: string;
-  secrets?: Record<string, { source: string }>;
-}
-
 const urlOf = (name: string) => `secrets/${encodeURIComponent(name)}`;
 
 function askToSet(existing?: string): void {
@@ -68,10 +63,9 @@ function askToSet(existing?: string): void {
 }
 
 function UsedBy({ name }: { name: string }) {
-  const { data } = useLive<{ apps: App[] }>("v2/apps", { gap: Infinity });
-  const ids = data?.apps
-    .filter(({ secrets = {} }) => Object.values(secrets).some(({ source }) => source === name))
-    .map(({ id }) => id);
+  const ids = useLive<{ users?: string[] }>(withQuery("secrets", { users: name }), {
+    gap: Infinity,
+  }).data?.users;
   return ids?.length ? <Notice tone="warn" title={`It is used by ${ids.join(", ")}`} /> : null;
 }
 

@@ -14,6 +14,9 @@ export interface Host {
 /** By address. It is empty unless the cluster is from `mesos init`. */
 export const hostNames = new Store(new Map<string, string>());
 
+/** Whether the cluster is not from `mesos init`. Its users know Mesos and Marathon. */
+export const byHand = new Store(false);
+
 export function setHosts(hosts: Host[] = []): void {
   const names = new Map(hosts.map(({ ip, name }) => [ip, name]));
   for (const { name, former_ips = [] } of hosts) {

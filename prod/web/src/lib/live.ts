@@ -1,7 +1,7 @@
 /** Data that reloads when the event stream reports a change. */
 
-import { useEffect, useMemo } from "preact/hooks";
-import { followed, revision } from "./events";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { followed, revision, sleep } from "./events";
 import { get, HttpError, toError } from "./http";
 import { programOf, reaches } from "./programs";
 import { Store, useStore } from "./store";
@@ -95,4 +95,41 @@ export function useLive<T>(wanted: string | undefined, options: LiveOptions = {}
   useEffect(() => revision.subscribe(() => loader.onChange()), [loader]);
   const result = useStore(loader.result);
   return result.target === target || (options.keep && target) ? result : {};
+}
+
+async function readEach<T, Item>(items: (Item & { url: string })[]): Promise<Loaded<(Item & T)[]>> {
+  const results = await Promise.allSettled(
+    items.map(async (item) => ({ ...item, ...(await get<T>(item.url)) })),
+  );
+  const data = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  // An instance that has just started or ended answers 404, and a host that has left 410.
+  const error = results
+    .flatMap((result) => (result.status === "rejected" ? [toError(result.reason)] : []))
+    .find(({ status }) => status !== 404 && status !== 410);
+  return { data, error };
+}
+
+/** Keeps reading the `url` of each item. The result has the items that answer, with the answers. */
+export function useEach<T, Item = object>(
+  items: (Item & { url: string })[] | undefined,
+  intervalMs: number,
+): Loaded<(Item & T)[]> {
+  const wanted = JSON.stringify(items ?? null);
+  const [loaded, setLoaded] = useState<Loaded<(Item & T)[]>>({});
+  useEffect(() => {
+    const rows = JSON.parse(wanted) as typeof items | null;
+    let active = true;
+    const poll = async (polled: (Item & { url: string })[]) => {
+      while (active) {
+        const next = document.hidden ? undefined : await readEach<T, Item>(polled);
+        if (active && next) setLoaded(next);
+        await sleep(next ? intervalMs : RETRY_MS);
+      }
+    };
+    if (rows) void poll(rows);
+    return () => {
+      active = false;
+    };
+  }, [wanted, intervalMs]);
+  return loaded;
 }

@@ -2,6 +2,7 @@
 
 import { HttpError, masterPage } from "../lib/http";
 import { useLive } from "../lib/live";
+import { HOME } from "../lib/programs";
 import { href } from "../lib/route";
 import { Problem } from "../ui/editor";
 
@@ -37,6 +38,8 @@ export interface Summary extends Counts {
   outdated: number;
   deploymentId?: string;
   canary?: Canary;
+  /** The name in Chronos of a service that has a schedule. */
+  job?: string;
   reason?: string;
   /** What is not served as the definition asks, in whole sentences. */
   warnings?: string[];
@@ -66,6 +69,7 @@ const encodeId = (id: string) => id.split("/").map(encodeURIComponent).join("/")
 export const urls = {
   summaries: (id: string) => `v2/quorate/apps${id === "/" ? "" : encodeId(id)}`,
   project: (id: string) => `v2/quorate/projects${id === "/" ? "" : encodeId(id)}`,
+  source: (id: string) => `v2/quorate/sources${id === "/" ? "" : encodeId(id)}`,
   group: (id: string) => `v2/groups${encodeId(id)}`,
   spec: (kind: Kind, id: string) => `v2/${kind}s${encodeId(id)}`,
   versions: (kind: Kind, id: string) =>
@@ -93,6 +97,23 @@ export function crumbsOf(id: string): { label: string; href: string }[] {
     label: name || "Apps",
     href: links.group(names.slice(0, depth + 1).join("/")),
   }));
+}
+
+export const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
+
+/** What leads to the page of an app: its project, or on Marathon's own port its groups. */
+export function crumbsOfApp(id: string, ofService: boolean): { label: string; href: string }[] {
+  const project = parentOf(id);
+  if (!project || (HOME !== "master" && !ofService)) return crumbsOf(id);
+  return [
+    { label: "Projects", href: href(["projects"]) },
+    { label: project.slice(1), href: links.project(project) },
+  ];
+}
+
+/** Whether the definition is that of a service of a Compose file. */
+export function isService(definition: { labels?: unknown } | undefined): boolean {
+  return !!(definition?.labels as Definition | undefined)?.QUORATE_COMPOSE_SERVICE;
 }
 
 export function useInfo(): { info?: Info; masterUrl?: string } {

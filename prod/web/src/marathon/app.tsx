@@ -1,22 +1,32 @@
+import { jobLink } from "../chronos/api";
 import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
 import { send } from "../lib/http";
-import { useLive } from "../lib/live";
+import { Loaded, useLive } from "../lib/live";
 import { HOME } from "../lib/programs";
 import { useMayChange } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { ProjectPage } from "../projects/project";
+import { ProjectFiles, ProjectVersions } from "../projects/versions";
 import { Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
 import { Card, Json, Notice, Page, Status, Tabs, Time, toneOf, When } from "../ui/parts";
-import { crumbsOf, Definition, Kind, links, Summary, urls } from "./api";
+import { crumbsOfApp, Definition, isService, Kind, links, parentOf, Summary, urls } from "./api";
 import { askToEnd } from "./deployments";
-import { askToDestroy, askToPromote, askToRestart, askToScale, askToSuspend } from "./dialogs";
+import {
+  askToDestroy,
+  askToDestroyService,
+  askToPromote,
+  askToRestart,
+  askToScale,
+  askToSuspend,
+} from "./dialogs";
 import { HealthBar, HealthLegend } from "./health";
 import { Instances } from "./instances";
 import { Logs } from "./logs";
 import { RejectedOffers } from "./offers";
+import { Terminal } from "./terminal";
 import { AppUsage } from "./usage";
 import { Versions } from "./versions";
 import { Volumes } from "./volumes";
@@ -31,9 +41,10 @@ export function useSummary(id: string) {
   };
 }
 
-function Actions({ app, kind }: { app: Summary; kind: Kind }) {
+function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: boolean }) {
   const { id, instances, deploymentId } = app;
   const isHeld = app.canary?.state === "held";
+  const stop = service ? "Stop" : "Suspend";
   if (!useMayChange("app", id)) return null;
   return (
     <>
@@ -45,15 +56,24 @@ function Actions({ app, kind }: { app: Summary; kind: Kind }) {
       {isHeld && deploymentId && (
         <Button onClick={() => askToEnd(deploymentId, id, true)}>Roll back</Button>
       )}
-      <Button kind={isHeld ? "" : "primary"} onClick={() => askToScale(kind, id, instances)}>
-        Scale
-      </Button>
+      {app.job ? (
+        <a class="button primary" href={jobLink(app.job)}>
+          Runs
+        </a>
+      ) : (
+        <Button kind={isHeld ? "" : "primary"} onClick={() => askToScale(kind, id, instances)}>
+          Scale
+        </Button>
+      )}
       <a class="button" href={links.edit(id)}>
         Edit
       </a>
-      {kind === "app" && <Button onClick={() => askToRestart(id)}>Restart</Button>}
-      {instances > 0 && <Button onClick={() => askToSuspend(kind, id)}>Suspend</Button>}
-      <Button kind="danger" onClick={() => askToDestroy(kind, id)}>
+      {kind === "app" && !app.job && <Button onClick={() => askToRestart(id)}>Restart</Button>}
+      {instances > 0 && <Button onClick={() => askToSuspend(kind, id, stop)}>{stop}</Button>}
+      <Button
+        kind="danger"
+        onClick={() => (service ? askToDestroyService(id) : askToDestroy(kind, id))}
+      >
         Destroy
       </Button>
     </>
@@ -108,24 +128,67 @@ function LastFailure({ app: { id, lastTaskFailure: failure } }: { app: Summary }
   );
 }
 
-function Configuration({ url }: { url: string }) {
-  const loaded = useLive<Definition>(url, { gap: Infinity });
+interface ViewProps {
+  app: Summary;
+  definition: Loaded<Definition>;
+}
+
+/** A service has the files and the versions of its project. */
+function Views({ app, definition, kind, version }: ViewProps & { kind: Kind; version: string }) {
+  const [tab, setTab] = useParam("tab", "instances");
+  const { id } = app;
+  const service = isService(definition.data);
+  const views = new Map([
+    [
+      "instances",
+      <>
+        {app.status === "Waiting" && (
+          <RejectedOffers id={id} title={service ? "Why no host takes it" : "Rejected offers"} />
+        )}
+        <Instances kind={kind} id={id} silent={app.suspectedTaskIds ?? []} service={service} />
+        <VolumeUsage id={id} />
+        <Volumes id={id} />
+        <LastFailure app={app} />
+      </>,
+    ],
+    ["events", <Events name={id} />],
+    ["logs", <Logs id={id} kind={kind} jobs={app.job ? [app.job] : []} />],
+    ["usage", <AppUsage kind={kind} id={id} />],
+    ["terminal", <Terminal kind={kind} id={id} />],
+    [
+      "configuration",
+      service ? (
+        <ProjectFiles id={parentOf(id)} />
+      ) : (
+        <Card>
+          <When loaded={definition}>{(value) => <Json value={value} />}</When>
+        </Card>
+      ),
+    ],
+    [
+      "versions",
+      service ? (
+        <ProjectVersions id={parentOf(id)} />
+      ) : (
+        <Versions kind={kind} id={id} current={version} />
+      ),
+    ],
+  ]);
+  if (!useMayChange("app", id) || HOME !== "master") views.delete("terminal");
+  const tabs = [...views.keys()].map((value) => ({
+    value,
+    label: service && value === "configuration" ? "File" : format.sentence(value),
+  }));
   return (
-    <Card>
-      <When loaded={loaded}>{(definition) => <Json value={definition} />}</When>
-    </Card>
+    <>
+      <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
+      {views.get(tab) ?? views.get("instances")}
+    </>
   );
 }
 
-function Body({ app }: { app: Summary }) {
-  const [tab, setTab] = useParam("tab", "instances");
+function Body({ app, definition }: ViewProps) {
   const { id, kind, version } = app;
-  const tabs = ["instances", "events", "logs", "usage", "configuration", "versions"].map(
-    (value) => ({
-      value,
-      label: format.sentence(value),
-    }),
-  );
   return (
     <>
       <Card>
@@ -139,7 +202,7 @@ function Body({ app }: { app: Summary }) {
             )}
             <span class="actions muted">
               {app.cpus !== undefined &&
-                `${format.number(app.cpus)} CPUs and ${format.amount("mem", app.mem ?? 0)} each`}
+                `${format.number(app.cpus)} CPUs and ${format.amount("mem", app.mem ?? 0)} reserved for each`}
             </span>
           </div>
           <HealthBar counts={app} />
@@ -149,29 +212,8 @@ function Body({ app }: { app: Summary }) {
       <ProblemList problems={useProblemsOf([id])} />
       <Warnings app={app} />
       <Progress app={app} />
-      {kind && version && (
-        <>
-          <Tabs label="View" tabs={tabs} value={tab} onChange={setTab} />
-          {tab === "configuration" ? (
-            <Configuration url={urls.version(kind, id, version)} />
-          ) : tab === "events" ? (
-            <Events name={id} />
-          ) : tab === "logs" ? (
-            <Logs id={id} kind={kind} />
-          ) : tab === "usage" ? (
-            <AppUsage kind={kind} id={id} />
-          ) : tab === "versions" ? (
-            <Versions kind={kind} id={id} current={version} />
-          ) : (
-            <>
-              {app.status === "Waiting" && <RejectedOffers id={id} />}
-              <Instances kind={kind} id={id} silent={app.suspectedTaskIds ?? []} />
-              <VolumeUsage id={id} />
-              <Volumes id={id} />
-              <LastFailure app={app} />
-            </>
-          )}
-        </>
+      {kind && version && (definition.data ?? definition.error) && (
+        <Views app={app} definition={definition} kind={kind} version={version} />
       )}
     </>
   );
@@ -180,20 +222,25 @@ function Body({ app }: { app: Summary }) {
 export function AppPage({ id }: { id: string }) {
   const loaded = useSummary(id);
   const app = loaded.data;
+  const url = app?.kind && app.version && urls.version(app.kind, id, app.version);
+  const definition = useLive<Definition>(url, { gap: Infinity, keep: true });
   if (loaded.isGroup) return <ProjectPage id={id} />;
-  const project = id.slice(0, id.lastIndexOf("/"));
-  const inProject = [
-    { label: "Projects", href: href(["projects"]) },
-    { label: project.slice(1), href: links.project(project) },
-  ];
+  const service = isService(definition.data);
   return (
     <Page
       title={id.slice(id.lastIndexOf("/") + 1)}
-      crumbs={project && HOME === "master" ? inProject : crumbsOf(id)}
-      status={app && <Status state={app.status} />}
-      actions={app?.kind && <Actions app={app} kind={app.kind} />}
+      crumbs={crumbsOfApp(id, service)}
+      status={
+        app && <Status state={service && app.status === "Suspended" ? "Stopped" : app.status} />
+      }
+      actions={
+        app?.kind &&
+        (definition.data ?? definition.error) && (
+          <Actions app={app} kind={app.kind} service={service} />
+        )
+      }
     >
-      <When loaded={loaded}>{(data) => <Body app={data} />}</When>
+      <When loaded={loaded}>{(data) => <Body app={data} definition={definition} />}</When>
     </Page>
   );
 }

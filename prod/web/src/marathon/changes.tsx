@@ -68,8 +68,15 @@ export function watch(change: Started): void {
 /** Resolves once the deployment has started. */
 export async function deploy(change: Change, force: boolean): Promise<void> {
   const deployment = (await submit(change, force)).headers.get("Marathon-Deployment-Id");
-  if (!deployment) throw new Error("Marathon's answer names no deployment. Check the app.");
+  if (!deployment) throw new Error("The answer names no deployment. Check the service.");
   watch({ ...change, deployment });
+}
+
+/** What the change will cost its users, such as an outage, according to a dry run. */
+export async function consequencesOf({ method, url }: Change): Promise<string[]> {
+  const response = await open(withQuery(url, { dryRun: true, verify: true }), { method });
+  const { consequences = [] } = (await response.json()) as Preview;
+  return consequences.map(({ id, message }) => `${id}: ${message}`);
 }
 
 /** Like `deploy`, but first throws any consequences and warnings that the user has yet to accept. */

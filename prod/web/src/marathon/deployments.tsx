@@ -2,6 +2,7 @@ import * as format from "../lib/format";
 import { send, withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
+import { href } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Meter, Page, Status, Time, When } from "../ui/parts";
 import { Deployment, links, Summary, urls } from "./api";
@@ -25,13 +26,14 @@ export function askToEnd(id: string, subject: string, rollBack: boolean): void {
     title: rollBack ? "Roll this deployment back?" : "Stop this deployment?",
     body: rollBack ? (
       <p>
-        A new deployment restores the definitions as they were before this one. Apps and pods that
-        this one created are deleted, and their persistent volumes are kept for a limited time.
+        A new deployment restores the definitions as they were before this one. Services that this
+        one created are deleted. Their named volumes stay, and their persistent volumes are kept for
+        a limited time.
       </p>
     ) : (
       <p>
         The new definitions stay, but instances that have not been replaced keep running. Those
-        definitions that still wait for a one-shot app, such as a migration, are withdrawn.
+        definitions that still wait for a one-shot service, such as a migration, are withdrawn.
       </p>
     ),
     verb: rollBack ? "Roll back" : "Stop",
@@ -126,7 +128,8 @@ export function DeploymentsPage() {
             {all.length === 0 && (
               <Card>
                 <Empty title="Nothing is being deployed">
-                  Create, scale or edit an <a href={links.group("/")}>app</a> to start a deployment.
+                  Deploy, scale or edit a <a href={href(["projects"])}>project</a> to start a
+                  deployment.
                 </Empty>
               </Card>
             )}

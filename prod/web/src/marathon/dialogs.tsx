@@ -1,13 +1,12 @@
 /** The changes that can be made to an app, a pod or a group. */
 
+import { shortId } from "../lib/format";
 import { get, send, withQuery } from "../lib/http";
 import { navigate } from "../lib/route";
 import { ask } from "../ui/actions";
 import { Input } from "../ui/fields";
-import { Definition, forcible, Kind, links, urls, withoutVersion } from "./api";
-import { deploy, reviewAndDeploy, watch } from "./changes";
-
-const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
+import { Definition, forcible, Kind, links, parentOf, urls, withoutVersion } from "./api";
+import { consequencesOf, deploy, reviewAndDeploy, watch } from "./changes";
 
 export function replace(kind: Kind, id: string, body: object, anyway: boolean): Promise<void> {
   const url = withQuery(urls.spec(kind, id), { partialUpdate: false });
@@ -35,32 +34,28 @@ export function askToScale(kind: Kind, id: string, instances: number): void {
   });
 }
 
-export function askToSuspend(kind: Kind, id: string): void {
+export function askToSuspend(kind: Kind, id: string, verb: "Suspend" | "Stop"): void {
   ask({
-    title: `Suspend ${id}?`,
+    title: `${verb} ${id}?`,
     body: <p>All instances are stopped. The definition stays, and scaling up starts it again.</p>,
-    verb: "Suspend",
+    verb,
     danger: true,
-    done: `Suspending ${id}`,
+    done: `Stopping ${id}`,
     forcible,
     run: (_, force) => scale(kind, id, 0, force),
   });
 }
 
 export function askToRestart(id: string): void {
+  const change = { id, method: "POST", url: `${urls.spec("app", id)}/restart` };
   ask({
     title: `Restart ${id}?`,
-    body: (
-      <p>
-        All instances are replaced, as fast as the app's upgrade strategy allows. An app with a
-        volume, or a Compose service with one replica, is down while it restarts.
-      </p>
-    ),
+    body: <p>All instances are restarted, and the restart is verified as a deployment is.</p>,
+    preview: () => consequencesOf(change),
     verb: "Restart",
     done: `Restarting ${id}`,
     forcible,
-    run: (_, force) =>
-      deploy({ id, method: "POST", url: `${urls.spec("app", id)}/restart` }, force),
+    run: (_, force) => deploy(change, force),
   });
 }
 
@@ -77,12 +72,7 @@ export function askToPromote(id: string, deployment: string): void {
 function askToRemove(url: string, id: string, consequence: string, next?: string): void {
   ask({
     title: `Destroy ${id}?`,
-    body: (
-      <p>
-        {consequence} Named volumes stay. Persistent volumes are kept for a week, unless Marathon is
-        set otherwise; see <code>mesos volume</code>. Nothing else can be brought back.
-      </p>
-    ),
+    body: <p>{consequence}</p>,
     verb: "Destroy",
     danger: true,
     done: `Destroying ${id}`,
@@ -93,14 +83,31 @@ function askToRemove(url: string, id: string, consequence: string, next?: string
   });
 }
 
+const KEPT_OF_APPS =
+  "Named volumes stay. Persistent volumes are kept for a week, unless Marathon is set " +
+  "otherwise; see 'mesos volume'. Nothing else can be brought back.";
+const KEPT_OF_SERVICES = "Volumes, backups and secrets stay, and the next deployment finds them.";
+
 export function askToDestroy(kind: Kind, id: string): void {
   const consequence = "Its instances are killed, and its definition is deleted.";
-  askToRemove(urls.spec(kind, id), id, consequence);
+  askToRemove(urls.spec(kind, id), id, `${consequence} ${KEPT_OF_APPS}`);
+}
+
+export function askToDestroyService(id: string): void {
+  const consequence =
+    "The service is stopped and removed until its Compose file is deployed again.";
+  const next = links.project(parentOf(id));
+  askToRemove(urls.spec("app", id), id, `${consequence} ${KEPT_OF_SERVICES}`, next);
 }
 
 export function askToDestroyGroup(id: string, next?: string): void {
   const consequence = "Every app and pod in the group is deleted.";
-  askToRemove(urls.group(id), id, consequence, next);
+  askToRemove(urls.group(id), id, `${consequence} ${KEPT_OF_APPS}`, next);
+}
+
+export function askToDestroyProject(id: string, next: string): void {
+  const consequence = "All its services and jobs are removed, and its routes no longer answer.";
+  askToRemove(urls.group(id), id, `${consequence} ${KEPT_OF_SERVICES}`, next);
 }
 
 export function askToScaleGroup(id: string): void {
@@ -132,7 +139,7 @@ export function askToKill(kind: Kind, id: string, instance: string): void {
     title: "Kill this instance?",
     body: (
       <p>
-        Marathon starts a replacement for <code>{instance}</code>.
+        A replacement starts for <code>{shortId(instance)}</code>.
       </p>
     ),
     verb: "Kill",

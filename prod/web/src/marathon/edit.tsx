@@ -5,7 +5,17 @@ import { navigate, useParam } from "../lib/route";
 import { toast } from "../ui/actions";
 import { Editor } from "../ui/editor";
 import { Notice, Page, Pending } from "../ui/parts";
-import { crumbsOf, Definition, forcible, links, problemsOf, urls, withoutVersion } from "./api";
+import {
+  crumbsOf,
+  crumbsOfApp,
+  Definition,
+  forcible,
+  isService,
+  links,
+  problemsOf,
+  urls,
+  withoutVersion,
+} from "./api";
 import { useSummary } from "./app";
 import { definitionOf, reviewAndDeploy } from "./changes";
 import { replace } from "./dialogs";
@@ -60,7 +70,7 @@ export function EditPage({ id }: { id: string }) {
     gap: Infinity,
   });
   const crumbs = [
-    ...crumbsOf(id),
+    ...crumbsOfApp(id, isService(stored.data)),
     { label: id.slice(id.lastIndexOf("/") + 1), href: links.app(id) },
   ];
   return (
@@ -68,6 +78,11 @@ export function EditPage({ id }: { id: string }) {
       {summary.data && summary.data.version !== version && (
         <Notice tone="warn" title="The definition has changed since you opened this page">
           <p>Deploying replaces that change. Reload the page to start from it.</p>
+        </Notice>
+      )}
+      {isService(stored.data) && (
+        <Notice tone="idle" title="The next deployment of the Compose file replaces this edit">
+          <p>To keep a change, also make it in the file.</p>
         </Notice>
       )}
       {kind && stored.data ? (

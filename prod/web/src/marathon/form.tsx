@@ -1,8 +1,10 @@
 /** The common fields of an app. All others are edited as JSON. */
 
 import { useRef, useState } from "preact/hooks";
+import { joinWords, splitWords } from "../lib/words";
 import { Draft, DraftInput, Group } from "../ui/editor";
 import { Input, Select, Tuples } from "../ui/fields";
+import { isService } from "./api";
 import { Variables, Volume, Volumes } from "./form_data";
 import { Port, Ports } from "./form_ports";
 
@@ -11,14 +13,17 @@ interface HealthCheck {
   path?: string;
   port?: number;
   portIndex?: number;
-  command?: { value: string };
+  command?: { value?: string; argv?: string[] };
 }
 
 export interface App {
   id?: string;
   cmd?: string;
+  /** Text is a line with a quote that is not closed. */
+  args?: string[] | string;
   cpus?: number;
   mem?: number;
+  resourceLimits?: { cpus?: number | "unlimited"; mem?: number | "unlimited" };
   disk?: number;
   instances?: number;
   container?: {
@@ -41,6 +46,8 @@ export interface App {
 export const FORM_FIELDS: (keyof App)[] = [
   "id",
   "cmd",
+  "args",
+  "resourceLimits",
   "cpus",
   "mem",
   "disk",
@@ -68,14 +75,19 @@ export function fitsForm(app: App): boolean {
     container?.portMappings,
     container?.volumes,
   ].every((list) => holdsObjects(list ?? []));
-  return lists && constraints.every(Array.isArray) && !("containers" in app);
+  const words = [app.args, healthChecks?.[0]?.command?.argv].every(
+    (list) => !Array.isArray(list) || list.every((word) => typeof word === "string"),
+  );
+  return lists && words && constraints.every(Array.isArray) && !("containers" in app);
 }
 
 export interface Props {
   draft: Draft<App>;
+  /** Whether the form is that of a Compose service. */
+  service?: boolean;
 }
 
-function Image({ draft }: Props) {
+function Image({ draft, service }: Props) {
   const { container } = draft.value;
   // The field is empty for a moment while it is retyped, which must not lose the other settings.
   const withImage = useRef(container);
@@ -89,7 +101,11 @@ function Image({ draft }: Props) {
   return (
     <Input
       label="Image"
-      hint="Optional. Without an image, the command runs on the agent's own files."
+      hint={
+        service
+          ? undefined
+          : "Optional. Without an image, the command runs on the agent's own files."
+      }
       placeholder="nginx:1.27"
       initial={container?.docker?.image}
       error={draft.error("container", /^(?!.*(volumes|portMappings))/)}
@@ -100,8 +116,10 @@ function Image({ draft }: Props) {
   );
 }
 
+const CHECKS: Record<string, string> = { IMAGE: "That of the image", COMMAND: "A command" };
+
 /** Edits the first health check and keeps any others. */
-function HealthCheckFields({ draft }: Props) {
+function HealthCheckFields({ draft, service }: Props) {
   const [check, ...others] = draft.value.healthChecks ?? [];
   const protocol = check ? (check.protocol ?? "HTTP") : "";
   const set = (next: HealthCheck) => draft.change({ healthChecks: [next, ...others] });
@@ -123,18 +141,21 @@ function HealthCheckFields({ draft }: Props) {
     });
   };
   const first = useRef(protocol).current;
-  const protocols = new Set(
-    ["MESOS_HTTP", "MESOS_TCP", "COMMAND", first, protocol].filter(Boolean),
-  );
+  const usual = service ? ["IMAGE"] : ["MESOS_HTTP", "MESOS_TCP"];
+  const protocols = new Set([...usual, "COMMAND", first, protocol].filter(Boolean));
+  const { value: line, argv } = check?.command ?? {};
   // Removing the first of several checks would show the next one in its place.
   const none: [string, string][] = others.length > 0 ? [] : [["", "None"]];
   return (
     <>
       <Select
-        label="Protocol"
+        label={service ? "Check" : "Protocol"}
         value={protocol}
-        options={[...none, ...[...protocols].map((name): [string, string] => [name, name])]}
-        hint="HTTP and TCP checks use the port in $PORT0."
+        options={[
+          ...none,
+          ...[...protocols].map((name): [string, string] => [name, CHECKS[name] ?? name]),
+        ]}
+        hint={service ? undefined : "HTTP and TCP checks use the port in $PORT0."}
         error={draft.error("healthChecks")}
         onChange={choose}
       />
@@ -151,7 +172,7 @@ function HealthCheckFields({ draft }: Props) {
         <Input
           key="command"
           label="Check command"
-          initial={check?.command?.value}
+          initial={Array.isArray(argv) ? joinWords(argv) : line}
           onChange={(value) => set({ ...check, command: { value } })}
           code
           wide
@@ -161,63 +182,130 @@ function HealthCheckFields({ draft }: Props) {
   );
 }
 
-function Labels({ draft }: Props) {
-  const change = (rows: string[][]) =>
-    draft.change({
-      labels: Object.fromEntries(rows.map(([name = "", value = ""]) => [name, value])),
-    });
+/** A service's own labels hold what its file says in other keys, and are kept unseen. */
+function Labels({ draft, service }: Props) {
+  const all = Object.entries(draft.value.labels ?? {});
+  const hidden = useRef(all.filter(([name]) => service && name.startsWith("QUORATE_"))).current;
+  const change = (rows: string[][]) => {
+    const shown = rows.map(([name = "", value = ""]) => [name, value] as const);
+    draft.change({ labels: Object.fromEntries([...hidden, ...shown]) });
+  };
   return (
     <Tuples
       label="Labels"
       parts={["Name", "Value"]}
-      initial={Object.entries(draft.value.labels ?? {})}
+      initial={all.filter(([name]) => !hidden.some(([other]) => other === name))}
       error={draft.error("labels")}
       onChange={change}
     />
   );
 }
 
+/** A definition has either a line for a shell, or words for the image's entrypoint. */
+function Command({ draft, service }: Props) {
+  const { cmd, args = [] } = draft.value;
+  const hasWords = useRef(!cmd && (service || args.length > 0)).current;
+  const shared = { label: "Command", lines: 3, wide: true, code: true };
+  if (!hasWords) {
+    const hint = "It runs in a shell, and is started again whenever it ends.";
+    return (
+      <DraftInput
+        {...shared}
+        draft={draft}
+        field="cmd"
+        hint={hint}
+        placeholder="echo hello; sleep 10"
+      />
+    );
+  }
+  return (
+    <Input
+      {...shared}
+      hint="It does not run in a shell; write sh -c '…' for one. If it is empty, the image's command runs."
+      initial={Array.isArray(args) ? joinWords(args) : args}
+      error={Array.isArray(args) ? draft.error("args") : "A quote is not closed."}
+      onChange={(line) =>
+        draft.change({ args: line.trim() ? (splitWords(line) ?? line) : undefined })
+      }
+    />
+  );
+}
+
+function Limit({ draft, field, label }: Props & { field: "cpus" | "mem"; label: string }) {
+  const { resourceLimits: limits, [field]: reserved = 0 } = draft.value;
+  const limit = typeof limits?.[field] === "number" ? limits[field] : undefined;
+  const isLow = limit !== undefined && limit < reserved;
+  const error = draft.error("resourceLimits", new RegExp(field));
+  return (
+    <Input
+      label={label}
+      type="number"
+      placeholder="Unlimited"
+      initial={limit}
+      error={isLow ? `This is less than the ${reserved} that are reserved.` : error}
+      onChange={(text) =>
+        draft.change({ resourceLimits: { ...limits, [field]: text ? Number(text) : "unlimited" } })
+      }
+    />
+  );
+}
+
+function Resources({ draft, service }: Props) {
+  const number = { draft, type: "number" } as const;
+  const hasLimits = useRef(service || !!draft.value.resourceLimits).current;
+  return (
+    <>
+      <DraftInput
+        {...number}
+        field="instances"
+        label={service ? "Replicas" : "Instances"}
+        step={1}
+      />
+      <DraftInput {...number} field="cpus" label={service ? "CPUs reserved" : "CPUs"} />
+      {hasLimits && <Limit draft={draft} field="cpus" label="CPU limit" />}
+      <DraftInput
+        {...number}
+        field="mem"
+        label={service ? "Memory reserved (MiB)" : "Memory (MiB)"}
+      />
+      {hasLimits && <Limit draft={draft} field="mem" label="Memory limit (MiB)" />}
+      {!service && <DraftInput {...number} field="disk" label="Disk (MiB)" placeholder="0" />}
+    </>
+  );
+}
+
 export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
   // The list of labels starts afresh when the ports have changed some.
   const [labelsKey, setLabelsKey] = useState(0);
+  const props = { draft, service: useRef(!isNew && isService(draft.value)).current };
   const has = (...fields: (keyof App)[]) =>
     fields.some((field) => Object.keys(draft.value[field] ?? {}).length > 0 || draft.error(field));
   const toConstraint = ([field = "", operator = "", value]: string[]) =>
     value ? [field, operator, value] : [field, operator];
   return (
     <>
-      <DraftInput
-        draft={draft}
-        field="id"
-        label="ID"
-        hint="Lower-case letters, digits, dashes and dots. Slashes make groups, as in shop/web."
-        readOnly={!isNew}
-        required
-        wide
-      />
-      <DraftInput
-        draft={draft}
-        field="cmd"
-        label="Command"
-        hint="It runs in a shell, and is started again whenever it ends."
-        placeholder="echo hello; sleep 10"
-        lines={3}
-        wide
-        code
-      />
-      <DraftInput draft={draft} field="instances" label="Instances" type="number" step={1} />
-      <DraftInput draft={draft} field="cpus" label="CPUs" type="number" />
-      <DraftInput draft={draft} field="mem" label="Memory (MiB)" type="number" />
-      <DraftInput draft={draft} field="disk" label="Disk (MiB)" type="number" placeholder="0" />
-      <Image draft={draft} />
+      {!props.service && (
+        <DraftInput
+          draft={draft}
+          field="id"
+          label="ID"
+          hint="Lower-case letters, digits, dashes and dots. Slashes make groups, as in shop/web."
+          readOnly={!isNew}
+          required
+          wide
+        />
+      )}
+      <Command {...props} />
+      <Resources {...props} />
+      <Image {...props} />
       <Group title="Ports and host names" open={has("portDefinitions", "networks")}>
-        <Ports draft={draft} onLabels={() => setLabelsKey(labelsKey + 1)} />
+        <Ports {...props} onLabels={() => setLabelsKey(labelsKey + 1)} />
       </Group>
       <Group title="Volumes" open={!!draft.value.container?.volumes?.length}>
-        <Volumes draft={draft} />
+        <Volumes {...props} />
       </Group>
       <Group title="Health check" open={has("healthChecks")}>
-        <HealthCheckFields draft={draft} />
+        <HealthCheckFields {...props} />
       </Group>
       <Group title="Placement" open={has("constraints")}>
         <Tuples
@@ -231,7 +319,7 @@ export function AppForm({ draft, isNew }: Props & { isNew?: boolean }) {
       </Group>
       <Group title="Variables, secrets and labels" open={has("env", "secrets", "labels")}>
         <Variables draft={draft} />
-        <Labels key={labelsKey} draft={draft} />
+        <Labels key={labelsKey} {...props} />
       </Group>
     </>
   );

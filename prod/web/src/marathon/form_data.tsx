@@ -99,7 +99,7 @@ export function Variables({ draft }: Props) {
   );
 }
 
-export function Volumes({ draft }: Props) {
+export function Volumes({ draft, service }: Props) {
   const app = draft.value;
   const volumes = app.container?.volumes ?? [];
   const change = (edit: (declare: Declare) => Volume[]) =>
@@ -150,12 +150,14 @@ export function Volumes({ draft }: Props) {
   return (
     <Rows
       label="Mounts"
-      hint="A named volume keeps its data when the app changes. Under another name, it begins empty."
+      hint="A named volume keeps its data in every deployment. Under another name, it begins empty."
       error={draft.error("container", /volumes/)}
       rows={volumes.map(cells)}
       add={{
         "Named volume": adding({ external: { name: "" } }),
-        "Persistent volume": adding({ containerPath: "data", persistent: { size: 1024 } }),
+        ...(!service && {
+          "Persistent volume": adding({ containerPath: "data", persistent: { size: 1024 } }),
+        }),
         "Host directory": adding({ hostPath: "" }),
         "Secret file": () => change((declare) => [...volumes, { secret: declare("") }]),
       }}

@@ -110,7 +110,7 @@ function Network({ draft }: Props) {
 }
 
 /** `onLabels` is called when this has changed the app's labels. */
-export function Ports({ draft, onLabels }: Props & { onLabels: () => void }) {
+export function Ports({ draft, service, onLabels }: Props & { onLabels: () => void }) {
   const app = draft.value;
   const ports = portsOf(app);
   const onHost = modeOf(app) === "host";
@@ -161,11 +161,11 @@ export function Ports({ draft, onLabels }: Props & { onLabels: () => void }) {
   const added = onHost ? { port: 0 } : { containerPort: 80, hostPort: 0, servicePort: 0 };
   return (
     <>
-      <Network draft={draft} />
+      {!service && <Network draft={draft} />}
       <Rows
         label="Ports"
         hint={
-          `The app listens on ${onHost ? "$PORT0, $PORT1 and so on" : "the container port"}. ` +
+          `The program listens on ${onHost ? "$PORT0, $PORT1 and so on" : "the container port"}. ` +
           "Host names, with commas between them, publish a port on the load balancers, also " +
           "under its service port. 0 chooses a free port."
         }

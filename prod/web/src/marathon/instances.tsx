@@ -16,7 +16,8 @@ export function useSandboxLink(): (task: string, ...part: string[]) => string | 
 }
 
 /** The last reports of the `silent` tasks may still say that they run and are healthy. */
-export function Instances({ kind, id, silent }: { kind: Kind; id: string; silent: string[] }) {
+export function Instances(props: { kind: Kind; id: string; silent: string[]; service: boolean }) {
+  const { kind, id, silent, service } = props;
   const { data, error } = useTasks(kind, id);
   const rows = data?.map((row) =>
     silent.includes(row.task) ? { ...row, state: "unreachable", health: "" } : row,
@@ -26,9 +27,9 @@ export function Instances({ kind, id, silent }: { kind: Kind; id: string; silent
   const columns: Column<TaskRow>[] = [
     {
       key: "name",
-      title: "Task",
+      title: "Instance",
       cell: (row) => (
-        <a href={link(row.task)} title={row.task}>
+        <a href={service ? links.logs(id, row.task) : link(row.task)} title={row.task}>
           {row.name}
         </a>
       ),
@@ -69,7 +70,7 @@ export function Instances({ kind, id, silent }: { kind: Kind; id: string; silent
             Logs
           </a>{" "}
           <a class="button small" href={link(row.task, "sandbox")}>
-            Sandbox
+            {service ? "Files" : "Sandbox"}
           </a>{" "}
           {mayChange && (
             <Button kind="small danger" onClick={() => askToKill(kind, id, row.instance)}>

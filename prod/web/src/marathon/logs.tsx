@@ -2,9 +2,9 @@
 
 import * as format from "../lib/format";
 import { useParam } from "../lib/route";
-import { kindText, useHistory } from "../ui/events";
-import { MergedOutput } from "../ui/merged_output";
-import { Pending } from "../ui/parts";
+import { kindText, PastEvent, useHistory } from "../ui/events";
+import { MergedOutput, useMoment } from "../ui/merged_output";
+import { Notice, Pending } from "../ui/parts";
 import { Kind } from "./api";
 import { labelIn, useTasks } from "./tasks";
 
@@ -12,53 +12,76 @@ const ALL = "all";
 /** Each task that is shown makes requests of its own, so a larger app opens with a group. */
 const MAX_UNASKED = 200;
 const GROUP_SIZE = 20;
+/** How many ended tasks are read, and how many for a search or a period. */
+const MAX_ENDED = { usual: 20, asked: 100 };
 
-export function Logs({ id, kind }: { id: string; kind: Kind | "group" }) {
+/** The ends of the tasks of `id` and of the runs of `jobs`, oldest first. */
+function useEnds(id: string, jobs: string[]): PastEvent[] {
+  const own = useHistory(id, true).data?.events ?? [];
+  const names = jobs.map((job) => `job:${job}`);
+  const runs = useHistory(names.length === 1 ? names[0] : "", true, names.length > 0).data?.events;
+  const all = [...own, ...(runs ?? []).filter(({ name }) => names.includes(name))];
+  return all.sort((a, b) => Date.parse(a.last) - Date.parse(b.last));
+}
+
+export function Logs({ id, kind, jobs }: { id: string; kind: Kind | "group"; jobs: string[] }) {
   const { data: tasks, error } = useTasks(kind, id);
-  const history = useHistory(id, true).data?.events ?? [];
+  const history = useEnds(id, jobs);
   const [asked, setChosen] = useParam("task");
+  const [search] = useParam("q");
+  const [since, until] = [useMoment("since"), useMoment("until")];
   if (!tasks) return <Pending error={error} />;
-  const current = tasks.map(({ task, name, address }) => ({
-    task,
-    label: kind === "group" ? labelIn(id, task) : `${name} ${address}`,
-  }));
-  const ended = [...history].reverse().map((event) => ({
-    task: event.taskId ?? "",
-    label: `${labelIn(id, event.taskId ?? "")} ${kindText(event)}, ${format.date(event.last)}`,
-  }));
+  const current = tasks.map(({ task, name, host, address }) => {
+    const label = kind === "group" ? labelIn(id, task) : name;
+    return { task, host, label, text: `${label} on ${address}` };
+  });
+  const ended = history.map((event) => {
+    const { taskId: task = "", name, hosts, last } = event;
+    const label = /^job:([^@]*)/.exec(name)?.[1] ?? labelIn(id, task);
+    const text = `${label} ${kindText(event)}, ${format.date(last)}`;
+    return { task, host: hosts[0], label, text, ended: true, at: Date.parse(last) };
+  });
   // A group of tasks is chosen by the index of its first one.
   const length = tasks.length > GROUP_SIZE ? Math.ceil(tasks.length / GROUP_SIZE) : 0;
   const groups = Array.from({ length }, (_, i) => ({
     task: String(i * GROUP_SIZE),
-    label: `Instances ${i * GROUP_SIZE + 1} to ${Math.min((i + 1) * GROUP_SIZE, tasks.length)}`,
+    text: `Instances ${i * GROUP_SIZE + 1} to ${Math.min((i + 1) * GROUP_SIZE, tasks.length)}`,
   }));
   const chosen = asked || (tasks.length > MAX_UNASKED ? "0" : ALL);
-  const choices = [{ task: ALL, label: "All instances" }, ...groups, ...current, ...ended];
+  const latestFirst = [...ended].reverse();
+  const choices = [{ task: ALL, text: "All instances" }, ...groups, ...current, ...latestFirst];
   if (!choices.some(({ task }) => task === chosen)) {
-    choices.push({ task: chosen, label: "An instance that has ended" });
+    choices.push({ task: chosen, text: "An instance that has ended" });
   }
-  // An app that keeps crashing has no instance most of the time.
-  const all = [...current];
-  const shown = new Set(current.map(({ task }) => format.appOfTask(task)));
-  for (const last of ended) {
-    if (!shown.has(format.appOfTask(last.task))) all.push(last);
-    shown.add(format.appOfTask(last.task));
-  }
+  // Those that have ended nearest to the period are the likeliest to have its lines.
+  const moment = since ?? until ?? Date.now();
+  const past = ended
+    .filter(({ at }) => at >= (since ?? 0))
+    .sort((a, b) => Math.abs(a.at - moment) - Math.abs(b.at - moment));
+  const isAsked = !!(search || since || until);
+  const read = past.slice(0, isAsked ? MAX_ENDED.asked : MAX_ENDED.usual);
   const some = /^\d+$/.test(chosen)
-    ? all.slice(Number(chosen), Number(chosen) + GROUP_SIZE)
+    ? current.slice(Number(chosen), Number(chosen) + GROUP_SIZE)
     : [{ task: chosen, label: "" }];
   return (
-    <MergedOutput key={chosen} sources={chosen === ALL ? all : some}>
-      <select
-        class="instance"
-        aria-label="Instance"
-        value={chosen}
-        onChange={(event) => setChosen(event.currentTarget.value)}
-      >
-        {choices.map(({ task, label }) => (
-          <option value={task}>{label}</option>
-        ))}
-      </select>
-    </MergedOutput>
+    <>
+      {chosen === ALL && isAsked && read.length < past.length && (
+        <Notice tone="idle" title={`This covers ${read.length} of ${past.length} ended instances`}>
+          <p>Choose another period, or one instance, for the others.</p>
+        </Notice>
+      )}
+      <MergedOutput key={chosen} sources={chosen === ALL ? [...current, ...read] : some}>
+        <select
+          class="instance"
+          aria-label="Instance"
+          value={chosen}
+          onChange={(event) => setChosen(event.currentTarget.value)}
+        >
+          {choices.map(({ task, text }) => (
+            <option value={task}>{text}</option>
+          ))}
+        </select>
+      </MergedOutput>
+    </>
   );
 }

@@ -75,7 +75,7 @@ function rowsOf(queue: QueueItem[], id: string): Row[] {
 }
 
 const COLUMNS: Column<Row>[] = [
-  { key: "hostname", title: "Agent", cell: (row) => <HostName address={row.hostname} /> },
+  { key: "hostname", title: "Host", cell: (row) => <HostName address={row.hostname} /> },
   {
     key: "reasons",
     title: "Rejected because",
@@ -97,7 +97,7 @@ const COLUMNS: Column<Row>[] = [
   },
 ];
 
-export function RejectedOffers({ id }: { id: string }) {
+export function RejectedOffers({ id, title }: { id: string; title: string }) {
   // Marathon has no event for an offer that it declines.
   const { data, error } = useLive<{ queue: QueueItem[] }>(
     "v2/queue?embed=lastUnusedOffers&embed=unfulfilledConstraints",
@@ -107,7 +107,7 @@ export function RejectedOffers({ id }: { id: string }) {
   const why = masterUrl && info?.frameworkId && masterUrl + href(["frameworks", info.frameworkId]);
   return (
     <LocalTable
-      title="Rejected offers"
+      title={title}
       titled
       prefix="offers."
       columns={COLUMNS}

@@ -37,6 +37,7 @@ export interface TaskRow {
   state: string;
   health: string;
   cause?: string;
+  host: string;
   address: string;
   since?: string;
   version: string;
@@ -56,6 +57,7 @@ function appRow(task: AppTask): TaskRow {
     state: task.state,
     health: healthOf(results.map((result) => result.alive)),
     cause: results.find((result) => !result.alive)?.lastFailureCause,
+    host: task.host,
     address: addressOf(task.host, task.ports),
     since: task.stagedAt,
     version: task.version,
@@ -69,6 +71,7 @@ function podRows(instance: PodInstance): TaskRow[] {
     name: `${shortId(instance.id)} ${container.name}`,
     state: container.status,
     health: healthOf(container.conditions.map((condition) => condition.value === "true")),
+    host: instance.agentHostname,
     address: addressOf(
       instance.agentHostname,
       container.endpoints.flatMap((endpoint) => endpoint.allocatedHostPort ?? []),

@@ -1,12 +1,12 @@
 /** The CPUs and the memory that an app's instances really use. */
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { appOfTask, seconds } from "../lib/format";
-import { get, toError } from "../lib/http";
-import { Loaded } from "../lib/live";
+import { useEach } from "../lib/live";
 import { useHistory } from "../ui/events";
-import { taskUrl } from "../ui/output";
+import { taskUrl } from "../ui/merged_output";
 import { Notice } from "../ui/parts";
+import { RealUsage } from "../ui/real_usage";
 import { Statistics, Usage, USAGE_INTERVAL_MS } from "../ui/usage";
 import { Kind, links } from "./api";
 import { labelIn, useTasks } from "./tasks";
@@ -15,44 +15,22 @@ import { HOUR_SECONDS, Sample, UsageHour } from "./usage_hour";
 /** Each instance that is shown makes requests of its own. */
 const MAX_SHOWN = 20;
 const HISTORY_INTERVAL_MS = 10_000;
+/** Each pair of a service and a host makes requests of its own. */
+const MAX_PAIRS = 60;
 
 interface Measured {
   id: string;
   name: string;
 }
 
-async function read<T>(tasks: Measured[], part: string): Promise<Loaded<(Measured & T)[]>> {
-  const results = await Promise.allSettled(
-    tasks.map(async (task) => ({ ...task, ...(await get<T>(taskUrl(task.id, part))) })),
-  );
-  const data = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-  // An instance that has just started or ended answers 404.
-  const error = results
-    .flatMap((result) => (result.status === "rejected" ? [toError(result.reason)] : []))
-    .find(({ status }) => status !== 404);
-  return { data, error };
-}
-
-/** Keeps reading `part` of each task. */
-function useEach<T>(tasks: Measured[] | undefined, part: string, intervalMs: number) {
-  const wanted = JSON.stringify(tasks ?? null);
-  const [loaded, setLoaded] = useState<Loaded<(Measured & T)[]>>({});
-  useEffect(() => {
-    const rows = JSON.parse(wanted) as Measured[] | null;
-    let active = true;
-    const poll = async (polled: Measured[]) => {
-      while (active) {
-        const next = document.hidden ? undefined : await read<T>(polled, part);
-        if (active && next) setLoaded(next);
-        await new Promise((resolve) => setTimeout(resolve, intervalMs));
-      }
-    };
-    if (rows) void poll(rows);
-    return () => {
-      active = false;
-    };
-  }, [wanted, part, intervalMs]);
-  return loaded;
+/** One task of each service on each host stands for all of its instances there. */
+function sourcesOf(tasks: { task: string; host?: string }[]): string[] {
+  const pairs = new Map<string, string>();
+  for (const { task, host } of tasks) {
+    const pair = `${appOfTask(task)} ${host}`;
+    if (!pairs.has(pair)) pairs.set(pair, taskUrl(task, "service-usage"));
+  }
+  return [...pairs.values()];
 }
 
 export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
@@ -62,14 +40,20 @@ export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
   const shown = instances
     ?.slice(0, MAX_SHOWN)
     .map((row) => ({ id: row.task, name: `${labelIn(id, row.task)} on ${row.address}` }));
-  const ended = (useHistory(id, true).data?.events ?? [])
+  const ends = useHistory(id, true).data?.events ?? [];
+  const former = ends.map(({ taskId = "", hosts }) => ({ task: taskId, host: hosts[0] })).reverse();
+  const sources = instances && sourcesOf([...instances, ...former]);
+  const ended = ends
     .filter(({ last }) => (seconds(last) ?? 0) > Date.now() / 1000 - HOUR_SECONDS)
     .slice(-MAX_SHOWN)
     .map(({ taskId = "" }) => ({ id: taskId, name: "" }));
-  const now = useEach<{ statistics: Statistics }>(shown, "usage", USAGE_INTERVAL_MS);
+  const reading = (part: string) => (task: Measured) => ({ ...task, url: taskUrl(task.id, part) });
+  const now = useEach<{ statistics: Statistics }, Measured>(
+    shown?.map(reading("usage")),
+    USAGE_INTERVAL_MS,
+  );
   const past = useEach<{ history: Sample[] }>(
-    shown && [...shown, ...ended],
-    "usage-history",
+    shown && [...shown, ...ended].map(reading("usage-history")),
     HISTORY_INTERVAL_MS,
   );
   const data = useMemo(
@@ -83,6 +67,15 @@ export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
   const error = now.error ?? past.error;
   return (
     <>
+      {sources && sources.length > MAX_PAIRS && (
+        <Notice tone="idle" title="These sums leave out some services or hosts">
+          <p>
+            <code>mesos stats</code> has all of them.
+          </p>
+        </Notice>
+      )}
+      <RealUsage sources={sources?.slice(0, MAX_PAIRS)} />
+      <h2>The busiest instance of the last hour</h2>
       {error && (
         <Notice tone="warn" title="Some instances cannot be measured, and are left out">
           <p>{error.message}</p>
@@ -90,15 +83,11 @@ export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
       )}
       {instances && instances.length > MAX_SHOWN && (
         <Notice tone="idle" title={`These are ${MAX_SHOWN} of ${instances.length} instances`}>
-          <p>The agents' Prometheus metrics have the sum of all.</p>
+          <p>The real usage above has the sum of all.</p>
         </Notice>
       )}
-      <Usage
-        title="Instances"
-        heading="Instance"
-        loaded={{ data }}
-        charts={<UsageHour instances={past.data?.map(({ history }) => history) ?? []} />}
-      />
+      <UsageHour instances={past.data?.map(({ history }) => history) ?? []} />
+      <Usage title="Instances" heading="Instance" loaded={{ data }} />
     </>
   );
 }

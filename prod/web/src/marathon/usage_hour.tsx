@@ -85,9 +85,8 @@ export function UsageHour({ instances }: { instances: Sample[][] }) {
         <Hour title="Memory" points={instances.flatMap(memoryOf)} text={format.bytes} />
       </div>
       <p class="muted">
-        The charts show the busiest instance of the last hour. A dashed line is its limit, which
-        includes a share for the executor, normally 0.1 CPUs and 32 MiB. CPUs are capped only if the
-        app or the agent says so.
+        A dashed line is the instance's limit, which includes a share for its supervisor, normally
+        0.1 CPUs and 32 MiB. CPUs are capped only if the service or the host says so.
       </p>
     </>
   );

@@ -6,14 +6,18 @@ import { useParam } from "../lib/route";
 import { ask, Button } from "../ui/actions";
 import { Card, Empty, Status, Tabs, When } from "../ui/parts";
 import { Definition, forcible, Kind, urls, withoutVersion } from "./api";
-import { deploy } from "./changes";
+import { consequencesOf, deploy } from "./changes";
 
 const CONTEXT_LINES = 3;
 
 export function Diff({ before, after }: { before?: Definition; after?: Definition }) {
-  const text = (value?: Definition) =>
-    value ? `${JSON.stringify(withoutVersion(value), null, 2)}\n` : "";
-  const parts = diffLines(text(before), text(after));
+  const text = (value?: Definition) => value && JSON.stringify(withoutVersion(value), null, 2);
+  return <TextDiff before={text(before)} after={text(after)} />;
+}
+
+export function TextDiff({ before, after }: { before?: string; after?: string }) {
+  const whole = (text?: string) => (text ? text.replace(/\n?$/, "\n") : "");
+  const parts = diffLines(whole(before), whole(after));
   if (!parts.some((part) => part.added || part.removed)) {
     return <Empty title="No differences">A restart also creates a version.</Empty>;
   }
@@ -51,6 +55,7 @@ function Changes({
   const after = useLive<Definition>(urls.version(kind, id, version), { gap: Infinity });
   const before = useLive<Definition>(base && urls.version(kind, id, base), { gap: Infinity });
   const url = withQuery(urls.rollback(id), { version, keepInstances: false });
+  const change = { id, method: "POST", url };
   const rollBack = () =>
     ask({
       title: `Roll ${id} back?`,
@@ -60,10 +65,11 @@ function Changes({
           number of instances.
         </p>
       ),
+      preview: () => consequencesOf(change),
       verb: "Roll back",
       done: `Rolling ${id} back`,
       forcible,
-      run: (_, force) => deploy({ id, method: "POST", url }, force),
+      run: (_, force) => deploy(change, force),
     });
   const tabs = [
     { value: "change", label: "What it changed" },

@@ -119,7 +119,7 @@ const VOLUMES: Column<Volume>[] = [
   text("Kind", (row) => format.sentence(row.kind), true),
   {
     key: "apps",
-    title: "Apps",
+    title: "Services",
     minor: true,
     value: (row) => appsOf(row).join(", "),
     cell: (row) => {

@@ -5,11 +5,12 @@ import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Card, Empty, Facts, Page, Status, tags, Time, When } from "../ui/parts";
+import { RealUsage } from "../ui/real_usage";
 import { Column, LocalTable } from "../ui/table";
-import { Resource, RESOURCE_NAMES, Unavailability } from "./api";
+import { onAgent, Resource, RESOURCE_NAMES, RESOURCES, Unavailability } from "./api";
 import { LiveUsage } from "./containers";
 import { AgentActions, DrainProgress } from "./drain";
-import { sumOf, UsageCard, valueText } from "./resources";
+import { sumOf, valueText } from "./resources";
 import { TaskTable } from "./tasks";
 
 interface Agent {
@@ -43,6 +44,11 @@ function AgentFacts({ agent }: { agent: Agent }) {
   const domain = agent.domain?.fault_domain;
   const common: string[] = RESOURCE_NAMES;
   const others = agent.resources.filter((resource) => !common.includes(resource.name));
+  const shares = RESOURCE_NAMES.flatMap((name) => {
+    const [used, total] = [sumOf(agent.used, name), sumOf(agent.resources, name)];
+    const text = `${format.amount(name, used)} of ${format.amount(name, total)}`;
+    return total > 0 ? `${RESOURCES[name]} ${text}` : [];
+  });
   const maintenance = agent.unavailability?.start.nanoseconds;
   return (
     <Card>
@@ -53,6 +59,7 @@ function AgentFacts({ agent }: { agent: Agent }) {
           ["Mesos API", agent.version],
           ["Region and zone", domain && `${domain.region.name}, ${domain.zone.name}`],
           ["Labels", tags(Object.entries(agent.attributes).map((pair) => pair.join(":")))],
+          ["Reserved", tags(shares)],
           ["Other resources", tags(others.map((one) => `${one.name} ${valueText(one)}`))],
           ["Maintenance", maintenance && format.date(maintenance / 1e9)],
           ["ID", <code>{agent.id}</code>],
@@ -68,13 +75,7 @@ function Details({ agent }: { agent: Agent }) {
     <>
       <DrainProgress agent={agent.id} />
       <AgentFacts agent={agent} />
-      <div class="columns small">
-        {RESOURCE_NAMES.filter((name) => sumOf(agent.resources, name) > 0).map((name) => {
-          const [used, offered] = [sumOf(agent.used, name), sumOf(agent.offered, name)];
-          const usage = { total: sumOf(agent.resources, name), used, offered };
-          return <UsageCard key={name} name={name} usage={usage} />;
-        })}
-      </div>
+      <RealUsage sources={[onAgent(agent.id, "containers")]} />
       <LiveUsage agent={agent.id} />
       {reserved.length > 0 && (
         <LocalTable

@@ -31,5 +31,5 @@ export function LiveUsage({ agent }: { agent: string }) {
       })),
     [agent, data],
   );
-  return <Usage title="Containers" heading="Executor" loaded={{ data: readings, error }} />;
+  return <Usage title="Containers" heading="Container" loaded={{ data: readings, error }} />;
 }

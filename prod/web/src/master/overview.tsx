@@ -20,7 +20,7 @@ function ResourceChart(props: { name: ResourceName; summary: Summary; history?: 
   const text = (list: number[], index: number) => format.amount(name, list[index] ?? 0);
   return (
     <Chart
-      label={`${RESOURCES[name]} used and offered over time`}
+      label={`${RESOURCES[name]} reserved and offered over time`}
       times={[...kept, summary.now]}
       series={[
         { color: COLORS.limit, values: total, limit: true },
@@ -31,7 +31,7 @@ function ResourceChart(props: { name: ResourceName; summary: Summary; history?: 
         },
         { color: COLORS.used, values: used },
       ]}
-      describe={(index) => `${text(used, index)} used, ${text(offered, index)} offered`}
+      describe={(index) => `${text(used, index)} reserved, ${text(offered, index)} offered`}
     />
   );
 }

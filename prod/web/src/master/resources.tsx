@@ -15,7 +15,7 @@ export function UsageMeter({ name, usage }: { name: ResourceName; usage: Usage<n
         { kind: "used", value: usage.used },
         { kind: "offered", value: usage.offered },
       ]}
-      label={`${text(usage.used)} used and ${text(usage.offered)} offered of ${text(usage.total)}`}
+      label={`${text(usage.used)} reserved and ${text(usage.offered)} offered of ${text(usage.total)}`}
     />
   );
 }
@@ -26,15 +26,15 @@ export function UsageCard(props: Children & { name: ResourceName; usage: Usage<n
   return (
     <section class="card usage" aria-label={RESOURCES[name]}>
       <div class="line">
-        <h2>{RESOURCES[name]}</h2>
+        <h2>{RESOURCES[name]} reserved</h2>
         <span class="muted">{text(usage.total)}</span>
         <strong>{format.percent(usage.used, usage.total)}</strong>
       </div>
       <UsageMeter name={name} usage={usage} />
       <div class="legend">
-        <span class="used">{text(usage.used)} used</span>
+        <span class="used">{text(usage.used)} reserved</span>
         <span class="offered">{text(usage.offered)} offered</span>
-        <span>{text(Math.max(0, round(usage.total - usage.used - usage.offered)))} idle</span>
+        <span>{text(Math.max(0, round(usage.total - usage.used - usage.offered)))} free</span>
       </div>
       {props.children}
     </section>

@@ -1,10 +1,16 @@
+import { jobLink } from "../chronos/api";
 import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { useMayChange } from "../lib/rights";
 import { href, useParam } from "../lib/route";
 import { forcible, links, urls } from "../marathon/api";
-import { deploy } from "../marathon/changes";
-import { askToDestroyGroup, askToRestart, askToScale } from "../marathon/dialogs";
+import { consequencesOf, deploy } from "../marathon/changes";
+import {
+  askToDestroyGroup,
+  askToDestroyProject,
+  askToRestart,
+  askToScale,
+} from "../marathon/dialogs";
 import { Logs } from "../marathon/logs";
 import { AppUsage } from "../marathon/usage";
 import { ask, Button } from "../ui/actions";
@@ -22,7 +28,8 @@ import {
   useProjects,
 } from "./api";
 import { ProjectMap } from "./map";
-import { ProjectVersions } from "./versions";
+import { Source, SourceCard, useSource } from "./source";
+import { ProjectFiles, ProjectVersions } from "./versions";
 
 const CHANGES = {
   Start: {
@@ -31,8 +38,7 @@ const CHANGES = {
   },
   Restart: {
     doing: "Restarting",
-    effect:
-      "The instances restart one after another. A service with one replica is down meanwhile.",
+    effect: "The instances of each service restart one after another.",
   },
   Stop: {
     doing: "Stopping",
@@ -42,17 +48,19 @@ const CHANGES = {
 
 function Actions({ project: { id, kind, status } }: { project: Project }) {
   if (!useMayChange("app", id)) return null;
+  const destroy = kind === "project" ? askToDestroyProject : askToDestroyGroup;
   const button = (verb: keyof typeof CHANGES) => {
-    const url = `${urls.project(id)}::${verb.toLowerCase()}`;
+    const change = { id, method: "POST", url: `${urls.project(id)}::${verb.toLowerCase()}` };
     const confirm = () =>
       ask({
         title: `${verb} ${id}?`,
         body: <p>{CHANGES[verb].effect}</p>,
+        preview: verb === "Restart" ? () => consequencesOf(change) : undefined,
         verb,
         danger: verb === "Stop",
         done: `${CHANGES[verb].doing} ${id}`,
         forcible,
-        run: (_, force) => deploy({ id, method: "POST", url }, force),
+        run: (_, force) => deploy(change, force),
       });
     return (
       <Button key={verb} kind={verb === "Start" ? "primary" : ""} onClick={confirm}>
@@ -64,7 +72,7 @@ function Actions({ project: { id, kind, status } }: { project: Project }) {
     <>
       {kind === "project" &&
         (status === "Stopped" ? button("Start") : [button("Restart"), button("Stop")])}
-      <Button kind="danger" onClick={() => askToDestroyGroup(id, href(["projects"]))}>
+      <Button kind="danger" onClick={() => destroy(id, href(["projects"]))}>
         Destroy
       </Button>
     </>
@@ -93,7 +101,7 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
       key: "available",
       title: "Ready",
       width: 5.5,
-      cell: (row) => `${row.available} of ${row.instances}`,
+      cell: (row) => (row.job ? "–" : `${row.available} of ${row.instances}`),
     },
     {
       key: "image",
@@ -103,17 +111,22 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
     },
     ...(services.some(noteOf) ? [{ ...text("Notes", noteOf, true), prose: true }] : []),
     {
-      ...actions(13, ({ id: app, kind = "app", instances }: Service) => (
+      ...actions(13, ({ id: app, kind = "app", instances, job }: Service) => (
         <>
           <a class="button small" href={links.app(app, "logs")}>
             Logs
           </a>
-          {mayChange && (
+          {job && (
+            <a class="button small" href={jobLink(job)}>
+              Runs
+            </a>
+          )}
+          {mayChange && !job && (
             <Button kind="small" onClick={() => askToScale(kind, app, instances)}>
               Scale
             </Button>
           )}
-          {mayChange && kind === "app" && (
+          {mayChange && !job && kind === "app" && (
             <Button kind="small" onClick={() => askToRestart(app)}>
               Restart
             </Button>
@@ -143,22 +156,26 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
   );
 }
 
-function Body({ project }: { project: Project }) {
+function Body({ project, source }: { project: Project; source?: Source }) {
   const [tab, setTab] = useParam("tab", "overview");
   const { id } = project;
   const views = new Map([
     [
       "overview",
       <>
+        {source && source.state !== "deployed" && <SourceCard source={source} />}
         <ProjectMap project={project} />
         <Services project={project} />
+        {source?.state === "deployed" && <SourceCard source={source} />}
       </>,
     ],
-    ["logs", <Logs kind="group" id={id} />],
+    ["logs", <Logs kind="group" id={id} jobs={project.services.flatMap(({ job }) => job ?? [])} />],
     ["events", <Events name={id} />],
     ["usage", <AppUsage kind="group" id={id} />],
   ]);
-  if (project.kind === "project") views.set("versions", <ProjectVersions id={id} />);
+  if (project.kind === "project") {
+    views.set("file", <ProjectFiles id={id} />).set("versions", <ProjectVersions id={id} />);
+  }
   const tabs = [...views.keys()].map((value) => ({ value, label: format.sentence(value) }));
   return (
     <>
@@ -181,6 +198,7 @@ function Body({ project }: { project: Project }) {
 export function ProjectPage({ id }: { id: string }) {
   const loaded = useProjects(id);
   const project = loaded.data?.rows.find((row) => row.id === id);
+  const source = useSource(id).data;
   return (
     <Page
       title={id.slice(1)}
@@ -191,10 +209,12 @@ export function ProjectPage({ id }: { id: string }) {
       <When loaded={loaded}>
         {() =>
           project ? (
-            <Body project={project} />
+            <Body project={project} source={source} />
+          ) : source && (source.repository || source.state !== "deployed") ? (
+            <SourceCard source={source} />
           ) : (
             <Empty title={`No service is directly in ${id}`}>
-              <a href={href(["apps"], { group: id })}>Show the apps below it</a>.
+              <a href={href(["apps"], { group: id })}>Show what is below it</a>.
             </Empty>
           )
         }

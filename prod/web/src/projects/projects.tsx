@@ -2,8 +2,11 @@
 
 import { ClusterHealth, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
+import { byHand } from "../lib/hosts";
+import { useLive } from "../lib/live";
 import { href, useParam } from "../lib/route";
-import { links } from "../marathon/api";
+import { useStore } from "../lib/store";
+import { links, urls } from "../marathon/api";
 import { Button } from "../ui/actions";
 import { Icon } from "../ui/icons";
 import { Card, Empty, Page, Search, Status, Time, When } from "../ui/parts";
@@ -16,6 +19,7 @@ import {
   subjectsOf,
   useProjects,
 } from "./api";
+import { Source } from "./source";
 
 const PAGE_SIZE = 24;
 
@@ -83,8 +87,11 @@ function Welcome() {
       <div class="empty welcome">
         <Icon name="project" />
         <strong>Deploy your first project</strong>
-        <p>Run this beside your Compose file. The project appears here as it starts.</p>
-        <pre class="code">mesos deploy compose.yaml</pre>
+        <p>
+          Choose <em>New project</em>, or run this beside your Compose file. The project appears
+          here as it starts.
+        </p>
+        <pre class="code">mesos deploy</pre>
       </div>
     </Card>
   );
@@ -95,6 +102,8 @@ export function ProjectsPage() {
   const [from, setFrom] = useParam("from", "0");
   const offset = Math.max(0, parseInt(from) || 0);
   const loaded = useProjects("/", { q: search.trim(), offset, limit: PAGE_SIZE });
+  const isByHand = useStore(byHand);
+  const sources = useLive<{ sources: Source[] }>(urls.source("/"), { gap: 10_000 });
   const filter = (text: string) => {
     setFrom("0");
     setSearch(text);
@@ -102,9 +111,16 @@ export function ProjectsPage() {
   const actions = (
     <>
       <Search label="Filter projects" value={search} onChange={filter} />
-      <a class="button primary" href={href(["new"])}>
-        <Icon name="plus" /> New App
-      </a>
+      {isByHand && (
+        <a class="button" href={href(["new"])}>
+          New App
+        </a>
+      )}
+      {sources.data && (
+        <a class="button primary" href={href(["new-project"])}>
+          <Icon name="plus" /> New project
+        </a>
+      )}
     </>
   );
   return (

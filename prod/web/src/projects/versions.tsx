@@ -1,13 +1,15 @@
+import * as format from "../lib/format";
 import { withQuery } from "../lib/http";
 import { useLive } from "../lib/live";
 import { useMayChange } from "../lib/rights";
 import { useParam } from "../lib/route";
 import { Definition, forcible, urls, withoutVersion } from "../marathon/api";
 import { reviewAndDeploy } from "../marathon/changes";
-import { Diff } from "../marathon/versions";
+import { Diff, TextDiff } from "../marathon/versions";
 import { ask, Button } from "../ui/actions";
-import { Card, Empty, Pending, Status, Tabs, Time } from "../ui/parts";
+import { Card, Empty, Facts, Notice, Pending, Status, Tabs, Time } from "../ui/parts";
 import { baseName } from "./api";
+import { describeChange } from "./changes";
 
 interface Version {
   version: number;
@@ -15,6 +17,12 @@ interface Version {
   interrupted: boolean;
   previous?: number;
   definitions: (Definition & { id: string })[];
+  user?: string;
+  commit?: string;
+  /** Before variables were replaced. A version from before 3.3 has none. */
+  files?: { path: string; content: string }[];
+  /** Whether a service was edited or rolled back alone since those files were deployed. */
+  differsFromFiles?: boolean;
 }
 
 interface History {
@@ -32,10 +40,23 @@ function differences(from: Version | undefined, to: Version) {
     const [before, after] = [from, to].map((one) =>
       one?.definitions.find((each) => each.id === id),
     );
-    const effect = !before ? "added" : after ? "changed" : "removed";
+    const effect = !before ? "added" : after ? describeChange(before, after) : "removed";
     return text(before) === text(after) ? [] : [{ id, before, after, effect }];
   });
 }
+
+function changedFiles(from: Version | undefined, to: Version) {
+  if (!to.files?.length || (from && !from.files?.length)) return [];
+  const paths = new Set([...to.files, ...(from?.files ?? [])].map(({ path }) => path));
+  return [...paths].flatMap((path) => {
+    const [before, after] = [from, to].map(
+      (one) => one?.files?.find((file) => file.path === path)?.content,
+    );
+    return before === after ? [] : [{ path, before, after }];
+  });
+}
+
+const EDITED = "A service was edited or rolled back alone, so it differs from the file.";
 
 function askToRollBack(id: string, current: Version | undefined, wanted: Version): void {
   const url = withQuery(urls.rollback(id), { version: wanted.version });
@@ -46,14 +67,11 @@ function askToRollBack(id: string, current: Version | undefined, wanted: Version
         <div>
           {differences(current, wanted).map((each) => (
             <p key={each.id}>
-              <strong>{baseName(each.id)}</strong> is {each.effect}.
+              <strong>{baseName(each.id)}</strong>: {each.effect}
             </p>
           ))}
         </div>
-        <p>
-          The data in volumes stays as it is now. A changed service with a volume is down while it
-          restarts.
-        </p>
+        <p>The data in volumes stays as it is now.</p>
       </>
     ),
     verb: "Roll back",
@@ -69,7 +87,9 @@ function Changes({ history, chosen }: { history: History; chosen: Version }) {
   const find = (number?: number) => history.versions.find(({ version }) => version === number);
   const current = find(history.version);
   const isRollback = mode === "rollback" && chosen !== current;
-  const changes = differences(isRollback ? current : find(chosen.previous), chosen);
+  const base = isRollback ? current : find(chosen.previous);
+  const changes = differences(base, chosen);
+  const files = changedFiles(base, chosen);
   const tabs = [
     { value: "change", label: chosen.previous ? "What it changed" : "What it contains" },
     ...(chosen === current ? [] : [{ value: "rollback", label: "What a rollback changes" }]),
@@ -93,9 +113,25 @@ function Changes({ history, chosen }: { history: History; chosen: Version }) {
   );
   return (
     <Card tools={tools}>
-      {changes.length === 0 && <Empty title="No differences" />}
+      <Facts
+        items={[
+          ["Deployed", format.date(chosen.time)],
+          ["By", chosen.user],
+          ["Commit", chosen.commit && <code>{chosen.commit.slice(0, 12)}</code>],
+          ["Note", chosen.differsFromFiles && EDITED],
+        ]}
+      />
+      {changes.length + files.length === 0 && <Empty title="No differences" />}
+      {files.map(({ path, before, after }) => (
+        <details key={path} class="change" open>
+          <summary>
+            <strong>{path}</strong>
+          </summary>
+          <TextDiff before={before} after={after} />
+        </details>
+      ))}
       {changes.map(({ id, before, after, effect }) => (
-        <details key={id} class="change" open={effect === "changed"}>
+        <details key={id} class="change">
           <summary>
             <strong>{baseName(id)}</strong> <span class="muted">{effect}</span>
           </summary>
@@ -106,14 +142,39 @@ function Changes({ history, chosen }: { history: History; chosen: Version }) {
   );
 }
 
-export function ProjectVersions({ id }: { id: string }) {
-  const { data, error } = useLive<{ projects: History[] }>(
-    `${urls.project(id)}?embed=definitions`,
-    { gap: 1000 },
+function useVersions(id: string, embed: string) {
+  const { data, error } = useLive<{ projects: History[] }>(`${urls.project(id)}?${embed}`, {
+    gap: 2000,
+  });
+  return { data, error, history: data?.projects.find((project) => project.id === id) };
+}
+
+/** The Compose files of the current version. */
+export function ProjectFiles({ id }: { id: string }) {
+  const { data, error, history } = useVersions(id, "embed=files");
+  if (!data) return <Pending error={error} />;
+  const current = history?.versions.find(({ version }) => version === history.version);
+  if (!current?.files?.length) {
+    return <Empty title="No file is stored">The next deployment of the project stores it.</Empty>;
+  }
+  return (
+    <>
+      {current.differsFromFiles && <Notice tone="idle" title={EDITED} />}
+      {current.files.map(({ path, content }) => (
+        <Card key={path} title={path}>
+          <pre class="code" tabIndex={0}>
+            {content}
+          </pre>
+        </Card>
+      ))}
+    </>
   );
+}
+
+export function ProjectVersions({ id }: { id: string }) {
+  const { data, error, history } = useVersions(id, "embed=definitions&embed=files");
   const [asked, select] = useParam("version");
   if (!data) return <Pending error={error} />;
-  const history = data.projects.find((project) => project.id === id);
   const chosen =
     history?.versions.find(({ version }) => version === Number(asked || history.version)) ??
     history?.versions[0];

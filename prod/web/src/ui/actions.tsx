@@ -1,7 +1,7 @@
 /** Dialogs and buttons that change something, and the messages that confirm it. */
 
 import { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
 import { HttpError, toError } from "../lib/http";
 import { Store, useStore } from "../lib/store";
@@ -34,6 +34,8 @@ export interface Action {
   title: string;
   /** What will happen, and any inputs. */
   body: ComponentChildren;
+  /** Asks the server for the consequences. The dialog cannot be confirmed before it has them. */
+  preview?: () => Promise<string[]>;
   verb: string;
   danger?: boolean;
   /** `input` returns the value of the input with that name, or "". A result replaces `done`. */
@@ -50,7 +52,14 @@ export function ask(action: Action): void {
 function Dialog({ action }: { action: Action }) {
   const element = useRef<HTMLDialogElement>(null);
   const [error, setError] = useState<HttpError>();
-  const [busy, setBusy] = useState(false);
+  const [busy, setBusy] = useState(!!action.preview);
+  const [consequences, setConsequences] = useState<string[]>([]);
+  useEffect(() => {
+    action
+      .preview?.()
+      .then(setConsequences, (thrown) => setError(toError(thrown)))
+      .finally(() => setBusy(false));
+  }, [action]);
   useLayoutEffect(() => element.current?.showModal(), []);
   const obstacle = error && action.forcible?.(error);
   const submit = async (form: FormData) => {
@@ -78,6 +87,9 @@ function Dialog({ action }: { action: Action }) {
       >
         <h2 id="dialog-title">{action.title}</h2>
         {action.body}
+        {consequences.map((text) => (
+          <Notice key={text} tone="warn" title={text} />
+        ))}
         {error && <Notice tone={obstacle ? "warn" : "bad"} title={obstacle ?? error.message} />}
         <footer>
           <button type="button" class="button" onClick={() => element.current?.close()}>

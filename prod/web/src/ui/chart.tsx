@@ -14,6 +14,7 @@ export interface Series {
 
 const HEIGHT = 104;
 const MIN_SECONDS = 60;
+const DAY_SECONDS = 86400;
 /** Keeps noise around zero from filling the chart. */
 const MIN_TOP = 0.1;
 /** A canvas cannot use the style sheet's variables. These suit both themes. */
@@ -27,6 +28,7 @@ const AXIS = {
 };
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
 const exactTime = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const day = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 
 function timeRange(times: ArrayLike<number> = []): [number, number] {
   const last = times[times.length - 1] ?? Date.now() / 1000;
@@ -60,13 +62,15 @@ function optionsFor(
           ticks.map((tick) => {
             const x = plot.valToPos(tick, "x");
             const fits = x > 26 && x < plot.bbox.width / devicePixelRatio - 26;
-            return fits ? (step < 60 ? exactTime : time).format(tick * 1000) : "";
+            return fits
+              ? (step < 60 ? exactTime : step < DAY_SECONDS ? time : day).format(tick * 1000)
+              : "";
           }),
       },
       scale
         ? {
             ...AXIS,
-            size: 58,
+            size: 66,
             splits: (_, __, ___, max) => [0, max / 2, max],
             values: (_, ticks) => ticks.map(scale),
           }
@@ -120,7 +124,7 @@ export function Chart(props: {
       <div ref={element} style={{ height: HEIGHT }} />
       {cursor !== undefined && at !== undefined && (
         <span class="readout">
-          {exactTime.format(at * 1000)} · {props.describe(cursor)}
+          {day.format(at * 1000)}, {exactTime.format(at * 1000)} · {props.describe(cursor)}
         </span>
       )}
     </div>

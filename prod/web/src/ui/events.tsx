@@ -39,10 +39,12 @@ const subjectText = (name: string) => name.replace(/(?<=^host:).*/, hostName);
 export const kindText = ({ kind }: PastEvent) => kind.replaceAll("-", " ");
 
 /** The events are oldest first. With `tasks`, each one is the end of one task. */
-export function useHistory(name = "", tasks?: true) {
+export function useHistory(name = "", tasks?: true, enabled = true) {
   const useSource = (path: string, wanted: boolean) =>
     useLive<{ events: PastEvent[]; omitted: number }>(
-      wanted ? withQuery(path, { name, tasks, limit: tasks && MAX_ENDED_TASKS }) : undefined,
+      wanted && enabled
+        ? withQuery(path, { name, tasks, limit: tasks && MAX_ENDED_TASKS })
+        : undefined,
       { gap: 1000, every: 10_000 },
     );
   const [ofApp, ofJob] = [name.startsWith("/"), name.startsWith("job:")];

@@ -14,7 +14,7 @@ export interface Children {
 }
 
 const TONES: Record<Tone, string> = {
-  good: "active healthy ok running stable succeeded success",
+  good: "active healthy ok running scheduled stable succeeded success",
   busy: "canary deploying draining killing queued recovering staging starting stopping",
   warn: "behind deactivated degraded delayed disconnected interrupted missed retrying unreachable waiting",
   bad: "dropped error failed failure lost missing unavailable unhealthy unsupported",

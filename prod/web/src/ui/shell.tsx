@@ -4,6 +4,7 @@ import { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 import { connection } from "../lib/events";
 import * as format from "../lib/format";
+import { byHand } from "../lib/hosts";
 import { href, useRoute } from "../lib/route";
 import { useStore } from "../lib/store";
 import { Overlays } from "./actions";
@@ -95,6 +96,7 @@ function focusFilter(event: KeyboardEvent): void {
 addEventListener("keydown", focusFilter);
 
 function Menu({ entries }: { entries: MenuEntry[] }) {
+  const isByHand = useStore(byHand);
   const of = (group: MenuEntry["group"]) => entries.filter((entry) => entry.group === group);
   const link = ({ href: to, label, icon, current, count }: MenuEntry) => (
     <a key={label} href={to} aria-current={current ? "page" : undefined}>
@@ -108,8 +110,12 @@ function Menu({ entries }: { entries: MenuEntry[] }) {
       {of("Work").map(link)}
       {of("Cluster").length > 0 && <h2>Cluster</h2>}
       {of("Cluster").map(link)}
-      {of("Mesos").length > 0 && <h2>Mesos</h2>}
-      <div class="compact">{of("Mesos").map(link)}</div>
+      {of("Mesos").length > 0 && (
+        <details open={isByHand || of("Mesos").some(({ current }) => current)}>
+          <summary>Marathon and Mesos</summary>
+          <div class="compact">{of("Mesos").map(link)}</div>
+        </details>
+      )}
     </nav>
   );
 }

@@ -1,10 +1,8 @@
-/** Charts and a table of the CPUs and the memory that some containers use. */
+/** A table of the CPUs and the memory that some containers use. */
 
-import { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import * as format from "../lib/format";
 import { Loaded } from "../lib/live";
-import { Chart, COLORS } from "./chart";
 import { Empty, Meter } from "./parts";
 import { Clipped, Column, LocalTable } from "./table";
 
@@ -40,14 +38,7 @@ interface Row {
   memLimit: number;
 }
 
-interface Sample {
-  time: number;
-  cpus: number;
-  mem: number;
-}
-
 export const USAGE_INTERVAL_MS = 2000;
-const MAX_SAMPLES = 150;
 
 function toRow({ id, name, link, statistics = {} }: Reading, before: Row[]): Row {
   const time = statistics.timestamp ?? 0;
@@ -105,69 +96,23 @@ function columnsFor(heading: string): Column<Row>[] {
   ];
 }
 
-function Trend(props: { title: string; samples: Sample[]; part: "cpus" | "mem" }) {
-  const values = props.samples.map((sample) => sample[props.part]);
-  const text = props.part === "cpus" ? cpuText : format.bytes;
-  return (
-    <section class="card usage" aria-label={props.title}>
-      <div class="line">
-        <h2>{props.title}</h2>
-        <strong>{values.length > 0 ? text(values.at(-1) ?? 0) : "–"}</strong>
-      </div>
-      <Chart
-        label={`${props.title} since this page was opened`}
-        times={props.samples.map((sample) => sample.time)}
-        series={[{ color: COLORS.used, values }]}
-        scale={text}
-        describe={(index) => text(values[index] ?? 0)}
-      />
-    </section>
-  );
-}
-
-/** Each new `loaded.data` adds a sample. `heading` is the title of the first column. */
-export function Usage(props: {
-  title: string;
-  heading: string;
-  loaded: Loaded<Reading[]>;
-  /** Replaces the charts of the samples. */
-  charts?: ComponentChildren;
-}) {
+/** `heading` is the title of the first column. */
+export function Usage(props: { title: string; heading: string; loaded: Loaded<Reading[]> }) {
   const { data, error } = props.loaded;
-  const [{ rows, samples }, setReadings] = useState<{ rows?: Row[]; samples: Sample[] }>({
-    samples: [],
-  });
+  const [rows, setRows] = useState<Row[]>();
   useEffect(() => {
-    if (!data) return;
-    setReadings((last) => {
-      const next = data.map((reading) => toRow(reading, last.rows ?? []));
-      const sum = (part: "cpus" | "mem") => next.reduce((all, row) => all + (row[part] ?? 0), 0);
-      const sample = { time: Date.now() / 1000, cpus: sum("cpus"), mem: sum("mem") };
-      // The first reading has no CPU rate.
-      return {
-        rows: next,
-        samples: last.rows ? [...last.samples, sample].slice(-MAX_SAMPLES) : [],
-      };
-    });
+    if (data) setRows((last) => data.map((reading) => toRow(reading, last ?? [])));
   }, [data]);
   return (
-    <>
-      {props.charts ?? (
-        <div class="columns">
-          <Trend title="CPUs in use" samples={samples} part="cpus" />
-          <Trend title="Memory in use" samples={samples} part="mem" />
-        </div>
-      )}
-      <LocalTable
-        title={props.title}
-        titled
-        prefix="containers."
-        columns={columnsFor(props.heading)}
-        sort="name"
-        maxRows={6}
-        loaded={{ data: error ? undefined : rows, error }}
-        empty={<Empty title="Nothing is running">Usage is shown here while tasks run.</Empty>}
-      />
-    </>
+    <LocalTable
+      title={props.title}
+      titled
+      prefix="containers."
+      columns={columnsFor(props.heading)}
+      sort="name"
+      maxRows={6}
+      loaded={{ data: error ? undefined : rows, error }}
+      empty={<Empty title="Nothing is running">Usage is shown here while instances run.</Empty>}
+    />
   );
 }

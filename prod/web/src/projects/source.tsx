@@ -1,0 +1,222 @@
+/** Projects that the cluster deploys itself, from a Git repository or from a pasted file. */
+
+import { useState } from "preact/hooks";
+import { refresh } from "../lib/events";
+import { get, HttpError, open, send, toError } from "../lib/http";
+import { Loaded, useLive } from "../lib/live";
+import { urlOf } from "../lib/programs";
+import { useMayChange } from "../lib/rights";
+import { href, navigate } from "../lib/route";
+import { links, urls } from "../marathon/api";
+import { ask, Button, perform } from "../ui/actions";
+import { Input } from "../ui/fields";
+import { Card, Facts, Notice, Page, Status, Tabs, Tone } from "../ui/parts";
+
+export interface Source {
+  id: string;
+  /** A pasted file has none. */
+  repository?: string;
+  branch?: string;
+  path?: string;
+  /** The source is only planned until a user deploys it. */
+  hold: boolean;
+  builds: boolean;
+  state: "waiting" | "planning" | "planned" | "deploying" | "deployed" | "failed";
+  commit?: string;
+  log?: string;
+  waitReason?: string;
+  hook?: string;
+}
+
+const TONES: Partial<Record<Source["state"], Tone>> = { deployed: "good", failed: "bad" };
+const ORIGINS = [
+  { value: "git", label: "Git repository" },
+  { value: "file", label: "Compose file" },
+];
+
+export function useSource(id: string | undefined): Loaded<Source> {
+  return useLive<Source>(id && urls.source(id), { every: 2000, gap: 500 });
+}
+
+function askToForget({ id, repository }: Source): void {
+  ask({
+    title: repository ? `Stop following ${repository}?` : "Discard the pasted file?",
+    body: <p>The services of {id} keep running as they are.</p>,
+    verb: repository ? "Stop following" : "Discard",
+    danger: true,
+    done: `${id} has no source any more`,
+    run: () => send("DELETE", urls.source(id)),
+  });
+}
+
+/** A pasted file that has been deployed needs no more attention. */
+export function SourceCard({ source }: { source: Source }) {
+  const { id, repository, hold, state, log, hook } = source;
+  const mayChange = useMayChange("app", id);
+  if (!repository && state === "deployed") return null;
+  const deploy = () =>
+    perform(
+      send("POST", `${urls.source(id)}::deploy`).then(() => navigate(links.project(id))),
+      `Deploying ${id}`,
+    );
+  const tools = (
+    <>
+      <Status state={state} tone={TONES[state] ?? "busy"} />
+      {mayChange && (
+        <div class="actions">
+          {(hold ? state === "planned" : state === "failed") && (
+            <Button kind="primary" onClick={deploy}>
+              {hold ? "Deploy" : "Try again"}
+            </Button>
+          )}
+          <Button onClick={() => askToForget(source)}>
+            {repository ? "Stop following" : "Discard"}
+          </Button>
+        </div>
+      )}
+    </>
+  );
+  return (
+    <Card title={hold ? "Plan" : "Source"} tools={tools}>
+      {repository && (
+        <Facts
+          items={[
+            ["Repository", repository],
+            ["Branch", source.branch],
+            ["Path", source.path],
+            ["Commit", source.commit && <code>{source.commit.slice(0, 12)}</code>],
+            ["Builds", !source.builds && "The project's team may not build images"],
+            ["Webhook", !hold && hook && <code>{urlOf(hook.slice(1)).href}</code>],
+          ]}
+        />
+      )}
+      {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
+      {log && (
+        <details class="change" open={state !== "deployed"}>
+          <summary>{hold ? "What the deployment will do" : "Output of the deployment"}</summary>
+          <pre class="output code" tabIndex={0}>
+            {log}
+          </pre>
+        </details>
+      )}
+    </Card>
+  );
+}
+
+/** Stores the source, and returns the project's ID. Nothing is deployed yet. */
+async function plan(form: FormData): Promise<string> {
+  const text = (name: string) => (form.get(name) as string | null) ?? "";
+  const line = (name: string) => text(name).trim() || undefined;
+  const id = `/${text("name").split("/").filter(Boolean).join("/").trim()}`;
+  const existing = await get<Source>(urls.source(id)).catch((error: HttpError) => {
+    if (error.status !== 404) throw error;
+  });
+  if (existing?.repository && !existing.hold) {
+    throw new Error(`${id} follows ${existing.repository}. Stop that first, or use another name.`);
+  }
+  const credentials = line("credentials") && `${id.slice(1)}/git`;
+  if (credentials) {
+    const headers = { "Content-Type": "application/octet-stream" };
+    const body = text("credentials");
+    await open(`secrets/${encodeURIComponent(credentials)}`, { method: "PUT", headers, body });
+  }
+  await send("PUT", urls.source(id), {
+    repository: line("repository"),
+    branch: line("branch"),
+    path: line("path"),
+    credentials,
+    file: text("file") || undefined,
+    variables: text("variables") || undefined,
+    hold: true,
+  });
+  return id;
+}
+
+function Plan({ id }: { id: string }) {
+  const { data, error } = useSource(id);
+  if (error && error.status !== 404) return <Notice tone="warn" title={error.message} />;
+  return data ? <SourceCard source={data} /> : null;
+}
+
+function GitFields() {
+  return (
+    <>
+      <Input
+        name="repository"
+        label="Repository"
+        placeholder="https://git.example.com/team/shop.git"
+        hint="The cluster builds and deploys each new commit."
+        required
+        wide
+        code
+      />
+      <Input name="branch" label="Branch" placeholder="The default branch" code />
+      <Input name="path" label="Path" placeholder="compose.yaml" code />
+      <Input
+        name="credentials"
+        label="Credentials"
+        hint="For a private repository: USER:TOKEN, a token, or a private SSH key. They become the secret NAME/git, and replace its value."
+        autocomplete="off"
+        lines={2}
+        wide
+        code
+      />
+    </>
+  );
+}
+
+export function NewProjectPage() {
+  const [origin, setOrigin] = useState("git");
+  // Any edit withdraws the plan, so that nobody deploys another file than the form shows.
+  const [planned, setPlanned] = useState<string>();
+  const [error, setError] = useState<HttpError>();
+  const [busy, setBusy] = useState(false);
+  const submit = async (form: FormData) => {
+    setPlanned(undefined);
+    setError(undefined);
+    setBusy(true);
+    await plan(form).then(setPlanned, (thrown) => setError(toError(thrown)));
+    setBusy(false);
+    refresh();
+  };
+  const choose = (next: string) => {
+    setOrigin(next);
+    setPlanned(undefined);
+  };
+  return (
+    <Page title="New project" crumbs={[{ label: "Projects", href: href(["projects"]) }]}>
+      <Card tools={<Tabs label="From" tabs={ORIGINS} value={origin} onChange={choose} />}>
+        <form
+          class="form"
+          onInput={() => setPlanned(undefined)}
+          onSubmit={(event) => {
+            event.preventDefault();
+            void submit(new FormData(event.currentTarget));
+          }}
+        >
+          <Input name="name" label="Name" placeholder="shop" required wide />
+          {origin === "git" ? (
+            <GitFields />
+          ) : (
+            <Input name="file" label="Compose file" lines={12} required wide code />
+          )}
+          <Input
+            name="variables"
+            label="Variables"
+            hint="They replace ${NAME} in the file. Write NAME=VALUE on each line, as in a .env file."
+            lines={2}
+            wide
+            code
+          />
+          {error && <Notice tone="bad" title={error.message} />}
+          <footer>
+            <button class={`button ${planned ? "" : "primary"}`} disabled={busy}>
+              Show the plan
+            </button>
+          </footer>
+        </form>
+      </Card>
+      {planned && <Plan id={planned} />}
+    </Page>
+  );
+}
