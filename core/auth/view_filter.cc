@@ -7,6 +7,7 @@
 #include "core/auth/acls.h"
 #include "core/client/tasks.h"
 #include "core/http/message.h"
+#include "core/wire/project_jobs/names.h"
 
 namespace quorate::auth {
 namespace {
@@ -28,7 +29,10 @@ absl::string_view UserOr(absl::string_view user,
 
 std::string OwnerOfTask(absl::string_view task_id) {
   const client::TaskId id = client::ParseTaskId(task_id);
-  if (id.is_run()) return std::string(id.name);
+  if (id.is_run()) {
+    const std::string service = wire::ServiceOfJob(id.name);
+    return service.empty() ? std::string(id.name) : service;
+  }
   return id.is_service() ? id.AppId() : "";
 }
 

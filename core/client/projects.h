@@ -11,6 +11,34 @@
 
 namespace quorate::client {
 
+struct ProjectFile {
+  std::string path;
+  std::string content;  // Only with embed=files.
+
+  void Read(const Field& in) {
+    in.Required("path", path);
+    in.Optional("content", content);
+  }
+};
+
+struct ProjectJob {
+  std::string service;
+  std::string name;  // In Chronos.
+  std::string cron;
+  std::string time_zone;
+  bool stopped = false;
+  std::string obstacle;  // Why Chronos is not known to have it.
+
+  void Read(const Field& in) {
+    in.Required("service", service);
+    in.Required("name", name);
+    in.Required("cron", cron);
+    in.Optional("timeZone", time_zone);
+    in.Required("stopped", stopped);
+    in.Optional("obstacle", obstacle);
+  }
+};
+
 struct ProjectVersion {
   int64_t number = 0;
   std::string time;
@@ -18,6 +46,11 @@ struct ProjectVersion {
   int64_t previous = 0;              // 0 unless it is kept.
   std::vector<std::string> changed;  // The services that differ from that one.
   std::vector<std::string> secrets;
+  std::string user = {};
+  std::string commit = {};
+  std::vector<ProjectFile> files = {};
+  bool differs_from_files = false;
+  json::Value source = {};
 
   void Read(const Field& in) {
     in.Required("version", number);
@@ -26,6 +59,11 @@ struct ProjectVersion {
     in.Optional("previous", previous);
     in.Optional("changed", changed);
     in.Required("secrets", secrets);
+    in.Optional("user", user);
+    in.Optional("commit", commit);
+    in.Optional("files", files);
+    in.Optional("differsFromFiles", differs_from_files);
+    in.Read(source);
   }
 };
 
@@ -38,6 +76,7 @@ struct Project {
   int64_t version = 0;                   // 0 during the first deployment.
   std::vector<ProjectVersion> versions;  // The newest comes first.
   json::Value source;
+  std::vector<ProjectJob> jobs = {};
 
   void Read(const Field& in) {
     in.Required("id", id);
@@ -47,6 +86,7 @@ struct Project {
     in.Required("available", available);
     in.Optional("version", version);
     in.Required("versions", versions);
+    in.Optional("jobs", jobs);
     in.Read(source);
   }
 };

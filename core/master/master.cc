@@ -19,6 +19,7 @@
 #include "core/election/announcer.h"
 #include "core/files/files.h"
 #include "core/http/server.h"
+#include "core/http/tunnel.h"
 #include "core/master/accounts/account_routes.h"
 #include "core/master/agents/agent_suspicion.h"
 #include "core/master/agents/agents.h"
@@ -27,10 +28,12 @@
 #include "core/master/backup/backup_route.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/frameworks/frameworks.h"
+#include "core/master/frameworks/job_relay.h"
 #include "core/master/host_operations/operation_routes.h"
 #include "core/master/hosts/host_routes.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/hosts/key_rotation.h"
+#include "core/master/hosts/tunnel_rule.h"
 #include "core/master/http/endpoints.h"
 #include "core/master/http/master_metrics.h"
 #include "core/master/http/operator_api.h"
@@ -67,6 +70,7 @@
 #include "core/v0/scheduler_gateway.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/port.h"
+#include "core/wire/project_jobs/names.h"
 #include "core/wire/room/room.h"
 #include "core/wire/secret_names.h"
 #include "io/status_macros.h"
@@ -206,6 +210,7 @@ struct MasterComponents {
     }
     AddQueueMetrics(leadership);
     AddProblemApi(leadership);
+    AddJobRelay();
     monitoring::AddExpiryGauge(environment.network(), context.metrics);
   }
 
@@ -225,6 +230,8 @@ struct MasterComponents {
 
   void AddProblemApi(Leadership& leadership) {
     AddProblemRoutes(endpoints, context, problem_watch);
+    secret_routes.find_users =
+        std::bind_front(&ProblemWatch::FindUsers, &problem_watch);
     AddTargetRoutes(
         endpoints, context, problem_watch,
         [this, &leadership] { return Report(leadership); },
@@ -232,6 +239,15 @@ struct MasterComponents {
     scheduler_api.AddMessage(
         problems::kChannel,
         std::bind_front(&ProblemWatch::OnReport, &problem_watch));
+  }
+
+  void AddJobRelay() {
+    scheduler_api.AddMessage(
+        wire::kProjectJobs,
+        [this](const Framework& from, const std::string& data) {
+          RelayProjectJobs(context, from, data);
+          return true;
+        });
   }
 
   void FindProblems(Leadership& leadership, const HostAuthority& authority,
@@ -348,7 +364,9 @@ class Master::Core final : public Leadership::Listener {
         {.on_http =
              [this](std::unique_ptr<io::Connection> connection,
                     std::string first) {
-               server_.Adopt(std::move(connection), first);
+               authority_.enabled() && http::TunnelServer::Wants(first)
+                   ? tunnels_.Adopt(std::move(connection), first)
+                   : server_.Adopt(std::move(connection), first);
              },
          .on_link = [this](auto link) { OnLink(std::move(link)); },
          .handshake = [this](const auto& peer) { return Introduce(peer); },
@@ -462,6 +480,11 @@ class Master::Core final : public Leadership::Listener {
     if (auto refusal = authority_.RefuseFormerMaster(request))
       return responder.Send(*std::move(refusal));
     components_->endpoints.Route(std::move(request), std::move(responder));
+  }
+
+  void AdmitTunnel(http::Request request, http::Responder responder) {
+    responder.Send(JudgeTunnel(std::move(request), security_.guard(),
+                               authority_, leadership_.registrar().state()));
   }
 
   // Empty in normal operation, where a report is not worth its cost.
@@ -617,6 +640,14 @@ class Master::Core final : public Leadership::Listener {
   const http::Handler serve_ =
       passwords_.Before(std::bind_front(&Core::Serve, this));
   http::Server server_;
+  http::TunnelServer tunnels_{
+      environment_.clock(), environment_.network(),
+      [this,
+       admit = passwords_.Before(std::bind_front(&Core::AdmitTunnel, this))](
+          http::Request request, http::Responder responder) {
+        registry_accounts_.Refresh();
+        admit(std::move(request), std::move(responder));
+      }};
   std::unique_ptr<wire::Port> port_;
   io::Timer recreate_timer_;
   std::optional<ProblemLog> problem_log_;
@@ -657,6 +688,7 @@ std::vector<QueueSize> Master::Core::queues() const {
       {"detectors", announcer_.listeners(), election::kMaxDetectors},
       {"HTTP connections", server_.connections(),
        http::ServerOptions{}.max_connections},
+      {"tunnels", tunnels_.tunnels(), http::TunnelServer::kMaxTunnels},
       {"forwarded requests", proxy_.requests(), LeaderProxy::kMaxRequests},
       {"registry operations", registrar.queued(),
        registry::Registrar::kMaxQueued},

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/strict_json.h"
 #include "core/flags/text.h"
+#include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::rights {
@@ -169,6 +170,8 @@ absl::string_view NameOf(Right right) {
 }
 
 bool Team::Owns(absl::string_view id) const {
+  if (const std::string service = wire::ServiceOfJob(id); !service.empty())
+    return Owns(service);
   return std::ranges::any_of(
              groups,
              [&](const auto& group) { return EntryIncludes(group, id); }) ||

@@ -289,15 +289,19 @@ absl::StatusOr<io::ContainerInfo> HostContainers::Launch(
     StartProgram(spec.id, program->second(spec));
     return info;
   }
-  if (spec.program != kShell || spec.arguments.size() != 3 ||
-      spec.arguments[1] != "-c") {
+  // The trial of a job runs none of the user's commands.
+  std::optional<io::ContainerSpec> trial;
+  if (spec.program == "/dev/init" && spec.arguments.back() == "--version") {
+    trial.emplace(spec).arguments = {kShell, "-c", "true"};
+  } else if (spec.program != kShell || spec.arguments.size() != 3 ||
+             spec.arguments[1] != "-c") {
     return absl::NotFoundError(
         absl::StrCat("launching ", spec.program, ": no such program"));
   }
   container->mapped_ports = MappedPortsOf(spec);
-  if (on_command) on_command(spec);
+  if (on_command && !trial) on_command(spec);
   container->script = std::make_unique<Script>(
-      host_, spec,
+      host_, trial ? *trial : spec,
       Script::Callbacks{
           [this, id = spec.id](int status) { OnEnded(id, status); },
           [this, id = spec.id](uint64_t bytes) { Allocate(id, bytes); }});

@@ -25,6 +25,7 @@
 #include "core/chronos/job/job_reader.h"
 #include "core/framework_host/request_audit.h"
 #include "core/json/writer.h"
+#include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {
@@ -221,9 +222,18 @@ Result GetJob(const ApiCall& call) {
   return http::Response::Json(JobJson(*call.job));
 }
 
+absl::Status RefuseIfOfProject(const ApiCall& call, const char* remedy) {
+  const std::string service = wire::ServiceOfJob(call.segment);
+  if (service.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "job '", call.segment, "' is the service ", service, "; ", remedy));
+}
+
 Result RunNow(const ApiCall& call) {
   // Arguments can make the job run any command.
   if (!call.Query("arguments").empty()) {
+    RETURN_IF_ERROR(RefuseIfOfProject(
+        call, "run another command with 'mesos run SERVICE COMMAND'"));
     RETURN_IF_ERROR(call.Authorize(call.job->definition));
   }
   RETURN_IF_ERROR(CheckRunShare(call.caller, call.engine.table(), *call.job));
@@ -238,6 +248,12 @@ Result DeleteJob(const ApiCall& call) {
   if (!call.Query("force").empty() &&
       !absl::SimpleAtob(call.Query("force"), &force)) {
     return absl::InvalidArgumentError("'force': expected true or false");
+  }
+  // An explicit force is for a job whose Marathon has gone for good.
+  if (call.Query("force").empty() || !force) {
+    RETURN_IF_ERROR(RefuseIfOfProject(
+        call,
+        "stop or delete that service, or Marathon defines the job again"));
   }
   RETURN_IF_ERROR(
       AuthorizeDeletion(call.caller, call.engine.table(), call.segment));

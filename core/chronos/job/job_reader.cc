@@ -302,8 +302,10 @@ void ReadTrigger(const JsonField& root, Millis now, JobDefinition& job) {
   if (const auto zone = FindTimeZone(job.time_zone()); !zone.ok()) {
     root["scheduleTimeZone"].Fail(zone.status().message());
   } else if (const auto schedule = ScheduleOf(job); !schedule.ok()) {
+    const bool is_cron = Schedule::FromCron(job.schedule(), "", now).ok();
     root[job.cron().empty() ? "schedule" : "cron"].Fail(
-        schedule.status().message());
+        absl::StrCat(schedule.status().message(),
+                     is_cron ? "; cron's syntax belongs in 'cron'" : ""));
   }
 }
 

@@ -98,7 +98,9 @@ Session::Connection::Connection(Session& session,
       agents(session.environment_.clock(), [this] { ReviveAll(); }),
       volumes(session.environment_.clock(), calls, [this] { ReviveAll(); }),
       room(session.environment_.clock(), calls, session.engine_,
-           [this] { ReviveAll(); }) {
+           [this] { ReviveAll(); }),
+      project_jobs(session.environment_.clock(), calls, session.engine_,
+                   std::bind_front(&Host::Advance, &session.host_)) {
   room.set_agent_check([this](const Job& job, const std::string& agent_id) {
     return volumes.Allows(job, agent_id);
   });
@@ -165,6 +167,7 @@ void Session::OnSubscribed(const mesos::v1::FrameworkID& id,
   connection_->demand.OnSubscribed();
   connection_->reconciler.OnSubscribed();
   connection_->killer.OnSubscribed();
+  connection_->project_jobs.OnSubscribed();
 }
 
 void Session::OnDisconnected() {
@@ -204,7 +207,9 @@ void Session::OnEvent(const Event& event) {
     call.mutable_message()->set_data(host_.ReportProblems(asked.data()));
     return connection_->calls.SendNow(std::move(call));
   }
-  if (connection_->room.OnEvent(event)) return host_.Commit(nullptr);
+  if (connection_->room.OnEvent(event) ||
+      connection_->project_jobs.OnEvent(event))
+    return host_.Commit(nullptr);
   if (connection_->volumes.OnEvent(event)) return;
   if (event.type() != Event::OFFERS) return;
   const Millis now = host_.Advance();

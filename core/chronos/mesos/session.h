@@ -9,6 +9,7 @@
 
 #include "core/chronos/engine/engine.h"
 #include "core/chronos/mesos/agent_filter.h"
+#include "core/chronos/mesos/project_jobs.h"
 #include "core/chronos/mesos/room_sharing.h"
 #include "core/chronos/mesos/volume_finder.h"
 #include "core/chronos/options.h"
@@ -82,6 +83,7 @@ class Session final : private scheduler::Scheduler {
     AgentFilter agents;
     VolumeFinder volumes;
     RoomSharing room;
+    ProjectJobs project_jobs;
   };
 
   void OnEvent(const mesos::v1::scheduler::Event& event) override;

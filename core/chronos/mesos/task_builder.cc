@@ -1,5 +1,8 @@
 #include "core/chronos/mesos/task_builder.h"
 
+#include <glog/logging.h>
+
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -158,9 +161,11 @@ void AddVolume(const Container::Volume& from, mesos::v1::Volume& volume) {
   if (!from.has_external()) return;
   if (from.external().provider() == volumes::kProvider) {
     volumes::Mount mount{.name = from.external().name(), .initialize = true};
-    for (const KeyValue& option : from.external().options())
+    for (const KeyValue& option : from.external().options()) {
       mount.nocopy |=
           option.key() == volumes::kNoCopy && option.value() == "true";
+      if (option.key() == volumes::kSubpath) mount.subpath = option.value();
+    }
     return volumes::SetSource(mount, volume.mutable_source());
   }
   volume.mutable_source()->set_type(mesos::v1::Volume::Source::DOCKER_VOLUME);
@@ -224,15 +229,35 @@ void SetContainer(const Container& from,
   AddNetworks(from, host_ports, container);
 }
 
+// Marathon has built the task. Programs listen on HOST, so that is not added.
+void CopyServiceTask(const JobDefinition& job, const Run& run,
+                     mesos::v1::TaskInfo& task) {
+  mesos::v1::TaskInfo built;
+  CHECK(built.ParsePartialFromString(job.service_task())) << job.name();
+  task.MergeFrom(built);
+  CommandInfo usual;
+  AddEnvironment(job, run, usual);
+  for (const auto& variable : usual.environment().variables()) {
+    const std::string& name = variable.name();
+    if ((name.starts_with("CHRONOS_JOB_") || name == "MESOS_TASK_ID") &&
+        std::ranges::count(built.command().environment().variables(), name,
+                           &mesos::v1::Environment::Variable::name) == 0)
+      *task.mutable_command()->mutable_environment()->add_variables() =
+          variable;
+  }
+}
+
 }  // namespace
 
 void BuildTask(const JobDefinition& job, const Run& run,
                const std::vector<uint32_t>& host_ports,
                mesos::v1::TaskInfo& task) {
   const Attempt& attempt = LastAttempt(run);
+  if (!job.service_task().empty()) CopyServiceTask(job, run, task);
   task.set_name(absl::StrCat("ChronosTask:", job.name()));
   task.mutable_task_id()->set_value(attempt.task_id());
   task.mutable_agent_id()->set_value(attempt.agent_id());
+  if (!job.service_task().empty()) return;
   if (job.max_completion_seconds() > 0) {
     task.mutable_max_completion_time()->set_nanoseconds(
         job.max_completion_seconds() * 1'000'000'000);

@@ -13,6 +13,8 @@
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/project_commands.h"
+#include "core/cli/commands/replica_commands.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
@@ -38,7 +40,7 @@ constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME]
 
 Replaces the instances of an app or a pod, within its upgradeStrategy. If a new
 instance fails, the command exits with 3. A pod is restarted by setting its
-label QUORATE_RESTARTED_AT.
+label QUORATE_RESTARTED_AT. NAME may also be one replica, such as shop/db-2.
 
 For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
@@ -67,7 +69,7 @@ for a time; see 'mesos volume'. A job that is the parent of others needs
 )";
 
 constexpr char kRollbackUsage[] =
-    R"(usage: mesos rollback [flags] NAME [VERSION]
+    R"(usage: mesos rollback [flags] [NAME [VERSION]]
 
 Undoes the running deployment of an app, a pod or a Compose project. If there is
 none, deploys the previous version, or the VERSION that 'mesos history' shows.
@@ -237,6 +239,8 @@ void Restart(Session& session) {
   if (!absl::IsNotFound(project.status()) &&
       ExpandServiceName(session, name) == name)
     RestartServices(session, session.Check(project), flags.options());
+  if (const auto replica = FindReplica(session, name))
+    return RestartReplica(session, *replica, flags.options());
   const Workload app = FindApp(session, name);
   if (!app.is_pod()) {
     // Only a service follows its tag, and its user may read its whole project.
@@ -258,6 +262,7 @@ void Stop(Session& session) {
       session, session.Parse({ChangeFlags::Usage(kStopUsage).c_str(),
                               RequiredNames(session), 1}));
   const absl::StatusOr<Workload> found = FindWorkload(session, name);
+  if (!found.ok()) FailIfReplica(session, name);
   if (!found.ok())
     SwitchProject(session, FindProjectInstead(session, name, found.status()),
                   "stop", flags.options());
@@ -296,6 +301,7 @@ void Delete(Session& session) {
                      problems::Advice(problems::Remedy::kDeleteGroup, id),
                      " deletes all its apps")));
   }
+  if (!found.ok()) FailIfReplica(session, words[0]);
   const Workload workload = session.Check(found);
   if (!workload.is_job()) {
     SubmitChange(session, workload, "DELETE", "?", "", flags.options());
@@ -311,8 +317,9 @@ void Rollback(Session& session) {
   ChangeFlags flags(session);
   bool replace_volumes = false;
   session.AddFlag(&replace_volumes, "replace_volumes");
-  const auto words =
-      session.Parse({ChangeFlags::Usage(kRollbackUsage).c_str(), 1, 2});
+  std::vector<std::string> words = session.Parse(
+      {ChangeFlags::Usage(kRollbackUsage).c_str(), RequiredNames(session), 2});
+  if (words.empty()) words = {NameOrLocalProject(session, words)};
   const std::string version = words.size() > 1 ? words[1] : "";
   const auto project = FindProject(session, words[0]);
   if (!absl::IsNotFound(project.status())) session.Check(project);

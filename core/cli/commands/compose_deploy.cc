@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/marathon_port.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
 #include "core/cli/compose/long_syntax.h"
@@ -42,6 +43,21 @@ void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
     session.Fail("nothing was changed");
 }
 
+void WriteComposeFiles(Session& session, const compose::Project& project,
+                       marathon::ObjectWriter& out) {
+  size_t bytes = 0;
+  for (const auto& [path, text] : project.texts)
+    bytes += path.size() + text.size();
+  if (bytes > compose::kMaxComposeFileBytes)
+    return session.Progress(
+        "warning: the Compose files exceed 1 MiB in all, so the version does "
+        "not keep them");
+  out.PutEach("files", project.texts,
+              [](const auto& file, marathon::ObjectWriter& item) {
+                item.Put("path", file.first).Put("content", file.second);
+              });
+}
+
 }  // namespace
 
 const char ComposeDeploy::kUsage[] = R"(
@@ -59,10 +75,11 @@ becomes the app /shop/web. No volume is ever deleted.
   --replace-volumes       lets a service leave the volume that has its data
   --pull                  upgrades the services whose images' tags have moved
   --skip-docker-socket    leaves out the services that need Docker's socket
-  --import=DIRECTORY      copies this mounted directory into a volume, once,
-                          instead of uploading it read-only; may be repeated
+  --import=PATH           copies this mounted directory or file into a volume,
+                          once, instead of uploading it; may be repeated
   --registry=HOST[/PATH]  builds images, and pushes them there
   --builder=PROGRAM       buildah or docker; by default the first that exists
+  --commit=TEXT           the commit of these files, which the version shows
   --print                 prints the apps as JSON, without asking the cluster
 )";
 
@@ -80,6 +97,7 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
   session.AddListFlag(&options_.imported, "import");
   session.AddFlag(&builder_, "builder");
   session.AddFlag(&print_, "print");
+  session.AddFlag(&commit_, "commit");
 }
 
 bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
@@ -102,8 +120,8 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
     load_.files.insert(load_.files.end(), found.begin(), found.end());
   }
   const bool has_flags =
-      !options_.imported.empty() || print_ || options_.pull ||
-      options_.skip_docker_socket || remove_orphans_ ||
+      !options_.imported.empty() || print_ || !commit_.empty() ||
+      options_.pull || options_.skip_docker_socket || remove_orphans_ ||
       options_.replace_volumes || !load_.with_dependencies ||
       !(load_.name + options_.registry + builder_).empty() ||
       load_.env_files.size() + load_.profiles.size() + load_.services.size() >
@@ -127,8 +145,8 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
 }
 
 bool ComposeDeploy::TakesService(const std::string& name) {
-  if (print_ || remove_orphans_ || !load_.services.empty() ||
-      !options_.imported.empty())
+  if (print_ || remove_orphans_ || !commit_.empty() ||
+      !load_.services.empty() || !options_.imported.empty())
     session_.FailUsage("one of the flags applies only to 'mesos deploy'");
   const auto project = LocalProject(session_.shell());
   load_.with_dependencies = true;
@@ -163,9 +181,9 @@ void ComposeDeploy::CheckImportsAreMounted() {
     }
   }
   for (const std::string& path : options_.imported) {
-    if (!mounted.contains(path) || files_.IsRegularFile(path))
+    if (!mounted.contains(path))
       session_.Fail("--import: no service mounts " + Printable(path) +
-                    " as a directory of the project; correct the path");
+                    " as a path of the project; correct the path");
   }
 }
 
@@ -202,8 +220,12 @@ bool ComposeDeploy::AskForImports() {
                                compose::RelativePath(project_.directory, path),
                                "? Yes copies it into a volume, once; no "
                                "uploads it read-only at each deployment."));
-    if (session_.shell().Confirm(question).value_or(false))
-      options_.imported.push_back(path);
+    const std::optional<bool> answer = session_.shell().Confirm(question);
+    if (answer == true) options_.imported.push_back(path);
+    if (answer)
+      session_.Note(
+          absl::StrCat("To keep this answer, give the mount 'x-import: ",
+                       *answer ? "true" : "false", "'."));
   }
   return options_.imported.size() > named;
 }
@@ -231,6 +253,16 @@ void ComposeDeploy::InspectCluster() {
     cluster.stores_secrets =
         std::ranges::count(info.config.features, "secrets") > 0;
   }
+  const auto project = session_.Marathon(
+      {.target = absl::StrCat(client::ProjectList::kPath, "/",
+                              compose::IdSegment(project_.name))});
+  const json::Value facts = absl::IsNotFound(project.status())
+                                ? json::Value()
+                                : session_.Check(project);
+  cluster.predates_3_3 = !facts["features"].is_array();
+  cluster.shared_paths.clear();
+  for (const json::Value& path : facts["sharedPaths"].items())
+    cluster.shared_paths.emplace_back(path.AsString());
   if (session_.HasMaster()) InspectMaster();
 }
 
@@ -357,12 +389,19 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
   const std::string id = "/" + compose::IdSegment(project_.name);
   const std::string path = client::ProjectList::kPath + id;
   const auto stored = session_.Marathon({.target = path});
-  if (absl::IsNotFound(stored.status()))
+  if (!absl::IsNotFound(stored.status())) session_.Check(stored);
+  const bool keeps_files = stored.ok() && (*stored)["features"].is_array();
+  if (!keeps_files && (has_jobs() || !commit_.empty()))
+    session_.Fail(
+        "'x-schedule' and --commit need a Marathon of release 3.3 or later; "
+        "upgrade the cluster, or leave them out");
+  if (!stored.ok())
     return ProjectAsApps(session_, id, translation_, options_, remove_orphans_);
-  session_.Check(stored);
+  moves_marathon_ = keeps_files && MustMoveMarathon(session_, translation_);
   file.target =
       absl::StrCat(path, QueryOfVerifiedRoute(options),
-                   options_.replace_volumes ? "replaceVolumes=true&" : "");
+                   options_.replace_volumes ? "replaceVolumes=true&" : "",
+                   moves_marathon_ ? "movesMarathon=true&" : "");
   file.body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
     const auto put = [&](const char* key, const auto& names) {
       out.Put(key, std::vector(names.begin(), names.end()));
@@ -377,8 +416,16 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
       imported.push_back(volume);
     out.PutIfSet("importedVolumes", imported);
     out.Put("removeOrphans", remove_orphans_);
+    out.PutIfSet("commit", commit_);
+    if (keeps_files) WriteComposeFiles(session_, project_, out);
   });
   return file;
+}
+
+bool ComposeDeploy::has_jobs() const {
+  return std::ranges::any_of(project_.selected, [this](const auto& name) {
+    return project_.root["services"][name].members.contains("x-schedule");
+  });
 }
 
 void ComposeDeploy::PlacePins() {

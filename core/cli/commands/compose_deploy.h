@@ -41,11 +41,14 @@ class ComposeDeploy {
   // Build, with their files packed.
   DefinitionFile Request(std::vector<Definition> services,
                          const DeployOptions& options);
+  // Whether MoveMarathon must precede that request.
+  bool moves_marathon() const { return moves_marathon_; }
   // Stores the secrets that the cluster lacks.
   void StoreSecrets();
   // Fills the new volumes that stand for directories with data.
   void ImportDirectories(const ImportDirectory& import);
   bool has_imports() const { return !translation_.imports.empty(); }
+  bool has_jobs() const;
   // Creates the volumes that tie services to the agents with their host paths.
   void PlacePins();
 
@@ -63,10 +66,12 @@ class ComposeDeploy {
   compose::LoadOptions load_;
   compose::TranslateOptions options_;
   std::string builder_;
+  std::string commit_;
   bool remove_orphans_ = false;
   bool print_ = false;
   bool dry_run_ = false;
   bool has_asked_for_imports_ = false;
+  bool moves_marathon_ = false;
 
   compose::Report report_;
   compose::Project project_;

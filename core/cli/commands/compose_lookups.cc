@@ -9,7 +9,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/cli/compose/app.h"
+#include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
@@ -56,7 +58,8 @@ struct LookupResults {
 
 // Repeats the request until no result is pending.
 std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
-                                      std::map<std::string, json::Value> open) {
+                                      std::map<std::string, json::Value> open,
+                                      bool is_optional = false) {
   const std::string target =
       absl::StrCat(path, "?lookup=", session.environment().random().Uuid());
   const io::Instant began = session.clock().Now();
@@ -71,8 +74,9 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
          .body = absl::StrCat(R"({"services":)",
                               json::ToText(json::Value(apps)), "}")});
     const io::Duration waited = session.clock().Now() - began;
-    if (absl::IsNotFound(answer.status()))
-      break;  // Marathon 3.1 lacks the route.
+    // Marathon 3.1 lacks the route.
+    if (absl::IsNotFound(answer.status()) || (is_optional && !answer.ok()))
+      break;
     if (!absl::IsUnavailable(answer.status()) || waited > kLookupOutageLimit) {
       const LookupResults all = session.Check(answer);
       for (const LookupResult& each : all.results) {
@@ -93,6 +97,19 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
   }
   for (const auto& [name, app] : open) results.push_back({name, "unsupported"});
   return results;
+}
+
+// A warning leaves out the image's name, which it has already, and the
+// registry client's own words, which follow the advice.
+std::string ShortCause(std::string message) {
+  constexpr absl::string_view kEndOfName = "': ";
+  const size_t name = message.find("Failed to pull image '");
+  if (const size_t end = message.find(kEndOfName.data(), name);
+      end != message.npos)
+    message.erase(name, end + kEndOfName.size() - name);
+  const size_t advice = message.find("; ");
+  return message.ends_with(')') ? message.substr(0, message.find(" (", advice))
+                                : message;
 }
 
 absl::Status TryDefinition(Session& session, const json::Value& app) {
@@ -152,6 +169,7 @@ void WarnOfClosedUdpPorts(Session& session) {
 void LookUpImages(Session& session, const std::string& group,
                   const compose::Translation& draft, bool dry_run,
                   compose::TranslateOptions& options) {
+  std::map<std::string, std::vector<std::string>> unresolved;  // By cause.
   for (LookupResult& each : AwaitLookup(session, "/v2/quorate/images" + group,
                                         draft.image_questions)) {
     compose::ImageAnswer& answer = options.images[each.name];
@@ -167,14 +185,43 @@ void LookUpImages(Session& session, const std::string& group,
       answer.error = each.message;
       if (dry_run && each.state == "refused")
         answer.error += "; --print checks the files without looking up images";
+    } else if (!answer.image) {
+      unresolved[ShortCause(each.message)].push_back(each.name);
     } else if (!each.message.empty()) {
-      session.Progress(Printable(absl::StrCat(
-          "warning: ", each.name,
-          answer.image
-              ? ": "
-              : " is not resolved, so its digest and VOLUMEs are unknown: ",
-          each.message)));
+      session.Progress(Printable(absl::StrCat("warning: ", each.name, ": ",
+                                              ShortCause(each.message))));
     }
+  }
+  for (const auto& [cause, names] : unresolved) {
+    session.Progress(Printable(
+        absl::StrCat("warning: ", absl::StrJoin(names, ", "),
+                     names.size() == 1 ? " is not resolved, so its digest"
+                                       : " are not resolved, so their digests",
+                     " and VOLUMEs are unknown: ", cause)));
+  }
+}
+
+void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions) {
+  for (Definition& job : definitions) {
+    const std::string name(job.value["container"]["image"].AsString());
+    if (job.kind != Definition::Kind::kJob || name.empty() ||
+        session.FindMarathon() == nullptr)
+      continue;
+    // The beginning of a job's name is that of its team's group.
+    const std::string group = "/" + compose::IdSegment(job.name.substr(
+                                        0, job.name.find_first_of("-.")));
+    compose::App question(group + "/job");
+    question.image().name = name;
+    const json::Value app = session.Check(question.ToJson());
+    // Jobs need no Marathon, and their user may have no rights there.
+    const LookupResult result =
+        AwaitLookup(session, "/v2/quorate/images" + group, {{name, app}},
+                    /*is_optional=*/true)
+            .front();
+    if (result.state == "refused")
+      job.ignored.push_back(Printable(absl::StrCat(
+          job.name,
+          ": its runs will fail for lack of their image: ", result.message)));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/cli/commands/session.h"
 #include "core/cli/compose/translate.h"
+#include "core/cli/definitions/definitions.h"
 
 namespace quorate::cli::commands {
 
@@ -20,6 +21,10 @@ void LookUpImages(Session& session, const std::string& group,
 void LookUpHostPaths(Session& session, const std::string& group,
                      const compose::Translation& draft,
                      compose::TranslateOptions& options);
+
+// Adds a warning to each job whose image its registry refuses. It may still be
+// pushed before the job is due.
+void CheckImagesOfJobs(Session& session, std::vector<Definition>& definitions);
 
 struct MovedTags {
   // Partial definitions with the new digests.

@@ -12,8 +12,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/compose_deploy.h"
+#include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/local_files.h"
+#include "core/cli/commands/marathon_port.h"
+#include "core/cli/commands/names.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
@@ -25,13 +29,14 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] FILE...
+constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] [[-f] FILE...]
 
 Creates or replaces the apps, pods, groups and Chronos jobs in each FILE, which
 holds JSON or YAML. A directory stands for the .json, .yaml and .yml files below
 it, and '-' for standard input. Fields that a definition leaves out return to
 their defaults, and a group loses the apps that it does not list. The `files` of
-an app are uploaded if they have changed.
+an app are uploaded if they have changed. The default is the Compose project of
+this directory.
 
 The command succeeds once the new instances have stayed up. If one fails, it
 returns to the old version and exits with 3. A service that stops first, such as
@@ -132,6 +137,27 @@ std::vector<Definition> LoadDefinitions(Session& session,
                               name, "}"));
   }
   return all;
+}
+
+std::vector<std::string> ParseDeployPaths(Session& session) {
+  std::vector<std::string> paths;
+  session.AddListFlag(&paths, "file");
+  session.AddLetter('f', "file");
+  session.AddLetter('p', "project");
+  const std::vector<std::string> words = session.Parse(
+      {(ChangeFlags::Usage(kDeployUsage) + ComposeDeploy::kUsage).c_str(), 0,
+       SIZE_MAX});
+  if (paths.empty() && words.empty() && RequiredNames(session) > 0)
+    session.FailUsage(
+        "an argument is missing: this directory has no compose.yaml, so name "
+        "a FILE");
+  if (paths.empty())
+    return words.empty() ? std::vector<std::string>{"."} : words;
+  if (!words.empty() || std::ranges::count(paths, "") > 0)
+    session.FailUsage(
+        "write -f before each file or before none; --service=NAME deploys one "
+        "service");
+  return paths;
 }
 
 // Like the original, Chronos answers 400 for a job that it does not have.
@@ -279,8 +305,19 @@ std::string AwaitPublishedPorts(Session& session,
 
 [[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
                                 const DeployOptions& options,
-                                const std::vector<std::string>& warnings) {
+                                const std::vector<std::string>& warnings,
+                                bool has_jobs) {
   DeployResult result = RunDeployment(session, project, options);
+  if (has_jobs && result.kind == DeployResult::Kind::kSucceeded &&
+      !options.dry_run && !options.detach) {
+    if (const std::string obstacle = AwaitProjectJobs(session, project.ids);
+        !obstacle.empty()) {
+      result.kind = DeployResult::Kind::kFailed;
+      result.message =
+          "the project runs, but a job of it is not scheduled yet.\n" +
+          obstacle;
+    }
+  }
   if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
       !options.detach && std::ranges::any_of(result.warnings, NamesTakenPort)) {
     if (const std::string taken = AwaitPublishedPorts(session, project);
@@ -347,9 +384,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
   session.AddFlag(&strict, "strict");
   session.AddFlag(&keep_instances, "keep_instances");
   session.AddFlag(&replace_root, "replace_root");
-  const std::vector<std::string> paths = session.Parse(
-      {(ChangeFlags::Usage(kDeployUsage) + ComposeDeploy::kUsage).c_str(), 1,
-       SIZE_MAX});
+  const std::vector<std::string> paths = ParseDeployPaths(session);
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
   options.strict = strict;
@@ -363,6 +398,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
       is_compose
           ? compose.Translate(strict, options.dry_run)
           : LoadDefinitions(session, paths, ParseVariables(session, variables));
+  CheckImagesOfJobs(session, definitions);
   std::vector<std::string> warnings;
   for (const Definition& definition : definitions) {
     for (const std::string& sentence : definition.ignored) {
@@ -378,13 +414,18 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
   if (is_compose) {
     const DeployPlan plan = {
         {compose.Request(std::move(definitions), options)}};
+    if (!options.dry_run && compose.moves_marathon()) {
+      CheckAllParts(session, plan, options);
+      MoveMarathon(session);
+    }
     if (!options.dry_run) compose.StoreSecrets();
     if (!options.dry_run) compose.PlacePins();
     if (!options.dry_run && compose.has_imports()) {
       CheckAllParts(session, plan, options);
       compose.ImportDirectories(import);
     }
-    DeployProject(session, plan.deployments.front(), options, warnings);
+    DeployProject(session, plan.deployments.front(), options, warnings,
+                  compose.has_jobs());
   }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
             warnings);

@@ -1,16 +1,20 @@
 #include "core/cli/commands/names.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/compose/cluster_state.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
+#include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::cli::commands {
@@ -55,6 +59,8 @@ absl::StatusOr<json::Value> ListOf(Session& session, Session::Client* framework,
                                    const char* target) {
   if (framework == nullptr) {
     if (session.search_error().ok()) return json::Value();
+    if (client::HttpStatusOf(session.search_error()) == 401)
+      return session.search_error();
     return absl::FailedPreconditionError(
         absl::StrCat("the masters could not be asked for Marathon and Chronos; "
                      "name them with --marathon and --chronos: ",
@@ -191,7 +197,9 @@ Workload FindApp(Session& session, const std::string& word) {
       session
           .Check(session.AskMarathon<client::AppList>({.target = kAppsTarget}))
           .source;
-  return session.Check(FindAmong(session, word, ListWorkloads(apps, {})));
+  const auto found = FindAmong(session, word, ListWorkloads(apps, {}));
+  if (!found.ok()) FailIfReplica(session, word);
+  return session.Check(found);
 }
 
 Workload FindJob(Session& session, const std::string& word) {
@@ -200,7 +208,27 @@ Workload FindJob(Session& session, const std::string& word) {
           .Check(session.AskChronos<client::JobSummaryList>(
               {.target = kJobsTarget}))
           .source;
-  return session.Check(cli::FindWorkload(word, ListWorkloads({}, jobs)));
+  const std::vector<Workload> all = ListWorkloads({}, jobs);
+  const absl::StatusOr<Workload> found = cli::FindWorkload(word, all);
+  if (found.ok()) return *found;
+  const absl::StatusOr<Workload> of_service =
+      cli::FindWorkload(JobNameOf(session, word), all);
+  return session.Check(of_service.ok() ? of_service : found);
+}
+
+Workload RunsOf(Session& session, Workload workload) {
+  const std::string job(workload.summary["job"].AsString());
+  if (workload.is_job() || job.empty() ||
+      !workload.app().deployment_id.empty() || session.FindChronos() == nullptr)
+    return workload;
+  return FindWorkload(session, kJobPrefix + job).value_or(std::move(workload));
+}
+
+std::string JobNameOf(Session& session, const std::string& word) {
+  const std::string id = IdOfService(session.shell(), word);
+  return id.empty() && MayBeJob(word)
+             ? word
+             : wire::JobOfService(id.empty() ? word : id);
 }
 
 absl::StatusOr<client::Answer<client::RunList>> FetchRuns(Session& session,
@@ -250,6 +278,30 @@ absl::StatusOr<Selection> SelectAtFrameworks(Session& session,
   if (owner.empty()) return Selection{workload.FullName(), tasks};
   std::erase_if(tasks, [&name](const auto& task) { return task.id != name; });
   return Selection{"", tasks};
+}
+
+absl::StatusOr<std::vector<TaskSummary>> TasksAtFrameworks(
+    Session& session, const std::vector<std::string>& full_names) {
+  json::Value apps;
+  json::Value jobs;
+  if (std::ranges::any_of(full_names, MayBeApp)) {
+    ASSIGN_OR_RETURN(apps, ListOf<client::AppList>(
+                               session, session.FindMarathon(), kAppsTarget));
+  }
+  if (!std::ranges::all_of(full_names, MayBeApp)) {
+    ASSIGN_OR_RETURN(jobs, ListOf<client::JobSummaryList>(
+                               session, session.FindChronos(), kJobsTarget));
+  }
+  std::vector<TaskSummary> tasks;
+  for (const Workload& each : ListWorkloads(apps, jobs)) {
+    if (std::ranges::count(full_names, each.FullName()) == 0) continue;
+    const absl::StatusOr<json::Value> answer = FetchTasks(session, each);
+    if (absl::IsNotFound(answer.status())) continue;
+    RETURN_IF_ERROR(answer.status());
+    std::ranges::move(TasksInAnswer(*answer, each.summary),
+                      std::back_inserter(tasks));
+  }
+  return tasks;
 }
 
 void ListNames(Session& session) {

@@ -24,6 +24,10 @@ absl::StatusOr<Workload> FindWorkload(Session& session,
 // also names another app or a job.
 std::string ExpandServiceName(Session& session, const std::string& word);
 
+// The path of the volume or the service that `word` names in the project of the
+// working directory, or else `word`. Volumes at /`word` have precedence.
+std::string ExpandVolumeName(Session& session, const std::string& word);
+
 // The Compose project in the working directory. It is incomplete if its files
 // have errors.
 std::optional<compose::Project> LocalProject(Shell& shell);
@@ -37,12 +41,21 @@ std::string NameOrLocalProject(Session& session,
 // These fail unless there is such an app or pod, or such a job.
 Workload FindApp(Session& session, const std::string& word);
 Workload FindJob(Session& session, const std::string& word);
+// The job of a scheduled service, once it is deployed; otherwise `workload`.
+Workload RunsOf(Session& session, Workload workload);
+// If `word` may name a service, the name that its job would have; else `word`.
+std::string JobNameOf(Session& session, const std::string& word);
 
 absl::StatusOr<client::Answer<client::RunList>> FetchRuns(Session& session,
                                                           const Workload& job);
 // The checked answer to an app's /tasks, a pod's ::status or a job's /runs.
 absl::StatusOr<json::Value> FetchTasks(Session& session,
                                        const Workload& workload);
+
+// The tasks that Marathon and Chronos list for those of `full_names` that
+// exist.
+absl::StatusOr<std::vector<TaskSummary>> TasksAtFrameworks(
+    Session& session, const std::vector<std::string>& full_names);
 
 // `mesos names`.
 void ListNames(Session& session);

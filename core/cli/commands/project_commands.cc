@@ -1,5 +1,8 @@
 #include "core/cli/commands/project_commands.h"
 
+#include <algorithm>
+#include <chrono>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -28,7 +31,92 @@ project of this directory.
 
 )";
 
+constexpr char kFilesUsage[] = R"(usage: mesos files [flags] [PROJECT [VERSION]]
+
+Prints the Compose files from which a project was deployed, as they were before
+variables were replaced. The defaults are the project of this directory and its
+current version; 'mesos history' lists the others. If there are several files,
+each is a YAML document that begins with its path.
+
+  --path=PATH       prints only this file
+)";
+
+constexpr io::Duration kTimeToScheduleJobs = std::chrono::seconds(30);
+
+std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
+  if (files.size() == 1) return files.front().content;
+  std::string text;
+  for (const client::ProjectFile& file : files) {
+    absl::StrAppend(&text, "--- # ", Printable(file.path), "\n", file.content,
+                    file.content.ends_with('\n') ? "" : "\n");
+  }
+  return text;
+}
+
 }  // namespace
+
+void ShowProjectFiles(Session& session) {
+  std::string path;
+  session.AddFlag(&path, "path");
+  const auto words = session.Parse({kFilesUsage, RequiredNames(session), 2});
+  const client::Project project = session.Check(
+      FindProject(session, NameOrLocalProject(session, words), "?embed=files"));
+  const std::string number =
+      words.size() > 1 ? words[1] : absl::StrCat(project.version);
+  const auto version = std::ranges::find_if(project.versions, [&](auto& each) {
+    return absl::StrCat(each.number) == number;
+  });
+  const std::string subject =
+      Printable(absl::StrCat("version ", number, " of ", project.id));
+  if (version == project.versions.end()) {
+    session.Fail(
+        project.version == 0
+            ? "the project's first deployment has not ended; wait for it"
+            : absl::StrCat("there is no ", subject, "; 'mesos history ",
+                           project.id, "' lists the versions"));
+  }
+  std::vector<client::ProjectFile> files = version->files;
+  if (files.empty())
+    session.Fail(subject +
+                 " has no files; release 3.3 and later keep them "
+                 "from the next 'mesos deploy'");
+  std::erase_if(files, [&](const client::ProjectFile& file) {
+    return !path.empty() && file.path != path;
+  });
+  if (files.empty())
+    session.Fail(absl::StrCat(subject, " has no file '", Printable(path),
+                              "'; leave out --path to see them all"));
+  if (version->differs_from_files)
+    session.Note(absl::StrCat("warning: some services in ", subject,
+                              " were not deployed from these files"));
+  if (session.json()) return session.Show(version->source, {});
+  session.Write(Shell::kStdout, TextOfFiles(files));
+}
+
+std::string AwaitProjectJobs(Session& session,
+                             const std::vector<std::string>& services) {
+  const std::string id(marathon::ParentId(services.front()));
+  const io::Instant deadline = session.clock().Now() + kTimeToScheduleJobs;
+  for (;; session.Sleep(std::chrono::milliseconds(200))) {
+    const auto project = FindProject(session, id);
+    std::string obstacle(project.status().message());
+    std::vector<std::string> lines;
+    for (const client::ProjectJob& job :
+         project.value_or(client::Project()).jobs) {
+      if (!job.obstacle.empty())
+        obstacle = absl::StrCat(job.service, ": ", job.obstacle);
+      if (!job.stopped)
+        lines.push_back(
+            absl::StrCat("job ", job.name, " runs at '", job.cron, "' in ",
+                         job.time_zone.empty() ? "UTC" : job.time_zone));
+    }
+    if (obstacle.empty()) {
+      for (const std::string& line : lines) session.Progress(Printable(line));
+    }
+    if (obstacle.empty() || session.clock().Now() > deadline)
+      return Printable(obstacle);
+  }
+}
 
 void ShowProjects(Session& session) {
   session.Parse({kProjectsUsage});
@@ -63,12 +151,13 @@ void StartProject(Session& session) {
 }
 
 absl::StatusOr<client::Project> FindProject(Session& session,
-                                            const std::string& word) {
+                                            const std::string& word,
+                                            const char* query) {
   const std::string id = marathon::ResolveId(
       absl::StrContains(word, '/') ? word : compose::IdSegment(word));
   if (MayBeApp(word) && marathon::ValidateId(id).ok()) {
     const auto list = session.AskMarathon<client::ProjectList>(
-        {.target = client::ProjectList::kPath + client::IdPath(id)});
+        {.target = client::ProjectList::kPath + client::IdPath(id) + query});
     if (list.ok() && !list->projects.empty() && list->projects[0].id == id)
       return list->projects[0];
     if (!list.ok() && !absl::IsNotFound(list.status()) &&
@@ -93,11 +182,16 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
 }
 
 void ShowProjectHistory(Session& session, const client::Project& project) {
-  Table table(
-      {{"VERSION", Table::Align::kRight}, {"TIME"}, {"STATE"}, {"CHANGE"}});
+  Table table({{"VERSION", Table::Align::kRight},
+               {"TIME"},
+               {"USER"},
+               {"COMMIT"},
+               {"STATE"},
+               {"CHANGE"}});
   for (const client::ProjectVersion& each : project.versions) {
     const bool is_current = each.number == project.version;
     table.Add({absl::StrCat(each.number), Printable(each.time),
+               Printable(each.user), Printable(each.commit.substr(0, 12)),
                absl::StrCat(is_current ? "current" : "",
                             is_current && each.interrupted ? ", " : "",
                             each.interrupted ? "interrupted" : ""),

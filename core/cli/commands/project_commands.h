@@ -4,6 +4,7 @@
 #define QUORATE_CORE_CLI_COMMANDS_PROJECT_COMMANDS_H_
 
 #include <string>
+#include <vector>
 
 #include "core/cli/commands/session.h"
 #include "core/cli/deploy/deployer.h"
@@ -12,11 +13,13 @@
 namespace quorate::cli::commands {
 
 void ShowProjects(Session& session);
+void ShowProjectFiles(Session& session);
 void StartProject(Session& session);
 
 // NotFound unless `word` names a project that the user may read.
 absl::StatusOr<client::Project> FindProject(Session& session,
-                                            const std::string& word);
+                                            const std::string& word,
+                                            const char* query = "");
 
 // The project that `word` names, after the search for an app or a job has ended
 // with `error`. Fails with that error if there is none.
@@ -24,6 +27,11 @@ client::Project FindProjectInstead(Session& session, const std::string& word,
                                    const absl::Status& error);
 
 void ShowProjectHistory(Session& session, const client::Project& project);
+
+// Follows the deployment of these services of one project. Waits until Chronos
+// has the project's jobs, and lists them. Returns what is in the way, or "".
+std::string AwaitProjectJobs(Session& session,
+                             const std::vector<std::string>& services);
 
 // `verb` is "stop", "start" or "restart".
 [[noreturn]] void SwitchProject(Session& session,

@@ -12,9 +12,11 @@
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/job_views.h"
+#include "core/cli/table.h"
 #include "core/cli/why/why_view.h"
 #include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
@@ -40,21 +42,23 @@ constexpr char kJobsUsage[] = R"(usage: mesos jobs [flags] [JOB]
 Lists the jobs of Chronos, or the recent runs of JOB.
 )";
 
-constexpr char kShowUsage[] = R"(usage: mesos show [flags] NAME
+constexpr char kShowUsage[] = R"(usage: mesos show [flags] [NAME]
 
 Shows the state, the definition and the tasks of an app, a pod or a job. With
---json, prints the whole definition, which 'mesos deploy' accepts.
+--json, prints the whole definition, which 'mesos deploy' accepts. For a project,
+by default that of this directory, shows the state of each service.
 )";
 
-constexpr char kHistoryUsage[] = R"(usage: mesos history [flags] NAME
+constexpr char kHistoryUsage[] = R"(usage: mesos history [flags] [NAME]
 
 Lists the versions of an app, a pod or a Compose project with what each changed,
-or the recent runs of a job.
+or the recent runs of a job. The default is the project of this directory.
 )";
 
-constexpr char kWhyUsage[] = R"(usage: mesos why [flags] NAME
+constexpr char kWhyUsage[] = R"(usage: mesos why [flags] [NAME]
 
-Explains why a service, an app, a job or a task does not run.
+Explains why a service, an app, a job or a task does not run. For a project, by
+default that of this directory, explains each service.
 
 For operators of Mesos: NAME may also be the id or name of a framework that gets
 no offers.
@@ -99,6 +103,29 @@ void ExplainWorkload(Session& session, const Workload& workload) {
                   runs));
 }
 
+// The NAME of a command that takes one, and that only reads.
+std::string ParseViewedName(Session& session, const char* usage) {
+  return ServiceIfReplica(
+      session, NameOrLocalProject(
+                   session, session.Parse({usage, RequiredNames(session), 1})));
+}
+
+void ShowWholeProject(Session& session, const client::Project& project,
+                      bool explains) {
+  const auto apps = session.Check(session.AskMarathon<client::AppList>(
+      {.target = "/v2/quorate/apps" + client::IdPath(project.id)}));
+  std::vector<std::string> lines = {Printable(absl::StrCat(
+      project.id, ": ", project.status, ", version ", project.version, ", ",
+      project.available, " of ", project.instances, " instances available"))};
+  if (!explains) AppendBlock(AppsLines(apps), lines);
+  for (const Workload& app : ListWorkloads(apps.source, {})) {
+    if (explains) AppendBlock(AppStateLines(session, app), lines);
+  }
+  json::Value::Object answer = project.source.members();
+  answer["apps"] = apps.source["apps"];
+  session.Show(json::Value(std::move(answer)), lines);
+}
+
 // Returns false if `word` names no single task.
 bool ExplainTask(Session& session, const std::string& word) {
   const auto selection = SelectTasks(
@@ -138,8 +165,10 @@ json::Value::Array FetchVersions(Session& session, const Workload& app) {
 void ShowApps(Session& session) {
   const auto words = session.Parse({kAppsUsage, 0, 1});
   const auto apps = session.Check(session.AskMarathon<client::AppList>(
-      {.target = "/v2/quorate/apps" +
-                 (words.empty() ? "" : client::IdPath(words[0]))}));
+      {.target = "/v2/quorate/apps" + (words.empty()
+                                           ? ""
+                                           : client::IdPath(ExpandServiceName(
+                                                 session, words[0])))}));
   session.Show(apps.source, AppsLines(apps));
 }
 
@@ -151,14 +180,22 @@ void ShowJobs(Session& session) {
     return session.Show(jobs.source, JobLines(jobs));
   }
   const auto runs = session.Check(FetchRuns(
-      session, {Workload::Kind::kJob,
-                std::string(absl::StripPrefix(words[0], kJobPrefix))}));
+      session,
+      JobNameOf(session, words[0]) != words[0]
+          ? FindJob(session, words[0])
+          : Workload{Workload::Kind::kJob,
+                     std::string(absl::StripPrefix(words[0], kJobPrefix))}));
   session.Show(runs.source, RunLines(WithHostNames(session, runs)));
 }
 
 void ShowWorkload(Session& session) {
-  const Workload workload = session.Check(
-      FindWorkload(session, session.Parse({kShowUsage, 1, 1})[0]));
+  const std::string word = ParseViewedName(session, kShowUsage);
+  const absl::StatusOr<Workload> found = FindWorkload(session, word);
+  if (!found.ok())
+    return ShowWholeProject(session,
+                            FindProjectInstead(session, word, found.status()),
+                            /*explains=*/false);
+  const Workload& workload = *found;
   const json::Value definition = FetchDefinition(session, workload);
   const json::Value tasks =
       WithHostNames(session, session.Check(FetchTasks(session, workload)));
@@ -185,7 +222,7 @@ void ShowWorkload(Session& session) {
 }
 
 void ShowHistory(Session& session) {
-  const std::string word = session.Parse({kHistoryUsage, 1, 1})[0];
+  const std::string word = ParseViewedName(session, kHistoryUsage);
   const absl::StatusOr<Workload> found = FindWorkload(session, word);
   if (!found.ok())
     return ShowProjectHistory(
@@ -205,7 +242,7 @@ void ShowHistory(Session& session) {
 void Why(Session& session) {
   std::optional<std::string> role;
   session.AddFlag(&role, "role");
-  const std::string word = session.Parse({kWhyUsage, 1, 1})[0];
+  const std::string word = ParseViewedName(session, kWhyUsage);
   absl::StatusOr<json::Value> report = absl::NotFoundError("");
   const bool asks_master =
       role || (session.HasMaster() && MayBeApp(word) && !word.starts_with("/"));
@@ -222,7 +259,13 @@ void Why(Session& session) {
                         WhyLines(WithHostNames(session, offers)));
   }
   const absl::StatusOr<Workload> workload = FindWorkload(session, word);
-  if (workload.ok()) return ExplainWorkload(session, *workload);
+  if (workload.ok())
+    return ExplainWorkload(session, RunsOf(session, *workload));
+  if (absl::IsNotFound(workload.status()) &&
+      session.FindMarathon() != nullptr) {
+    if (const auto project = FindProject(session, word); project.ok())
+      return ShowWholeProject(session, *project, /*explains=*/true);
+  }
   if (!asks_master) session.Fail(workload.status().message());
   if (absl::IsNotFound(report.status()) && ExplainTask(session, word)) return;
   session.Fail(absl::StrCat(workload.status().message(), "\n",

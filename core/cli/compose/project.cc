@@ -216,6 +216,9 @@ class Loader {
   std::vector<Node> LoadDocuments(const std::string& path, const Scope& scope,
                                   const Node& user) {
     const Node file = ReadText(path, user);
+    if (std::pair text(RelativePath(project_.directory, path), file.text);
+        std::ranges::count(project_.texts, text) == 0)
+      project_.texts.push_back(std::move(text));
     std::vector<Node> documents;
     for (const YamlNode& yaml : Parse(file)) {
       Node node = Interpolate(yaml, file, LookupIn(scope.variables));

@@ -7,8 +7,10 @@
 #ifndef QUORATE_CORE_CLI_COMPOSE_PROJECT_H_
 #define QUORATE_CORE_CLI_COMPOSE_PROJECT_H_
 
+#include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -26,10 +28,21 @@ class Files {
   // A directory with only placeholders such as .gitkeep counts as empty.
   enum class Kind { kMissing, kFile, kEmptyDirectory, kDirectory };
 
+  struct Access {
+    uint32_t mode = 0;
+    uint32_t uid = 0;
+    uint32_t gid = 0;
+  };
+
   virtual ~Files() = default;
   virtual Kind KindOf(const std::string& path) const = 0;
   // May stop after more than kMaxComposeFileBytes.
   virtual absl::StatusOr<std::string> Read(const std::string& path) const = 0;
+  // That of `path`, and then those of the files and directories that its upload
+  // would have. Empty if they are not known.
+  virtual std::vector<Access> AccessOf(const std::string& /*path*/) const {
+    return {};
+  }
 };
 
 struct LoadOptions {
@@ -56,6 +69,9 @@ struct Project {
   Variables variables;
   // The name of the first file, unless it is a variant of compose.yaml.
   std::string stack_file;
+  // The Compose files as they were written, in the order in which they were
+  // read. Each has its path relative to `directory`, and its text.
+  std::vector<std::pair<std::string, std::string>> texts = {};
 };
 
 // The result is incomplete unless `report` is ok.

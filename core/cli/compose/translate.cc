@@ -17,6 +17,7 @@
 #include "core/cli/compose/networking.h"
 #include "core/cli/compose/process.h"
 #include "core/cli/compose/replicas.h"
+#include "core/cli/compose/schedule.h"
 #include "core/cli/compose/scheduling.h"
 #include "core/cli/compose/selection.h"
 #include "core/cli/compose/traefik.h"
@@ -201,7 +202,8 @@ class Translator {
   // itself.
   bool IsLeftOut(const std::string& name) const {
     return traefik_.Replaces(name) ||
-           (context_.options.skip_docker_socket &&
+           ((context_.options.skip_docker_socket ||
+             context_.root["x-skip-docker-socket"].Bool()) &&
             NeedsDocker(context_.project.root["services"][name]));
   }
 
@@ -237,6 +239,7 @@ class Translator {
     RecordFile(service, app);
     AddDependencies(service, app);
     TranslateScheduling(context_, service, app);
+    TranslateSchedule(context_, service, app);
     TranslateImage(context_, service, app);
     TranslateProcess(context_, service, app);
     TranslateNetworks(context_, service, app);

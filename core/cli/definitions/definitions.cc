@@ -79,6 +79,16 @@ std::vector<std::string> IgnoredSentences(const Definition& definition) {
   std::vector<std::string> sentences =
       marathon::DescribeIgnoredKeys(definition.value, ParserOf(definition.kind),
                                     is_answer, /*searches_format=*/true);
+  for (const Value& variable :
+       definition.value["environmentVariables"].items()) {
+    if (definition.kind != DefinitionKind::kJob ||
+        !absl::StrContains(variable["value"].AsString(), "${"))
+      continue;
+    sentences.push_back(absl::StrCat(
+        "the value of ", variable["name"].AsString(),
+        " keeps its '${', because a job file is not filled in from .env; use "
+        "${var.NAME} with --var, or a Compose service with 'x-schedule'"));
+  }
   for (std::string& each : sentences)
     each = Printable(absl::StrCat(definition.name, ": ", each));
   return sentences;

@@ -212,7 +212,8 @@ void AddApps(const client::AppList& apps, Part& part) {
   std::map<std::string, std::vector<std::string>> by_status;
   for (const client::AppSummary& app : apps.apps) {
     const std::string& status = app.status;
-    if (status == "Running" || status == "Suspended" || status == "Completed")
+    if (status == "Running" || status == "Suspended" || status == "Completed" ||
+        status == "Scheduled")
       continue;
     by_status[status].emplace_back(app.id);
   }

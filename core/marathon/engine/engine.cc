@@ -34,6 +34,7 @@
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/projects/one_off_leases.h"
+#include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/secret_watch.h"
@@ -46,6 +47,7 @@
 #include "core/marathon/engine/volumes/reservations.h"
 #include "core/marathon/engine/volumes/stranded.h"
 #include "core/marathon/engine/volumes/volume_survey.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/problem.h"
@@ -59,6 +61,8 @@
 #include "core/wire/agent_list.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/evacuation/power_off.h"
+#include "core/wire/project_jobs/names.h"
+#include "core/wire/project_jobs/project_jobs.pb.h"
 #include "core/wire/room/room.h"
 #include "core/wire/suspected_agents.h"
 #include "io/environment.h"
@@ -134,6 +138,7 @@ class Engine::Core final : public scheduler::Scheduler,
     deployer.set_routes(&routes);
     deployer.Recover();
     routes.Watch();
+    projects.set_observer(std::bind_front(&ProjectJobs::Update, &project_jobs));
     projects.Recover();
     leases.Recover();
     transfers.Recover();
@@ -226,7 +231,9 @@ class Engine::Core final : public scheduler::Scheduler,
   EarlyPulls early_pulls{context, calls};
   ImageLookups image_lookups{context, calls};
   PathLookups path_lookups{context, calls};
+  WrittenFiles written_files{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
+  ProjectJobs project_jobs{context, calls, file_sender};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
 };
@@ -242,6 +249,8 @@ void Engine::Core::RouteMessages() {
       wire::kSecretNames, bind_front(&SecretWatch::OnNames, &secret_watch));
   messages.FromMaster<wire::EvacuationRequest>(
       wire::kEvacuation, bind_front(&Evacuations::OnRequest, &evacuations));
+  messages.FromMaster<wire::ProjectJobsMessage>(
+      wire::kProjectJobs, bind_front(&ProjectJobs::OnMessage, &project_jobs));
   messages.FromMaster<wire::RoomAdvice>(
       wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
   messages.FromMaster<std::string>(
@@ -264,6 +273,7 @@ void Engine::Core::RouteMessages() {
         early_pulls.OnAnswer(agent_id, answer);
         image_lookups.OnAnswer(agent_id, answer);
         path_lookups.OnAnswer(agent_id, answer);
+        written_files.OnAnswer(agent_id, answer);
         sockets.OnAnswer(agent_id, answer);
         routes.OnAnswer(agent_id, answer);
         transfers.OnAnswer(agent_id, answer);
@@ -294,6 +304,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   tracker.OnSubscribed();
   volume_survey.OnSubscribed();
   secret_watch.OnSubscribed();
+  project_jobs.OnSubscribed();
   network.PublishAll(/*asked=*/false);
 }
 
@@ -570,6 +581,8 @@ void Engine::SetFloatingAddress(const std::string& address) {
 
 Projects& Engine::projects() { return core_->projects; }
 
+const ProjectJobs& Engine::project_jobs() const { return core_->project_jobs; }
+
 void Engine::AnswerMaster(
     const char* channel,
     std::function<std::string(const std::string&)> answer) {
@@ -583,6 +596,7 @@ void Engine::AnswerMaster(
 ImageLookups& Engine::image_lookups() { return core_->image_lookups; }
 
 PathLookups& Engine::path_lookups() { return core_->path_lookups; }
+WrittenFiles& Engine::written_files() { return core_->written_files; }
 
 std::set<int> Engine::AnsweringPorts(const Workload& workload) const {
   return core_->sockets.AnsweringPorts(workload);

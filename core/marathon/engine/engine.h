@@ -49,11 +49,13 @@ class PathLookups;
 class NameServers;
 class NamedVolumes;
 class StoredOperations;
+class ProjectJobs;
 class Projects;
 class Recorder;
 class RouteWatch;
 class Transfers;
 class VolumeSurvey;
+class WrittenFiles;
 
 struct Submitted {
   std::string deployment_id;
@@ -189,7 +191,9 @@ class Engine {
   FileStore& files();
   ImageLookups& image_lookups();
   PathLookups& path_lookups();
+  WrittenFiles& written_files();
   Projects& projects();
+  const ProjectJobs& project_jobs() const;
 
   // Answers each of the master's messages on `channel` with the result of
   // `answer`. It may be called once for each channel.

@@ -10,6 +10,7 @@
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/deployments/takeover.h"
+#include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
 #include "core/marathon/http/files.h"
@@ -131,7 +132,8 @@ WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
 }
 
 void WriteConsequence(const Consequence& each, ObjectWriter& out) {
-  out.Put("kind", each.kind == Consequence::Kind::kOutage ? "outage" : "data");
+  constexpr const char* kKinds[] = {"outage", "data", "exposure"};
+  out.Put("kind", kKinds[static_cast<int>(each.kind)]);
   out.Put("id", each.id).Put("message", each.sentence);
 }
 
@@ -222,6 +224,7 @@ Intent IntentOf(const Call& call, bool force_by_default) {
                 .strict = query.Flag("strict"),
                 .replace_volumes = query.Flag("replaceVolumes"),
                 .client_guards_volumes = IsFromCommand31(call)};
+  intent.moves_marathon = intent.dry_run && query.Flag("movesMarathon");
   if (intent.dry_run && !query.Last("force") && !force_by_default)
     intent.force.reset();
   return intent;
@@ -304,6 +307,8 @@ http::Response Acknowledge(const Call& call,
                            const SentencesById& of_admission) {
   if (!submitted.ok()) return ErrorResponse(submitted.status());
   PublishWhenDurable(call, submitted->change);
+  call.engine.projects().OnRequest(*submitted->change,
+                                   call.request.principal.value_or(""));
   http::Response response = render(*submitted);
   response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
   const WarningsById warnings = Joined(

@@ -3,15 +3,21 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/auth/secret_name.h"
 #include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/route_watch.h"
+#include "core/marathon/engine/projects/project_jobs.h"
+#include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/transfers.h"
@@ -21,6 +27,7 @@
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/views/services.h"
 #include "core/marathon/views/warnings.h"
+#include "core/problems/remedies.h"
 #include "core/problems/report.h"
 #include "core/problems/volumes.h"
 
@@ -95,10 +102,11 @@ void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
       !lacks_primary)
     return;
   const std::string& id = workload.id;
-  problems::Problem problem{.subject = "app:" + id,
-                            .remedy = "see 'mesos why " + id + "'",
-                            .owner = id,
-                            .host = census.silent_host};
+  problems::Problem problem{
+      .subject = "app:" + id,
+      .remedy = "see " + problems::Advice(problems::Remedy::kExplainApp, id),
+      .owner = id,
+      .host = census.silent_host};
   std::string reason = call.engine.WaitReason(workload);
   if (census.serving == 0 || lacks_primary) {
     problem.kind = "app_down";
@@ -143,6 +151,35 @@ void AddEndedWorkers(const Workload& workload, Found& out) {
        .owner = workload.id});
 }
 
+void AddUnscheduledJobs(const ProjectJobs& jobs, Found& out) {
+  for (const auto& [id, job] : jobs.all()) {
+    const std::string obstacle = jobs.ObstacleOf(id);
+    if (obstacle.empty()) continue;
+    out.push_back({.kind = "job_unscheduled",
+                   .subject = "app:" + id,
+                   .summary = absl::StrCat("the job ", id,
+                                           " is not scheduled as its project "
+                                           "says: ",
+                                           obstacle),
+                   .remedy = "see 'mesos status' and 'mesos version'",
+                   .owner = id,
+                   .grace = kChangeGrace});
+  }
+}
+
+void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
+  const std::set<std::string> paths =
+      call.engine.written_files().Poll(workload);
+  if (paths.empty()) return;
+  out.push_back({.kind = "upload_changed",
+                 .subject = "app:" + workload.id,
+                 .summary = absl::StrCat(
+                     workload.id, " has changed ", absl::StrJoin(paths, ", "),
+                     ", and that change ends with the instance"),
+                 .remedy = AdviceForWrittenFile(workload.id, *paths.begin()),
+                 .owner = workload.id});
+}
+
 void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {
   for (const std::string& name : CertifiedNamesOf(spec)) {
     const std::string error = call.issuer->ProblemOf(name);
@@ -171,15 +208,14 @@ problems::Problem SilentBalancer(const std::string& name,
   // The default name is that of the host, followed by the groups.
   const std::string host(
       absl::StripSuffix(problems::WithoutPort(name), "-external"));
-  return {.kind = "balancer_silent",
-          .subject = "host:" + host,
-          .summary = "the load balancer " + name + " does not report",
-          .remedy =
-              "start marathon-haproxy there; if it is gone for good, run "
-              "'mesos balancer --forget=" +
-              name + "'",
-          .part = name,
-          .host = address.empty() ? host : address};
+  return {
+      .kind = "balancer_silent",
+      .subject = "host:" + host,
+      .summary = "the load balancer " + name + " does not report",
+      .remedy = "start marathon-haproxy there; if it is gone for good, run " +
+                problems::Advice(problems::Remedy::kForgetBalancer, name),
+      .part = name,
+      .host = address.empty() ? host : address};
 }
 
 void AddBalancerProblems(const Call& call, problems::Findings& out) {
@@ -204,9 +240,8 @@ void AddNameServerProblems(const Call& call, Found& out) {
         {.kind = "name_server_silent",
          .subject = "host:" + address,
          .summary = "the name server on " + address + " does not report",
-         .remedy = "start marathon-dns there; if it is gone for good, run "
-                   "'mesos balancer --forget=" +
-                   name + "'",
+         .remedy = "start marathon-dns there; if it is gone for good, run " +
+                   problems::Advice(problems::Remedy::kForgetBalancer, name),
          .host = address,
          .grace = grace});
   };
@@ -249,10 +284,11 @@ void AddRouteProblem(const Call& call, const RunSpec& spec, bool has_balancers,
                      Found& out) {
   const std::string& id = spec.id;
   if (AddReportedRoute(call, id, out)) return;
-  problems::Problem problem{.kind = "app_route",
-                            .subject = "app:" + id,
-                            .remedy = "see 'mesos why " + id + "'",
-                            .owner = id};
+  problems::Problem problem{
+      .kind = "app_route",
+      .subject = "app:" + id,
+      .remedy = "see " + problems::Advice(problems::Remedy::kExplainApp, id),
+      .owner = id};
   const Workload& workload = *call.state().FindWorkload(id);
   std::string fault;
   if (workload.deployment_id.empty())
@@ -300,7 +336,45 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
   }
 }
 
+// A definition outside a secret's scope does not get it, and belongs to a team
+// that is none of the owner's business.
+void AddSecretsOf(const RunSpecPtr& spec, const std::string& user,
+                  problems::UsersBySecret& users) {
+  if (!spec) return;
+  for (const auto& [key, source] : spec->secrets) {
+    if (auth::ScopeIncludes(auth::ScopeOfSecret(absl::StripPrefix(source, "/")),
+                            absl::StripPrefix(spec->id, "/")))
+      problems::AddUserOfSecret(source, user, users);
+  }
+}
+
 }  // namespace
+
+void AddSecretUsers(Engine& engine, problems::UsersBySecret& users) {
+  if (users.empty()) return;
+  std::set<std::string> projects;
+  for (const auto& [id, workload] : engine.state().workloads) {
+    const RunSpecPtr spec = engine.state().catalog.FindSpec(id);
+    AddSecretsOf(spec, id, users);
+    for (const auto& [instance_id, instance] : workload.instances.all())
+      AddSecretsOf(instance.spec, id, users);
+    projects.insert(ProjectOf(spec));
+  }
+  for (const std::string& id : projects) {
+    const Project& project = engine.projects().Get(id);
+    for (const auto& [number, version] : project.versions) {
+      if (number == project.current) continue;
+      for (const auto& [service, spec] : version.services)
+        AddSecretsOf(spec, absl::StrCat("version ", number, " of ", id), users);
+    }
+  }
+  for (const auto& [volume, plan] : engine.transfers().plans().all()) {
+    const std::string user = "the backups of " + volume;
+    problems::AddUserOfSecret(plan.settings().secret(), user, users);
+    for (const std::string& pair : plan.settings().secret_variables())
+      problems::AddUserOfSecret(pair.substr(pair.find('=') + 1), user, users);
+  }
+}
 
 void AddProblems(const Call& call, io::Duration tenure,
                  problems::Findings& findings) {
@@ -309,9 +383,11 @@ void AddProblems(const Call& call, io::Duration tenure,
   for (const auto& [id, spec] : call.catalog().specs()) {
     AddAppProblem(call, *call.state().FindWorkload(id), out);
     AddEndedWorkers(*call.state().FindWorkload(id), out);
+    AddWrittenFiles(call, *call.state().FindWorkload(id), out);
     AddRouteProblem(call, *spec, has_balancers, out);
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
+  AddUnscheduledJobs(call.engine.project_jobs(), out);
   AddBalancerProblems(call, findings);
   AddNameServerProblems(call, out);
   AddVolumeProblems(call, tenure, findings);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/project_summaries.h"
@@ -18,8 +19,11 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/views/apps.h"
+#include "core/problems/remedies.h"
+#include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -38,14 +42,33 @@ RunSpec ReadProjectService(const Field& field, const std::string& project) {
 struct ProjectRequest {
   ProjectIntent intent;
   std::set<std::string> removed;
+  VersionFiles source = {};
 };
+
+VersionFiles ReadVersionFiles(const Field& body) {
+  constexpr size_t kMaxCommitBytes = 256;
+  VersionFiles source;
+  body["commit"].Read(source.commit);
+  if (source.commit.size() > kMaxCommitBytes)
+    body["commit"].Fail("may have 256 bytes");
+  for (const Field& item : body["files"].Items()) {
+    auto& [path, content] = source.files.emplace_back();
+    item["path"].Read(path);
+    item["content"].Read(content);
+    if (path.empty()) item["path"].Fail("must name the file");
+  }
+  if (source.Bytes() > VersionFiles::kMaxBytes)
+    body["files"].Fail("may have 1 MiB in all; leave them out");
+  return source;
+}
 
 // Decides on the deployed services that the request does not define.
 ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
   // With a misspelt otherServices, removeOrphans would remove too much.
   constexpr absl::string_view kKeys[] = {
-      "services",        "otherServices",   "optionalServices", "removeOrphans",
-      "externalVolumes", "externalSecrets", "importedVolumes"};
+      "services",        "otherServices",   "optionalServices",
+      "removeOrphans",   "externalVolumes", "externalSecrets",
+      "importedVolumes", "files",           "commit"};
   for (const auto& [key, field] : body.Members()) {
     if (std::ranges::count(kKeys, key) == 0)
       field.Fail("is not a key of a project; those are " +
@@ -55,6 +78,7 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
       {.external_volumes = ReadNameSet(body["externalVolumes"]),
        .external_secrets = ReadNameSet(body["externalSecrets"])}};
   request.intent.imported_volumes = ReadNameSet(body["importedVolumes"]);
+  request.source = ReadVersionFiles(body);
   const std::set<std::string> others = ReadNameSet(body["otherServices"]);
   const std::set<std::string> optional = ReadNameSet(body["optionalServices"]);
   bool removes_orphans = false;
@@ -82,8 +106,23 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
       request.intent.orphans.insert(id);
       if (removes_orphans) request.removed.insert(id);
     }
+    request.source.differs |= !request.removed.contains(id);
   }
   return request;
+}
+
+// Only a project that was stopped as a whole knows its numbers of instances.
+std::string HowToStart(const Call& call) {
+  std::string advice;
+  for (const auto& [id, spec] : ServicesOf(call.catalog(), call.id)) {
+    if (spec->instances > 0 || RunsOnce(*spec)) continue;
+    if (call.engine.projects().Get(call.id).stopped.contains(id))
+      return "; use " +
+             problems::Advice(problems::Remedy::kStartProject, call.id);
+    advice =
+        "; use " + problems::Advice(problems::Remedy::kScaleStoppedService, id);
+  }
+  return advice;
 }
 
 http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
@@ -101,6 +140,46 @@ http::Response ScaleProject(const Call& call, const InstanceCounts& counts,
       render, intent);
 }
 
+bool Embeds(const Call& call, const char* part) {
+  return std::ranges::count(call.query.All("embed"), part) > 0;
+}
+
+void WriteVersionContents(const Call& call, const ProjectVersion& version,
+                          ObjectWriter& out) {
+  out.PutIfSet("user", version.user).PutIfSet("commit", version.source.commit);
+  out.PutEach("files", version.source.files,
+              [&](const auto& file, ObjectWriter& item) {
+                item.Put("path", file.first);
+                if (Embeds(call, "files")) item.Put("content", file.second);
+              });
+  if (version.source.differs) out.Put("differsFromFiles", true);
+  Labels images;
+  std::vector<std::string> jobs;
+  for (const auto& [id, spec] : version.services) {
+    const auto& container = spec->app()->container;
+    if (container && container->image)
+      images[id] = ImageToLaunch(*spec, *container->image);
+    if (IsScheduled(*spec)) jobs.push_back(id);
+  }
+  out.Put("images", images).Put("jobs", jobs);
+}
+
+void WriteProjectJobs(const Call& call,
+                      const std::vector<std::string>& services,
+                      ObjectWriter& out) {
+  const ProjectJobs& jobs = call.engine.project_jobs();
+  std::vector<std::string> ids = services;
+  std::erase_if(ids, [&](const auto& id) { return !jobs.all().contains(id); });
+  out.PutEach("jobs", ids, [&](const std::string& id, ObjectWriter& item) {
+    const ProjectJobs::Job& job = jobs.all().at(id);
+    const JobSchedule schedule = JobScheduleOf(*job.spec);
+    item.Put("service", id).Put("name", wire::JobOfService(id));
+    item.Put("cron", schedule.cron).Put("timeZone", schedule.time_zone);
+    item.Put("version", job.version).Put("stopped", job.stopped);
+    item.PutIfSet("obstacle", jobs.ObstacleOf(id));
+  });
+}
+
 void WriteProjectVersion(const Call& call, const Project& project,
                          int64_t number, ObjectWriter& out) {
   const ProjectVersion& version = project.versions.at(number);
@@ -115,7 +194,8 @@ void WriteProjectVersion(const Call& call, const Project& project,
     for (const auto& [name, source] : spec->secrets) secrets.insert(source);
   }
   out.Put("secrets", std::vector(secrets.begin(), secrets.end()));
-  if (call.query.Last("embed") != "definitions") return;
+  WriteVersionContents(call, version, out);
+  if (!Embeds(call, "definitions")) return;
   out.PutEach("definitions", version.services,
               [](const auto& each, ObjectWriter& item) {
                 WriteVersionedSpec(*each.second, item);
@@ -147,6 +227,7 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
                                                              : "Running");
   out.Put("services", ids).Put("instances", wanted).Put("available", available);
   out.Put("deployments", std::vector(running.begin(), running.end()));
+  WriteProjectJobs(call, ids, out);
   if (project.current != 0) out.Put("version", project.current);
   out.PutEach("versions", std::views::reverse(project.versions),
               [&](const auto& each, ObjectWriter& item) {
@@ -164,6 +245,8 @@ http::Response ListProjects(const Call& call) {
     if (!id.empty() && call.Reads(id)) ids.insert(id);
   }
   return ObjectResponse([&](ObjectWriter& out) {
+    out.PutIfSet("sharedPaths", call.engine.options().shared_paths);
+    out.Put("features", std::vector<std::string>{"files", "schedules"});
     out.PutEach("projects", ids,
                 [&](const std::string& id, ObjectWriter& item) {
                   WriteProject(call, id, item);
@@ -196,7 +279,9 @@ http::Response PutProject(const Call& call) {
         return std::move(admission).Finish();
       },
       [&](const Submitted& submitted) {
-        call.engine.projects().OnDeploy(call.id, *submitted.change);
+        call.engine.projects().OnDeploy(call.id, *submitted.change,
+                                        call.request.principal.value_or(""),
+                                        request.source);
         return DeploymentResult(submitted);
       },
       intent);
@@ -237,9 +322,8 @@ http::Response RestartProject(const Call& call) {
     return each.second->instances == 0 || RunsOnce(*each.second);
   });
   if (services.empty())
-    return MessageResponse(
-        409, absl::StrCat("No service of ", call.id, " runs; use 'mesos start ",
-                          call.id, "'"));
+    return MessageResponse(409, absl::StrCat("No service of ", call.id, " runs",
+                                             HowToStart(call)));
   for (const std::string& id : call.query.All("except")) services.erase(id);
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);

@@ -5,6 +5,7 @@
 // that names neither goes further back each time, so a client that retries
 // first asks which it would be.
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
@@ -65,11 +66,42 @@ Catalog::Specs RestoredServices(const Call& call, const Project& project,
   return services;
 }
 
+// Whether a definition of a service is known to be part of no version that has
+// worked. Nothing is known of the time before the oldest version that is kept.
+bool HasNeverWorked(const Call& call, const RunSpec& spec,
+                    const Project& project) {
+  if (project.versions.empty()) return false;
+  const auto& [first, oldest] = *project.versions.begin();
+  const bool knows_all =
+      first == 1 && call.state().FindWorkload(spec.id)->created_at;
+  const bool is_older = oldest.services.contains(spec.id) &&
+                        spec.version < oldest.services.at(spec.id)->version;
+  return (knows_all || !is_older) &&
+         std::ranges::none_of(project.versions, [&](const auto& each) {
+           const ProjectVersion& version = each.second;
+           return !version.interrupted && version.services.contains(spec.id) &&
+                  !ConfigDiffers(*version.services.at(spec.id), spec);
+         });
+}
+
+RunSpecPtr PreviousDefinition(const Call& call, const RunSpecPtr& spec) {
+  const Workload& workload = *call.state().FindWorkload(call.id);
+  const Project& project = call.engine.projects().Get(ProjectOf(spec));
+  RunSpecPtr target = RollbackTargetOf(workload, *spec);
+  // A file may have returned to the present definition after a failure.
+  for (size_t left = workload.versions.size(); target && left > 0; --left) {
+    if (ConfigDiffers(*target, *spec) &&
+        !HasNeverWorked(call, *target, project))
+      return target;
+    target = RollbackTargetOf(workload, *target);
+  }
+  return nullptr;
+}
+
 // Empty if there is none.
 std::string PreviousVersion(const Call& call) {
   if (const RunSpecPtr spec = call.catalog().FindSpec(call.id)) {
-    const RunSpecPtr target =
-        RollbackTargetOf(*call.state().FindWorkload(call.id), *spec);
+    const RunSpecPtr target = PreviousDefinition(call, spec);
     return target ? FormatTimestamp(target->version) : "";
   }
   const Project& project = call.engine.projects().Get(call.id);
@@ -194,7 +226,8 @@ absl::StatusOr<Change> RestoreDefinitions(const Call& call,
   for (const auto& [id, earlier] : wanted) {
     RunSpec spec = *earlier;
     admission.Admit(spec, id);
-    if (RunsOnce(spec) && spec.instances > 0 && !context.catalog.FindSpec(id))
+    if (RunsOnce(spec) && !IsScheduled(spec) && spec.instances > 0 &&
+        !context.catalog.FindSpec(id))
       context.notes->warnings[id].emplace_back(
           "It had been removed, so it runs again, on the present data");
   }

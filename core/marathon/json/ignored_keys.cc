@@ -54,6 +54,9 @@ void SuggestSimilar(const std::string& key, const std::set<std::string>& known,
       return;
     }
   }
+  if ((folded == "timezone" || folded == "tz") &&
+      known.contains("scheduleTimeZone"))
+    out.suggestion = "scheduleTimeZone";
 }
 
 // A step "[]" stands for the first item of an array.

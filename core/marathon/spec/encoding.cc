@@ -108,12 +108,15 @@ Labels EncodeLabels(const Service& service) {
   text(kComposeFileLabel, service.compose.file);
   choice(kOneOffLabel, service.compose.one_off);
   text(kHooksLabel, service.task.hooks);
+  text(kScheduleLabel, service.schedule.cron);
+  text(kTimeZoneLabel, service.schedule.time_zone);
   // The user's labels override those that follow.
   labels.insert(service.labels.begin(), service.labels.end());
   choice(kImageVolumesLabel, service.image_volumes);
   if (const auto& image = service.task.resolved_image)
     text(kImageLabel, EncodeResolvedImage(*image));
   choice(kDnsInstancesLabel, service.lists_unhealthy);
+  choice(kEndpointModeLabel, service.names_instances);
   choice(kRestartLabel, service.restart.only_on_failure);
   number(kMaxFailuresLabel, service.restart.max_failures);
   choice(kDeployOnFailureLabel, service.upgrade.on_failure);
@@ -166,6 +169,8 @@ VolumeSpec EncodeMount(const Mount& mount) {
                        .provider = volumes::kProvider,
                        .shared = named->shared};
     if (named->nocopy) volume.external->options[volumes::kNoCopy] = "true";
+    if (!named->subpath.empty())
+      volume.external->options[volumes::kSubpath] = named->subpath;
   } else if (const auto* pin = mount.As<Mount::HostPin>()) {
     volume = {.container_path = kHostPinTarget, .read_only = true};
     volume.external = {pin->name, volumes::kProvider};
@@ -234,6 +239,12 @@ ImageVolumes ImageVolumesOf(const RunSpec& spec) {
   return ChoiceIn<ImageVolumes>(spec, kImageVolumesLabel);
 }
 
+JobSchedule JobScheduleOf(const RunSpec& spec) {
+  if (!PoliciesOf(spec).joins_project) return {};
+  return {TextIn(spec.labels, kScheduleLabel),
+          TextIn(spec.labels, kTimeZoneLabel)};
+}
+
 ComposeSource ComposeSourceOf(const RunSpec& spec) {
   return {TextIn(spec.labels, kComposeServiceLabel),
           TextIn(spec.labels, kComposeOriginLabel),
@@ -276,12 +287,15 @@ ServicePolicies PoliciesOf(const RunSpec& spec) {
           .keeps_data_in_image_volumes = true,
           .shares_volumes_by_name = true,
           .may_swap_read_only_volumes = true,
+          .reports_written_files = true,
           .prefers_empty_hosts = true,
           .returns_to_its_host = has_image,
           .is_replaced_on_suspicion = true,
           .yields_to_drain = true,
           .takes_sidecars = true,
-          .resolves_own_name = true};
+          .resolves_own_name = true,
+          .calls_from_its_address = true,
+          .takes_unoffered_ports = has_image};
 }
 
 const std::string& HooksOf(const RunSpec& spec) {
@@ -308,6 +322,10 @@ bool HasPrimaryCheck(const RunSpec& spec) {
 
 bool ListsAllRunning(const RunSpec& spec) {
   return ChoiceIn<bool>(spec, kDnsInstancesLabel);
+}
+
+bool NamesInstances(const RunSpec& spec) {
+  return ChoiceIn<bool>(spec, kEndpointModeLabel);
 }
 
 bool IsSingleInstance(const RunSpec& spec) {
@@ -342,7 +360,8 @@ Mount DecodeMount(const VolumeSpec& volume) {
   return from(Mount::NamedVolume{
       .name = external.name,
       .shared = external.shared,
-      .nocopy = TextIn(external.options, volumes::kNoCopy) == "true"});
+      .nocopy = TextIn(external.options, volumes::kNoCopy) == "true",
+      .subpath = TextIn(external.options, volumes::kSubpath)});
 }
 
 std::vector<Mount> MountsOf(const RunSpec& spec) {
@@ -375,6 +394,8 @@ Service DecodeService(const RunSpec& spec) {
                      .dependencies = spec.dependencies,
                      .start_only_dependencies = StartOnlyDependenciesOf(spec),
                      .compose = ComposeSourceOf(spec)};
+  service.schedule = JobScheduleOf(spec);
+  service.names_instances = NamesInstances(spec);
   TaskTemplate& task = service.task;
   CopyTaskFields(spec, task);
   task.indexed = IsIndexed(spec);

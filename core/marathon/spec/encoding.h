@@ -32,6 +32,7 @@ RestartPolicy RestartPolicyOf(const RunSpec& spec);
 UpgradePolicy UpgradePolicyOf(const RunSpec& spec);
 LostHostPolicy LostHostPolicyOf(const RunSpec& spec);
 ImageVolumes ImageVolumesOf(const RunSpec& spec);
+JobSchedule JobScheduleOf(const RunSpec& spec);
 ComposeSource ComposeSourceOf(const RunSpec& spec);
 std::vector<std::string> StartOnlyDependenciesOf(const RunSpec& spec);
 std::vector<Mount> MountsOf(const RunSpec& spec);
@@ -48,6 +49,9 @@ bool IsSingleInstance(const RunSpec& spec);
 bool UsesBalancers(const RunSpec& spec);
 // Separated by commas.
 std::string AliasesOn(const NetworkSpec& network);
+
+// See Service::names_instances.
+bool NamesInstances(const RunSpec& spec);
 
 }  // namespace quorate::marathon
 

@@ -26,7 +26,10 @@ inline constexpr char kPrimaryCheckLabel[] = "QUORATE_PRIMARY_CHECK";
 inline constexpr char kTemplatesLabel[] = "QUORATE_TEMPLATES";
 inline constexpr char kComposeServiceLabel[] = "QUORATE_COMPOSE_SERVICE";
 inline constexpr char kComposeFileLabel[] = "QUORATE_COMPOSE_FILE";
+inline constexpr char kScheduleLabel[] = "QUORATE_SCHEDULE";
+inline constexpr char kTimeZoneLabel[] = "QUORATE_TIME_ZONE";
 inline constexpr char kHooksLabel[] = "QUORATE_HOOKS";
+inline constexpr char kEndpointModeLabel[] = "QUORATE_ENDPOINT_MODE";
 inline constexpr char kComposeStepsLabel[] = "QUORATE_COMPOSE_STEPS";
 inline constexpr char kComposeOriginLabel[] = "QUORATE_COMPOSE_ORIGIN";
 

@@ -19,6 +19,9 @@ inline constexpr int kMaxIndexedInstances = 1000;
 inline bool RunsOnce(const RunSpec& spec) {
   return ServiceModeOf(spec) == ServiceMode::kOnce;
 }
+inline bool IsScheduled(const RunSpec& spec) {
+  return RunsOnce(spec) && !JobScheduleOf(spec).cron.empty();
+}
 inline bool RunsOnEveryAgent(const RunSpec& spec) {
   return ServiceModeOf(spec) == ServiceMode::kEveryAgent;
 }

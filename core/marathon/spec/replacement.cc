@@ -73,6 +73,7 @@ bool NeedsNewInstances(const RunSpec& before, const RunSpec& after) {
   const Service old = DecodeService(before);
   const Service next = DecodeService(after);
   return old.task != next.task || old.mode != next.mode ||
+         old.schedule.cron.empty() != next.schedule.cron.empty() ||
          ChangesSteps(old, next) ||
          !std::ranges::equal(old.mounts, next.mounts, ServesAs) ||
          LaunchedPorts(old) != LaunchedPorts(next) ||

@@ -62,9 +62,10 @@ struct Mount {
     bool operator==(const HostPath&) const = default;
   };
   struct NamedVolume {
-    std::string name;     // A relative name is in the service's group.
-    bool shared = false;  // Several instances may write to it at once.
-    bool nocopy = false;  // A new volume does not get the image's files.
+    std::string name;          // A relative name is in the service's group.
+    bool shared = false;       // Several instances may write to it at once.
+    bool nocopy = false;       // A new volume does not get the image's files.
+    std::string subpath = {};  // Only this part of the volume is mounted.
     bool operator==(const NamedVolume&) const = default;
   };
   // Keeps the instances on one host, together with all others that have a pin
@@ -163,6 +164,13 @@ struct ComposeSource {
   bool one_off = false;  // The app is a copy of the service, from `mesos run`.
 };
 
+// Makes a one-shot service a job, which Chronos runs. The run that a deployment
+// makes is then only a trial, which starts the container without its command.
+struct JobSchedule {
+  std::string cron;            // Empty unless the service is a job.
+  std::string time_zone = {};  // Empty for UTC.
+};
+
 struct Service {
   std::string id;
   int instances = 1;
@@ -189,6 +197,9 @@ struct Service {
   // The user's labels. One that encodes a policy or a route overrides that
   // field.
   Labels labels;
+  JobSchedule schedule = {};
+  // Its names on cluster networks stand for its instances' own addresses.
+  bool names_instances = false;
 };
 
 }  // namespace quorate::marathon

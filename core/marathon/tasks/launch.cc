@@ -267,6 +267,29 @@ void SetOwnNames(const Instance& instance, mesos::v1::ContainerInfo* info) {
             info->mutable_network_infos(0)->mutable_labels());
 }
 
+// The trial of a job needs all that its runs need, but runs the agent's own
+// program, which only prints its version.
+void MakeTrial(TaskInfo& task) {
+  task.mutable_command()->clear_arguments();
+  task.mutable_command()->clear_value();
+  SetProgram("", {"--version"}, /*has_entrypoint=*/true,
+             task.mutable_command());
+  auto& parameters =
+      *task.mutable_container()->mutable_docker()->mutable_parameters();
+  parameters.erase(std::remove_if(parameters.begin(), parameters.end(),
+                                  [](const mesos::v1::Parameter& each) {
+                                    return each.key() == "entrypoint" ||
+                                           each.key() == "init";
+                                  }),
+                   parameters.end());
+  for (const auto& [key, value] :
+       {std::pair("entrypoint", "/dev/init"), std::pair("init", "true")}) {
+    mesos::v1::Parameter& added = *parameters.Add();
+    added.set_key(key);
+    added.set_value(value);
+  }
+}
+
 void BuildAppTask(const Launch& launch, Allocation& allocation,
                   TaskInfo* task) {
   const RunSpec& spec = launch.spec;
@@ -297,6 +320,7 @@ void BuildAppTask(const Launch& launch, Allocation& allocation,
   }
   SetHealthCheck(app.health_checks, launch.ports, task);
   if (app.check) SetCheck(*app.check, launch.ports, task);
+  if (IsScheduled(spec)) MakeTrial(*task);
   if (!app.executor.empty() && app.executor != "//cmd") {
     UseCustomExecutor(launch, allocation, task);
   } else if (PoliciesOf(spec).restarts_in_place) {

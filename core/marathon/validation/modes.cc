@@ -6,18 +6,25 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+// tidy-allow(core-order): the parser that will read a schedule must check it
+#include "core/chronos/schedule/schedule.h"
 #include "core/launch_spec/service.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
 #include "core/marathon/spec/lost_hosts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/validation/parts.h"
 
 namespace quorate::marathon {
 namespace {
+
+// A task id of Chronos contains the name of its job.
+constexpr size_t kMaxScheduledIdBytes = 200;
 
 // Reports the features that the value of one label rules out.
 class Exclusions {
@@ -53,6 +60,33 @@ void ValidateOneShot(const Scope& scope) {
       FailurePolicyOf(spec).on_failure == FailurePolicy::OnFailure::kStop,
       "QUORATE_DEPLOY_ON_FAILURE=stop",
       "remove that, or its dependants would start after a failure");
+}
+
+void ValidateSchedule(const Scope& scope) {
+  const RunSpec& spec = scope.spec();
+  const auto [cron, zone] = JobScheduleOf(spec);
+  const absl::Status has_zone = chronos::FindTimeZone(zone).status();
+  scope["labels"][kTimeZoneLabel].Check(has_zone.ok(), has_zone.message());
+  const Scope label = scope["labels"][kScheduleLabel];
+  const absl::Status valid = chronos::Schedule::FromCron(cron, "", 0).status();
+  label.Check(valid.ok(), valid.message());
+  label.Check(RunsOnce(spec) && PoliciesOf(spec).restarts_in_place &&
+                  spec.app()->executor.empty() && ParentId(spec.id) != kRootId,
+              "needs a service of a project with an image of the type DOCKER, "
+              "and QUORATE_MODE=once");
+  label.Check(spec.instances <= 1 && !IsIndexed(spec) && !UsesTemplates(spec),
+              "cannot be combined with replicas or placeholders, since a job "
+              "has one run at a time");
+  label.Check(
+      RoutesOf(spec).empty() && spec.app()->port_definitions.empty() &&
+          NetworkOwnerOf(spec).empty(),
+      "cannot be combined with ports, or with another service's network");
+  label.Check(spec.id.size() <= kMaxScheduledIdBytes, "needs a shorter id");
+  label.Check(std::ranges::none_of(spec.constraints,
+                                   [](const Constraint& each) {
+                                     return each.field.starts_with('@');
+                                   }),
+              "needs constraints on 'hostname' or on attributes, without '@'");
 }
 
 bool CountsInstances(const Constraint& constraint) {
@@ -118,6 +152,7 @@ void ValidateModes(const Scope& scope) {
     scope["labels"][kHooksLabel].Check(hooks.ok(), hooks.message());
   }
   if (RunsOnce(spec)) ValidateOneShot(scope);
+  if (!JobScheduleOf(spec).cron.empty()) ValidateSchedule(scope);
   if (RunsOnEveryAgent(spec)) ValidateEveryAgent(scope);
   if (RestartsOnlyOnFailure(spec))
     Exclusions(scope, kRestartLabel).Refuse(IsIndexed(spec), kIndexedLabel);

@@ -21,6 +21,7 @@
 #include "core/marathon/views/deployments.h"
 #include "core/marathon/views/offers.h"
 #include "core/marathon/views/tasks.h"
+#include "core/wire/project_jobs/names.h"
 
 namespace quorate::marathon {
 namespace {
@@ -48,6 +49,7 @@ absl::string_view StatusOf(const Workload& workload, const RunSpec* spec,
     return "Canary";
   if (!workload.deployment_id.empty()) return "Deploying";
   if (spec->instances == 0) return "Suspended";
+  if (IsScheduled(*spec) && workload.Wanted() == 0) return "Scheduled";
   const auto runs = [](const auto& each) {
     const Instance& instance = each.second;
     return instance.condition() == Condition::kRunning &&
@@ -131,15 +133,19 @@ std::string LaunchMessage(const Instances& instances) {
 void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
   TaskCounts counts;
   std::vector<std::string> silent;
+  int64_t unchecked = 0;
   for (const Instance* instance : instances) {
     if (instance->suspicion == Suspicion::kNone) {
       counts.Add(*instance);
+      for (const Task& task : instance->tasks)
+        unchecked += task.process.lacks_check ? 1 : 0;
       continue;
     }
     for (const Task& task : instance->tasks) silent.push_back(task.id);
   }
   out.Put("staged", counts.staged).Put("running", counts.running);
   out.Put("healthy", counts.healthy).Put("unhealthy", counts.unhealthy);
+  if (unchecked > 0) out.Put("unchecked", unchecked);
   out.PutIfSet("suspectedTaskIds", silent);
 }
 
@@ -204,6 +210,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   if (spec) {
     out.Put("kind", spec->app() ? "app" : "pod").Put("version", spec->version);
     out.Put("hasHealthChecks", HasHealthChecks(*spec));
+    if (IsScheduled(*spec)) out.Put("job", wire::JobOfService(spec->id));
     const ResourceSpec resources = InstanceResources(*spec);
     out.Put("cpus", resources.cpus).Put("mem", resources.mem);
   }

@@ -8,6 +8,7 @@
 #include "core/client/jobs.h"
 #include "core/json/copy.h"
 #include "core/text/text.h"
+#include "core/wire/project_jobs/names.h"
 
 namespace quorate::migration {
 namespace {
@@ -15,7 +16,9 @@ namespace {
 JobsByName IndexByName(const json::Value& list) {
   JobsByName jobs;
   for (const json::Value& job : list.items()) {
-    jobs.emplace(client::As<client::Job>(job).name, job);
+    const std::string name = client::As<client::Job>(job).name;
+    // The job of a project moves with its service.
+    if (wire::ServiceOfJob(name).empty()) jobs.emplace(name, job);
   }
   return jobs;
 }

@@ -9,6 +9,7 @@
 #include "core/client/instances.h"
 #include "core/migration/definitions/definitions.h"
 #include "core/migration/reading/large_json.h"
+#include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
 namespace quorate::migration::answers {
@@ -230,7 +231,13 @@ absl::Status AddIdleResidents(absl::string_view body, Export& out) {
 }
 
 absl::Status AddJobs(absl::string_view body, Export& out) {
-  return ReadItems(body, Into(out.jobs, "name"));
+  return ReadItems(body, [&out](absl::string_view text) {
+    const absl::StatusOr<Value> job = json::Parse(text);
+    // The job of a project follows from its service, which is exported.
+    if (job.ok() && !wire::ServiceOfJob((*job)["name"].AsString()).empty())
+      return absl::OkStatus();
+    return Append(job, "name", out.jobs);
+  });
 }
 
 }  // namespace quorate::migration::answers

@@ -48,6 +48,7 @@
 #include "prod/cmd/mesos/migrate/migrate_command.h"
 #include "prod/cmd/mesos/session.h"
 #include "prod/cmd/mesos/simulate_command.h"
+#include "prod/cmd/mesos/stats_command.h"
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
 #include "prod/cmd/mesos/volume_stream_command.h"
@@ -70,6 +71,7 @@ const Subcommand kCommands[] = {
     {"deploy", "deploys a Compose file, an app or a job", DeployWithImports},
     {"ps", "lists the containers of a project", commands::ShowContainers},
     {"logs", "the output of a project, a service or a job", ShowLogs},
+    {"stats", "the CPUs, memory, disk and network that are in use", ShowStats},
     {"exec", "runs a command in a container", Exec},
     {"run", "runs a job now, or a command in a new container of a service", RunJobOrService},
     {"cp", "copies files out of or into a container", CopyTaskFiles},
@@ -79,6 +81,7 @@ const Subcommand kCommands[] = {
     {"scale", "sets the number of a service's replicas", commands::Scale},
     {"down", "deletes a project, and keeps its volumes", commands::TakeProjectDown},
     {"projects", "lists the Compose projects", commands::ShowProjects},
+    {"files", "prints the Compose files of a deployed project", commands::ShowProjectFiles},
     {"history", "the versions of a project or a service, or the runs of a job", commands::ShowHistory},
     {"rollback", "returns to the previous version", commands::Rollback},
     {"why", "why a service or a job does not run", commands::Why},
@@ -151,7 +154,8 @@ flags
   --chronos=WHERE   the same for Chronos; or MESOS_CHRONOS (127.0.0.1:4400)
   --credential=FILE your name and password, or a token; or MESOS_CREDENTIAL or
                     MESOS_TOKEN. For TLS, set LIBPROCESS_SSL_ENABLED=true and
-                    LIBPROCESS_SSL_CA_FILE
+                    LIBPROCESS_SSL_CA_FILE. MESOS_LOGIN, from 'mesos login
+                    --print', replaces all these variables
   --profile=NAME    takes all these variables from ~/.config/mesos/NAME.conf, or
                     from a path; or MESOS_PROFILE. If no server is named, the
                     profile 'default' applies, or else this host's files in /etc
@@ -204,7 +208,6 @@ std::string UnknownCommand(const std::string& word,
       {"push", "deploy . --registry=HOST"},
       {"service", "apps"},
       {"stack", "projects"},
-      {"stats", "tasks"},
       {"swarm", "init"},
       {"top", "exec NAME ps"},
       {"unpause", "start"},

@@ -72,6 +72,7 @@ void Model::SetUp(Project& project) {
                   : storage == kVolumePerReplica ? Draw(2, 3)
                                                  : 1};
   }
+  project.storage[kScheduled] = kNone;
   Deploy(project, file);
 }
 

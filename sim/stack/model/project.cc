@@ -19,6 +19,13 @@ bool HasCount(const Service& predicted, int replicas) {
 std::string YamlOfService(const Project& project, const State& file,
                           const std::string& name) {
   const Service& service = file.at(name);
+  if (name == kScheduled) {
+    return absl::Substitute(
+        "\n  $0: {image: 'registry.test/app:$1', environment: {REVISION: "
+        "'$1'}, "
+        "command: [/bin/sh, -c, sleep 3], x-schedule: '* * * * *', scale: $2}",
+        name, service.release, service.replicas);
+  }
   const Release& release = project.releases.at(service.release);
   const Storage storage = project.storage.at(name);
   std::string text;

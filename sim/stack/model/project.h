@@ -22,6 +22,10 @@ namespace quorate::sim::stack::model {
 enum class Storage { kNone, kOneVolume, kTwoVolumes, kVolumePerReplica };
 enum class Defect { kNone, kCrashes, kUnhealthy };
 
+// The service that has `x-schedule`. It is in a file only after a step has put
+// it there, and follows the others in Project::storage.
+inline constexpr char kScheduled[] = "weekly";
+
 struct Release {
   Defect defect = Defect::kNone;
   bool has_health_check = false;
@@ -58,6 +62,7 @@ struct Project {
   std::string IdOf(const std::string& service) const {
     return "/" + name + "/" + service;
   }
+  std::string JobName() const { return kScheduled + ("@" + name); }
   int PortOf(const std::string& service) const;
   // While this file exists on a host, the service is unhealthy there.
   std::string SickFileOf(const std::string& service) const {

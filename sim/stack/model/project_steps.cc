@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/stack/model/steps.h"
 
@@ -16,8 +17,8 @@ std::set<std::string> AllServicesOf(const Project& project) {
 
 int DrawReplicas(Model& m, const Project& project, const std::string& name) {
   const Storage storage = project.storage.at(name);
-  const bool is_single =
-      storage == Storage::kOneVolume || storage == Storage::kTwoVolumes;
+  const bool is_single = storage == Storage::kOneVolume ||
+                         storage == Storage::kTwoVolumes || name == kScheduled;
   return is_single ? 1 : m.Draw(1, 3);
 }
 
@@ -62,6 +63,51 @@ bool DeployDefect(Model& m) {
   if (m.stack.Breaks("a release with a defect fails", {}, m.now(),
                      has_succeeded))
     m.Fail("the deployment of a release with a defect exits with 0");
+  return true;
+}
+
+// Adds or changes the project's job, at times in a file that cannot be
+// verified.
+bool DeployScheduled(Model& m) {
+  Project& project = m.AnyProject();
+  const bool is_defective = m.Chance(40);
+  State file =
+      EditedFile(m, project, is_defective ? Defect::kCrashes : Defect::kNone);
+  const int release = m.NewRelease(project, kScheduled, Defect::kNone);
+  file[kScheduled] = {release, 1};
+  const bool was_known = project.open_commands == 0;
+  const bool has_succeeded = m.Deploy(project, file);
+  if (!was_known || m.overlaps()) return true;
+  const io::Instant began = m.now();
+  m.stack.world.RunFor(kPeriod + 20s);
+  const bool has_run = std::ranges::any_of(
+      m.stack.instances.history(), [&](const Instance& each) {
+        return each.app == project.JobName() && each.revision == release;
+      });
+  if (m.stack.Breaks("a job never runs an unverified version", {}, began,
+                     is_defective && has_run))
+    m.Fail("a job runs the release of a deployment that has failed");
+  if (m.stack.Breaks("a deployed job runs",
+                     Path::Everything().Relays().Launches(), began,
+                     has_succeeded && project.state_is_version && !has_run))
+    m.Fail("a job does not run the release that was deployed");
+  return true;
+}
+
+// The files of the current version are those that made it.
+bool PrintFiles(Model& m) {
+  Project& project = m.AnyProject();
+  if (project.open_commands > 0 || project.state.empty()) return false;
+  const Exit exit = m.Run("files " + project.name);
+  if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
+    return true;
+  for (const auto& [name, service] : project.state) {
+    if (m.stack.Breaks(
+            "a version keeps its files", {}, m.now(),
+            !absl::StrContains(exit.output,
+                               absl::StrCat("app:", service.release, "'"))))
+      m.Fail("the files of ", ToString(project.state), " are\n", exit.output);
+  }
   return true;
 }
 
@@ -307,7 +353,9 @@ std::vector<Step> ProjectSteps() {
           {"step-cancel", 10, Cancel},
           {"step-roll-back", 4, RollBackProject},
           {"step-roll-back-service", 3, RollBackService},
-          {"step-roll-back-to", 1, RollBackToNamedVersion}};
+          {"step-roll-back-to", 1, RollBackToNamedVersion},
+          {"step-schedule", 3, DeployScheduled},
+          {"step-files", 2, PrintFiles}};
 }
 
 }  // namespace quorate::sim::stack::model

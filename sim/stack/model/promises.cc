@@ -120,6 +120,19 @@ void Model::CheckSecret(const Instance& instance) {
 }
 
 void Model::CheckRun(const Instance& run) {
+  for (const Project& project : projects) {
+    const auto steady = project.steady.find(kScheduled);
+    if (run.app != project.JobName() || steady == project.steady.end())
+      continue;
+    const auto service = project.state.find(kScheduled);
+    if (stack.Breaks(
+            "a job is stopped and deleted with its project",
+            Path::Everything().Relays().Launches(),
+            steady->second - kRestartTime,
+            (service == project.state.end() || service->second.replicas == 0) &&
+                now() > steady->second + kLaunchTime))
+      Fail("the job of a stopped or deleted service runs\n", run.ToString());
+  }
   if (!jobs.contains(run.app)) return;
   Job& job = jobs.at(run.app);
   const bool is_current = job.releases.contains(run.revision);
@@ -184,6 +197,7 @@ void Model::MarkSteady(Project& project) {
 
 std::string Model::CompareProcesses(const Project& project,
                                     const std::string& service) {
+  if (service == kScheduled) return "";  // CheckRun judges its runs.
   const Service wanted =
       project.state.contains(service) ? project.state.at(service) : Service();
   std::vector<int> running;

@@ -66,6 +66,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"secret", commands::RunSecretCommand},
       {"show", commands::ShowWorkload},
       {"start", commands::StartProject},
+      {"files", commands::ShowProjectFiles},
       {"status", commands::ShowStatus},
       {"alerts", commands::RunAlertsCommand},
       {"balancer", commands::RunBalancerCommand},

@@ -14,6 +14,18 @@ const ProjectVersion* Project::Find(int64_t number) const {
   return it == versions.end() ? nullptr : &it->second;
 }
 
+int64_t Project::Verified() const {
+  const ProjectVersion* version = Find(current);
+  return version != nullptr && version->interrupted ? version->previous
+                                                    : current;
+}
+
+size_t VersionFiles::Bytes() const {
+  size_t bytes = 0;
+  for (const auto& [path, text] : files) bytes += path.size() + text.size();
+  return bytes;
+}
+
 std::string ProjectOf(const RunSpecPtr& spec) {
   if (!spec || !PoliciesOf(*spec).joins_project || IsOneOff(*spec) ||
       ParentId(spec->id) == kRootId)

@@ -7,8 +7,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/marathon/catalog/catalog.h"
@@ -16,6 +18,19 @@
 namespace quorate::marathon {
 
 using InstanceCounts = std::map<std::string, int>;  // By the service's id.
+
+// What the services of a version were made from.
+struct VersionFiles {
+  static constexpr size_t kMaxBytes = 1 << 20;
+
+  size_t Bytes() const;
+
+  // The paths and texts of the Compose files, before variables were replaced.
+  std::vector<std::pair<std::string, std::string>> files;
+  std::string commit;
+  // Some service was deployed from other files, or was changed by itself.
+  bool differs = false;
+};
 
 struct ProjectVersion {
   // The version that this one has replaced, or 0. It is never an interrupted
@@ -31,11 +46,15 @@ struct ProjectVersion {
   Catalog::Specs services;
   size_t bytes = 0;  // Not stored.
   bool is_saved = false;
+  std::string user = {};  // Who asked for it. Empty if that is unknown.
+  VersionFiles source = {};
 };
 
 struct Project {
   // Null unless that version is kept.
   const ProjectVersion* Find(int64_t number) const;
+  // The current version or, if that was interrupted, the one before it.
+  int64_t Verified() const;
 
   std::map<int64_t, ProjectVersion> versions;  // Numbered from 1.
   int64_t current = 0;  // 0 until the first deployment has ended.
@@ -43,6 +62,10 @@ struct Project {
   // numbers of instances that a file has changed.
   int64_t restoring = 0;
   InstanceCounts requested;
+  // While deployments run: who last changed a definition, and the services that
+  // the latest files have asked for.
+  std::string requester;
+  std::optional<ProjectVersion> proposed;
   // The definitions that come from a deployment without success, and have not
   // been seen to run since. Each is an id and the time of its configuration.
   std::set<std::string> unfinished;

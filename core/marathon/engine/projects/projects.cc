@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -193,8 +194,63 @@ int64_t PredecessorOf(const Project& project, const Catalog::Specs& services) {
   return number;
 }
 
-std::string EncodeProjectVersion(int64_t number,
-                                 const ProjectVersion& version) {
+// Whether `services` are what the latest files have asked for.
+bool IsProposed(const Project& project, const Catalog::Specs& services) {
+  return project.proposed &&
+         std::ranges::equal(project.proposed->services, services,
+                            [](const auto& a, const auto& b) {
+                              return a.first == b.first &&
+                                     !ConfigDiffers(*a.second, *b.second);
+                            });
+}
+
+VersionFiles FilesOfNewVersion(const Project& project,
+                               const Catalog::Specs& services) {
+  if (IsProposed(project, services)) return project.proposed->source;
+  const ProjectVersion* current = project.Find(project.current);
+  VersionFiles source = current != nullptr ? current->source
+                        : project.proposed ? project.proposed->source
+                                           : VersionFiles();
+  source.differs = true;
+  return source;
+}
+
+// Files that change no service, such as those of a commit that only edits a
+// comment, make no version. They describe the present one as well as its own.
+void AdoptProposedFiles(const Project& project, ProjectVersion& version) {
+  if (!IsProposed(project, version.services)) return;
+  const VersionFiles& source = project.proposed->source;
+  if (source.files.empty() || (source.differs && !version.source.files.empty()))
+    return;
+  version.bytes += source.Bytes() - version.source.Bytes();
+  version.source = source;
+  version.is_saved = false;
+}
+
+std::optional<ProjectVersion> DecodeProjectVersion(
+    const records::ProjectVersion& record) {
+  ProjectVersion version = {
+      .previous = record.previous(),
+      .time = io::WallTime(std::chrono::nanoseconds(record.time())),
+      .interrupted = record.interrupted(),
+      .is_saved = true,
+      .user = record.user(),
+      .source = {.commit = record.commit(),
+                 .differs = record.differs_from_files()}};
+  for (const records::ProjectVersion::File& file : record.files())
+    version.source.files.emplace_back(file.path(), file.content());
+  version.bytes = version.source.Bytes();
+  for (const std::string& text : record.services()) {
+    const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(text);
+    if (!spec.ok()) return std::nullopt;
+    version.services[(*spec)->id] = *spec;
+    version.bytes += SizeOf(**spec);
+  }
+  return version;
+}
+
+records::ProjectVersion EncodeProjectVersion(int64_t number,
+                                             const ProjectVersion& version) {
   records::ProjectVersion record;
   record.set_number(number);
   record.set_previous(version.previous);
@@ -203,7 +259,15 @@ std::string EncodeProjectVersion(int64_t number,
   record.set_interrupted(version.interrupted);
   for (const auto& [service, spec] : version.services)
     record.add_services(EncodeSpec(*spec));
-  return record.SerializeAsString();
+  record.set_user(version.user);
+  record.set_commit(version.source.commit);
+  record.set_differs_from_files(version.source.differs);
+  for (const auto& [path, content] : version.source.files) {
+    records::ProjectVersion::File& file = *record.add_files();
+    file.set_path(path);
+    file.set_content(content);
+  }
+  return record;
 }
 
 }  // namespace
@@ -249,23 +313,19 @@ absl::Status Projects::Load(const store::State& stored) {
       project.stopped[count.id()] = count.instances();
     project.unfinished = {record.unfinished().begin(),
                           record.unfinished().end()};
+    project.requester = record.requester();
+    if (!record.has_proposed()) continue;
+    project.proposed = DecodeProjectVersion(record.proposed());
+    if (!project.proposed) return UnreadableProject(key);
   }
   for (const auto& [key, bytes] : store::WithPrefix(stored, kVersionPrefix)) {
     records::ProjectVersion record;
     if (!record.ParseFromString(bytes)) return UnreadableProject(key);
     const std::string id =
         key.substr(0, key.find('@')).substr(kVersionPrefix.size());
-    ProjectVersion& version = projects_[id].versions[record.number()];
-    version = {.previous = record.previous(),
-               .time = io::WallTime(std::chrono::nanoseconds(record.time())),
-               .interrupted = record.interrupted(),
-               .is_saved = true};
-    for (const std::string& text : record.services()) {
-      const absl::StatusOr<RunSpecPtr> spec = DecodeSpec(text);
-      if (!spec.ok()) return UnreadableProject(key);
-      version.services[(*spec)->id] = *spec;
-      version.bytes += SizeOf(**spec);
-    }
+    std::optional<ProjectVersion> version = DecodeProjectVersion(record);
+    if (!version) return UnreadableProject(key);
+    projects_[id].versions[record.number()] = *std::move(version);
   }
   return absl::OkStatus();
 }
@@ -288,7 +348,22 @@ const Project& Projects::Get(const std::string& id) const {
   return projects_.contains(id) ? projects_.at(id) : *kNone;
 }
 
-void Projects::OnDeploy(const std::string& id, const Change& change) {
+void Projects::OnRequest(const Change& change, const std::string& user) {
+  for (const auto& [service, entry] : change.specs) {
+    const std::string id = ProjectOf(entry.after ? entry.after : entry.before);
+    if (id.empty()) continue;
+    if (!entry.before || !entry.after ||
+        ConfigDiffers(*entry.before, *entry.after))
+      projects_[id].requester = user;
+    due_.try_emplace(id);
+  }
+}
+
+void Projects::OnDeploy(const std::string& id, const Change& change,
+                        const std::string& user, VersionFiles source) {
+  if (!change.specs.empty()) projects_[id].requester = user;
+  projects_[id].proposed = {.services = ServicesOf(context_.state.catalog, id),
+                            .source = std::move(source)};
   for (const auto& [service, entry] : change.specs) {
     if (!entry.before || !entry.after ||
         entry.before->instances == entry.after->instances)
@@ -335,8 +410,13 @@ void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
 void Projects::Flush() {
   for (const auto& [id, interrupted] : std::exchange(due_, {})) {
     const bool is_idle = DeploymentsOf(context_.state, id).empty();
-    if (is_idle) Settle(id, interrupted);
+    if (is_idle) {
+      Settle(id, interrupted);
+      projects_.at(id).requester.clear();
+      projects_.at(id).proposed.reset();
+    }
     DropVersions(id);
+    observer_(id, projects_.at(id));
     if (is_idle && projects_.at(id).versions.empty()) {
       projects_.erase(id);
       context_.journal.Erase(absl::StrCat(kProjectPrefix, id));
@@ -368,6 +448,7 @@ void Projects::Settle(const std::string& id, bool interrupted) {
                           known->services)
             .empty()) {
       project.current = number;
+      AdoptProposedFiles(project, project.versions.at(number));
       if (!interrupted && !HasUnfinished(project, known->services))
         ConfirmVersion(context_.state, project.versions.at(number));
       return;
@@ -392,7 +473,10 @@ void Projects::AddVersion(const std::string& id, Catalog::Specs services,
   ProjectVersion version = {.previous = PredecessorOf(project, services),
                             .time = context_.clock.WallNow(),
                             .interrupted = interrupted,
-                            .services = std::move(services)};
+                            .user = project.requester,
+                            .source = FilesOfNewVersion(project, services)};
+  version.services = std::move(services);
+  version.bytes = version.source.Bytes();
   project.current =
       project.versions.empty() ? 1 : project.versions.rbegin()->first + 1;
   for (const auto& [service, spec] : version.services)
@@ -425,21 +509,27 @@ void Projects::DropVersions(const std::string& id) {
     }
   }
   // Like an app, a project counts toward its team's share with its largest
-  // version. The current one is counted already.
+  // version. The services of the current one are counted already.
   context_.state.sizes.SetGroup(
-      id + "/@versions", current == nullptr ? 0 : largest - current->bytes);
+      id + "/@versions",
+      current == nullptr ? 0
+                         : largest - current->bytes + current->source.Bytes());
 }
 
 void Projects::Save(const std::string& id) {
   Project& project = projects_.at(id);
   for (auto& [number, version] : project.versions) {
     if (!std::exchange(version.is_saved, true))
-      context_.journal.Put(VersionKey(id, number),
-                           EncodeProjectVersion(number, version));
+      context_.journal.Put(
+          VersionKey(id, number),
+          EncodeProjectVersion(number, version).SerializeAsString());
   }
   records::Project record;
   record.set_current(project.current);
   record.set_restoring(project.restoring);
+  record.set_requester(project.requester);
+  if (project.proposed)
+    *record.mutable_proposed() = EncodeProjectVersion(0, *project.proposed);
   const auto write = [](const InstanceCounts& counts, auto& field) {
     for (const auto& [service, instances] : counts) {
       records::Project::Count& count = *field.Add();

@@ -12,9 +12,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "core/marathon/engine/context.h"
@@ -46,7 +48,10 @@ class Projects {
   const Project& Get(const std::string& id) const;
 
   // Each follows the submission of its change, in the same turn.
-  void OnDeploy(const std::string& id, const Change& change);
+  // OnRequest is for the changes of all routes.
+  void OnRequest(const Change& change, const std::string& user);
+  void OnDeploy(const std::string& id, const Change& change,
+                const std::string& user, VersionFiles source);
   void OnStop(const std::string& id, const Change& change);
   void OnRollback(const std::string& id, int64_t version);
 
@@ -54,6 +59,9 @@ class Projects {
                          DeploymentOutcome::Result result);
   // Records the versions that this turn has completed.
   void Flush();
+  // Flush calls `observer` for each project that may have changed.
+  using Observer = std::function<void(const std::string& id, const Project&)>;
+  void set_observer(Observer observer) { observer_ = std::move(observer); }
 
  private:
   void Settle(const std::string& id, bool interrupted);
@@ -68,6 +76,7 @@ class Projects {
   // The projects that Flush looks at, and whether the last deployment of each
   // has ended without success.
   std::map<std::string, bool> due_;
+  Observer observer_ = [](const std::string&, const Project&) {};
 };
 
 }  // namespace quorate::marathon

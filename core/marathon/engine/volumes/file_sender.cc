@@ -18,11 +18,17 @@ constexpr size_t kFileBytesPerSecond = 16 << 20;
 
 void FileSender::OnRequest(const std::string& agent_id,
                            const volumes::FileRequest& request) {
+  if (const std::optional<std::string> chunk = Answer(request))
+    calls_.Send(PrivateMessage(agent_id, volumes::kFilesChannel, *chunk));
+}
+
+std::optional<std::string> FileSender::Answer(
+    const volumes::FileRequest& request) {
   if (clock_.Now() >= second_ends_) {
     second_ends_ = clock_.Now() + std::chrono::seconds(1);
     sent_bytes_ = 0;
   }
-  if (sent_bytes_ >= kFileBytesPerSecond) return;
+  if (sent_bytes_ >= kFileBytesPerSecond) return std::nullopt;
   volumes::FileChunk chunk;
   *chunk.mutable_request() = request;
   const std::string* archive = files_.Find(request.name());
@@ -32,8 +38,7 @@ void FileSender::OnRequest(const std::string& agent_id,
     chunk.set_last(offset + kFileChunkBytes >= archive->size());
   }
   sent_bytes_ += chunk.ByteSizeLong();
-  calls_.Send(PrivateMessage(agent_id, volumes::kFilesChannel,
-                             chunk.SerializeAsString()));
+  return chunk.SerializeAsString();
 }
 
 }  // namespace quorate::marathon

@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_SENDER_H_
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "core/marathon/engine/call_queue.h"
@@ -20,6 +21,8 @@ class FileSender {
 
   void OnRequest(const std::string& agent_id,
                  const volumes::FileRequest& request);
+  // A serialized FileChunk, or no value if the request is dropped.
+  std::optional<std::string> Answer(const volumes::FileRequest& request);
 
  private:
   io::Clock& clock_;

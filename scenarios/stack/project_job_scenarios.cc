@@ -1,0 +1,122 @@
+// The versions of a project: their files, and the jobs that Chronos runs.
+
+#include <set>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "scenarios/scenario.h"
+#include "sim/stack/kiosk.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+struct NightlySite {
+  explicit NightlySite(sim::World& world)
+      : plan(QuietPlan()), stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+  }
+
+  static sim::Plan QuietPlan() {
+    const sim::Plan drawn = sim::stack::DrawStackPlan(0);
+    sim::Plan plan;
+    for (sim::Plan::Knob knob : drawn.knobs()) {
+      if (std::string(knob.name) == "init-settings") knob.tame = 1;
+      knob.value = knob.tame;
+      plan.Add(knob);
+    }
+    return plan;
+  }
+
+  // A web service, and a job that is due each minute and reads a config.
+  static std::string Release(int number, bool works = true) {
+    using sim::stack::Kiosk;
+    const std::string keys =
+        absl::StrCat("environment: {REVISION: '", number, "'}, ");
+    return absl::StrCat(
+        Kiosk::Service("web", works ? Kiosk::kForever : "sleep 2; exit 1",
+                       keys + "restart: always, deploy: {update_config: "
+                              "{failure_action: pause}}"),
+        Kiosk::Service("nightly", "sleep 3",
+                       keys + "x-schedule: '* * * * *', configs: [note], "
+                              "volumes: ['out:/out']"),
+        "\nvolumes: {out: {}}\nconfigs: {note: {content: note ", number,
+        "}}\n");
+  }
+
+  void Check(const sim::stack::Exit& exit, bool succeeds = true) {
+    if (exit.status.ok() != succeeds)
+      stack.transcript.Fail("unexpected end of ", exit.command, ": ",
+                            exit.output);
+  }
+  void Shows(const std::string& line, const std::string& text) {
+    const std::string output = kiosk.Run(line).output;
+    if (!absl::StrContains(output, text))
+      stack.transcript.Fail("'", line, "' lacks '", text, "': ", output);
+  }
+  // The releases in which the job starts during the next two and a half
+  // minutes.
+  void Runs(const std::string& expected) {
+    stack.world.RunFor(5s);
+    const io::Instant began = stack.world.now();
+    stack.world.RunFor(150s);
+    std::set<int> releases;
+    for (const sim::stack::Instance& each : stack.instances.history()) {
+      if (each.app == "nightly@kiosk" && each.started >= began)
+        releases.insert(each.revision);
+    }
+    if (const auto found = absl::StrJoin(releases, " "); found != expected)
+      stack.transcript.Fail("the job runs '", found, "', not '", expected, "'");
+  }
+
+  const sim::Plan plan;
+  sim::stack::Stack stack;
+  sim::stack::Kiosk kiosk{stack};
+};
+
+SCENARIO(ProjectJobs, FollowTheVerifiedVersionOfTheirProject) {
+  NightlySite s(world);
+  s.Check(s.kiosk.Deploy(s.Release(1)));
+  s.Runs("1");
+  s.Check(s.kiosk.Deploy(s.Release(2), "--commit=abc123"));
+  s.Shows("history kiosk", "admin  abc123");
+  s.Check(s.kiosk.Deploy(s.Release(3, /*works=*/false)), false);
+  s.Runs("2");
+  s.Shows("files kiosk 2", "note 2");
+  s.Check(s.kiosk.Deploy(s.Release(4)));
+  // The release that never worked is passed over.
+  s.Check(s.kiosk.Run("rollback kiosk/web"));
+  s.Shows("show kiosk/web --json", R"("REVISION":"2")");
+  s.Shows("files kiosk", "were not deployed from these files");
+  s.Check(s.kiosk.Run("rollback kiosk 1"));
+  s.Shows("files kiosk", "note 1");
+  s.Runs("1");
+  s.Check(s.kiosk.Run("delete job:nightly@kiosk"), false);
+  s.Check(s.kiosk.Run("stop kiosk"));
+  s.Runs("");
+  s.Check(s.kiosk.Run("start kiosk"));
+  s.Runs("1");
+  s.Check(s.kiosk.Run("down kiosk"));
+  s.Runs("");
+  s.Shows("jobs --json", R"("jobs":[])");
+}
+
+SCENARIO(ProjectJobs, CatchUpWithWhatChronosHasMissed) {
+  NightlySite s(world);
+  s.Check(s.kiosk.Deploy(s.Release(1)));
+  for (sim::Node* node : s.stack.product.chronos.instances()) node->Kill();
+  s.Check(s.kiosk.Deploy(s.Release(2)), false);
+  for (sim::Node* node : s.stack.product.marathon.instances()) node->Kill();
+  for (sim::Node* node : s.stack.product.marathon.instances()) node->Restart();
+  world.RunFor(4min);
+  s.Shows("status", "is not scheduled as its project says");
+  s.Shows("files kiosk", "note 2");
+  for (sim::Node* node : s.stack.product.chronos.instances()) node->Restart();
+  world.RunFor(1min);
+  s.Runs("2");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
