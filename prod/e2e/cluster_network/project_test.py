@@ -8,6 +8,7 @@ import unittest
 from prod.e2e.cluster_network import network_test
 from prod.e2e.cluster_network.fixture import NetworkCluster
 from prod.e2e.harness import cluster_on_hosts
+from prod.e2e.harness.harness import await_true
 from prod.e2e.images.registry import Registry, busybox_layer
 
 setUpModule = network_test.setUpModule
@@ -34,6 +35,17 @@ services:
     volumes: ["./page:/page:ro"]
     secrets: [key]
     depends_on: {migrate: {condition: service_completed_successfully}}
+"""
+
+
+JOB = """  report:
+    <<: *common
+    command: sh -c 'cat /page /run/secrets/key; echo " $$V $$(id -u)"; ls /data'
+    user: "7"
+    environment: {V: $RELEASE}
+    volumes: ["./page:/page:ro", "rows:/data"]
+    secrets: [key]
+    x-schedule: {cron: "${CRON:-0 3 29 2 *}", timezone: "${ZONE:-Asia/Tokyo}"}
 """
 
 
@@ -104,6 +116,50 @@ class ProjectTest(ProjectCase):
         self.assertEqual(self.tasks(), {})
         self.mesos("start shop")
         self.assert_serves("one", "one two")
+
+    def assert_reports(self, release):
+        self.mesos("run report")
+        self.assertRegex(self.mesos("logs report"),
+                         f"{release} {release} {release} 7\\n.*schema\\s*$")
+
+    def test_a_job_has_the_verified_version_and_goes_with_it(self):
+        self.net.start_framework("chronos", 4400, "/v1/scheduler/jobs")
+        for bad, key in ({"CRON": "0 25 * * *"}, "cron"), (
+                {"ZONE": "Mars/Base"}, "timezone"):
+            self.assertIn("report.x-schedule." + key,
+                          self.deploy("one", status=1, more=JOB, **bad))
+        self.assertIn("job report@shop runs at", self.deploy("one", more=JOB))
+        self.assertRegex(self.mesos("apps"), "/shop/report +Scheduled")
+        self.assert_reports("one")
+        self.deploy("two", "--commit=5d1f0c9", more=JOB + "# Two.\n")
+        self.deploy("bad", status=3, more=JOB, FIRST="false")
+        self.restart_marathon()
+        self.assert_reports("two")
+        self.assertRegex(self.mesos("history shop"), "5d1f0c9 +current")
+        self.assertEqual(self.mesos("files"), FILE + JOB + "# Two.\n")
+        self.assertEqual(self.mesos("files shop 1"), FILE + JOB)
+        self.assertIn("no version 9", self.mesos("files shop 9", status=1))
+        self.mesos("rollback shop")
+        self.assert_reports("one")
+        self.assertIn("is the service /shop/report",
+                      self.mesos("delete report@shop", status=1))
+        self.mesos("down")
+        await_true("the job is gone",
+                   lambda: "report" not in self.mesos("jobs"))
+
+    def test_a_job_file_is_checked(self):
+        self.net.start_framework("chronos", 4400, "/v1/scheduler/jobs")
+        for keys, message in (
+                (f"container: {{image: '{self.image}-typo'}}", "their image"),
+                ("environmentVariables: [{name: A, value: '${B}'}]", ".env"),
+                ("timezone: UTC", "scheduleTimeZone")):
+            (self.folder / "job.yaml").write_text(
+                f"{{name: shop-a, cron: '@daily', command: date, {keys}}}")
+            self.assertIn(message, self.mesos(
+                "deploy job.yaml --dry-run --strict", status=1))
+        (self.folder / "job.yaml").write_text(
+            "{name: a, schedule: 0 3 * * *, command: date}")
+        self.assertIn("'cron'", self.mesos("deploy job.yaml", status=1))
 
     def test_a_restored_marathon_rolls_back_to_old_files_and_secrets(self):
         self.deploy("one")

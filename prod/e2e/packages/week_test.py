@@ -35,6 +35,7 @@ class WeekTest(unittest.TestCase):
                      self.add_two_hosts,
                      self.deploy_again,
                      self.fail_a_migration,
+                     self.run_the_job,
                      self.migrate_and_upgrade,
                      self.read_the_logs,
                      self.back_up,
@@ -87,6 +88,12 @@ class WeekTest(unittest.TestCase):
                           self.operator.mesos("deploy bad", status=3))
         self.assertEqual(self.tasks("web"), before)
 
+    def run_the_job(self):
+        """The deployment that has failed has changed neither job nor files."""
+        self.assertEqual(self.report(), 1)
+        self.assertEqual(self.operator.mesos("files shop"),
+                         self.operator.run("cat shop/compose.yaml"))
+
     def migrate_and_upgrade(self):
         """Version 2 fails every request unless the migration has run."""
         database = self.tasks("db")
@@ -97,6 +104,7 @@ class WeekTest(unittest.TestCase):
                     -e 's/^TABLES=.*/TABLES="receipts orders"/' shop/order.sh
                 mesos deploy shop""")
         self.assertEqual(self.tasks("db"), database)
+        self.assertEqual(self.report(), 2)
 
     def read_the_logs(self):
         self.assertIn("done with /receipts",
@@ -124,6 +132,7 @@ class WeekTest(unittest.TestCase):
         with self.customers(version=1):
             run(self.operator, "mesos rollback shop")
         self.assertEqual(self.tasks("db"), database)
+        self.assertEqual(self.report(), 1)
 
     def lose_the_first_host(self):
         """It has the leaders and the database, so this loses the orders since
@@ -155,6 +164,12 @@ class WeekTest(unittest.TestCase):
                              f"/v2/apps/shop/{service}/tasks")
         return {task["id"]: task["host"] for task in answer["tasks"]
                 if task["state"] == "TASK_RUNNING"}
+
+    def report(self):
+        """Runs the project's job, and returns the version that it has."""
+        self.operator.mesos("run report@shop")
+        log = self.operator.mesos("logs report@shop")
+        return int(log.rpartition("VERSION=")[2].split()[0])
 
     def order(self, ip):
         """Returns the order's number and the version that has stored it."""

@@ -22,6 +22,12 @@ services:
     depends_on:
       db: {condition: service_healthy}
 
+  report:
+    <<: *service
+    command: sh -c 'wget -qO- db/cgi-bin/table/health && grep ^VERSION= /order.sh'
+    volumes: [./order.sh:/order.sh:ro]
+    x-schedule: {cron: 0 3 29 2 *, timezone: Europe/Berlin}
+
   db:
     <<: *service
     command: httpd -f -h /db
