@@ -36,6 +36,13 @@ _OF_3_1 = {
         "The browser asked for a password on each port, without a logout.",
 }
 _OF_3_2 = {
+    "prod.e2e.marathon.snapshots_test.RetentionTest."
+    "test_no_lesser_backup_replaces_the_last_whole_one":
+        "A backup by hand removed the scheduled ones.",
+    "prod.e2e.web.project_test.ProjectTest."
+    "test_each_action_has_its_effect_on_requests":
+        "The UI called a service without a check healthy, showed its versions "
+        "as JSON, and listed Mesos' pages in the main menu.",
     "prod.e2e.cluster_network.restart_test.RestartTest."
     "test_the_process_has_dockers_variables_and_groups":
         "A deployment succeeded although nothing listened on its ports.",

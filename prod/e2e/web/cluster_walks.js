@@ -10,10 +10,13 @@ import {
   fill,
   follow,
   go,
+  logLines,
   main,
+  menu,
   page,
   press,
   row,
+  runInTerminal,
   see,
   seeOutput,
   seeStatus,
@@ -112,6 +115,18 @@ export const clusterWalks = {
     await shoot("task");
   },
 
+  /** Continues with the app of the previous walk. */
+  async terminal() {
+    await visit("apps/files/writer");
+    await runInTerminal("echo '<b>'$(cat result)", "<b>kept");
+    assert.equal(await main.locator("b").count(), 0);
+    await page.keyboard.type("exit 3\n");
+    await see("The command has ended with status 3");
+    await fill("Command", "no-such-program");
+    await press("Open");
+    await see(/no-such-program/, main.locator(".console, [role=status]"));
+  },
+
   /** A page on another port of the host has no login, and is refused even with one. */
   async crossSite({ master, other, password }) {
     const url = `${master}ui/marathon/v2/apps/files/writer/restart`;
@@ -161,10 +176,23 @@ export const clusterWalks = {
     await press("Usage");
     await see(/\d\s(KiB|MiB)/, row(/db \w+ on host2/));
     await see("without a limit");
+    await see(/[1-9][\d.]*\s(KiB|MiB) used/, card("Memory in use"));
+    await see("320 MiB reserved", card("Memory in use"));
+    await press("Week");
     await shoot("project usage");
     await visit("apps/shop/db");
     await see("host2", card("Instances"));
+    await see("1 running");
     await shoot("service");
+    for (const tab of ["Instances", "Logs", "File", "Versions"]) {
+      await press(tab);
+      await shoot(`service ${tab}`);
+      assert.doesNotMatch(await main.innerText(), /marathon|\bapps?\b|\bpods?\b|healthy|QUORATE_/i);
+    }
+    await press("File");
+    await see("environment: [NAME=web, RELEASE]", card("compose.yaml"));
+    assert.equal(await menu.getByRole("link", { name: "Apps" }).count(), 0);
+    await go("Marathon and Mesos");
     await go("Tasks");
     await fill("Filter tasks", "/shop/db host2");
     await row("/shop/web").first().waitFor({ state: "detached" });
@@ -172,10 +200,10 @@ export const clusterWalks = {
   },
 
   async everyPage() {
-    const links = page.getByRole("navigation", { name: "Main" }).getByRole("link");
+    const links = menu.locator("a");
     const paths = await links.evaluateAll((all) => all.map((link) => link.hash.slice(2)));
     assert.equal(paths.length, 19);
-    for (const path of [...paths, "new", "new-job", "apps/shop/web/edit"]) {
+    for (const path of [...paths, "new", "new-job", "new-project", "apps/shop/web/edit"]) {
       await visit(path);
       await main.locator(".card, .notice").first().waitFor();
       await shoot(`page ${path}`);
@@ -189,20 +217,29 @@ export const clusterWalks = {
 
   async rollBack() {
     await visit("projects/shop?tab=versions");
-    await see('"RELEASE": "2"', main.locator("ins"));
+    await see("# Release 2", main.locator("ins"));
+    await see("variable RELEASE", main.locator("summary"));
+    await see("admin", main.locator(".facts"));
     await shoot("project versions");
     await main.getByRole("button", { name: "Version 1" }).click();
     await press("What a rollback changes");
-    await see('"RELEASE": "1"', main.locator("ins"));
+    await see("# Release 2", main.locator("del"));
     await confirm("Roll back to this version", {}, "Roll back");
     await deployed();
   },
 
   async editService() {
     await visit("apps/shop/web/edit");
-    await press("JSON");
-    const app = JSON.parse(await page.getByLabel("JSON").inputValue());
-    await fill("JSON", JSON.stringify({ ...app, env: { ...app.env, RELEASE: "3" } }));
+    await see("The next deployment of the Compose file replaces this edit");
+    const inputs = await main.locator("input").evaluateAll((all) => all.map(({ value }) => value));
+    assert.doesNotMatch(inputs.join(), /QUORATE_/);
+    assert.equal(await page.getByLabel("Memory limit (MiB)").inputValue(), "128");
+    await fill("Memory limit (MiB)", "512");
+    const command = await page.getByLabel("Command", { exact: true }).inputValue();
+    await fill("Command", `${command} '`);
+    await see("A quote is not closed");
+    await fill("Command", command.replace("$RELEASE", "3"));
+    await shoot("edit a service");
     await press("Deploy");
     await card("Instances").waitFor();
     await deployed();
@@ -213,7 +250,70 @@ export const clusterWalks = {
     const victim = row(await card("Instances").getByRole("cell").first().innerText());
     await confirm("Kill", {}, "Kill", victim);
     await victim.waitFor({ state: "detached" });
-    await see("2 healthy");
+    await see("2 of 2 instances running");
+    await see("2 running");
+  },
+
+  async restartWithOutage() {
+    await visit("apps/shop/db");
+    await press("Restart");
+    await see(/\/shop\/db: .*down/, dialog);
+    await shoot("dialog restart with an outage");
+    await press("Cancel", dialog);
+  },
+
+  async serviceTerminal() {
+    await visit("apps/shop/db");
+    await runInTerminal("echo typed > /www/typed; stty size; echo $NAME-$((6*7))", "db-42");
+    await shoot("terminal");
+    await press("Close");
+  },
+
+  /** Leaves the page at the plan. */
+  async planProject({ name, fields, expected }) {
+    await visit("projects");
+    await follow("New project");
+    if (fields["Compose file"]) await press("Compose file");
+    for (const [label, text] of Object.entries({ Name: name, ...fields })) await fill(label, text);
+    await press("Show the plan");
+    await see(expected);
+    await shoot(`new project ${name} ${expected}`);
+  },
+
+  async deployPlan() {
+    await press("Deploy", card("Plan"));
+    await see("Running 1/1", card("Map"));
+    await main.locator(".card .status.busy").waitFor({ state: "detached" });
+    await shoot(`project ${await main.getByRole("heading", { level: 1 }).innerText()}`);
+  },
+
+  async stopFollowing() {
+    await confirm("Stop following");
+    await card("Source").waitFor({ state: "detached" });
+  },
+
+  async timedLogs() {
+    await visit("projects/pasted?tab=logs");
+    await seeOutput("error 2");
+    await seeOutput("migrated");
+    assert.deepEqual(
+      (await logLines()).filter((line) => /^(migrated|request|error)/.test(line)),
+      ["migrated", "request 1", "error 1", "request 2", "error 2"],
+    );
+    await shoot("project logs with a migration");
+    const timeOf = async (text) => {
+      const line = main.locator(".merged > div").filter({ hasText: text });
+      return Date.parse(await line.locator("time").getAttribute("datetime"));
+    };
+    const [since, until] = [await timeOf("error 1"), await timeOf("error 2")];
+    await visit(`projects/pasted?tab=logs&since=${since}&until=${until}&q=R`);
+    await main.getByText("request 1").waitFor({ state: "detached" });
+    await seeOutput("request 2");
+    await seeOutput("error 1");
+    assert.equal(await main.getByText("error 2").count(), 0);
+    await fill("Until", "2001-01-01T00:00");
+    await fill("Since", "2000-01-01T00:00");
+    await see("No line matches");
   },
 
   scale: () => inProject("Scale", "web", { Instances: "3" }),
@@ -271,6 +371,11 @@ export const clusterWalks = {
     await press("Sign in", other);
     await other.getByRole("region", { name: "/blog" }).waitFor();
     assert.doesNotMatch(await other.locator("main").innerText(), /shop/);
+    const headers = { Authorization: `Basic ${btoa("bob:second password")}` };
+    const api = (path) => new URL(`/ui/${path}`, page.url()).href;
+    const own = await other.request.get(api("marathon/v2/apps/blog/site/tasks"), { headers });
+    const target = api(`terminal?rows=24&columns=80&task_id=${(await own.json()).tasks[0].id}`);
+    assert.equal((await other.request.post(target, { headers, data: ["true"] })).status(), 403);
     await confirm("Remove", {}, "Remove", bob);
     await see("Your session has ended", other);
     await other.close();
@@ -282,6 +387,8 @@ export const clusterWalks = {
     await go("Hosts");
     await follow("host2");
     await card("Containers").waitFor();
+    await see(/^[1-9]\d*%$/, card("Memory in use"));
+    await see(/[1-9][\d.]*\s[KMG]iB used/, card("Disk in use"));
     await shoot("host");
     await press("Drain");
     await see("/shop/db will be down", dialog);
@@ -391,7 +498,7 @@ export const clusterWalks = {
   },
 
   async deadHost() {
-    await go("Overview");
+    await visit("overview");
     await follow("host2", card("Problems"));
     await see("Disconnected", row("host2"));
     await shoot("hosts with a problem");

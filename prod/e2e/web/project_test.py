@@ -7,6 +7,7 @@ import concurrent.futures
 import os
 import pathlib
 import socket
+import subprocess
 import tempfile
 import unittest
 
@@ -35,6 +36,7 @@ services:
     image: {IMAGES}-web
     environment: [NAME=web, RELEASE]
     deploy: {{replicas: 2}}
+    mem_limit: 128m
     secrets: [key]
     expose: [80]
     labels: {{HAPROXY_0_VHOST: shop.test}}
@@ -77,6 +79,25 @@ services:
     labels: {{HAPROXY_0_VHOST: news.test, HAPROXY_0_ACME: "true"}}
 """,
 }
+PASTED = f"""
+services:
+  migrate-the-database:
+    image: {founded.BUSYBOX}
+    command: echo migrated
+  site:
+    image: {founded.BUSYBOX}
+    init: true
+    command: sh -c 'for i in 1 2; do echo request $$i; sleep 1;
+      echo error $$i >&2; sleep 1; done; echo ${{TEXT}} > /index.html;
+      exec httpd -f -h /'
+    ports: ['${{PORT}}:80']
+    depends_on:
+      migrate-the-database: {{condition: service_completed_successfully}}
+"""
+
+
+def page_at(port):
+    return http_client.try_request((MASTER, port), "GET", "/")
 
 
 def web(path="/"):
@@ -85,7 +106,7 @@ def web(path="/"):
 
 
 def database():
-    return http_client.try_request((MASTER, 8002), "GET", "/")
+    return page_at(8002)
 
 
 def answers(path="/"):
@@ -137,6 +158,50 @@ class ProjectTest(fixture.WalkTest):
     def edit(self):
         self.under_load("editService")
         self.assertEqual(answers(), {"web 3 new"})
+        app = founded.ask(self.first, 8080, "/v2/apps/shop/web")["app"]
+        self.assertEqual(app["resourceLimits"]["mem"], 512)
+        self.assertEqual(app["labels"]["QUORATE_COMPOSE_SERVICE"], "web")
+
+    def use_a_terminal(self):
+        self.under_load("serviceTerminal")
+        self.assertEqual(http_client.request(
+            (MASTER, 8002), "GET", "/typed").text, "typed\n")
+        for host, action in ((self.first, "OPEN_TERMINAL"),
+                             (self.second, "LAUNCH_NESTED_CONTAINER_SESSION")):
+            self.assertIn('"principal":"admin"', host.run(
+                f"journalctl -o cat | grep '\"action\":\"{action}'"))
+
+    def paste_a_project(self):
+        fields = {"Compose file": "services: [<b>", "Variables": ""}
+        self.walk("planProject", name="pasted", fields=fields,
+                  expected="Failed")
+        fields = {"Compose file": PASTED, "Variables": "TEXT=hi\nPORT=8004"}
+        self.walk("planProject", name="pasted", fields=fields,
+                  expected="Planned")
+        self.assertNotEqual(page_at(8004).status, 200)
+        self.walk("deployPlan")
+        self.assertEqual(page_at(8004).text, "hi\n")
+        self.walk("timedLogs")
+
+    def follow_a_repository(self):
+        folder = self.site.directory / "repositories"
+        (folder / "site").mkdir(parents=True)
+        (folder / "site/compose.yaml").write_text(PASTED)
+        subprocess.run(
+            "git init -q && git add . && "
+            "git -c user.name=t -c user.email=t@site.test commit -qm First",
+            shell=True, cwd=folder / "site", check=True)
+        server = self.enterContext(subprocess.Popen(
+            ["git", "daemon", "--export-all", f"--base-path={folder}",
+             f"--listen={hosts.OPERATOR_IP}"]))
+        self.addCleanup(server.terminate)
+        fields = {"Repository": f"git://{hosts.OPERATOR_IP}/site",
+                  "Variables": "TEXT=from-git\nPORT=8005"}
+        self.walk("planProject", name="followed", fields=fields,
+                  expected="Planned")
+        self.walk("deployPlan")
+        self.walk("stopFollowing")
+        self.assertEqual(page_at(8005).text, "from-git\n")
 
     def kill(self):
         before = answers("/instance")
@@ -149,6 +214,7 @@ class ProjectTest(fixture.WalkTest):
 
     def restart(self):
         before = answers("/instance")
+        self.under_load("restartWithOutage")
         self.under_load("changeProject", button="Restart")
         self.assertFalse(before & answers("/instance"))
 
@@ -257,10 +323,12 @@ class ProjectTest(fixture.WalkTest):
         run(self.first, "printf old | mesos secret set shop/key\n"
                         "mesos deploy blog\n"
                         "RELEASE=1 mesos deploy shop\n"
+                        "echo '# Release 2' >> shop/compose.yaml\n"
                         "RELEASE=2 mesos deploy shop")
         for step in (self.read_the_project, self.read_every_page,
                      self.roll_back, self.replace_a_secret, self.edit,
-                     self.kill, self.scale,
+                     self.use_a_terminal, self.paste_a_project,
+                     self.follow_a_repository, self.kill, self.scale,
                      self.restart, self.drain, self.reactivate,
                      self.back_up_and_restore, self.schedule_backups,
                      self.move_a_volume, self.delete_and_undelete,

@@ -20,6 +20,7 @@ class SecureTest(fixture.BrowserTest):
         self.walk("masterPages", master=master)
         self.walk("waitingApp", marathon=master)
         self.walk("download", master=master)
+        self.walk("terminal")
         self.walk("crossSite", master=master, other=self.chronos + "ping",
                   password=password)
 

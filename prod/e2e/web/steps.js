@@ -18,8 +18,21 @@ export const card = (name) => main.getByRole("region", { name, exact });
 export const row = (text) => main.getByRole("row").filter({ hasText: text });
 export const seeStatus = (text) => see(text, main.locator(".page-header .status"));
 export const seeOutput = (text) => see(text, main.getByLabel("Content"));
-export const go = (section) =>
-  page.getByRole("navigation", { name: "Main" }).getByText(section).click();
+export const menu = page.getByRole("navigation", { name: "Main" });
+export const go = (section) => menu.getByText(section).click();
+
+/** The texts of the lines that *Logs* shows. */
+export const logLines = () => main.locator(".merged > div > span:last-child").allInnerTexts();
+
+/** Opens a terminal from an app's page, types a line, and waits for `output`. */
+export async function runInTerminal(line, output) {
+  await press("Terminal");
+  await press("Open");
+  const screen = main.getByRole("group", { name: "Terminal" });
+  await see(/[#$]/, screen);
+  await page.keyboard.type(`${line}\n`);
+  await see(output, screen);
+}
 
 /** Presses a button of the page, and then the dialog's. */
 export async function confirm(button, inputs = {}, verb = button, within = main) {

@@ -19,6 +19,7 @@ import {
   page,
   press,
   row,
+  runInTerminal,
   see,
   seeOutput,
   seeStatus,
@@ -293,6 +294,7 @@ const walks = {
     await page.goto(`${marathon}ui/#/apps/%2Fforms%2Fold`);
     await seeStatus("Suspended");
     await follow("Edit");
+    await fill("Command", `serve --name 'a b' "it's"`);
     for (const mode of ["container", "host", "container/bridge"]) {
       await page.getByLabel("Network", { exact }).selectOption(mode);
     }
@@ -308,6 +310,7 @@ const walks = {
     await addRow("Environment variables", 2, { Name: "PASSIVE", Value: "1" });
     await press("Deploy");
     await seeStatus("Suspended");
+    expected.args = ["serve", "--name", "a b", "it's"];
     expected.container.portMappings.shift();
     expected.container.volumes[0].external.name = "e";
     expected.healthChecks[0].portIndex = 0;
@@ -421,6 +424,7 @@ const walks = {
     await seeOutput(/^warming up$/m);
     await press("Usage");
     await see(/\d (B|KiB|MiB) of/, card("Instances"));
+    await runInTerminal("echo $MARATHON_APP_ID-$((6*7))", "/release-42");
 
     await follow("Edit");
     await fill("Command", "exec sleep 601");

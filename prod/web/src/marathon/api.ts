@@ -18,7 +18,11 @@ export interface Failure {
   version: string;
 }
 
-export type Counts = Record<"instances" | "staged" | "running" | "healthy" | "unhealthy", number>;
+export interface Counts
+  extends Record<"instances" | "staged" | "running" | "healthy" | "unhealthy", number> {
+  /** Those that count as healthy only because their image has no check. */
+  unchecked?: number;
+}
 
 /** The first new instances of an upgrade, which waits for their promotion. */
 export interface Canary {

@@ -56,6 +56,7 @@ function rowsOf(apps: Summary[], group: string, flat: boolean): Row[] {
     const sum = rows.get(name);
     if (sum) {
       for (const key of SUMMED) row[key] += sum[key];
+      row.unchecked = (row.unchecked ?? 0) + (sum.unchecked ?? 0);
       sum.warnings.push(...row.warnings);
       row.warnings = sum.warnings;
       if (URGENCY.indexOf(sum.status) < URGENCY.indexOf(row.status)) row.status = sum.status;

@@ -1,7 +1,9 @@
 import { Meter } from "../ui/parts";
 import { Counts } from "./api";
 
-function partsOf({ instances, staged, running, healthy, unhealthy }: Counts) {
+function partsOf(counts: Counts) {
+  const { instances, staged, running, unhealthy, unchecked = 0 } = counts;
+  const healthy = Math.max(0, counts.healthy - unchecked);
   return [
     { kind: "good", value: healthy, label: "healthy" },
     { kind: "bad", value: unhealthy, label: "unhealthy" },

@@ -12,6 +12,8 @@ interface AppTask {
   state: string;
   stagedAt?: string;
   version: string;
+  /** The image has no health check, so a result says only that the task runs. */
+  unchecked?: boolean;
   healthCheckResults?: { alive: boolean; lastFailureCause?: string }[];
 }
 
@@ -49,7 +51,7 @@ const addressOf = (host: string, ports: number[]) =>
   ports.length === 0 ? hostName(host) : `${hostName(host)}:${ports.join(", ")}`;
 
 function appRow(task: AppTask): TaskRow {
-  const results = task.healthCheckResults ?? [];
+  const results = task.unchecked ? [] : (task.healthCheckResults ?? []);
   return {
     instance: task.id,
     task: task.id,

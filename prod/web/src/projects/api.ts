@@ -34,6 +34,20 @@ export interface Route {
   url?: string;
 }
 
+/** The app that deploys a project from its source is not one of its services. */
+function withoutFollower(project: Project): Project {
+  const follower = project.services.find(({ id }) => id === `${project.id}/source.follower`);
+  if (!follower) return project;
+  return {
+    ...project,
+    kind: "project",
+    services: project.services.filter((service) => service !== follower),
+    serviceCount: project.serviceCount - 1,
+    instances: project.instances - follower.instances,
+    available: project.available - Math.min(follower.available, follower.instances),
+  };
+}
+
 export function useProjects(
   id: string,
   params?: Params,
@@ -44,7 +58,8 @@ export function useProjects(
     gap: 500,
     keep: true,
   });
-  if (loaded.error?.status !== 404) return loaded;
+  const data = loaded.data && { ...loaded.data, rows: loaded.data.rows.map(withoutFollower) };
+  if (loaded.error?.status !== 404) return { ...loaded, data };
   return {
     error: new HttpError("The leading Marathon is too old to list projects. See Apps.", 404),
   };

@@ -197,7 +197,7 @@ function Body({ project, source }: { project: Project; source?: Source }) {
 
 export function ProjectPage({ id }: { id: string }) {
   const loaded = useProjects(id);
-  const project = loaded.data?.rows.find((row) => row.id === id);
+  const project = loaded.data?.rows.find((row) => row.id === id && row.serviceCount > 0);
   const source = useSource(id).data;
   return (
     <Page

@@ -38,7 +38,7 @@ function Tile({ project }: { project: Project }) {
         {problems.length > 0 && (
           <Status state={format.plural(problems.length, "problem")} tone="bad" />
         )}
-        <Status {...stateOfProject(project)} />
+        <Status {...(serviceCount > 0 ? stateOfProject(project) : { state: "Not deployed" })} />
       </header>
       <ul>
         {services.map((service) => {

@@ -7,7 +7,7 @@ import { Loaded, useLive } from "../lib/live";
 import { urlOf } from "../lib/programs";
 import { useMayChange } from "../lib/rights";
 import { href, navigate } from "../lib/route";
-import { links, urls } from "../marathon/api";
+import { links, problemsOf, urls } from "../marathon/api";
 import { ask, Button, perform } from "../ui/actions";
 import { Input } from "../ui/fields";
 import { Card, Facts, Notice, Page, Status, Tabs, Tone } from "../ui/parts";
@@ -24,6 +24,7 @@ export interface Source {
   state: "waiting" | "planning" | "planned" | "deploying" | "deployed" | "failed";
   commit?: string;
   log?: string;
+  fetchError?: string;
   waitReason?: string;
   hook?: string;
 }
@@ -90,6 +91,7 @@ export function SourceCard({ source }: { source: Source }) {
           ]}
         />
       )}
+      {source.fetchError && <p class="padded error">{source.fetchError}</p>}
       {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
       {log && (
         <details class="change" open={state !== "deployed"}>
@@ -208,7 +210,15 @@ export function NewProjectPage() {
             wide
             code
           />
-          {error && <Notice tone="bad" title={error.message} />}
+          {error && (
+            <Notice tone="bad" title={error.message}>
+              {problemsOf(error).map(({ path, message }) => (
+                <p>
+                  {path.replace(/^\/$/, "The source")} {message}
+                </p>
+              ))}
+            </Notice>
+          )}
           <footer>
             <button class={`button ${planned ? "" : "primary"}`} disabled={busy}>
               Show the plan

@@ -157,7 +157,10 @@ function Row(props: {
     <>
       {isNewDay && <h3>{day.format(time)}</h3>}
       <div class={file.stream}>
-        <time title={estimated ? "This file has no times; this is its last change" : undefined}>
+        <time
+          dateTime={new Date(time).toISOString()}
+          title={estimated ? "This file has no times; this is its last change" : undefined}
+        >
           {time > 0 && `${estimated ? "~" : ""}${clock.format(time)}`}
         </time>
         {file.label && (
