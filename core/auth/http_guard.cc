@@ -6,6 +6,7 @@
 #include "core/auth/cross_site.h"
 #include "core/auth/password_checks.h"
 #include "core/flags/text.h"
+#include "core/wire/followers.h"
 
 namespace quorate::auth {
 namespace {
@@ -160,7 +161,9 @@ absl::StatusOr<std::string> HttpGuard::VerifyToken(
     return absl::UnauthenticatedError("This server does not accept tokens");
   }
   auto principal = VerifyAccessToken(*tokens_, token, clock_.WallNow());
-  if (!principal.ok() || settings_.credentials().Has(*principal)) {
+  // A follower has no login, and only the rights limit it.
+  if (!principal.ok() || settings_.credentials().Has(*principal) ||
+      (principal->starts_with(wire::kFollowerPrefix) && has_rights_)) {
     return principal;
   }
   return absl::UnauthenticatedError(

@@ -80,6 +80,9 @@ class HttpGuard {
   // Accepts access tokens from now on. `tokens` outlives all requests.
   void AcceptTokens(const TokenSource& tokens) { tokens_ = &tokens; }
 
+  // This server applies --rights, so it accepts the tokens of followers.
+  void AcceptFollowers() { has_rights_ = true; }
+
   // Sets the request's principal and approver. Where the realm does not ask for
   // a password, a caller with a wrong one is anonymous. An access token stands
   // for the password of a principal that this server knows.
@@ -129,6 +132,7 @@ class HttpGuard {
   io::Instant budget_since_;
   int64_t spent_iterations_ = 0;
   const TokenSource* tokens_ = nullptr;
+  bool has_rights_ = false;
   // Runs from the first use of a token, and cuts the streams of invalid ones.
   std::optional<io::Timer> token_watch_;
 };

@@ -26,6 +26,8 @@
 #include "core/master/agents/registration_queue.h"
 #include "core/master/auth/master_gate.h"
 #include "core/master/backup/backup_route.h"
+#include "core/master/builds/followers.h"
+#include "core/master/builds/image_routes.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/frameworks/job_relay.h"
@@ -68,6 +70,7 @@
 #include "core/monitoring/certificate_expiry.h"
 #include "core/problems/report.h"
 #include "core/v0/scheduler_gateway.h"
+#include "core/wire/built_images.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/port.h"
 #include "core/wire/project_jobs/names.h"
@@ -167,6 +170,8 @@ struct MasterComponents {
         host_routes(context, endpoints, authority, hosts),
         join_routes(context, endpoints, authority, hosts),
         settings(context, authority, hosts, join_routes),
+        images(context, endpoints, authority),
+        followers(context, endpoints, authority),
         problem_watch(context,
                       [this, &leadership, &authority](ProblemList& out) {
                         FindProblems(leadership, authority, out);
@@ -210,6 +215,7 @@ struct MasterComponents {
     }
     AddQueueMetrics(leadership);
     AddProblemApi(leadership);
+    AddBuildApi();
     AddJobRelay();
     monitoring::AddExpiryGauge(environment.network(), context.metrics);
   }
@@ -225,6 +231,15 @@ struct MasterComponents {
         "master/event_queue_dispatches",
         "Mesos' nearest name for registrar/queued_operations.", [&leadership] {
           return static_cast<double>(leadership.registrar().queued());
+        });
+  }
+
+  void AddBuildApi() {
+    scheduler_api.AddMessage(
+        wire::kKeptImages,
+        [this](const Framework& from, const std::string& list) {
+          followers.AddListener(from.id);
+          return images.OnReport(from, list);
         });
   }
 
@@ -256,6 +271,7 @@ struct MasterComponents {
     AddCertificateProblems(context, authority, out);
     AddNetworkProblems(network.ReportJson(), out);
     AddKeyProblems(context, out);
+    images.AddProblems(out);
     account_routes->older_daemons().AddProblems(out);
     for (const auto& each : settings.Differences()) {
       if (!each.failed) continue;
@@ -316,6 +332,8 @@ struct MasterComponents {
   ClusterSettings settings;
   SettingRoutes setting_routes{context, endpoints, settings, offers,
                                scheduler_api.agent_listener()};
+  ImageRoutes images;
+  Followers followers;
   ProblemWatch problem_watch;
   ui::Backend ui;
   std::optional<AccountRoutes> account_routes;

@@ -4,6 +4,7 @@
 #define QUORATE_CORE_MASTER_OPTIONS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -38,6 +39,7 @@ class Sender;
 
 namespace quorate::master {
 
+class RegistryProgram;
 struct JoinSettings;
 
 // What a master does when it loses leadership.
@@ -155,6 +157,12 @@ struct MasterOptions {
 
   // Calls webhooks. Without it, none can be added.
   std::shared_ptr<const problems::Sender> webhook_sender;
+
+  // Stores the images of projects with a `build`. Without it, none are stored.
+  std::function<std::shared_ptr<RegistryProgram>(io::Environment&)>
+      image_registry;
+  // How long such an image stays after Marathon has last named it.
+  io::Duration image_retention = std::chrono::hours(1);
 };
 
 }  // namespace quorate::master

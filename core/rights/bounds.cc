@@ -28,7 +28,8 @@ constexpr absl::string_view kPrivilegeNames[] = {
     "docker",          "privileged",        "custom_executors",
     "local_files",     "external_volumes",  "host_ipc",
     "seccomp",         "haproxy_templates", "limits_above_requests",
-    "unsized_volumes", "udp_ports",         "containers"};
+    "unsized_volumes", "udp_ports",         "containers",
+    "builds"};
 
 constexpr absl::string_view kRemoteSchemes[] = {"http://", "https://", "ftp://",
                                                 "ftps://"};

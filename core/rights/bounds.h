@@ -60,6 +60,7 @@ enum class Privilege {
   kUnsizedVolumes,
   kUdpPorts,    // A published one hides that port of every host's own programs.
   kContainers,  // Confined containers, as any user; see confinement.h.
+  kBuilds,      // Building images on the hosts, as root.
 };
 
 // What one definition asks for.

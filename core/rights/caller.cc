@@ -10,6 +10,7 @@
 #include "core/json/writer.h"
 #include "core/rights/confinement.h"
 #include "core/rights/rules.h"
+#include "core/wire/followers.h"
 #include "io/status_macros.h"
 
 namespace quorate::rights {
@@ -150,6 +151,15 @@ std::string Caller::RoleOfJob(absl::string_view name,
     return roles.contains(team.name) ? team.name : *roles.begin();
   }
   return usual;
+}
+
+std::string Caller::FollowerOf(absl::string_view id) const {
+  if (rules_ != nullptr) {
+    for (const Team& team : rules_->teams) {
+      if (team.Owns(id)) return wire::kFollowerPrefix + team.name;
+    }
+  }
+  return absl::StrCat(wire::kFollowerPrefix, "*");
 }
 
 budget::Party Caller::party() const {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -56,6 +57,14 @@ class Caller {
   // is `usual`, unless its team has only other roles: then it is the one with
   // the team's name, or else the first in alphabetical order.
   std::string RoleOfJob(absl::string_view name, const std::string& usual) const;
+
+  // The principal of the follower of the project `id`. It may deploy for the
+  // project's team, or anything if no team owns `id`.
+  std::string FollowerOf(absl::string_view id) const;
+  // Another caller under the same rules.
+  Caller As(std::string principal) const {
+    return {rules_, std::move(principal)};
+  }
 
   // The party that pays for the caller's requests and streams. For a member of
   // several teams, that is the first one in alphabetical order.

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/strict_json.h"
 #include "core/flags/text.h"
+#include "core/wire/followers.h"
 #include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
@@ -219,6 +220,11 @@ absl::StatusOr<Rules> Rules::Parse(absl::string_view text) {
     return absl::InvalidArgumentError(
         "no principal has any right; list at least one in \"administer\"");
   }
+  for (size_t i = 0; i < rules.teams.size(); ++i)
+    rules.by_principal[wire::kFollowerPrefix + rules.teams[i].name].by_team[i] =
+        Right::kDeploy;
+  rules.by_principal[absl::StrCat(wire::kFollowerPrefix, "*")].overall =
+      Right::kDeploy;
   return rules;
 }
 

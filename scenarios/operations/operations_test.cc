@@ -59,6 +59,9 @@ constexpr SwarmRun kRuns[] = {
      "fault-phase-ms=0,steps=4095,step-back-up=1,step-schedule=4,step-restore="
      "1,step-cancel-transfer=9,step-down=1,step-set-secret=2,step-delete-"
      "secret=1,steps-overlap=25,steps-stranger=0"},
+    {kStack,
+     "fault-phase-ms=0,master-hosts=3,steps=7,step-build=9,steps-overlap=0,"
+     "steps-stranger=0"},
     {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},

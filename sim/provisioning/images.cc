@@ -12,7 +12,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/crypto/secret.h"
+#include "core/json/value.h"
 #include "core/json/writer.h"
+#include "core/wire/built_images.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
 #include "sim/provisioning/backend.h"
@@ -121,8 +123,17 @@ class Images final : public io::Images, private Backend {
                                    const OnDocument& done) override {
     const Remote::Image image = Find(spec);
     const std::string& name = spec.reference;
-    const std::string text =
+    std::string text =
         document == Document::kManifest ? ManifestOf(image) : ConfigOf(image);
+    // The agent compares the digest of the manifest with that in the name.
+    if (const auto built = wire::BuiltImage::FromName(name);
+        built && document == Document::kManifest) {
+      for (auto& [ip, disk] : remote_.built) {
+        if (disk.contains(built->project) &&
+            disk[built->project].manifests.contains(built->digest))
+          text = disk[built->project].manifests[built->digest];
+      }
+    }
     // The registry keeps the image under its digest when the tag moves.
     if (image.behavior.error.ok() && !absl::StrContains(name, '@')) {
       remote_.images[absl::StrCat(
@@ -199,7 +210,37 @@ class Images final : public io::Images, private Backend {
   }
 
  private:
+  // Any master serves what one of them has. The last layer is the command.
+  Remote::Image FindBuilt(const wire::BuiltImage& name, bool has_login) const {
+    const auto failing = [](const char* error) {
+      return Remote::Image{
+          .behavior = {.error = absl::UnavailableError(error)}};
+    };
+    if (!has_login) return failing("authentication required");
+    for (const auto& [ip, disk] : remote_.built) {
+      const auto found = disk.find(name.project);
+      if (found == disk.end() || !found->second.manifests.contains(name.digest))
+        continue;
+      const json::Value manifest =
+          json::Parse(found->second.manifests.at(name.digest)).value();
+      Remote::Image image = {.layers = {}};
+      for (const json::Value& layer : manifest["layers"].items()) {
+        const std::string digest(layer["digest"].AsString());
+        if (!found->second.blobs.contains(digest))
+          host_.world().Fail("a built image has lost a layer");
+        else
+          image.layers.push_back(image.command =
+                                     found->second.blobs.at(digest));
+      }
+      return image;
+    }
+    return failing("manifest unknown");
+  }
+
   Remote::Image Find(const io::PullSpec& spec) const {
+    if (const auto built = wire::BuiltImage::FromName(spec.reference))
+      return FindBuilt(
+          *built, absl::StrContains(spec.credentials, wire::kBuiltRegistry));
     Remote::Image image;
     if (const auto it = remote_.images.find(spec.reference);
         it != remote_.images.end()) {

@@ -35,8 +35,16 @@ struct Remote {
     Behavior behavior;
   };
 
-  std::map<std::string, Image> images;  // By full reference.
-  std::map<std::string, File> files;    // By URL.
+  // What a master's own registry has of one project, by digest.
+  struct Repository {
+    std::map<std::string, std::string> manifests;
+    std::map<std::string, std::string> blobs;
+  };
+  using Repositories = std::map<std::string, Repository>;  // By project.
+
+  std::map<std::string, Repositories> built;  // By the master's address.
+  std::map<std::string, Image> images;        // By full reference.
+  std::map<std::string, File> files;          // By URL.
   Behavior unpack;
   Behavior cni_add;
   Behavior cni_delete;

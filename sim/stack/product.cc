@@ -19,6 +19,7 @@
 #include "core/rights/default_team.h"
 #include "sim/auth/hash_cipher.h"
 #include "sim/haproxy/https_model.h"
+#include "sim/provisioning/image_registry.h"
 #include "sim/provisioning/steps.h"
 
 namespace quorate::sim::stack {
@@ -113,6 +114,7 @@ void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   security->secrets_key = auth::Source{std::string(64, '1')};
   security->acls = auth::Source{auth::ClusterAcls()};
   security->rights = auth::Source{RightsText()};
+  security->replica_credential = auth::Source{"replica pw"};
   security->cipher = std::make_shared<HashCipher>();
   flags.security = security;
 }
@@ -232,9 +234,14 @@ Product::Product(World& world, const Plan& plan)
   const Settings masters = SettingsOf("master", plan);
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(std::bind_front(ConfigureMaster, masters));
-    master->ChangeFlags([this](master::MasterOptions& flags) {
-      flags.webhook_sender = webhook.NewSender();
-    });
+    master->ChangeFlags(
+        [this, ip = master->ip()](master::MasterOptions& flags) {
+          flags.webhook_sender = webhook.NewSender();
+          flags.image_retention = 10min;
+          flags.image_registry = [this, ip](io::Environment& process) {
+            return NewImageRegistry(process, ip, remote.built[ip]);
+          };
+        });
   }
   for (AgentNode* agent : cluster.agents()) {
     if (!masters.cluster_network.empty())

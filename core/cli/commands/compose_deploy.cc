@@ -77,7 +77,9 @@ becomes the app /shop/web. No volume is ever deleted.
   --skip-docker-socket    leaves out the services that need Docker's socket
   --import=PATH           copies this mounted directory or file into a volume,
                           once, instead of uploading it; may be repeated
-  --registry=HOST[/PATH]  builds images, and pushes them there
+  --build                 also builds the services that name an 'image'; the
+                          project is then built until --no-build
+  --registry=HOST[/PATH]  builds, and pushes there instead of to the masters
   --builder=PROGRAM       buildah or docker; by default the first that exists
   --commit=TEXT           the commit of these files, which the version shows
   --print                 prints the apps as JSON, without asking the cluster
@@ -91,11 +93,9 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
   session.AddFlag(&load_.with_dependencies, "deps");
   session.AddFlag(&remove_orphans_, "remove_orphans");
   session.AddFlag(&options_.replace_volumes, "replace_volumes");
-  session.AddFlag(&options_.registry, "registry");
   session.AddFlag(&options_.pull, "pull");
   session.AddFlag(&options_.skip_docker_socket, "skip_docker_socket");
   session.AddListFlag(&options_.imported, "import");
-  session.AddFlag(&builder_, "builder");
   session.AddFlag(&print_, "print");
   session.AddFlag(&commit_, "commit");
 }
@@ -123,24 +123,14 @@ bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
       !options_.imported.empty() || print_ || !commit_.empty() ||
       options_.pull || options_.skip_docker_socket || remove_orphans_ ||
       options_.replace_volumes || !load_.with_dependencies ||
-      !(load_.name + options_.registry + builder_).empty() ||
+      !load_.name.empty() || builds_.has_flags() ||
       load_.env_files.size() + load_.profiles.size() + load_.services.size() >
           0;
   if (!has_compose_file && !has_flags) return false;
   session_.Check(process);
   for (std::string& path : options_.imported)
     path = compose::AbsolutePath(directory, path);
-  // Without a host, the images would go to Docker Hub.
-  std::string& registry = options_.registry;
-  while (registry.ends_with('/')) registry.pop_back();
-  const std::string host = compose::Cut(registry, "/").first;
-  if (!registry.empty() && host != "localhost" &&
-      (host.find_first_of(".:") == host.npos || host.ends_with(':') ||
-       host.starts_with('-'))) {
-    session_.FailUsage(
-        "--registry takes HOST[:PORT][/PATH], such as "
-        "registry.example.com/team");
-  }
+  builds_.CheckFlags();
   return true;
 }
 
@@ -157,6 +147,7 @@ bool ComposeDeploy::TakesService(const std::string& name) {
     return false;
   }
   load_.services = {name};
+  builds_.KeepImageOf(name);
   load_.with_dependencies = false;
   return Takes({"."});
 }
@@ -292,7 +283,11 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
   CheckImportsAreMounted();
   options_.origin = Printable(
       absl::StrCat(session_.shell().HostName(), ":", project_.directory));
+  // A follower's directory says nothing to users.
+  if (load_.environment.contains("QUORATE_ORIGIN"))
+    options_.origin = Printable(load_.environment.at("QUORATE_ORIGIN"));
   if (!print_) InspectCluster();
+  builds_.ChooseRegistry(/*is_offline=*/print_);
   std::vector<Definition> definitions = Definitions();
   definitions.front().ignored = report_.warnings();
   if (!print_) return definitions;
@@ -319,6 +314,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
   // An image can settle an error, such as a route without a port.
   if (!print_ && !translation_.image_questions.empty()) {
     LookUpImages(session_, group, translation_, dry_run_, options_);
+    builds_.BuildLocalNames();
     translate();
   }
   if (!print_ && report_.ok() &&
@@ -356,22 +352,7 @@ std::vector<Definition> ComposeDeploy::Definitions() {
 }
 
 std::vector<Definition> ComposeDeploy::Build(bool dry_run) {
-  for (const std::string& repository : translation_.build_order) {
-    const compose::Build& build = translation_.builds.at(repository);
-    session_.Progress((dry_run ? "would build and push " : "build and push ") +
-                      repository);
-    for (const compose::DeployedApp& app : options_.cluster.project.apps) {
-      if (app.image.starts_with(repository + "@"))
-        options_.built[repository] = app.image;
-    }
-    if (dry_run) continue;
-    const auto image =
-        session_.shell().BuildAndPush(builder_, repository, build);
-    if (!image.ok())
-      session_.Fail(absl::StrCat("cannot build ", repository, ": ",
-                                 image.status().message()));
-    options_.built[repository] = *image;
-  }
+  builds_.Run(translation_, dry_run);
   // A build can take long enough for others to change the project.
   if (!options_.built.empty()) InspectCluster();
   return Definitions();

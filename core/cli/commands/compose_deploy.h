@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cli/commands/compose_builds.h"
 #include "core/cli/commands/session.h"
 #include "core/cli/commands/volume_stream.h"
 #include "core/cli/compose/translate.h"
@@ -65,7 +66,6 @@ class ComposeDeploy {
   const UserFiles& files_ = session_.shell().files();
   compose::LoadOptions load_;
   compose::TranslateOptions options_;
-  std::string builder_;
   std::string commit_;
   bool remove_orphans_ = false;
   bool print_ = false;
@@ -76,6 +76,7 @@ class ComposeDeploy {
   compose::Report report_;
   compose::Project project_;
   compose::Translation translation_;
+  ComposeBuilds builds_{session_, project_, options_};
 };
 
 }  // namespace quorate::cli::commands

@@ -17,6 +17,7 @@
 #include "core/client/volumes.h"
 #include "core/marathon/spec/id.h"
 #include "core/problems/remedies.h"
+#include "core/wire/followers.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -94,7 +95,8 @@ bool CheckOnlyServices(Session& session, const std::string& id) {
       {.target = "/v2/quorate/apps" + client::IdPath(id)}));
   for (const client::AppSummary& app : all.apps) {
     const compose::DeployedApp* service = group->Find(app.id);
-    if (app.kind.empty() || (service != nullptr && !service->origin.empty()))
+    if (app.kind.empty() || app.id == id + wire::kFollowerSuffix ||
+        (service != nullptr && !service->origin.empty()))
       continue;
     session.Fail(Printable(
         absl::StrCat(app.id, " is not a Compose service; ",

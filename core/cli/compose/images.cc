@@ -102,17 +102,19 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
     image = AddBuild(context, builder);
     if (options.built.contains(image)) image = options.built.at(image);
   } else if (image.empty()) {
-    service.Refuse(builder.empty() ? "needs an 'image' or a 'build'"
-                                   : "the agents need a registry for the built "
-                                     "image; add --registry=HOST[/PATH]");
+    const DeployedApp* deployed = options.cluster.project.Find(app.id);
+    if (!builder.empty() && deployed != nullptr) image = deployed->image;
+    if (image.empty())
+      service.Refuse(builder.empty()
+                         ? "needs an 'image' or a 'build'"
+                         : "has no image yet; leave out --no-build");
   } else if (image.ends_with(':') || image.starts_with('/') ||
              !std::ranges::all_of(image, absl::ascii_isgraph)) {
     service["image"].Refuse(
         "'" + image + "' is not the name of an image; check its variables");
     image.clear();  // It is not looked up.
   } else if (!builder.empty()) {
-    service["image"].Warn(
-        "is pulled, and not built; add --registry=HOST[/PATH] to build it");
+    service["image"].Warn("is pulled, and not built; add --build to build it");
   }
   app.image().name = image;
   const Field policy = service["pull_policy"];

@@ -33,9 +33,11 @@
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/projects/kept_images.h"
 #include "core/marathon/engine/projects/one_off_leases.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/engine/projects/sources.h"
 #include "core/marathon/engine/recorder.h"
 #include "core/marathon/engine/secret_watch.h"
 #include "core/marathon/engine/supervisor.h"
@@ -61,6 +63,7 @@
 #include "core/wire/agent_list.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "core/wire/evacuation/power_off.h"
+#include "core/wire/followers.h"
 #include "core/wire/project_jobs/names.h"
 #include "core/wire/project_jobs/project_jobs.pb.h"
 #include "core/wire/room/room.h"
@@ -177,6 +180,7 @@ class Engine::Core final : public scheduler::Scheduler,
     room.Watch();
     demand.Flush();
     projects.Flush();
+    sources.Flush();
     recorder.Flush();
   }
 
@@ -224,6 +228,8 @@ class Engine::Core final : public scheduler::Scheduler,
   RouteWatch routes{context, calls};
   Deployer deployer;
   OneOffLeases leases{context, deployer};
+  Sources sources{context, deployer, environment_.random()};
+  KeptImages kept_images{context, calls, files};
   NetworkPublisher network{context, calls};
   AgentCoverage coverage{context, agent_watch, demand};
   Supervisor supervisor;
@@ -251,6 +257,8 @@ void Engine::Core::RouteMessages() {
       wire::kEvacuation, bind_front(&Evacuations::OnRequest, &evacuations));
   messages.FromMaster<wire::ProjectJobsMessage>(
       wire::kProjectJobs, bind_front(&ProjectJobs::OnMessage, &project_jobs));
+  messages.FromMaster<std::string>(wire::kHookCalls,
+                                   bind_front(&Sources::OnHookCall, &sources));
   messages.FromMaster<wire::RoomAdvice>(
       wire::kRoom, bind_front(&RoomRequests::OnAnswer, &room));
   messages.FromMaster<std::string>(
@@ -304,6 +312,7 @@ void Engine::Core::OnSubscribed(const mesos::v1::FrameworkID& id,
   tracker.OnSubscribed();
   volume_survey.OnSubscribed();
   secret_watch.OnSubscribed();
+  kept_images.Report();
   project_jobs.OnSubscribed();
   network.PublishAll(/*asked=*/false);
 }
@@ -342,6 +351,7 @@ void Engine::Core::OnDisconnected() {
   master.clear();
   reconciler.OnDisconnected();
   secret_watch.OnDisconnected();
+  kept_images.OnDisconnected();
   agent_watch.OnDisconnected();
   tracker.OnDisconnected();
   context.Emit({.type = Event::Type::kSchedulerDisconnected});
@@ -379,6 +389,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Recover(
   RETURN_IF_ERROR(core->transfers.Load(store.state()));
   RETURN_IF_ERROR(core->operations.Load(store.state()));
   RETURN_IF_ERROR(core->projects.Load(store.state()));
+  RETURN_IF_ERROR(core->sources.Load(store.state()));
   core->recorder.Load(store.state());
   if (const std::string key(keys::kFloatingAddress);
       store.state().contains(key))
@@ -578,6 +589,8 @@ void Engine::SetFloatingAddress(const std::string& address) {
   core_->floating_address = address;
   core_->journal.Put(std::string(keys::kFloatingAddress), address);
 }
+
+Sources& Engine::sources() { return core_->sources; }
 
 Projects& Engine::projects() { return core_->projects; }
 

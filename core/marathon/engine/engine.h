@@ -48,6 +48,7 @@ class ImageLookups;
 class PathLookups;
 class NameServers;
 class NamedVolumes;
+class Sources;
 class StoredOperations;
 class ProjectJobs;
 class Projects;
@@ -193,6 +194,7 @@ class Engine {
   PathLookups& path_lookups();
   WrittenFiles& written_files();
   Projects& projects();
+  Sources& sources();
   const ProjectJobs& project_jobs() const;
 
   // Answers each of the master's messages on `channel` with the result of

@@ -20,6 +20,7 @@
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/sources.h"
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -98,6 +99,9 @@ void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
       TakeServingCensus(workload, call.clock.WallNow());
   const bool lacks_primary = RoutesToPrimary(workload.instances) &&
                              PrimaryOf(workload.instances) == nullptr;
+  const Instance* primary = PrimaryOf(workload.instances);
+  const bool has_sick_primary =
+      primary != nullptr && primary->healthy() == false;
   if (census.serving >= workload.Wanted() && census.crash.empty() &&
       !lacks_primary)
     return;
@@ -116,6 +120,12 @@ void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
     if (!census.failing)
       problem.grace =
           IsBeingChanged(call, workload) ? kChangeGrace : kRelaunchGrace;
+  } else if (has_sick_primary) {
+    // It gets all connections, however many standbys are healthy.
+    problem.kind = "app_down";
+    problem.severity = problems::Severity::kCritical;
+    problem.summary = absl::StrCat("the primary of ", id, " is unhealthy");
+    problem.grace = kRelaunchGrace;
   } else if (!census.crash.empty()) {
     problem.kind = "app_failing";
     problem.summary = id + " keeps failing";
@@ -388,6 +398,7 @@ void AddProblems(const Call& call, io::Duration tenure,
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
   AddUnscheduledJobs(call.engine.project_jobs(), out);
+  AddSourceProblems(call, out);
   AddBalancerProblems(call, findings);
   AddNameServerProblems(call, out);
   AddVolumeProblems(call, tenure, findings);

@@ -127,9 +127,12 @@ Intent LimitAgents(const Context& context, const Request& request,
 }
 
 Gate::Refusal RequireSmallBody(const Request& head) {
-  // A renewal may report the flags of all of a host's daemons.
+  // A renewal may report the flags of all of a host's daemons, and a Git server
+  // describes a whole push.
   const uint64_t max_bytes =
-      head.target == "/join/renew" ? 512 << 10 : 16 << 10;
+      head.target == "/join/renew" || absl::StartsWith(head.target, "/hooks/")
+          ? 512 << 10
+          : 16 << 10;
   uint64_t bytes = 0;
   if (!head.headers.Has("Transfer-Encoding") &&
       !head.headers.Has("Content-Encoding") &&

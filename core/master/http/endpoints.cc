@@ -211,7 +211,10 @@ const mesos::v1::MasterInfo* Endpoints::Leader() const {
 void Endpoints::Elsewhere(Request request, Responder responder) const {
   const mesos::v1::MasterInfo* known = Leader();
   LeaderProxy* proxy = proxy_;
-  if (proxy == nullptr && IsFromUi(request)) proxy = ui_proxy_;
+  // Git servers follow no redirects.
+  if (proxy == nullptr &&
+      (IsFromUi(request) || IsUnder(request.path, "/hooks")))
+    proxy = ui_proxy_;
   if (proxy != nullptr && known != nullptr) {
     if (auto leader = AddressOf(*known); leader.ok()) {
       return proxy->Forward(*leader, std::move(request), std::move(responder));

@@ -118,9 +118,9 @@ absl::Status CheckSecretAcl(const Context& context,
 void AttachSecrets(const Context& context, const AgentPeer& agent,
                    const std::string& role, wire::RunTask& run) {
   if (context.keyring == nullptr) return;
+  AttachRegistryLogins(context, agent, run);
   const auto& secrets = context.registry->state().secrets();
   if (secrets.empty() && context.keyring->empty()) return;
-  AttachRegistryLogins(context, agent, run);
   size_t room = kMaxSecretBytesPerTask;
   int absences = 0;
   const absl::string_view scope = ScopeOfTask(run.task(), role);

@@ -4,9 +4,12 @@
 
 #include <utility>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/auth/security.h"
 #include "core/client/tasks.h"
 #include "core/json/copy.h"
 #include "core/master/secrets/delivery.h"
@@ -14,6 +17,7 @@
 #include "core/rights/rules.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
+#include "core/wire/built_images.h"
 
 namespace quorate::master {
 namespace {
@@ -32,11 +36,47 @@ std::string TeamOfOwner(const Context& context,
   return "";
 }
 
+// A team's tasks run only that team's built images.
+bool MayRunImagesOf(const Context& context,
+                    const mesos::v1::FrameworkInfo& framework,
+                    const std::string& owner, const std::string& project) {
+  if (!CheckSecretAcl(context, framework, project + "/").ok()) return false;
+  if (context.accounts == nullptr || context.accounts->rules() == nullptr)
+    return true;
+  for (const rights::Team& team : context.accounts->rules()->teams) {
+    if (team.Owns(owner)) return team.Owns("/" + project);
+  }
+  return true;
+}
+
+// Returns a Docker configuration, or "".
+std::string BuiltImageLogin(const Context& context, const AgentPeer& agent,
+                            const mesos::v1::FrameworkInfo& framework,
+                            const std::string& owner,
+                            const std::string& project) {
+  if ((!agent.authenticated() && context.security->config().credentials) ||
+      !MayRunImagesOf(context, framework, owner, project))
+    return "";
+  // The password changes with the leader, so an agent stores the image under
+  // the team. No team's task may use that of a project without one.
+  const std::string team = TeamOfOwner(context, framework, owner);
+  const json::Value login(json::Value::Object{
+      {"username", json::Value("images/" + project)},
+      {"password", json::Value(BuiltImagePassword(context, project))}});
+  return json::ToText(json::Value(json::Value::Object{
+      {"auths",
+       json::Value(json::Value::Object{{wire::kBuiltRegistry, login}})},
+      {"team", json::Value(team.empty() ? "/" + project : team)}}));
+}
+
 // Returns a Docker configuration, or "" if there is no login and no team. Its
 // keys "team" and "shared" tell the agent who holds a pulled image.
-std::string LoginsFor(const Context& context,
+std::string LoginsFor(const Context& context, const AgentPeer& agent,
                       const mesos::v1::FrameworkInfo& framework,
-                      const std::string& owner) {
+                      const std::string& owner, const std::string& image) {
+  if (const auto built = wire::BuiltImage::FromName(image))
+    return BuiltImageLogin(context, agent, framework, owner, built->project);
+  if (!agent.authenticated()) return "";
   const registry::RegistryState& state = context.registry->state();
   const std::string team = TeamOfOwner(context, framework, owner);
   auto logins = RegistryLoginsOf(state, team);
@@ -98,16 +138,29 @@ absl::StatusOr<json::Value> OpenRegistryLogin(const Keyring& keyring,
   return text.ok() ? json::Parse(*text) : text.status();
 }
 
+// Others can learn the HMAC of any text under the salts' key itself.
+std::string BuiltImagePassword(const Context& context,
+                               const std::string& project) {
+  const std::string key =
+      auth::Sha256(context.security->links()->SaltKey() + "built images");
+  return absl::StrCat(context.url_scheme, "://",
+                      context.options.advertise.ToString(), " ",
+                      absl::BytesToHexString(auth::HmacSha256(key, project)));
+}
+
 void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
                           wire::RunTask& run) {
   const mesos::v1::TaskInfo& task = run.task();
-  if (!agent.authenticated() || !(NamesImage(task.container()) ||
-                                  NamesImage(task.executor().container())))
+  const mesos::v1::ContainerInfo& container = task.container();
+  if (!NamesImage(container) && !NamesImage(task.executor().container()))
     return;
   const client::TaskId id = client::ParseTaskId(task.task_id().value());
   std::string owner = id.is_run() ? std::string(id.name) : "";
   if (id.is_service()) owner = id.AppId();
-  std::string logins = LoginsFor(context, run.framework_info(), owner);
+  std::string logins = LoginsFor(
+      context, agent, run.framework_info(), owner,
+      container.has_docker() ? container.docker().image()
+                             : container.mesos().image().docker().name());
   if (logins.empty()) return;
   wire::StoredSecret& secret = *run.add_secrets();
   secret.set_name(auth::kRegistryLoginPrefix);
@@ -119,15 +172,18 @@ void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
                           wire::FrameworkMessage& message) {
   volumes::Question question;
   if (message.executor_id().value() != volumes::kInquiryChannel ||
-      context.keyring == nullptr || !agent.authenticated() ||
+      context.keyring == nullptr ||
+      (!agent.authenticated() &&
+       !absl::StrContains(message.data(), wire::kBuiltRegistry)) ||
       !question.ParseFromString(message.data())) {
     return;
   }
   size_t bytes = 0;
   const auto attach = [&](volumes::Question::Image& image) {
     if (bytes > kMaxSecretBytesPerTask) return;
-    image.set_stored_logins(LoginsFor(context, framework, image.owner()));
-    AttachPullConfig(context, framework, image);
+    image.set_stored_logins(
+        LoginsFor(context, agent, framework, image.owner(), image.name()));
+    if (agent.authenticated()) AttachPullConfig(context, framework, image);
     bytes += image.ByteSizeLong();
   };
   if (question.has_inspect()) attach(*question.mutable_inspect());

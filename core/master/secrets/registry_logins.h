@@ -23,6 +23,10 @@ std::map<std::string, const Keyring::Secret*> RegistryLoginsOf(
 absl::StatusOr<json::Value> OpenRegistryLogin(const Keyring& keyring,
                                               const Keyring::Secret& secret);
 
+// Lets an agent read the project's built images at this master.
+std::string BuiltImagePassword(const Context& context,
+                               const std::string& project);
+
 void AttachRegistryLogins(const Context& context, const AgentPeer& agent,
                           wire::RunTask& run);
 // Changes only a volumes::Question about images.

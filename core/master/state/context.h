@@ -105,6 +105,8 @@ struct Context {
 
   // The users and teams that are in force; may be null.
   rights::AccountView* accounts = nullptr;
+  // May add to a task that is about to be sent to its agent; may be null.
+  std::function<void(const AgentPeer&, wire::RunTask&)> on_launch;
 };
 
 }  // namespace quorate::master

@@ -241,6 +241,7 @@ void Tasks::Run(Framework& framework, Agent& agent, const TaskInfo& task,
                            << " of framework " << framework.id << " on agent "
                            << agent.id;
   AttachSecrets(context_, *agent.peer, role, run);
+  if (context_.on_launch) context_.on_launch(*agent.peer, run);
   agent.peer->Send(*message);
 }
 

@@ -79,6 +79,7 @@ void KeptFile::Flush() {
 void AccountView::AddRights(const auth::Source& source,
                             auth::Settings::Apply apply) {
   apply_ = std::move(apply);
+  security_.guard().AcceptFollowers();
   settings().Add("the rights", source,
                  std::bind_front(&AccountView::SetFile, this));
 }

@@ -153,6 +153,7 @@ int main(int argc, char** argv) {
   task_flags.ApplyTo(&options);
   prod::PipeStdioProvider stdio(&loop);
   environment.containers().set_stdio(&stdio);
+  provisioning_flags.set_ca_file(tls.Options().ca_file);
   provisioning_flags.AddSteps(&loop, &environment.containers(), &options);
   ProtectFiles(&options);
   Serve(loop, environment, systemd, std::move(options));

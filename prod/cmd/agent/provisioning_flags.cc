@@ -377,8 +377,8 @@ void ProvisioningFlags::AddSteps(prod::EventLoop* loop,
   backends.fetcher = [=](auto&) {
     return prod::NewProcessFetcher(loop, programs);
   };
-  backends.images = [=](auto&) {
-    return prod::NewSkopeoImages(loop, programs);
+  backends.images = [=, ca_file = ca_file_](auto&) {
+    return prod::NewSkopeoImages(loop, programs, ca_file);
   };
   backends.volumes = [](auto&) { return prod::NewPosixVolumes(); };
   backends.volume_links = [](auto&) { return prod::NewPosixVolumeLinks(); };

@@ -22,6 +22,9 @@ class ProvisioningFlags {
   // Call it after the flags have loaded, which validates them.
   agent::ProvisioningOptions ToOptions(const agent::AgentOptions& agent) const;
 
+  // The authority of the masters, which serve built images. Precedes AddSteps.
+  void set_ca_file(const std::string& path) { ca_file_ = path; }
+
   // Appends the launch steps, with their production backends.
   void AddSteps(prod::EventLoop* loop, agent::AgentOptions* agent) const;
   // The same, with crun if that can run inside the cgroups of `containers`.
@@ -51,6 +54,7 @@ class ProvisioningFlags {
   std::optional<std::string> cni_config_dir_;
   std::optional<std::string> default_container_dns_;
   std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin";
+  std::string ca_file_;
 };
 
 }  // namespace quorate::options

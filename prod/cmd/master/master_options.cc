@@ -224,6 +224,10 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
              "firewall closes their ports.");
   flags->Add(&cluster, "cluster",
              "A name for the cluster, shown in /state and the web UI.");
+  flags->Add(&image_retention, "image_retention",
+             "How long a built image stays after the last version that names "
+             "it has gone. It must exceed the time from an upload to its "
+             "deployment.");
   AddHostFlags(this, flags);
   AddRegistryTo(flags);
   AddTimingTo(flags);
@@ -507,6 +511,7 @@ absl::StatusOr<master::MasterOptions> ToMasterOptions(
   options.proxy_to_leader = values.proxy_to_leader;
   options.relay_without_logins = values.relay_without_logins;
   options.network = values.network;
+  options.image_retention = values.image_retention;
   options.cluster = values.cluster.value_or("");
   options.registry_fetch_timeout = values.registry_fetch_timeout;
   options.registry_store_timeout = values.registry_store_timeout;

@@ -29,6 +29,7 @@ struct MasterFlags {
   options::MembershipFlag log_membership;
   bool proxy_to_leader = false;
   bool relay_without_logins = false;
+  flags::Duration image_retention = master::MasterOptions().image_retention;
   std::optional<std::string> cluster;
   std::string registry = "replicated_log";
   flags::Duration registry_fetch_timeout = std::chrono::minutes(1);

@@ -6,6 +6,7 @@
 
 #include "core/master/master.h"
 #include "prod/cmd/master/curl_sender.h"
+#include "prod/cmd/master/docker_registry.h"
 #include "prod/cmd/master/master_options.h"
 #include "prod/disk/disk.h"
 #include "prod/environment.h"
@@ -59,6 +60,11 @@ int main(int argc, char** argv) {
   options->web_ui = &prod::MasterUi();
   options->system = prod::LinuxSystem();
   options->webhook_sender = prod::NewCurlSender();
+  if (options->in_memory_disk == nullptr) {
+    options->image_registry = [program = prod::NewDockerRegistry(
+                                   &loop, options->work_dir + "/built_images")](
+                                  io::Environment&) { return program; };
+  }
   loop.HandleSignals({SIGTERM, SIGINT}, [&](int) {
     systemd.Stopping();
     environment.Exit(io::kExitOk, "stopping on a signal");

@@ -33,6 +33,7 @@
 #include "prod/cmd/mesos/copy_command.h"
 #include "prod/cmd/mesos/events_command.h"
 #include "prod/cmd/mesos/exec_command.h"
+#include "prod/cmd/mesos/follower.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
 #include "prod/cmd/mesos/hosts/keys_command.h"
@@ -69,6 +70,7 @@ struct Subcommand {
 const Subcommand kCommands[] = {
     {"every day"},
     {"deploy", "deploys a Compose file, an app or a job", DeployWithImports},
+    {"follow", "has the cluster deploy each commit of a Git repository", FollowOrServe},
     {"ps", "lists the containers of a project", commands::ShowContainers},
     {"logs", "the output of a project, a service or a job", ShowLogs},
     {"stats", "the CPUs, memory, disk and network that are in use", ShowStats},
@@ -195,7 +197,7 @@ std::string UnknownCommand(const std::string& word,
       {"ls", "apps"},
       {"nodes", "agents"},
       {"attach", "logs -f"},
-      {"build", "deploy . --registry=HOST"},
+      {"build", "deploy . --build"},
       {"config", "deploy . --print"},
       {"create", "deploy"},
       {"images", "ps"},

@@ -14,9 +14,15 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "core/base/outside_call.h"
+#include "core/crypto/secret.h"
+#include "core/json/value.h"
+#include "core/wire/built_images.h"
 #include "io/status_macros.h"
 #include "prod/containers/images/copy_layers.h"
+#include "prod/containers/images/implied_directories.h"
 #include "prod/containers/images/overlay.h"
 #include "prod/containers/images/whiteouts.h"
 #include "prod/containers/tools/files.h"
@@ -107,10 +113,34 @@ struct LoginJob final : io::Job {
   std::unique_ptr<io::Job> tool;
 };
 
+// A built image comes from the master that its login names.
+absl::StatusOr<io::PullSpec> Routed(io::PullSpec spec) {
+  if (!spec.reference.starts_with(absl::StrCat(wire::kBuiltRegistry, "/")))
+    return spec;
+  const json::Value config =
+      json::Parse(spec.credentials).value_or(json::Value());
+  const auto login = auth::ParseBasicAuthorization(absl::StrCat(
+      "Basic ", config["auths"][wire::kBuiltRegistry]["auth"].AsString()));
+  if (!login)
+    return absl::PermissionDeniedError(
+        "a built image is named by its digest, and runs only for the team of "
+        "its project");
+  absl::string_view master = login->secret;
+  master = master.substr(0, master.find(' '));
+  spec.insecure = absl::ConsumePrefix(&master, "http://");
+  absl::ConsumePrefix(&master, "https://");
+  spec.reference.replace(0, sizeof(wire::kBuiltRegistry) - 1,
+                         std::string(master));
+  absl::StrReplaceAll({{wire::kBuiltRegistry, master}}, &spec.credentials);
+  return spec;
+}
+
 class SkopeoImages final : public io::Images {
  public:
-  SkopeoImages(EventLoop* loop, std::string unpacker)
-      : tools_(loop), unpacker_(std::move(unpacker)) {}
+  SkopeoImages(EventLoop* loop, std::string unpacker, std::string ca_file)
+      : tools_(loop),
+        unpacker_(std::move(unpacker)),
+        ca_file_(std::move(ca_file)) {}
 
   absl::Status CheckAvailable() override {
     if (geteuid() != 0)
@@ -119,8 +149,11 @@ class SkopeoImages final : public io::Images {
     return skopeo.ok() ? FindTool(unpacker_).status() : skopeo;
   }
 
-  std::unique_ptr<io::Job> Pull(const io::PullSpec& spec,
+  std::unique_ptr<io::Job> Pull(const io::PullSpec& given,
                                 io::Job::Done done) override {
+    const absl::StatusOr<io::PullSpec> routed = Routed(given);
+    if (!routed.ok()) return tools_.Report(routed.status(), std::move(done));
+    const io::PullSpec& spec = *routed;
     const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
     if (!skopeo.ok()) return tools_.Report(skopeo.status(), std::move(done));
     // Signatures are checked against the machine's policy, but an OCI layout
@@ -134,6 +167,7 @@ class SkopeoImages final : public io::Images {
         .input = spec.credentials,
         .directory = spec.layout_directory,
         .on_written = ProgressOf(spec.on_progress)};
+    if (spec.reference != given.reference) TrustMasters(call);
     if (spec.keep_digest) call.arguments.push_back("--preserve-digests");
     if (spec.insecure) call.arguments.push_back("--src-tls-verify=false");
     call.arguments.push_back("docker://" + spec.reference);
@@ -152,8 +186,11 @@ class SkopeoImages final : public io::Images {
     return machine == "aarch64" ? "arm64" : machine;
   }
 
-  std::unique_ptr<io::Job> Inspect(const io::PullSpec& spec, Document document,
+  std::unique_ptr<io::Job> Inspect(const io::PullSpec& given, Document document,
                                    const OnDocument& done) override {
+    const absl::StatusOr<io::PullSpec> routed = Routed(given);
+    if (!routed.ok()) return tools_.Report(routed.status(), done);
+    const io::PullSpec& spec = *routed;
     const absl::StatusOr<std::string> skopeo = FindTool("skopeo");
     if (!skopeo.ok()) return tools_.Report(skopeo.status(), done);
     ToolCall call{
@@ -161,6 +198,7 @@ class SkopeoImages final : public io::Images {
                       spec.credentials.empty() ? "--no-creds"
                                                : "--authfile=/dev/stdin"},
         .input = spec.credentials};
+    if (spec.reference != given.reference) TrustMasters(call);
     if (document == Document::kConfiguration)
       call.arguments.push_back("--config");
     if (spec.insecure) call.arguments.push_back("--tls-verify=false");
@@ -208,10 +246,10 @@ class SkopeoImages final : public io::Images {
 
   absl::Status MountRoot(const std::vector<std::string>& layers,
                          const std::string& bundle) override {
-    if (IsOnOverlay(bundle) || IsOnOverlay(layers.front())) {
-      return CopyLayers(layers, bundle + "/rootfs");
-    }
-    return MountOverlay(layers, bundle);
+    RETURN_IF_ERROR(IsOnOverlay(bundle) || IsOnOverlay(layers.front())
+                        ? CopyLayers(layers, bundle + "/rootfs")
+                        : MountOverlay(layers, bundle));
+    return RestoreImpliedDirectories(layers, bundle + "/rootfs");
   }
 
   absl::Status MountLastingRoot(const std::vector<std::string>& layers,
@@ -231,7 +269,9 @@ class SkopeoImages final : public io::Images {
     if (is_copy && !inherits)
       RETURN_IF_ERROR(CopyLayers(layers, bundle + files));
     if (inherits ? in_use : is_copy) RETURN_IF_ERROR(SyncFileSystemOf(bundle));
-    return is_copy ? absl::OkStatus() : MountLastingOverlay(layers, bundle);
+    if (!is_copy) RETURN_IF_ERROR(MountLastingOverlay(layers, bundle));
+    return inherits ? absl::OkStatus()
+                    : RestoreImpliedDirectories(layers, bundle + "/rootfs");
   }
 
   absl::Status UnmountRoot(const std::string& bundle) override {
@@ -239,15 +279,29 @@ class SkopeoImages final : public io::Images {
   }
 
  private:
+  void TrustMasters(ToolCall& call) const {
+    call.environment.emplace_back("NO_PROXY=*");
+    if (!ca_file_.empty())
+      call.environment.push_back("SSL_CERT_FILE=" + ca_file_);
+  }
+
   ToolRunner tools_;
   const std::string unpacker_;
+  const std::string ca_file_;
 };
 
 }  // namespace
 
 std::unique_ptr<io::Images> NewSkopeoImages(EventLoop* loop,
                                             const std::string& launcher_dir) {
-  return std::make_unique<SkopeoImages>(loop, launcher_dir + "/mesos-unpack");
+  return NewSkopeoImages(loop, launcher_dir, "");
+}
+
+std::unique_ptr<io::Images> NewSkopeoImages(EventLoop* loop,
+                                            const std::string& launcher_dir,
+                                            const std::string& ca_file) {
+  return std::make_unique<SkopeoImages>(loop, launcher_dir + "/mesos-unpack",
+                                        ca_file);
 }
 
 }  // namespace quorate::prod

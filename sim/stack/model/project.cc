@@ -52,6 +52,14 @@ std::string YamlOfService(const Project& project, const State& file,
       release.order.empty() ? "" : "order: " + release.order + ", ",
       "failure_action: ", release.pauses_on_failure ? "pause" : "rollback",
       "}}");
+  if (release.is_built) {
+    return absl::Substitute(
+        "\n  $0: {build: {dockerfile_inline: '$1'}$2}", name,
+        release.defect == Defect::kCrashes
+            ? "sleep 2; exit 1"
+            : absl::StrCat("sleep ", 1000000 + service.release),
+        text);
+  }
   return absl::Substitute("\n  $0: {image: 'registry.test/app:$1'$2}", name,
                           service.release, text);
 }

@@ -35,6 +35,7 @@ struct Release {
   std::string restart;
   std::string order;
   bool needs_db = false;
+  bool is_built = false;  // The masters store its image.
 };
 
 struct Service {

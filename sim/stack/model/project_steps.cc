@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/wire/built_images.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -53,6 +54,34 @@ State EditedFile(Model& m, Project& project, Defect defect) {
 bool DeployFile(Model& m) {
   Project& project = m.AnyProject();
   m.Deploy(project, EditedFile(m, project, Defect::kNone));
+  return true;
+}
+
+// The new releases are built, and later steps restart them, roll back to them
+// and take their masters away.
+bool DeployBuild(Model& m) {
+  Project& project = m.AnyProject();
+  const int known =
+      project.releases.empty() ? 0 : project.releases.rbegin()->first;
+  const State file = EditedFile(m, project, Defect::kNone);
+  for (auto& [number, release] : project.releases)
+    release.is_built |= number > known;
+  if (!m.Deploy(project, file)) return true;
+  const auto& disks = m.stack.product.remote.built;
+  const json::Value apps = m.Ask("/v2/apps?id=/" + project.name + "/");
+  for (const json::Value& app : apps["apps"].items()) {
+    const auto image = wire::BuiltImage::FromName(
+        app["container"]["docker"]["image"].AsString());
+    if (!image) continue;
+    const size_t copies = std::ranges::count_if(disks, [&](const auto& disk) {
+      const auto found = disk.second.find(image->project);
+      return found != disk.second.end() &&
+             found->second.manifests.contains(image->digest);
+    });
+    if (m.stack.Breaks("a majority of the masters has a built image", {},
+                       m.now(), 2 * copies <= disks.size()))
+      m.Fail("a deployed image has too few copies\n", image->Key());
+  }
   return true;
 }
 
@@ -355,7 +384,8 @@ std::vector<Step> ProjectSteps() {
           {"step-roll-back-service", 3, RollBackService},
           {"step-roll-back-to", 1, RollBackToNamedVersion},
           {"step-schedule", 3, DeployScheduled},
-          {"step-files", 2, PrintFiles}};
+          {"step-files", 2, PrintFiles},
+          {"step-build", 3, DeployBuild}};
 }
 
 }  // namespace quorate::sim::stack::model

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -21,6 +22,7 @@
 #include "core/cli/commands/deploy_command.h"
 #include "core/cli/commands/down_command.h"
 #include "core/cli/commands/drain_command.h"
+#include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/promote_command.h"
@@ -30,6 +32,8 @@
 #include "core/cli/commands/status_commands.h"
 #include "core/cli/commands/view_commands.h"
 #include "core/cli/commands/volume_command.h"
+#include "core/cli/compose/translate.h"
+#include "core/crypto/secret.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
 
@@ -52,6 +56,7 @@ void Dispatch(const std::string& name, Session& session) {
       {"deploy", commands::Deploy},
       {"down", commands::TakeProjectDown},
       {"drain", commands::Drain},
+      {"follow", commands::FollowRepository},
       {"maintain", commands::Maintain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
@@ -193,7 +198,28 @@ class Terminal::Invocation final : public commands::Shell {
   absl::StatusOr<std::string> BuildAndPush(
       const std::string&, const std::string&,
       const cli::compose::Build&) override {
-    return absl::NotFoundError("the simulated terminal has no builder");
+    return absl::NotFoundError("the simulated terminal has no registry");
+  }
+  // An inline Dockerfile becomes the upper of two layers, and the command.
+  absl::StatusOr<commands::ExportedImage> BuildAndExport(
+      const std::string&, const std::string&,
+      const cli::compose::Build& build) override {
+    std::map<std::string, std::string> blobs;
+    const auto add = [&blobs](const std::string& bytes) {
+      const std::string digest =
+          "sha256:" + absl::BytesToHexString(auth::Sha256(bytes));
+      blobs[digest] = bytes;
+      return absl::StrCat(R"({"digest":")", digest, R"(","size":)",
+                          bytes.size(), "}");
+    };
+    const std::string manifest =
+        absl::StrCat(R"({"config":)", add("{}"), R"(,"layers":[)", add("base"),
+                     ",", add(build.input), "]}");
+    return commands::ExportedImage{
+        manifest,
+        [blobs](const std::string& digest, uint64_t offset, size_t length) {
+          return blobs.at(digest).substr(offset, length);
+        }};
   }
 
   absl::Status FindServers(const std::optional<std::string>&,

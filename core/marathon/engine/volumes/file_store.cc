@@ -21,17 +21,22 @@ std::string GroupUploadName(absl::string_view name) {
 }
 
 // For each upload that is named, the latest version that names it, or kInUse.
-std::map<std::string, Version> LastUsesOfUploads(
-    const FileStore& files, const State& state,
-    const FileStore::ListUsers& others) {
+std::map<std::string, Version> LastUsesOfUploads(const FileStore& files) {
   std::map<std::string, Version> uses;
-  const auto add = [&](const RunSpecPtr& spec, bool in_use) {
+  files.ForEachKeptDefinition([&](const RunSpecPtr& spec, bool in_use) {
     if (!spec) return;
     for (const auto& [digest, path] : UploadsOf(*spec)) {
       Version& last = uses[files.StoredName(UploadName(spec->id, digest))];
       last = std::max(last, in_use ? kInUse : spec->version);
     }
-  };
+  });
+  return uses;
+}
+
+}  // namespace
+
+void FileStore::ForEachKeptDefinition(const AddUser& add) const {
+  const State& state = context_.state;
   const auto add_change = [&add](const Change& change, bool in_use) {
     for (const auto& [id, entry] : change.specs) {
       add(entry.before, in_use);
@@ -54,11 +59,8 @@ std::map<std::string, Version> LastUsesOfUploads(
   for (const auto& [id, deployment] : state.deployments)
     add_change(*deployment.plan->change, true);
   for (const ChangePtr& change : state.changes) add_change(*change, false);
-  if (others) others(add);
-  return uses;
+  if (other_users_) other_users_(add);
 }
-
-}  // namespace
 
 FileStore::FileStore(Context& context, const store::Store& store)
     : context_(context), store_(store) {
@@ -103,8 +105,7 @@ void FileStore::Erase(const std::string& name) {
 }
 
 std::vector<std::string> FileStore::Expendable() const {
-  std::map<std::string, Version> uses =
-      LastUsesOfUploads(*this, context_.state, other_users_);
+  std::map<std::string, Version> uses = LastUsesOfUploads(*this);
   std::vector<std::string> names;
   for (const auto& [name, upload] : uploads_) {
     if (uses.contains(name) ? uses.at(name) != kInUse
@@ -117,8 +118,7 @@ std::vector<std::string> FileStore::Expendable() const {
 }
 
 void FileStore::Collect() {
-  const std::map<std::string, Version> uses =
-      LastUsesOfUploads(*this, context_.state, other_users_);
+  const std::map<std::string, Version> uses = LastUsesOfUploads(*this);
   for (const std::string& name : Expendable()) {
     if (!uses.contains(name)) Erase(name);
   }

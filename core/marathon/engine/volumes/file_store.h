@@ -40,6 +40,10 @@ class FileStore {
   using ListUsers = std::function<void(const AddUser&)>;
   void set_other_users(ListUsers list) { other_users_ = std::move(list); }
 
+  // Lists every definition that runs, or that a rollback can reach. One may be
+  // null, or be listed several times.
+  void ForEachKeptDefinition(const AddUser& add) const;
+
   // By UploadName.
   const std::map<std::string, Upload>& uploads() const { return uploads_; }
   // The name under which the content is stored, which is that of another app if

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/cli/commands/shell.h"
 #include "core/cli/compose/translate.h"
 #include "prod/event_loop.h"
 
@@ -17,6 +18,11 @@ absl::StatusOr<std::string> BuildAndPush(EventLoop& loop,
                                          const std::string& builder,
                                          const std::string& repository,
                                          const cli::compose::Build& build);
+
+// The layers are in files without names, which end with the result.
+absl::StatusOr<cli::commands::ExportedImage> BuildAndExport(
+    EventLoop& loop, const std::string& builder, const std::string& repository,
+    const cli::compose::Build& build);
 
 }  // namespace quorate::prod
 

@@ -1,0 +1,140 @@
+#include "core/cli/commands/compose_builds.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/cli/commands/image_upload.h"
+#include "core/cli/compose/names.h"
+#include "core/client/projects.h"
+#include "core/wire/built_images.h"
+#include "io/status_macros.h"
+
+namespace quorate::cli::commands {
+
+ComposeBuilds::ComposeBuilds(Session& session, const compose::Project& project,
+                             compose::TranslateOptions& options)
+    : session_(session), project_(project), options_(options) {
+  session.AddFlag(&build_, "build");
+  session.AddFlag(&registry_, "registry");
+  session.AddFlag(&builder_, "builder");
+}
+
+void ComposeBuilds::CheckFlags() {
+  while (registry_.ends_with('/')) registry_.pop_back();
+  if (registry_.empty()) return;
+  if (build_ == false) session_.FailUsage("--registry excludes --no-build");
+  // Without a host, the images would go to Docker Hub.
+  const auto [host, path] = compose::Cut(registry_, "/");
+  if ((host == wire::kBuiltRegistry && !path.empty()) ||
+      (host != "localhost" && (host.find_first_of(".:") == host.npos ||
+                               host.ends_with(':') || host.starts_with('-')))) {
+    session_.FailUsage(
+        "--registry takes HOST[:PORT][/PATH], such as "
+        "registry.example.com/team");
+  }
+}
+
+std::string ComposeBuilds::RegistryOf(const std::string& image) const {
+  const std::string repository = image.substr(0, image.find("@sha256:"));
+  const std::string group = "/" + compose::IdSegment(project_.name);
+  const std::string parent = repository.substr(0, repository.rfind('/'));
+  if (repository == image || !parent.ends_with(group)) return "";
+  // A script that builds separately may name the same repository.
+  for (const auto& [name, service] : project_.root["services"].members) {
+    if (service["image"].text.starts_with(repository + "@")) return "";
+  }
+  return parent.substr(0, parent.size() - group.size());
+}
+
+std::string ComposeBuilds::RememberedRegistry() {
+  for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+    if (std::string found = RegistryOf(app.image); !found.empty()) return found;
+  }
+  if (options_.cluster.project.apps.empty()) return "";
+  // A rollback to a version that was pulled does not end the building.
+  const auto stored = session_.Marathon(
+      {.target = absl::StrCat(client::ProjectList::kPath, "/",
+                              compose::IdSegment(project_.name))});
+  if (absl::IsNotFound(stored.status())) return "";
+  const json::Value newest =
+      session_.Check(stored)["projects"][size_t{0}]["versions"][size_t{0}];
+  for (const auto& [id, image] : newest["images"].members()) {
+    std::string found = RegistryOf(std::string(image.AsString()));
+    if (!found.empty()) return found;
+  }
+  return "";
+}
+
+void ComposeBuilds::ChooseRegistry(bool is_offline) {
+  options_.registry = registry_;
+  bool has_build = false, needs_build = build_.value_or(false);
+  for (const auto& [name, service] : project_.root["services"].members) {
+    if (service["build"].is_null()) continue;
+    has_build = true;
+    needs_build |= std::ranges::count(project_.selected, name) > 0 &&
+                   (service["image"].text.empty() ||
+                    service["pull_policy"].text == "never");
+  }
+  if (!registry_.empty() || build_ == false || !has_build) return;
+  if (!is_offline) options_.registry = RememberedRegistry();
+  if (options_.registry.empty() && needs_build)
+    options_.registry = wire::kBuiltRegistry;
+}
+
+void ComposeBuilds::BuildLocalNames() {
+  if (!options_.registry.empty() || build_ == false) return;
+  for (const auto& [name, service] : project_.root["services"].members) {
+    const auto found = options_.images.find(service["image"].text);
+    if (service["build"].is_null() || found == options_.images.end() ||
+        found->second.image || absl::StrContains(found->first, '/'))
+      continue;
+    if (!found->second.error.empty()) options_.registry = wire::kBuiltRegistry;
+  }
+}
+
+bool ComposeBuilds::KeepsDeployedImage(const std::string& repository) {
+  if (kept_service_.empty() || has_flags()) return false;
+  const compose::DeployedApp* own = options_.cluster.project.Find(
+      compose::AppId(project_.name, kept_service_));
+  if (own != nullptr && !own->image.empty())
+    options_.built[repository] = own->image;
+  return options_.built.contains(repository);
+}
+
+absl::StatusOr<std::string> ComposeBuilds::Build(const std::string& repository,
+                                                 const compose::Build& build) {
+  if (options_.registry != wire::kBuiltRegistry)
+    return session_.shell().BuildAndPush(builder_, repository, build);
+  ASSIGN_OR_RETURN(const ExportedImage image, session_.shell().BuildAndExport(
+                                                  builder_, repository, build));
+  return UploadImage(session_, repository, image);
+}
+
+void ComposeBuilds::Run(const compose::Translation& translation, bool dry_run) {
+  const std::vector<std::string>& order = translation.build_order;
+  for (const std::string& repository : order) {
+    for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+      if (app.image.starts_with(repository + "@"))
+        options_.built[repository] = app.image;
+    }
+  }
+  // The last image is the service's own, and the others are its bases.
+  if (order.empty() || KeepsDeployedImage(order.back())) return;
+  for (const std::string& repository : order) {
+    session_.Progress((dry_run ? "would build and push " : "build and push ") +
+                      repository);
+    if (dry_run) continue;
+    const auto image = Build(repository, translation.builds.at(repository));
+    if (!image.ok())
+      session_.Fail(absl::StrCat("cannot build ", repository, ": ",
+                                 image.status().message()));
+    options_.built[repository] = *image;
+  }
+  if (dry_run)
+    session_.Progress(
+        "a dry run builds nothing, so it cannot tell whether the sources have "
+        "changed; the plan assumes that they have not");
+}
+
+}  // namespace quorate::cli::commands

@@ -1,0 +1,56 @@
+// Decides whether the images of a Compose project are built, and builds them.
+//
+// A project remembers that it was built, and where to, through the names of its
+// images: only a build makes "REGISTRY/PROJECT/SERVICE@sha256:...".
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
+#define QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
+
+#include <optional>
+#include <string>
+
+#include "core/cli/commands/session.h"
+#include "core/cli/compose/translate.h"
+
+namespace quorate::cli::commands {
+
+class ComposeBuilds {
+ public:
+  // Declares its flags. All arguments outlive this object, which sets the
+  // `registry` and the `built` of `options`.
+  ComposeBuilds(Session& session, const compose::Project& project,
+                compose::TranslateOptions& options);
+
+  bool has_flags() const { return build_ || !(registry_ + builder_).empty(); }
+  void CheckFlags();
+  // Unless a flag asks for a build, this service keeps its deployed image.
+  void KeepImageOf(const std::string& service) { kept_service_ = service; }
+
+  // Follows the inspection of the cluster, which `is_offline` leaves out.
+  void ChooseRegistry(bool is_offline);
+  // Follows the lookups. A name such as "myapp" that cannot be pulled exists
+  // only where it was built, and so makes this a built project.
+  void BuildLocalNames();
+  // A dry run builds nothing, and assumes that the images have not changed.
+  void Run(const compose::Translation& translation, bool dry_run);
+
+ private:
+  // Empty unless `image` is the result of a build of this project.
+  std::string RegistryOf(const std::string& image) const;
+  std::string RememberedRegistry();
+  bool KeepsDeployedImage(const std::string& repository);
+  absl::StatusOr<std::string> Build(const std::string& repository,
+                                    const compose::Build& build);
+
+  Session& session_;
+  const compose::Project& project_;
+  compose::TranslateOptions& options_;
+  std::optional<bool> build_;
+  std::string registry_;
+  std::string builder_;
+  std::string kept_service_;
+};
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_

@@ -1,0 +1,32 @@
+#include "core/marathon/engine/projects/kept_images.h"
+
+#include <chrono>
+#include <map>
+#include <string>
+
+#include "core/marathon/engine/private_messages.h"
+#include "core/wire/built_images.h"
+
+namespace quorate::marathon {
+
+void KeptImages::Report() {
+  std::map<std::string, bool> is_current;  // By key.
+  const Catalog& catalog = context_.state.catalog;
+  files_.ForEachKeptDefinition([&](const RunSpecPtr& spec, bool) {
+    if (!spec || !spec->app()) return;
+    const auto& container = spec->app()->container;
+    if (!container || !container->image) return;
+    if (const auto image = wire::BuiltImage::FromName(container->image->name))
+      is_current[image->Key()] |= catalog.FindSpec(spec->id) == spec;
+  });
+  std::string list;
+  for (const auto& [key, current] : is_current) {
+    if (!current) list += wire::kOldImageMark;
+    list += key + "\n";
+  }
+  calls_.Send(PrivateMessage(kToMaster, wire::kKeptImages, list));
+  repeat_ =
+      context_.clock.RunAfter(std::chrono::minutes(1), [this] { Report(); });
+}
+
+}  // namespace quorate::marathon

@@ -1,0 +1,27 @@
+// The routes for the sources of projects; see engine/projects/sources.h.
+
+#ifndef QUORATE_CORE_MARATHON_HTTP_SOURCES_H_
+#define QUORATE_CORE_MARATHON_HTTP_SOURCES_H_
+
+#include <vector>
+
+#include "core/marathon/http/call.h"
+#include "core/problems/problem.h"
+
+namespace quorate::marathon {
+
+void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out);
+
+namespace handlers {
+
+http::Response ListSources(const Call& call);
+http::Response GetSource(const Call& call);
+http::Response PutSource(const Call& call);
+http::Response DeploySource(const Call& call);
+http::Response ReportOnSource(const Call& call);
+http::Response DeleteSource(const Call& call);
+
+}  // namespace handlers
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_HTTP_SOURCES_H_

@@ -1,0 +1,143 @@
+#include "core/master/builds/followers.h"
+
+#include <glog/logging.h>
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "core/auth/access_token.h"
+#include "core/auth/view_filter.h"
+#include "core/master/auth/protected_changes.h"
+#include "core/master/secrets/delivery.h"
+#include "core/master/state/events.h"
+#include "core/master/tokens/token_publisher.h"
+#include "core/rights/accounts/account_view.h"
+#include "core/rights/caller.h"
+#include "core/wire/followers.h"
+
+namespace quorate::master {
+
+Followers::Followers(Context& context, Dispatch& dispatch,
+                     const HostAuthority& authority)
+    : context_(context), authority_(authority) {
+  context.on_launch = std::bind_front(&Followers::OnLaunch, this);
+  dispatch.AddRoute(
+      {"POST", "/hooks/*", Scope::kLeader,
+       "Has a project look for a new commit at once. `mesos follow` prints the "
+       "path. The answer does not say whether its secret is right."},
+      [this](const http::Request& request, http::Responder responder) {
+        responder.Send(OnHook(request));
+      });
+}
+
+void Followers::AddListener(const std::string& framework_id) {
+  std::erase_if(listeners_, [this](const std::string& id) {
+    return context_.cluster.FindFramework(id) == nullptr;
+  });
+  listeners_.insert(framework_id);
+}
+
+// Only those who may run programs on the host itself can define such a task.
+void Followers::OnLaunch(const AgentPeer& agent, wire::RunTask& run) {
+  const std::string app = auth::OwnerOfTask(run.task().task_id().value());
+  absl::string_view id = app;
+  const mesos::v1::ContainerInfo& container = run.task().container();
+  if (!absl::ConsumeSuffix(&id, wire::kFollowerSuffix) || id.empty() ||
+      !run.task().has_command() || container.has_docker() ||
+      container.mesos().has_image() ||
+      !CheckSecretAcl(context_, run.framework_info(),
+                      absl::StrCat(id.substr(1), "/"))
+           .ok())
+    return;
+  const auto add = [&run](const char* name) {
+    auto* variable = run.mutable_task()
+                         ->mutable_command()
+                         ->mutable_environment()
+                         ->add_variables();
+    variable->set_name(name);
+    return variable;
+  };
+  std::vector<std::string> urls;
+  for (const io::Endpoint& master : authority_.Masters())
+    urls.push_back(context_.url_scheme + "://" + master.ToString());
+  add(wire::kFollowerMasters)->set_value(absl::StrJoin(urls, ","));
+  add(wire::kFollowerAuthority)
+      ->set_value(authority_.shared().authority.certificate);
+  const auto& rules = context_.accounts->rules();
+  if (rules == nullptr || !agent.authenticated() ||
+      !CheckMastersAreUpgraded(context_).ok())
+    return;
+  const std::string principal = rights::Caller(rules, {}).FollowerOf(id);
+  add(wire::kFollowerPrincipal)->set_value(principal);
+  // As a secret, the token is in none of the agent's records.
+  wire::StoredSecret& token = *run.add_secrets();
+  token.set_name(app + "/token");
+  token.set_value(IssueToken(std::string(id), principal));
+  auto& variable = *add(wire::kFollowerToken);
+  variable.set_type(variable.SECRET);
+  variable.mutable_secret()->set_type(mesos::v1::Secret::REFERENCE);
+  variable.mutable_secret()->mutable_reference()->set_name(token.name());
+}
+
+// The task does not wait for the log. A follower repeats its first requests,
+// and ends if its token never works.
+std::string Followers::IssueToken(const std::string& project,
+                                  const std::string& principal) {
+  const std::string text = auth::NewAccessToken(context_.environment.random());
+  const io::WallTime now = context_.clock().WallNow();
+  std::vector<registry::Operation> operations(1);
+  registry::Registry::Token token;
+  token.set_hash(auth::Sha256(text));
+  token.set_id(auth::TokenIdOf(token.hash()));
+  token.set_principal(principal);
+  token.set_creator(principal);
+  token.set_description("follows the source of " + project);
+  *token.mutable_created() = MakeTime(now);
+  *token.mutable_expires() = MakeTime(now + wire::kFollowerTokenLifetime);
+  for (const auto& [id, other] : context_.registry->state().tokens()) {
+    if (other.description() == token.description() &&
+        other.principal().starts_with(wire::kFollowerPrefix))
+      operations.emplace_back().set_revoke_token(id);
+  }
+  *operations.front().mutable_add_token() = std::move(token);
+  for (registry::Operation& operation : operations) {
+    context_.registry->Apply(
+        std::move(operation), [this, project](const absl::Status& outcome) {
+          if (RegistryWriter::IsDurable(outcome))
+            return context_.tokens->Publish();
+          LOG(WARNING) << "cannot store the token of the follower of "
+                       << project << ": " << outcome;
+        });
+  }
+  return text;
+}
+
+http::Response Followers::OnHook(const http::Request& request) {
+  if (context_.clock().Now() - counted_since_ >= std::chrono::seconds(1)) {
+    counted_since_ = context_.clock().Now();
+    hook_calls_ = 0;
+  }
+  if (++hook_calls_ > kMaxHookCallsPerSecond)
+    return http::Response::Text(429, "Too many hooks are called; try again");
+  const size_t at = request.path.find(wire::kHooksPath);
+  const std::string call =
+      at == std::string::npos
+          ? ""
+          : request.path.substr(at + sizeof(wire::kHooksPath) - 1, 512);
+  bool is_sent = false;
+  for (const std::string& id : listeners_) {
+    Framework* framework = context_.cluster.FindFramework(id);
+    if (framework == nullptr || !framework->connected() ||
+        !CheckSecretAcl(context_, framework->info, call).ok())
+      continue;
+    SendMessage(*framework, "", wire::kHookCalls, call);
+    is_sent = true;
+  }
+  return is_sent ? http::Response::Text(202, "Accepted\n")
+                 : http::Response::Text(503, "No Marathon is connected");
+}
+
+}  // namespace quorate::master

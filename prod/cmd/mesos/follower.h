@@ -1,0 +1,17 @@
+// `mesos follow --follower=PROJECT`: the task that Marathon runs for a project
+// with a source. It fetches with git, and deploys with `mesos deploy`. Marathon
+// has all lasting state, so a follower may be replaced at any time.
+
+#ifndef QUORATE_PROD_CMD_MESOS_FOLLOWER_H_
+#define QUORATE_PROD_CMD_MESOS_FOLLOWER_H_
+
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+// Without that flag, this is the user's command.
+void FollowOrServe(Session& session);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_FOLLOWER_H_

@@ -1,0 +1,153 @@
+// Images that the masters store, and the sources that projects follow.
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
+#include "scenarios/scenario.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+// The team blog has only what `mesos team add` grants, and bea is its member.
+struct BuiltBlog {
+  explicit BuiltBlog(sim::World& world)
+      : plan(ThreeQuietHosts()), stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+  }
+
+  static sim::Plan ThreeQuietHosts() {
+    const sim::Plan drawn = sim::stack::DrawStackPlan(0);
+    sim::Plan plan;
+    for (sim::Plan::Knob knob : drawn.knobs()) {
+      if (std::string(knob.name) == "init-settings") knob.tame = 1;
+      if (std::string(knob.name) == "master-hosts") knob.tame = 3;
+      knob.value = knob.tame;
+      plan.Add(knob);
+    }
+    return plan;
+  }
+
+  std::string Run(const std::string& line, bool succeeds = true,
+                  const char* user = "bea") {
+    const sim::stack::Exit exit = stack.mesos.Run(line, {.user = user});
+    if (exit.status.ok() != succeeds)
+      stack.transcript.Fail("unexpected end of ", line, ": ", exit.output);
+    return exit.output;
+  }
+  // The simulated Dockerfile is the script of the image's command.
+  std::string Deploy(int release, const std::string& flags = "") {
+    stack.mesos.files["/blog/compose.yaml"] =
+        absl::StrCat("services: {web: {build: {dockerfile_inline: 'sleep ",
+                     1000000 + release, "'}}}");
+    return Run("deploy /blog " + flags);
+  }
+  void Expect(const std::string& text, const std::string& part) {
+    if (!absl::StrContains(text, part))
+      stack.transcript.Fail("'", part, "' is not in: ", text);
+  }
+  // The numbers of the images of /blog on the masters, in ascending order.
+  std::string Copies() {
+    std::string counts;
+    for (auto& [ip, disk] : stack.product.remote.built)
+      absl::StrAppend(&counts, disk["blog"].manifests.size());
+    std::ranges::sort(counts);
+    return counts;
+  }
+  json::Value Source(const std::string& report = "") {
+    const std::string path = "/v2/quorate/sources/blog";
+    stack.mesos.login = sim::stack::LoginOf("bea");
+    return stack.mesos
+        .Marathon(report.empty() ? http::Request{.target = path}
+                                 : http::Request{.method = "PUT",
+                                                 .target = path + "::report",
+                                                 .body = report})
+        .value_or(json::Value());
+  }
+
+  const sim::Plan plan;
+  sim::stack::Stack stack;
+};
+
+SCENARIO(BuiltImages, ReachEveryMasterAndStayWhileARollbackNeedsThem) {
+  BuiltBlog s(world);
+  s.Expect(s.Deploy(1), "send 2 of 2 layers");
+  sim::MasterNode& away = s.stack.product.cluster.AwaitLeader(30s);
+  away.Kill();
+  s.stack.product.cluster.AwaitLeaderOtherThan(away, 60s);
+  world.RunFor(30s);
+  s.Expect(s.Deploy(2), "send 1 of 2 layers");
+  s.Expect(s.Deploy(3, "--dry-run"), "cannot tell whether the sources");
+  s.stack.product.remote.built[away.ip()].clear();
+  away.Restart();
+  world.RunFor(150s);
+  s.Expect(s.Copies(), "222");
+  // The image is uploaded, but its deployment is refused.
+  s.stack.mesos.files["/blog/compose.yaml"] =
+      "services: {web: {build: {dockerfile_inline: 'true'}, privileged: true}}";
+  s.Run("deploy /blog", false);
+  world.RunFor(10s);
+  s.Expect(s.Copies(), "333");
+  world.RunFor(15min);
+  s.Expect(s.Copies(), "222");
+  s.Run("rollback blog");
+  s.Run("restart blog");
+}
+
+SCENARIO(BuiltImages, BelongToTheTeamOfTheirProject) {
+  BuiltBlog s(world);
+  s.Deploy(1);
+  const auto& [digest, manifest] =
+      *s.stack.product.remote.built.begin()->second["blog"].manifests.begin();
+  const http::Request read = {.target = "/v2/blog/web/manifests/" + digest};
+  s.Expect(s.stack.mesos.Master(read, "bea").value_or(""), manifest);
+  const http::Request write = {
+      .method = "PUT", .target = "/images/blog", .body = manifest};
+  for (const http::Request& request : {read, write})
+    s.Expect(s.stack.mesos.Master(request, "bob").status().ToString(),
+             "Not authorized");
+  s.Run("team add cafe", true, "admin");
+  s.stack.mesos.files["/cafe/compose.yaml"] =
+      "services: {web: {image: 'built.internal/blog/web@" + digest + "'}}";
+  s.Expect(s.Run("deploy /cafe", false, "admin"), "login");
+}
+
+// The scenario plays the follower, whose program runs only on real hosts.
+SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
+  BuiltBlog s(world);
+  s.Expect(s.Run("follow blog /etc --detach", false), "must be a URL");
+  s.Run("follow blog https://git.test/blog --detach", false, "bob");
+  s.Run("follow blog https://git.test/blog --detach");
+  const json::Value first = s.Source();
+  s.Expect(json::ToText(first), R"("builds":false)");
+  const std::string failure = absl::StrCat(
+      R"({"state": "failed", "commit": "abc", "log": "no FROM", "request": )",
+      first["request"].AsInt(), "}");
+  s.Source(failure);
+  for (sim::Node* node : s.stack.product.marathon.nodes()) {
+    node->Kill();
+    node->Restart();
+  }
+  world.RunFor(90s);
+  s.Expect(s.Run("follow blog"), "no FROM");
+  s.Expect(s.stack.mesos.Master({.target = "/ui/problems"}).value_or(""),
+           "/blog is not deployed from commit abc: no FROM");
+  const std::string hook(first["hook"].AsString());
+  for (const std::string& path : {hook, hook + "0"})
+    s.Expect(
+        s.stack.mesos.Master({.method = "POST", .target = path}).value_or(""),
+        "Accepted");
+  world.RunFor(2s);
+  s.Expect(json::ToText(s.Source()), R"("hookCalls":1)");
+  // A report on an earlier request is ignored.
+  s.Run("follow blog --now --detach");
+  s.Expect(json::ToText(s.Source(failure)), R"("state":"waiting")");
+  s.Run("down blog");
+  s.Expect(s.Run("follow blog", false), "follows no repository");
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
