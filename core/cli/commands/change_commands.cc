@@ -208,7 +208,8 @@ your input and terminal, and then removes the container. That has the service's
 image, entry point, variables, networks and volumes, but gets no requests.
 SERVICE is read from the files of this directory, and PROJECT/SERVICE is the
 deployed one. The exit status and -u, -e, -w and -T are as in 'mesos exec', and
---project, --env-file and --registry as in 'mesos deploy'.
+--project and --env-file as in 'mesos deploy'. A service with a 'build' has its
+deployed image, unless you give --build or --registry.
 
   --rm              says that a single name is a service
   --entrypoint=PROGRAM

@@ -16,6 +16,7 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/views/progress.h"
+#include "core/wire/followers.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -55,11 +56,18 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
          workload.instances.Count(Availability::kAvailable) +
              workload.instances.Count(Availability::kLeaving)});
     group.matches |= absl::StrContains(spec->id, search);
-    group.lacks_instances |= group.services.back().lacks_instances();
   }
   std::vector<SummedGroup> found;
   for (auto& [id, group] : groups) {
     group.id = id;
+    // A follower stands for its project only until that has a service.
+    if (group.services.size() > 1) {
+      std::erase_if(group.services, [&](const SummedService& each) {
+        return each.spec->id == group.id + wire::kFollowerSuffix;
+      });
+    }
+    group.lacks_instances =
+        std::ranges::any_of(group.services, &SummedService::lacks_instances);
     if (group.matches) found.push_back(std::move(group));
   }
   std::ranges::stable_partition(found, &SummedGroup::lacks_instances);

@@ -139,7 +139,6 @@ json::Value FollowerApp(const Call& call, const SourceRecord& source) {
                 [](const std::string& name, ObjectWriter& network) {
                   network.Put("name", name);
                 });
-    out.Put("labels", Labels{{"QUORATE_SOURCE", "true"}});
     out.Object("upgradeStrategy")
         .Put("minimumHealthCapacity", 0)
         .Put("maximumOverCapacity", 0);

@@ -35,6 +35,7 @@ _DECLARED = "declared"
 TREES = {
     "host": (DEBIAN_12, _HOST),
     "alertmanager": (DEBIAN_12, _HOST, "prometheus-alertmanager"),
+    "builds": (DEBIAN_12, _HOST, "buildah, docker-registry, git"),
     "keepalived": (DEBIAN_12, _HOST, "keepalived"),
     "wireguard": (DEBIAN_12, _HOST, "wireguard-go, wireguard-tools"),
     "without images": (DEBIAN_12, f"{_BASE}, {_TRANSFERS}, busybox"),

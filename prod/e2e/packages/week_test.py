@@ -16,7 +16,7 @@ import threading
 import time
 import unittest
 
-from prod.e2e.packages import founded
+from prod.e2e.packages import founded, git_server
 from prod.e2e.packages.founded import run
 from prod.e2e.packages.support import eventually
 from prod.local import http_client
@@ -38,6 +38,7 @@ class WeekTest(unittest.TestCase):
                      self.run_the_job,
                      self.migrate_and_upgrade,
                      self.read_the_logs,
+                     self.push_to_git,
                      self.back_up,
                      self.roll_back,
                      self.lose_the_first_host):
@@ -49,7 +50,7 @@ class WeekTest(unittest.TestCase):
     # The steps.
 
     def set_up_a_host(self):
-        self.site = self.enterContext(founded.Site())
+        self.site = self.enterContext(founded.Site(founded.layers("builds")))
         # A repository must not be on the disk of its volume.
         self.site.shared[SHARED] = pathlib.Path(self.site.enter_context(
             tempfile.TemporaryDirectory(dir="/dev/shm")))
@@ -118,6 +119,25 @@ class WeekTest(unittest.TestCase):
 
         eventually(has_all_orders, 60)
 
+    def push_to_git(self):
+        """The cluster builds a second project, and the shop goes on."""
+        git = self.enterContext(
+            git_server.GitServer(self.site.directory / "help"))
+        shutil.copy("/bin/busybox", git.tree)
+        git.commit({
+            "compose.yaml": "services: {web: {build: ., init: true}}",
+            "Dockerfile": 'FROM scratch\nCOPY . /\n'
+                          'CMD ["/busybox", "sleep", "100000"]'})
+        with self.customers(version=2):
+            run(self.operator, f"""echo {git_server.LOGIN} >git
+                mesos follow help {git.url} --git-credentials=git --every=2s""")
+            git.commit({"page": "new"})
+            eventually(self.shows_the_new_page)
+
+    def shows_the_new_page(self):
+        self.assertEqual(
+            self.operator.mesos("exec help/web /busybox cat /page"), "new")
+
     def back_up(self):
         with self.customers(version=2):
             self.backed_up = dict(self.orders)
@@ -153,6 +173,7 @@ class WeekTest(unittest.TestCase):
         run(self.operator,
             "mesos volume restore /shop/rows --backup=latest --host_is_off")
         self.await_service()
+        eventually(self.shows_the_new_page)
         with self.customers(version=1):
             run(self.operator, "mesos ps shop; mesos status || true")
 
