@@ -83,6 +83,8 @@ SCENARIO(ProjectJobs, FollowTheVerifiedVersionOfTheirProject) {
   s.Check(s.kiosk.Deploy(s.Release(2), "--commit=abc123"));
   s.Shows("history kiosk", "admin  abc123");
   s.Check(s.kiosk.Deploy(s.Release(3, /*works=*/false)), false);
+  // A deployment of the job alone does not hide that it is held back.
+  s.Check(s.kiosk.Run("deploy /kiosk --service=nightly"), false);
   s.Runs("2");
   s.Shows("files kiosk 2", "note 2");
   s.Check(s.kiosk.Deploy(s.Release(4)));

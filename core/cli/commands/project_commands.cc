@@ -103,6 +103,7 @@ std::string AwaitProjectJobs(Session& session,
     std::vector<std::string> lines;
     for (const client::ProjectJob& job :
          project.value_or(client::Project()).jobs) {
+      if (std::ranges::count(services, job.service) == 0) continue;
       if (!job.obstacle.empty())
         obstacle = absl::StrCat(job.service, ": ", job.obstacle);
       if (!job.stopped)

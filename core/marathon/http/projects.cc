@@ -164,19 +164,35 @@ void WriteVersionContents(const Call& call, const ProjectVersion& version,
   out.Put("images", images).Put("jobs", jobs);
 }
 
-void WriteProjectJobs(const Call& call,
-                      const std::vector<std::string>& services,
+// `spec` is a service that is scheduled, or that was in the verified version.
+void WriteProjectJob(const ProjectJobs& jobs, const RunSpec& spec,
+                     ObjectWriter& out) {
+  const auto found = jobs.all().find(spec.id);
+  const ProjectJobs::Job* job =
+      found == jobs.all().end() ? nullptr : &found->second;
+  const JobSchedule schedule = JobScheduleOf(job ? *job->spec : spec);
+  out.Put("service", spec.id).Put("name", wire::JobOfService(spec.id));
+  out.Put("cron", schedule.cron).Put("timeZone", schedule.time_zone);
+  out.Put("stopped", job == nullptr || job->stopped);
+  if (job != nullptr) out.Put("version", job->version);
+  if (spec.instances > 0 &&
+      (job == nullptr || ConfigDiffers(*job->spec, spec))) {
+    out.Put(
+        "obstacle",
+        "its new definition waits until all deployments of the project have "
+        "ended, and all its services have worked");
+  } else if (job != nullptr) {
+    out.PutIfSet("obstacle", jobs.ObstacleOf(spec.id));
+  }
+}
+
+void WriteProjectJobs(const ProjectJobs& jobs, Catalog::Specs services,
                       ObjectWriter& out) {
-  const ProjectJobs& jobs = call.engine.project_jobs();
-  std::vector<std::string> ids = services;
-  std::erase_if(ids, [&](const auto& id) { return !jobs.all().contains(id); });
-  out.PutEach("jobs", ids, [&](const std::string& id, ObjectWriter& item) {
-    const ProjectJobs::Job& job = jobs.all().at(id);
-    const JobSchedule schedule = JobScheduleOf(*job.spec);
-    item.Put("service", id).Put("name", wire::JobOfService(id));
-    item.Put("cron", schedule.cron).Put("timeZone", schedule.time_zone);
-    item.Put("version", job.version).Put("stopped", job.stopped);
-    item.PutIfSet("obstacle", jobs.ObstacleOf(id));
+  std::erase_if(services, [&](const auto& each) {
+    return !IsScheduled(*each.second) && !jobs.all().contains(each.first);
+  });
+  out.PutEach("jobs", services, [&](const auto& each, ObjectWriter& item) {
+    WriteProjectJob(jobs, *each.second, item);
   });
 }
 
@@ -227,7 +243,7 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
                                                              : "Running");
   out.Put("services", ids).Put("instances", wanted).Put("available", available);
   out.Put("deployments", std::vector(running.begin(), running.end()));
-  WriteProjectJobs(call, ids, out);
+  WriteProjectJobs(call.engine.project_jobs(), services, out);
   if (project.current != 0) out.Put("version", project.current);
   out.PutEach("versions", std::views::reverse(project.versions),
               [&](const auto& each, ObjectWriter& item) {
