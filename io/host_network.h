@@ -13,6 +13,7 @@
 // * resolver: starts the resolver if necessary, and replaces all its records.
 // * task_rules NAMESPACE: runs `nft -f` there, and lets it redirect loopback.
 // * names: replaces the records of the given names.
+// * listeners PORT/PROTOCOL...: prints those on which the host has a socket.
 // * flows: forgets the UDP flows that match the given filters of `conntrack`.
 // * redirect: lets unanswered SYNs to the given instances choose another one.
 // * connections: prints the addresses to which connections are open.

@@ -26,6 +26,9 @@ constexpr int64_t kJumboMtu = 9216;
 // restricted ports admit. Its SYN therefore carries $FORWARDED in the urgent
 // pointer, which TCP ignores without the flag URG. Networks rewrite the IP
 // header's spare bits, and a range of source ports could also be a host's own.
+//
+// The host of the server gives a caller its service's address, because only
+// that host knows which of two instances in an upgrade the replies are for.
 constexpr char kChains[] = R"(add table ip $TABLE
 delete table ip $TABLE
 table ip $TABLE {
@@ -33,12 +36,15 @@ table ip $TABLE {
   set hosts { type ipv4_addr; }
   set serving { type ipv4_addr; }
   set withdrawn { type ipv4_addr; }
+  set no_metadata { type ipv4_addr; }
   set refused { type ipv4_addr; }
   set called { type ipv4_addr; flags dynamic,timeout; timeout 30s; size 65535; }
   set interfaces { type ifname; }
   set hairpins { type ipv4_addr . ipv4_addr; }
   set allowed { type mark . ipv4_addr; }
   map marks { type ipv4_addr : mark; }
+  map callers { type mark : ipv4_addr; }
+  set siblings { type mark . ipv4_addr; }
   map services { type ipv4_addr : verdict; }
   map backends { typeof ip daddr . numgen random mod 2 : ip daddr; }
   map ports { type inet_proto . inet_service : ipv4_addr . inet_service; }
@@ -110,9 +116,11 @@ table ip $TABLE {
     ip saddr $SUBNET ip daddr != $RANGE masquerade
     ip saddr . ip daddr @hairpins masquerade
     ip saddr 127.0.0.0/8 ip daddr $SUBNET masquerade
+    ip daddr $SUBNET ip saddr $RANGE ip saddr & 0.0.0.255 != 0.0.0.1 meta mark . ip daddr != @siblings snat to meta mark map @callers
   }
   chain sending {
     type filter hook forward priority filter - 2;
+    ip daddr 169.254.0.0/16 ip saddr @no_metadata reject
     ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks
     ct state established,related accept
     oifname "$WIREGUARD" drop

@@ -221,6 +221,15 @@ void HostPlan::Apply(const Entry& change) {
   for (const std::string& network : change.membership().networks()) {
     memberships_[network].insert(key);
   }
+  if (const Membership& old = table_[key].membership(); old.has_service()) {
+    stale_.insert(old.service());
+    callers_[old.service()].erase(old.number());
+    if (callers_[old.service()].empty()) callers_.erase(old.service());
+  }
+  if (const Membership& next = change.membership(); next.has_service()) {
+    stale_.insert(next.service());
+    callers_[next.service()].insert(next.number());
+  }
   if (table_[key].has_host()) subnets_.extract(table_[key].host().subnet());
   if (change.has_host()) subnets_.insert(change.host().subnet());
   routing_.OnChange(table_[key], change);
@@ -308,6 +317,21 @@ void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
   if (owner == kExclusionsOwner)
     return AddExclusionRows(routing_.Exclude(table_), rows);
   AddServiceRows(table_[owner].service(), routing_, config, rows);
+  AddCallerRows(owner, rows);
+}
+
+void HostPlan::AddCallerRows(const std::string& service_key, Rows& rows) const {
+  const Service& service = table_[service_key].service();
+  const auto numbers = callers_.find(service_key);
+  if (!service.single() || service.address() == 0 || numbers == callers_.end())
+    return;
+  const std::string address = AddressText(service.address());
+  for (const uint32_t number : numbers->second)
+    rows[{"@callers", absl::StrCat(number)}] = address;
+  for (const Address instance : service.instances()) {
+    rows[{kServiceFlows, absl::StrCat("--orig-src ", AddressText(instance),
+                                      " --reply-dst ", address)}];
+  }
 }
 
 void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
@@ -317,8 +341,12 @@ void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
   };
   rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];
   rows[{task.serving ? "@serving" : "@withdrawn", address}];
+  if (!task.reaches_metadata) rows[{"@no_metadata", address}];
   rows[{"@hairpins", absl::StrCat(address, " . ", address)}];
-  rows[{"@marks", address}] = mark(KeyOf(task.membership));
+  const std::string own = mark(table_.Granted(task.membership).key());
+  rows[{"@marks", address}] = own;
+  if (task.membership.has_service())
+    rows[{"@siblings", absl::StrCat(own, " . ", address)}];
   for (const std::string& network : task.membership.networks()) {
     const auto callers = memberships_.find(network);
     if (callers == memberships_.end()) continue;

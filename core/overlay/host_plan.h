@@ -39,6 +39,7 @@ struct LocalTask {
   std::string network_namespace;  // Its path.
   bool serving = true;
   NameView names;
+  bool reaches_metadata = true;  // See kNoMetadataLabel.
 };
 
 class HostPlan {
@@ -75,6 +76,7 @@ class HostPlan {
   void AddRows(const std::string& owner, const HostConfig& config,
                Rows& rows) const;
   void AddTaskRows(const LocalTask& task, Rows& rows) const;
+  void AddCallerRows(const std::string& service_key, Rows& rows) const;
   void UpdateRouting(const HostConfig& config);
   void AddConnectionCalls(const Rows& removed, const Rows& added,
                           std::vector<io::HostCall>& calls) const;
@@ -92,6 +94,8 @@ class HostPlan {
   Routing routing_;
   // The keys of the memberships that include each network.
   std::map<std::string, std::set<std::string>> memberships_;
+  // The numbers of the memberships of single services, by the service's key.
+  std::map<std::string, std::set<uint32_t>> callers_;
   // An owner of rows is a service's key, a container's id, kHostPrefix for
   // all peers together, the restricted ports, or the exclusions of `routing_`.
   std::map<std::string, Rows> rows_;

@@ -231,6 +231,11 @@ absl::Status Leases::AddMembership(const Membership& membership) {
   RETURN_IF_ERROR(CheckNetworks(networks));
   Entry entry = EntryFor(KeyOf(membership));
   if (HasValue(table_[entry.key()])) return absl::OkStatus();
+  // The last numbers are kept for the memberships without which no task starts.
+  if (membership.has_service() &&
+      (numbers_.size() >= kMaxMemberships / 4 * 3 ||
+       membership.service().size() > 2 * kMaxServiceIdBytes))
+    return AddMembership(MembershipOf(networks));
   Entry cursors = CursorsEntry();
   const uint32_t number =
       NextFree({1, kMaxMemberships}, 1, cursors.cursors().membership(),
@@ -244,6 +249,8 @@ absl::Status Leases::AddMembership(const Membership& membership) {
   Change(cursors);
   *entry.mutable_membership() = MembershipOf(networks);
   entry.mutable_membership()->set_number(number);
+  if (membership.has_service())
+    entry.mutable_membership()->set_service(membership.service());
   Change(entry);
   return absl::OkStatus();
 }

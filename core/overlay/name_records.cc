@@ -23,13 +23,16 @@ void AddRecords(const std::string& key, const char* type,
 void AddMemberRecords(const Service& service, const Service::Member& member,
                       NameRecords& records) {
   const std::string owner = absl::StrCat("#", service.address());
-  const std::string address = AddressText(member.address());
+  const std::string own = AddressText(member.address());
+  const std::string address =
+      service.single() ? AddressText(service.address()) : own;
   const auto add = [&](const std::string& name, const std::string& network) {
     if (!IsServiceName(name)) return;
     AddRecords(absl::StrCat(name, ".", SearchDomainOf(network), ".", owner),
                "A", {address}, records);
   };
   AddRecords(address + owner, "PTR", {member.name()}, records);
+  if (address != own) AddRecords(own + owner, "PTR", {member.name()}, records);
   for (const std::string& network : service.networks()) {
     add(member.name(), network);
     // On a shared network, a freely chosen name could divert another team.
@@ -37,6 +40,21 @@ void AddMemberRecords(const Service& service, const Service::Member& member,
         IsOwnNetwork(network, service.id()))
       add(member.hostname(), network);
   }
+}
+
+std::vector<std::string> TextsOf(
+    const google::protobuf::RepeatedField<Address>& addresses) {
+  std::vector<std::string> texts(addresses.size());
+  std::ranges::transform(addresses, texts.begin(), AddressText);
+  return texts;
+}
+
+// A name always has an address, so that a proxy can start before its servers.
+std::vector<std::string> AddressesOfName(const Service& service) {
+  const auto& listed =
+      service.exclusive() ? service.backends() : service.instances();
+  if (service.names_instances() && !listed.empty()) return TextsOf(listed);
+  return {AddressText(service.address())};
 }
 
 }  // namespace
@@ -53,13 +71,13 @@ bool CanForwardTo(const std::vector<std::string>& servers,
 NameRecords RecordsOfService(const Service& service) {
   NameRecords records;
   if (service.address() == 0) return records;
-  std::vector<std::string> instances(service.instances_size());
-  std::ranges::transform(service.instances(), instances.begin(), AddressText);
+  const std::vector<std::string> instances = TextsOf(service.instances());
+  const std::vector<std::string> addresses = AddressesOfName(service);
   for (const std::string& name : service.names()) {
     if (name.starts_with(kUdpPortPrefix) && name.find('.') == name.npos)
       continue;
     const std::string full = absl::StrCat(name, ".", kDomain, ".");
-    AddRecords(full, "A", {AddressText(service.address())}, records);
+    AddRecords(full, "A", addresses, records);
     AddRecords("tasks." + full, "A", instances, records);
   }
   for (const Service::Member& member : service.members())

@@ -22,6 +22,12 @@ inline constexpr char kAliasesLabel[] = "aliases";
 // A label of a task's NetworkInfo: the names of services, separated by commas,
 // that give this task its own address instead of the service's.
 inline constexpr char kOwnNamesLabel[] = "quorate/own-names";
+// Another such label: the id of the task's service. Only a task with it can be
+// seen under that service's address.
+inline constexpr char kServiceLabel[] = "quorate/service";
+// The master adds this label, whose value does not matter, to keep a team's
+// task from the service that gives out the host's cloud credentials.
+inline constexpr char kNoMetadataLabel[] = "quorate/no-metadata";
 // A value of the Docker parameter `network` that names a namespace to join.
 inline constexpr char kSharedNetworkPrefix[] = "container:";
 // The service that has the name "udp-53" may publish that port. Every name on a

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/overlay/overlay.pb.h"
 
@@ -31,7 +32,9 @@ Membership MembershipOf(const Names& networks) {
 }
 
 inline std::string KeyOf(const Membership& membership) {
-  return kMembershipPrefix + absl::StrJoin(membership.networks(), " ");
+  return absl::StrCat(
+      kMembershipPrefix, absl::StrJoin(membership.networks(), " "),
+      membership.has_service() ? " of " : "", membership.service());
 }
 
 inline bool HasValue(const Entry& entry) {
@@ -52,6 +55,14 @@ class Table {
     return found == entries_.end() ? Entry::default_instance() : found->second;
   }
   const Settings& settings() const { return (*this)[kSettingsKey].settings(); }
+
+  // The entry whose number marks the packets of a task. A master of 3.2, or one
+  // that is short of numbers, makes none for a single service.
+  const Entry& Granted(const Membership& wanted) const {
+    const Entry& own = (*this)[KeyOf(wanted)];
+    return HasValue(own) ? own
+                         : (*this)[KeyOf(MembershipOf(wanted.networks()))];
+  }
 
   // Each pointer is valid until its key is removed.
   std::vector<const Entry*> WithPrefix(const std::string& prefix) const {

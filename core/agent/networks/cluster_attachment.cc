@@ -1,5 +1,6 @@
 #include "core/agent/networks/cluster_attachment.h"
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
@@ -19,6 +20,19 @@ bool AsksItsServersItself(const DockerParameters& given) {
 }
 
 }  // namespace
+
+overlay::Membership MembershipOfPlan(const NetworkPlan& plan,
+                                     const std::string& sandbox) {
+  overlay::Membership membership = overlay::MembershipOf(plan.cluster_networks);
+  const std::string framework = sandbox.substr(0, sandbox.rfind("/executors/"));
+  for (const auto& label : plan.networks.front().labels().labels()) {
+    if (label.key() != overlay::kServiceLabel) continue;
+    membership.set_service(absl::StrCat(
+        overlay::kServicePrefix, framework.substr(framework.rfind('/') + 1),
+        " ", label.value()));
+  }
+  return membership;
+}
 
 absl::StatusOr<overlay::LocalTask> LocalTaskOf(
     const NetworkPlan& plan, const NetworkRecord& record,
@@ -52,6 +66,7 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(
   if (AsksItsServersItself(given))
     task.names.servers = {overlay::kResolverAddress};
   for (const auto& label : plan.networks.front().labels().labels()) {
+    if (label.key() == overlay::kNoMetadataLabel) task.reaches_metadata = false;
     if (label.key() == overlay::kOwnNamesLabel)
       task.names.own_names = absl::StrSplit(label.value(), ',');
   }

@@ -15,6 +15,10 @@
 
 namespace quorate::agent {
 
+// `sandbox` is that of the container, and names its framework.
+overlay::Membership MembershipOfPlan(const NetworkPlan& plan,
+                                     const std::string& sandbox);
+
 // Fails unless the plugin's result has an address and the host's interface.
 absl::StatusOr<overlay::LocalTask> LocalTaskOf(
     const NetworkPlan& plan, const NetworkRecord& record,

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
+#include "core/launch_spec/unfit_host.h"
 
 namespace quorate::agent {
 
@@ -72,7 +73,7 @@ void OverlayMember::OnUpdate(const std::string& bytes) {
   for (const std::string& id : answered) {
     // The lease that was refused may be another container's.
     const bool served = following_ && HasLease() &&
-                        HasValue(plan_.table()[KeyOf(memberships_.at(id))]);
+                        HasValue(plan_.table().Granted(memberships_.at(id)));
     if (served || !update.refusal().empty())
       Decide(id, served ? "" : update.refusal());
   }
@@ -150,9 +151,10 @@ void OverlayMember::FindUnrouted(
 
 void OverlayMember::Admit(const std::string& id, overlay::Membership membership,
                           Done done) {
-  const auto give_up = [this, id, key = KeyOf(membership)] {
+  const auto give_up = [this, id, membership] {
     Decide(id,
-           updater_.configured() && HasLease() && HasValue(plan_.table()[key])
+           updater_.configured() && HasLease() &&
+                   HasValue(plan_.table().Granted(membership))
                ? ""
                : "no master has answered; all masters must be upgraded, and "
                  "have --cluster_network");
@@ -169,6 +171,24 @@ void OverlayMember::Decide(const std::string& id, const std::string& refusal) {
   if (!refusal.empty()) return done(absl::FailedPreconditionError(refusal));
   // Connect waits for the changes that are still under way.
   updater_.working() ? done(absl::OkStatus()) : updater_.Update(done);
+}
+
+void OverlayMember::CheckPortsAreFree(const std::string& id,
+                                      std::vector<std::string> ports,
+                                      Done done) {
+  if (ports.empty()) return done(absl::OkStatus());
+  jobs_[id] = host_->Run(
+      {"listeners", std::move(ports)},
+      [this, id, done = std::move(done)](const auto& output) {
+        const auto job = jobs_.extract(id);  // It owns this callback.
+        if (!output.ok() || output->empty()) return done(output.status());
+        const std::string port = output->substr(0, output->find('/'));
+        done(launch_spec::UnfitHostError(absl::StrCat(
+            "a program of the host has port ", port,
+            "; publish another port, or stop the program that 'ss -lntup "
+            "sport = ",
+            port, "' shows")));
+      });
 }
 
 void OverlayMember::Connect(const std::string& id, overlay::LocalTask task,
@@ -191,12 +211,12 @@ void OverlayMember::Connect(const std::string& id, overlay::LocalTask task,
 void OverlayMember::RedirectNames(const std::string& id,
                                   const std::string& network_namespace,
                                   overlay::Address address, Done done) {
-  redirections_[id] = host_->Run(
+  jobs_[id] = host_->Run(
       {"task_rules",
        {network_namespace},
        overlay::RenderTaskChains({.subnet = overlay::SubnetOf(address)})},
       [this, id, done = std::move(done)](const auto& output) {
-        const auto job = redirections_.extract(id);  // It owns this callback.
+        const auto job = jobs_.extract(id);  // It owns this callback.
         done(output.status());
       });
 }

@@ -53,6 +53,10 @@ class OverlayMember {
   // Waits until the host has all that the master knew at the launch, so that a
   // task finds its dependencies from its first instant.
   void Admit(const std::string& id, overlay::Membership membership, Done done);
+  // Fails if a mapping of one of `ports`, such as "53/udp", would hide a socket
+  // of the host.
+  void CheckPortsAreFree(const std::string& id, std::vector<std::string> ports,
+                         Done done);
   void Connect(const std::string& id, overlay::LocalTask task, Done done);
   // Lets container `id` ask for names at overlay::kResolverAddress.
   void RedirectNames(const std::string& id,
@@ -111,7 +115,7 @@ class OverlayMember {
   io::Timer next_trial_;
   std::map<std::string, overlay::Membership> memberships_;  // By container.
   std::map<std::string, Admission> admissions_;             // By container.
-  std::map<std::string, std::unique_ptr<io::Job>> redirections_;  // Likewise.
+  std::map<std::string, std::unique_ptr<io::Job>> jobs_;    // Likewise.
   bool started_ = false;
   SendReport send_;
   bool following_ = false;  // The whole table has arrived on this link.

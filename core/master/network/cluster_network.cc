@@ -268,7 +268,7 @@ void ClusterNetwork::SweepMemberships() {
     used.insert(KeyOf(overlay::MembershipOf(entry->service().networks())));
   for (const auto& [id, member] : condition_.agents) {
     for (const overlay::Membership& each : member.report.memberships())
-      used.insert(KeyOf(each));
+      used.insert(table.Granted(each).key());
   }
   for (const std::string& key : used) unused_since_.erase(key);
   const io::Instant now = context_.clock().Now();

@@ -139,6 +139,12 @@ up() {
   ip address replace "$gateway/32" dev "$device"
   ip route replace "$range" dev "$device"
   echo 1 >/proc/sys/net/ipv4/ip_forward
+  # A host with 1 GB tracks 8,192 connections, and a request through the load
+  # balancer takes two for two minutes. Inside a container, this is read-only.
+  tracked=/proc/sys/net/netfilter/nf_conntrack_max
+  if [ -w "$tracked" ] && [ "$(cat "$tracked")" -lt 131072 ]; then
+    echo 131072 >"$tracked" || echo "cannot raise $tracked" >&2
+  fi
 }
 
 # Listing would read every element, so this tries to add a chain. A real
@@ -164,8 +170,10 @@ send_names() {
 
 # After an upgrade, the old program answers until the new one has the UDP port.
 load_resolver() {
+  [ -x "$RESOLVER" ] || fail "$RESOLVER is missing; copy it from the release"
   version=$(stat -L -c '%i %Y' "$RESOLVER")
-  if runs resolver && [ "$version" = "$(cat resolver.version)" ]; then
+  if runs resolver && [ "$version" = "$(cat resolver.version)" ] &&
+    ! grep -qs '\.so[.0-9]* (deleted)$' "/proc/$(cat resolver.pid)/maps"; then
     send_names reset
     return
   fi
@@ -195,14 +203,16 @@ forget_flows() {
 }
 
 # Writes the open flows that match a filter to the file $1, as lines of
-# CLIENT CLIENT_PORT DIALLED_ADDRESS SERVER.
+# CLIENT CLIENT_PORT DIALLED_ADDRESS SERVER, and the address and the port under
+# which the server sees the client.
 list_flows() {
   file=$1
   shift
   answer=$(conntrack -L -f ipv4 "$@" 2>&1 >"$file.all") || fail "$answer"
   awk '/sport=/ && !/ (TIME_WAIT|CLOSE) / {
     split(substr($0, index($0, "src=")), word, /( \[UNREPLIED\])? ?[a-z]+=/)
-    print word[2], word[4], word[3], word[/packets=/ ? 8 : 6]
+    reply = /packets=/ ? 8 : 6
+    print word[2], word[4], word[3], word[reply], word[reply + 1], word[reply + 3] + 0
   }' "$file.all" >"$file"
   rm "$file.all"
 }
@@ -227,7 +237,9 @@ select_sockets() {
     $1 in namespaces && (lost($4) || $3 in only && !index(only[$3], " " $4 " ")) {
       print namespaces[$1], "( dst " $3 " and sport = :" $2 " )"
     }
-    $4 in namespaces && lost($1) { print namespaces[$4], "dst " $1 }
+    $4 in namespaces && lost($1) {
+      print namespaces[$4], $5 == $1 ? "dst " $1 : "( dst " $5 " and dport = :" $6 " )"
+    }
   ' - flows | sort -u | awk -F '\t' '
     $1 == last && ++count < 200 { printf " or %s", $2; next }
     { printf "%s%s", (NR > 1 ? "\n" : ""), $0; last = $1; count = 0 }
@@ -396,6 +408,16 @@ inspect() {
   printf '{"routes":%s,"links":%s,"unrouted":%s}' "$routes" "$links" "$(cat unrouted)"
 }
 
+# A mapped port would hide the listener. The load balancer's statistics yield,
+# since Prometheus has the same port.
+listeners() {
+  for each in "$@"; do
+    ss -Hlnp "--${each#*/}" "sport = :${each%/*}" |
+      grep -v ' 127.0.0.1:9090 .*"haproxy"' | grep -q . || continue
+    echo "$each"
+  done
+}
+
 action=$1
 shift
 case $action in inspect | up | remove | try_encryption) ;; *) load_settings ;; esac
@@ -422,6 +444,7 @@ case $action in
     exec nsenter --net="$1" sh -ec \
       'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet; exec nft -f -'
     ;;
+  listeners) listeners "$@" ;;
   flows) forget_flows -p udp ;;
   redirect) forget_flows -p tcp --state SYN_SENT --reply-src ;;
   reset) reset_connections ;;

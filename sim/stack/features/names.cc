@@ -3,6 +3,7 @@
 // resolver. Within a minute:
 //
 // * Docker's names lead to the right instances, and end at the networks.
+// * A service with one replica calls from the address of its name.
 // * The UDP port of each host leads to the server.
 // * The sidecar runs beside the server, and has its address.
 
@@ -80,6 +81,14 @@ class DockerNames final : public Feature {
     return KernelOf(instance).AddressOf(instance.spec.id);
   }
 
+  // The source address of the connections from `caller` that `server` sees.
+  std::string SeenAs(const Instance& caller, const Instance& server) const {
+    const std::string* mark = KernelOf(caller).Find("marks", AddressOf(caller));
+    const std::string* translated =
+        mark == nullptr ? nullptr : KernelOf(server).Find("callers", *mark);
+    return translated == nullptr ? AddressOf(caller) : *translated;
+  }
+
   // The first address in the reply, or "".
   std::string Ask(const Instance& caller, const char* name) const {
     const overlay::Lookup lookup(
@@ -114,6 +123,12 @@ class DockerNames final : public Feature {
       if (kernel.BackendsOf(Ask(*client, "server.voice_default")) !=
           std::set{address})
         return "the name of a service does not lead to it";
+      const std::string name = Ask(*client, "server");
+      if (SeenAs(server, *client) != name ||
+          Ask(*client, "voice-server-1") != name)
+        return "a service with one replica has two addresses";
+      if (SeenAs(*client, server) != AddressOf(*client))
+        return "one of several replicas does not call from its own address";
       if (!Ask(*client, "hidden").empty())
         return "a name is known outside its network";
       const std::string* target = kernel.Find("published", "5060");

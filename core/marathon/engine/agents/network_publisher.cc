@@ -20,6 +20,7 @@
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/replicas.h"
 #include "core/overlay/addresses.h"
 #include "core/overlay/names.h"
@@ -83,6 +84,16 @@ void RouteToPrimary(const InstanceSet& instances, overlay::Service& service) {
   }
 }
 
+// Scaling and new settings take effect without a launch, so this reads the
+// latest definition, and not that of an instance.
+void ChooseAddresses(const RunSpec& spec, overlay::Service& service) {
+  if (NamesInstances(spec)) return service.set_names_instances(true);
+  if (PoliciesOf(spec).calls_from_its_address && IsReplicated(spec) &&
+      spec.instances <= 1 && !HasPrimaryCheck(spec) &&
+      NetworkOwnerOf(spec).empty())
+    service.set_single(true);
+}
+
 // The names of an earlier version last as long as its instances.
 std::optional<overlay::Service> OverlayServiceOf(const State& state,
                                                  const std::string& id,
@@ -116,6 +127,9 @@ std::optional<overlay::Service> OverlayServiceOf(const State& state,
   if (specs.empty()) return std::nullopt;
   service.set_id(id);
   AddInstanceNames(*workload, service);
+  const RunSpecPtr latest =
+      workload->active ? workload->active : state.catalog.FindSpec(id);
+  ChooseAddresses(latest ? *latest : *specs.rbegin()->second, service);
   for (const auto& [published, target] :
        PublishedUdpPortsOf(*specs.rbegin()->second)) {
     overlay::Service::UdpPort& port = *service.add_udp_ports();
@@ -161,6 +175,7 @@ overlay::Service ReplicaServiceOf(const Workload& workload, const RunSpec& spec,
     }
   }
   service.set_exclusive(true);
+  if (NamesInstances(spec)) service.set_names_instances(true);
   std::map<BackendRank, overlay::Address> ranked;
   for (const auto& [id, instance] : workload.instances.all()) {
     if (instance.index != index || instance.address_reused ||
