@@ -66,7 +66,10 @@ std::string PortObstacle(const Grant& grant, const Settings& settings,
                          const CanListen& can_listen) {
   const Exposure& exposure = grant.exposure;
   const uint16_t port = exposure.bind.port;
-  if (port == settings.stats_port) return "it belongs to --stats_port";
+  if (port == settings.stats_port &&
+      (settings.spare_stats_port == 0 ||
+       !can_listen({settings.stats_address, settings.spare_stats_port}).ok()))
+    return "it belongs to --stats_port";
   if (!settings.is_virtual_host_port(port)) {
     return std::string(can_listen(exposure.bind).message());
   }

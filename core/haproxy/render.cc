@@ -124,10 +124,17 @@ void RenderSuccession(const Config& config, const Settings& settings,
   }
 }
 
-void RenderStats(const Settings& settings, std::string& text) {
-  if (settings.stats_port == 0) return;
+void RenderStats(const Config& config, const Settings& settings,
+                 std::string& text) {
+  uint16_t port = settings.stats_port;
+  const auto has_port = [&port](const auto& proxy) {
+    return proxy.second.exposure.bind.port == port;
+  };
+  if (port != 0 && std::ranges::any_of(config, has_port))
+    port = settings.spare_stats_port;
+  if (port == 0 || std::ranges::any_of(config, has_port)) return;
   text += "\nfrontend stats\n";
-  Line(text, "bind ", settings.stats_address, ":", settings.stats_port);
+  Line(text, "bind ", settings.stats_address, ":", port);
   Line(text, "mode http");
   Line(text, "monitor-uri /_haproxy_health_check");
   Line(text, "stats enable");
@@ -517,7 +524,7 @@ std::string Render(const Config& config, const Settings& settings,
     Line(text, "stats socket unix@stats.sock mode 600 level user");
   }
   text += kDefaults;
-  RenderStats(settings, text);
+  RenderStats(config, settings, text);
   RenderVirtualHosts(config, settings, clients, text);
   for (const auto& [name, proxy] : config) {
     RenderProxy(name, proxy, settings, clients, text);

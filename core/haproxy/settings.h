@@ -43,6 +43,8 @@ struct Settings {
   // Keeps idle HTTP connections through a reload. HAProxy then creates sockets
   // in its working directory.
   bool hands_over = false;
+  // If set, the statistics move here while an app has `stats_port`.
+  uint16_t spare_stats_port = 0;
 
   bool serves_https() const {
     return https_port != 0 &&

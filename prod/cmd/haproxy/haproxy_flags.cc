@@ -146,7 +146,8 @@ void HaproxyFlags::AddListenerFlags(flags::FlagSet* flags) {
       .Check(CheckAddress);
   flags->Add(&settings_.stats_port, "stats_port",
              "The port of /haproxy?stats, /metrics and /_haproxy_health_check. "
-             "0 turns it off.");
+             "0 turns it off. While an app publishes 9090, they move from "
+             "there to 5090.");
 }
 
 void HaproxyFlags::AddReportingFlags(flags::FlagSet* flags) {
@@ -203,6 +204,8 @@ haproxy::Settings HaproxyFlags::settings() const {
   settings.certificates = Items(certificates_.value_or(""));
   settings.certificate_list = work_dir_ + "/crt-list";
   settings.hands_over = true;
+  if (settings.stats_port == haproxy::Settings().stats_port)
+    settings.spare_stats_port = 5090;
   if (settings.request_log == "none") settings.request_log.clear();
   return settings;
 }
