@@ -191,7 +191,8 @@ bool AddHost(Text value, Parameters& out) {
   const std::pair<std::string, std::string> host =
       absl::StrSplit(value, absl::MaxSplits(absl::ByAnyChar(":="), 1));
   out.hosts.push_back(host);
-  return IsWord(host.first) && IsIpAddress(host.second);
+  return IsWord(host.first) &&
+         (host.second == kHostGateway || IsIpAddress(host.second));
 }
 
 bool SetSecurityOption(Text value, Parameters& out) {
@@ -203,7 +204,7 @@ bool SetSecurityOption(Text value, Parameters& out) {
   }
   if (option.second != "unconfined") return false;
   if (option.first == "seccomp") out.seccomp_unconfined = true;
-  // No AppArmor profile is applied in the first place.
+  // The containers' AppArmor profile forbids nothing in the first place.
   return option.first == "seccomp" || option.first == "apparmor";
 }
 
@@ -256,6 +257,8 @@ constexpr Option kOptions[] = {
      SetHostname},
     {"init", "", "true or false",
      [](Text v, Parameters& p) { return SetBool(v, &p.init.emplace()); }},
+    {"interactive", "i", "true or false",
+     [](Text v, Parameters& p) { return SetBool(v, &p.interactive); }},
     {"ip", "ip6", "an IP address", AddAddress},
     {"ipc", "", "host or private",
      [](Text v, Parameters& p) { return SetHostNamespace(v, &p.host_ipc); }},
@@ -270,6 +273,10 @@ constexpr Option kOptions[] = {
      "{{.ImageName}} and {{.DaemonName}}",
      [](Text v, Parameters& p) { return AddLogOption(v, &p.log); }},
     {"memory-swap", "", "a size such as 1g, or -1", SetMemorySwap},
+    {"mountpoint", "", "an absolute path",
+     [](Text v, Parameters& p) {
+       return IsAbsolute(v) && SetText(v, &p.mount_points.emplace_back());
+     }},
     {"name", "", "a name of letters, digits, '-', '_' and '.'",
      [](Text v, Parameters& p) {
        return IsContainerName(v) && SetText(v, &p.name);

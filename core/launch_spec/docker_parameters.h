@@ -19,6 +19,9 @@
 
 namespace quorate::launch_spec {
 
+// In `hosts`, this stands for an address of the container's host.
+inline constexpr char kHostGateway[] = "host-gateway";
+
 struct DockerParameters {
   struct Device {
     std::string host_path;
@@ -72,6 +75,9 @@ struct DockerParameters {
   std::optional<int64_t> memory_swap_bytes;
   bool names_new_privileges = false;  // `no_new_privileges` is not a default.
   std::vector<std::string> unset_variables;  // The image does not set these.
+  bool interactive = false;                  // The standard input never ends.
+  // The container does not start unless the host has mounted these paths.
+  std::vector<std::string> mount_points;
 };
 
 // Adds one parameter to `parameters`, which an error may leave half changed.

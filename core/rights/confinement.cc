@@ -16,10 +16,11 @@ namespace {
 // These lists name what is allowed, so a new parameter needs a grant until it
 // is added here.
 constexpr absl::string_view kConfinedKeys[] = {
-    "add-host",    "cap-drop",     "dns",        "dns-option", "dns-search",
-    "entrypoint",  "env",          "group-add",  "hostname",   "init",
-    "label",       "memory-swap",  "pids-limit", "read-only",  "shm-size",
-    "stop-signal", "stop-timeout", "unsetenv",   "user",       "workdir"};
+    "add-host",    "cap-drop",   "dns",         "dns-option",   "dns-search",
+    "entrypoint",  "env",        "group-add",   "hostname",     "init",
+    "interactive", "mountpoint", "label",       "memory-swap",  "pids-limit",
+    "read-only",   "shm-size",   "stop-signal", "stop-timeout", "unsetenv",
+    "user",        "workdir"};
 constexpr absl::string_view kConfinedBeginnings[] = {
     "ipc=private",
     "pid=private",

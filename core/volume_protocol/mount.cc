@@ -19,6 +19,7 @@ void SetSource(const Mount& mount, mesos::v1::Volume::Source* source) {
   if (mount.wait) add("wait", "true");
   if (mount.initialize) add("initialize", "true");
   if (mount.nocopy) add(kNoCopy, "true");
+  if (!mount.subpath.empty()) add(kSubpath, mount.subpath);
 }
 
 std::optional<Mount> MountOf(const mesos::v1::Volume& volume) {
@@ -33,6 +34,7 @@ std::optional<Mount> MountOf(const mesos::v1::Volume& volume) {
     if (option.key() == "wait") mount.wait = is_set;
     if (option.key() == "initialize") mount.initialize = is_set;
     if (option.key() == kNoCopy) mount.nocopy = is_set;
+    if (option.key() == kSubpath) mount.subpath = option.value();
   }
   return mount;
 }

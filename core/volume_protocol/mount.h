@@ -26,6 +26,8 @@ struct Mount {
   bool nocopy = false;  // It gets only the owner.
   // The id of the copy that is mounted. The agent sets it.
   std::string resolved;
+  // The file or directory in the volume that is mounted. Empty for all of it.
+  std::string subpath = {};
 };
 
 void SetSource(const Mount& mount, mesos::v1::Volume::Source* source);

@@ -1,8 +1,10 @@
 #include "core/volume_protocol/name.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
@@ -36,8 +38,15 @@ absl::Status ValidateName(absl::string_view name) {
 absl::Status ValidateOption(absl::string_view key, absl::string_view value) {
   if (key == kNoCopy && (value == "true" || value == "false"))
     return absl::OkStatus();
+  const std::vector<absl::string_view> parts = absl::StrSplit(value, '/');
+  if (key == kSubpath && std::ranges::none_of(parts, [](auto part) {
+        return part.empty() || part == "." || part == ".." ||
+               part.find('\0') != part.npos;
+      }))
+    return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "may only set 'nocopy' to 'true' or 'false' in a named volume");
+      "may only set 'nocopy' to 'true' or 'false' in a named volume, and "
+      "'subpath' to a relative path without '.' and '..'");
 }
 
 bool IsCopyId(absl::string_view id) {
@@ -51,6 +60,11 @@ std::string CopiesDirectory(const std::string& work_dir) {
 std::string DataDirectory(const std::string& work_dir,
                           const std::string& copy) {
   return absl::StrCat(CopiesDirectory(work_dir), "/", copy, "/data");
+}
+
+bool IsDataDirectory(absl::string_view path) {
+  return absl::StrContains(path, CopiesDirectory("") + "/") &&
+         absl::EndsWith(path, "/data");
 }
 
 }  // namespace quorate::volumes

@@ -11,9 +11,10 @@
 
 namespace quorate::volumes {
 
-// In the definition of an app or a job: the `provider`, and its only option.
+// In the definition of an app or a job: the `provider`, and its options.
 inline constexpr char kProvider[] = "local";
 inline constexpr char kNoCopy[] = "nocopy";
+inline constexpr char kSubpath[] = "subpath";
 // The driver in a task. Definitions may not name it, since they would then
 // escape the check of rights.
 inline constexpr char kDriver[] = "quorate.local";
@@ -28,6 +29,7 @@ bool IsCopyId(absl::string_view id);
 std::string CopiesDirectory(const std::string& work_dir);
 // What tasks mount.
 std::string DataDirectory(const std::string& work_dir, const std::string& copy);
+bool IsDataDirectory(absl::string_view path);
 
 }  // namespace quorate::volumes
 

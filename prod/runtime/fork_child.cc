@@ -21,6 +21,7 @@
 #include <csignal>
 #include <string_view>
 
+#include "io/endless_input.h"
 #include "io/guarded_path.h"
 #include "prod/runtime/descriptors.h"
 #include "prod/runtime/fork_plan.h"
@@ -102,15 +103,32 @@ const char* FromDirectory(const Command& command, const std::string& path) {
   return path.c_str() + (is_inside ? size + 1 : 0);
 }
 
+void OpenInput(const ForkPlan& plan) {
+  const std::string& path = plan.command.stdin_path;
+  if (path != io::kEndlessInput || plan.isolation.stdio[STDIN_FILENO] >= 0) {
+    return Redirect(plan, STDIN_FILENO,
+                    path.empty() ? "/dev/null" : path.c_str(), O_RDONLY,
+                    LaunchFailure::kStdin);
+  }
+  // A pipe has no end while its reader is also a writer.
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0 || dup2(ends[0], STDIN_FILENO) < 0)
+    Fail(plan, LaunchFailure::kStdin);
+  const int both = open("/proc/self/fd/0", O_RDWR | O_CLOEXEC);
+  if (both < 0 || dup2(both, STDIN_FILENO) < 0 ||
+      fcntl(STDIN_FILENO, F_SETFD, 0) != 0)
+    Fail(plan, LaunchFailure::kStdin);
+  for (const int fd : {ends[0], ends[1], both}) {
+    if (fd != STDIN_FILENO) close(fd);
+  }
+}
+
 // The output files are in a directory that the user controls, so they are
 // opened with the user's rights. The way to an image's sandbox is closed to
 // that user, so its files are opened from inside.
 void OpenStandardStreams(const ForkPlan& plan) {
   const Command& command = plan.command;
-  Redirect(
-      plan, STDIN_FILENO,
-      command.stdin_path.empty() ? "/dev/null" : command.stdin_path.c_str(),
-      O_RDONLY, LaunchFailure::kStdin);
+  OpenInput(plan);
   const char* out = command.stdout_path.c_str();
   const char* err = command.stderr_path.c_str();
   if (plan.identity.has_value() && plan.isolation.runtime) {

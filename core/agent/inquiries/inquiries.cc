@@ -10,6 +10,7 @@
 #include "core/agent/nested/nested_config.h"
 #include "core/agent/operations/volume_users.h"
 #include "core/agent/overlay/overlay_member.h"
+#include "core/agent/volumes/written_files.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/name.h"
 
@@ -147,6 +148,8 @@ bool Inquiries::OnMessage(const wire::FrameworkMessage& message) {
     reply(Pull(framework_id, question));
   } else if (question.has_sockets_of()) {
     ListSockets(framework_id, question.sockets_of(), reply);
+  } else if (question.has_written_by()) {
+    ListWrittenFiles(framework_id, question.written_by(), reply);
   } else if (!question.routes_to().empty()) {
     ExamineRoutes(question, reply);
   } else if (question.has_task_id()) {
@@ -286,6 +289,26 @@ void Inquiries::ExamineRoutes(const volumes::Question& question,
                                   question.routes_to().end());
   if (context_.overlay == nullptr) return send(addresses);
   context_.overlay->FindUnrouted(std::move(addresses), send);
+}
+
+// A task that does not run at the moment gets no answer.
+void Inquiries::ListWrittenFiles(const std::string& framework_id,
+                                 const std::string& task_id,
+                                 const Reply& reply) {
+  const std::string id =
+      ContainerOfTask(context_.workload.FindTask(framework_id, task_id));
+  if (id.empty() || reads_ >= kMaxPendingInquiries) return;
+  ++reads_;
+  queue_.Run(
+      [directory = absl::StrCat(context_.work_dir, kUploadsDirectory, "/", id)](
+          io::Disk& disk) { return FindWrittenFiles(disk, directory); },
+      [this, reply](const absl::StatusOr<std::vector<std::string>>& paths) {
+        --reads_;
+        if (!paths.ok()) return reply(ErrorAnswer(paths.status().message()));
+        Answer answer;
+        answer.mutable_written()->Add(paths->begin(), paths->end());
+        reply(std::move(answer));
+      });
 }
 
 void Inquiries::ExaminePaths(const volumes::Question& question,

@@ -64,6 +64,8 @@ class Inquiries {
   void ExamineRoutes(const volumes::Question& question,
                      const Reply& reply) const;
   void ExaminePaths(const volumes::Question& question, const Reply& reply);
+  void ListWrittenFiles(const std::string& framework_id,
+                        const std::string& task_id, const Reply& reply);
   void ReadOutput(const std::string& framework_id, const std::string& task_id,
                   size_t bytes, const Reply& reply);
 

@@ -26,6 +26,13 @@ Words WordsOf(const json::Value& array) {
   return words;
 }
 
+// The address under which the container reaches its own host.
+std::string GatewayOf(const NameSources& sources) {
+  const json::Value result =
+      json::Parse(sources.cni_result).value_or(json::Value());
+  return std::string(result["ips"][size_t{0}]["gateway"].AsString("127.0.0.1"));
+}
+
 // musl does not use the search list for a name with `ndots` dots or more, and
 // tasks.db.shop has two.
 void SearchFirst(Words domains, Resolver& resolver) {
@@ -67,7 +74,10 @@ std::string HostsFile(const NameSources& sources) {
   std::string text;
   // The first match counts, so the requested names come first.
   for (const auto& [name, address] : sources.parameters.hosts) {
-    absl::StrAppend(&text, address, " ", name, "\n");
+    absl::StrAppend(
+        &text,
+        address == launch_spec::kHostGateway ? GatewayOf(sources) : address,
+        " ", name, "\n");
   }
   if (sources.host_network && !sources.hosts.empty()) {
     absl::StrAppend(&text, sources.hosts, "\n");
@@ -82,9 +92,14 @@ std::string HostsFile(const NameSources& sources) {
         "ff02::1 ip6-allnodes\nff02::2 ip6-allrouters\n";
   }
   if (sources.hostname.empty()) return text + sources.aliases;
+  std::string names = sources.hostname;
+  const auto& sysctls = sources.parameters.sysctls;
+  if (const auto domain = sysctls.find("kernel.domainname");
+      domain != sysctls.end() && IsWord(domain->second))
+    names = absl::StrCat(names, ".", domain->second, " ", names);
   for (const std::string& address :
        sources.addresses.empty() ? Words{"127.0.1.1"} : sources.addresses) {
-    absl::StrAppend(&text, address, " ", sources.hostname, "\n");
+    absl::StrAppend(&text, address, " ", names, "\n");
   }
   return text + sources.aliases;
 }

@@ -201,8 +201,22 @@ absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config) {
   return plan;
 }
 
+std::vector<std::string> UnofferedPortsOf(const Launch& launch,
+                                          const NetworkPlan& plan) {
+  std::vector<std::string> ports;
+  if (!launch.config.service || plan.cluster_networks.empty()) return ports;
+  for (const auto& mapping : plan.networks.front().port_mappings()) {
+    if (!HoldsPort(&launch, mapping.host_port()))
+      ports.push_back(
+          absl::StrCat(mapping.host_port(), "/", mapping.protocol()));
+  }
+  return ports;
+}
+
 absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan) {
-  if (!IsDockerType(launch.config.container)) return absl::OkStatus();
+  if (!IsDockerType(launch.config.container) ||
+      !UnofferedPortsOf(launch, plan).empty())
+    return absl::OkStatus();
   for (const NetworkInfo& network : plan.networks) {
     for (const NetworkInfo::PortMapping& mapping : network.port_mappings()) {
       if (HoldsPort(&launch, mapping.host_port())) continue;

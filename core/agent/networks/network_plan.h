@@ -36,12 +36,17 @@ struct NetworkPlan {
 absl::StatusOr<NetworkPlan> PlanNetworks(const ContainerConfig& config);
 
 // A DOCKER container may map only host ports among its resources or those of
-// its executor.
+// its executor, or else those of UnofferedPortsOf.
 absl::Status CheckHostPorts(const Launch& launch, const NetworkPlan& plan);
 
 // Reads overlay::kRestrictedPortsVariable, which may name only such ports.
 absl::StatusOr<overlay::RestrictedPorts> RestrictedPortsOf(
     const Launch& launch);
+
+// The ports, such as "53/udp", that a Compose service on the cluster network
+// maps although they are not among its resources. It may, if they are free.
+std::vector<std::string> UnofferedPortsOf(const Launch& launch,
+                                          const NetworkPlan& plan);
 
 }  // namespace quorate::agent
 

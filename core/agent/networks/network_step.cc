@@ -117,14 +117,18 @@ void NetworkStep::Join(Launch& launch, Done done) {
   if (plan->cluster_networks.empty())
     return Create(launch, *plan, std::move(done));
   overlay_->Admit(launch.config.id,
-                  overlay::MembershipOf(plan->cluster_networks),
+                  MembershipOfPlan(*plan, launch.config.sandbox),
                   [this, &launch, plan = *plan,
                    done = std::move(done)](const absl::Status& status) mutable {
                     if (!status.ok())
                       return done(Annotate(kCannotJoinCluster, status));
                     plan.cluster_configuration =
                         RenderCniNetwork(overlay_->config(), addresses_dir_);
-                    Create(launch, plan, done);
+                    overlay_->CheckPortsAreFree(
+                        launch.config.id, UnofferedPortsOf(launch, plan),
+                        [this, &launch, plan, done](const absl::Status& free) {
+                          free.ok() ? Create(launch, plan, done) : done(free);
+                        });
                   });
 }
 
@@ -168,6 +172,7 @@ void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
   auto task = LocalTaskOf(plan, record, files_.NamespacePath(launch.config.id),
                           DefaultDnsOf(launch));
   if (!task.ok()) return done(task.status());
+  task->membership = MembershipOfPlan(plan, launch.config.sandbox);
   overlay_->Connect(launch.config.id, *std::move(task),
                     [this, &launch, plan,
                      done = std::move(done)](const absl::Status& status) {
@@ -479,7 +484,10 @@ absl::Status NetworkStep::Restore(Launch& launch,
         LocalTaskOf(*plan, *record, files_.NamespacePath(launch.config.id),
                     DefaultDnsOf(launch));
     status.Update(task.status());
-    if (task.ok()) overlay_->Restore(launch.config.id, *std::move(task));
+    if (task.ok()) {
+      task->membership = MembershipOfPlan(*plan, launch.config.sandbox);
+      overlay_->Restore(launch.config.id, *std::move(task));
+    }
   }
   Enter(launch, *plan);
   if (const Namespace* network = Find(launch)) {

@@ -19,6 +19,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/launch_spec/confinement.h"
+#include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
 #include "io/status_macros.h"
 
@@ -131,7 +132,9 @@ void PlanMounts(const Launch& launch, const RuntimeOptions& options,
     }
     const auto source = io::ParseGuarded(mount.source);
     // The root of a sandbox or volume may be closed, even for reading.
-    if (source && (!mount.read_only || source->relative.empty())) {
+    // A part of a named volume keeps its owner.
+    if (source && !volumes::IsDataDirectory(source->root) &&
+        (!mount.read_only || source->relative.empty())) {
       const bool owns = !mount.read_only && source->root != sandbox.root;
       (owns ? plan->owned : plan->writable).push_back(*source);
     }
@@ -373,6 +376,7 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   OciContainer& oci = plan.oci;
   oci.terminal = launch.isolation.terminal;
   oci.privileged = parameters.privileged;
+  oci.apparmor_profile = host.apparmor_profile;
   oci.no_new_privileges = ForbidsNewPrivileges(launch, plan);
   for (const auto& [name, value] : parameters.labels) {
     // Runtimes take instructions from annotations in their own namespaces.

@@ -78,9 +78,12 @@ absl::Status SetSource(const Volume& volume, const ContainerConfig& config,
   if (const std::optional<volumes::Mount> named = volumes::MountOf(volume)) {
     plan->kind = SourceKind::kNamed;
     plan->source = named->resolved;  // The named volume step's result.
-    plan->initialize = named->initialize;
+    plan->initialize = named->initialize && named->subpath.empty();
     plan->nocopy = named->nocopy;
-    return absl::OkStatus();
+    plan->subpath = named->subpath;
+    return plan->subpath.empty()
+               ? absl::OkStatus()
+               : volumes::ValidateOption(volumes::kSubpath, plan->subpath);
   }
   if (source.docker_volume().driver() == volumes::kFilesDriver) {
     volumes::FileOptions& access = plan->access.emplace();

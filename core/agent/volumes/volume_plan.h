@@ -34,6 +34,7 @@ struct VolumePlan {
   bool nocopy = false;
   // Set for kFiles, and for a secret that has a mode or an owner.
   std::optional<volumes::FileOptions> access = std::nullopt;
+  std::string subpath = {};  // As in volumes::Mount.
 };
 
 absl::StatusOr<std::vector<VolumePlan>> PlanVolumes(

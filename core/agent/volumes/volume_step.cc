@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/agent/volumes/volume_plan.h"
+#include "core/agent/volumes/written_files.h"
+#include "core/launch_spec/unfit_host.h"
 #include "core/volume_protocol/files/archive.h"
 #include "core/volume_protocol/name.h"
 #include "io/guarded_path.h"
@@ -101,6 +105,9 @@ class MountMaker {
                           ? WriteFile(disk_, path, entry.data)
                           : disk_.MakeDirectories(path));
       RETURN_IF_ERROR(SetAccess(path, plan, entry));
+      if (name.empty() && entry.type == Type::kFile && !plan.read_only)
+        RETURN_IF_ERROR(
+            RecordWritableFile(disk_, path, entry.data, plan.target));
     }
     return root;
   }
@@ -120,6 +127,15 @@ class MountMaker {
     const std::string path =
         volumes::DataDirectory(owner_.work_dir, plan.source);
     ASSIGN_OR_RETURN(const auto files, disk_.List(path));
+    if (!plan.subpath.empty()) {
+      RETURN_IF_ERROR(volumes_.Protect(path, ""));
+      const std::string part = io::Guard({path, plan.subpath});
+      if (!absl::IsNotFound(disk_.Stat(io::Unguard(part)).status()))
+        return part;
+      return absl::NotFoundError(absl::StrCat(
+          "the volume lacks the subpath '", plan.subpath,
+          "'; create that first, through a mount of the whole volume"));
+    }
     const bool takes = plan.initialize && files.empty() && !plan.read_only &&
                        !owner_.has_image;
     // On the host, a guarded source is mounted with nodev and nosuid.
@@ -182,6 +198,36 @@ class MountMaker {
   int archives_ = 0;
 };
 
+// Without its mount, a shared path is an empty directory of this host alone.
+absl::Status CheckMountPoints(io::Disk& disk,
+                              const std::vector<std::string>& paths) {
+  constexpr size_t kChunkBytes = 64 << 10;
+  if (paths.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto file,
+                   disk.Open("/proc/self/mountinfo", io::Disk::Mode::kRead));
+  std::string text;
+  std::string chunk;
+  do {
+    RETURN_IF_ERROR(file->ReadAt(text.size(), kChunkBytes, &chunk));
+    text += chunk;
+  } while (!chunk.empty());
+  std::set<std::string> mounted;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<absl::string_view> fields = absl::StrSplit(line, ' ');
+    std::string target;
+    if (fields.size() > 4 && absl::CUnescape(fields[4], &target))
+      mounted.insert(target);
+  }
+  for (const std::string& path : paths) {
+    // Listing the path makes an automounter try, and shows whether it can.
+    const auto real = disk.RealPath(path);
+    if (real.ok() && mounted.contains(*real) && disk.List(*real).ok()) continue;
+    return launch_spec::UnfitHostError(
+        absl::StrCat("the shared path ", path, " is not mounted; mount it"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RemoveAllBut(const std::set<std::string>& live, io::Disk& disk,
                           const std::string& directory) {
   ASSIGN_OR_RETURN(const auto ids, ListIfPresent(disk, directory));
@@ -201,7 +247,7 @@ VolumeStep::VolumeStep(io::Environment& environment,
                        std::string work_dir)
     : secrets_dir_(runtime_dir + "/secret-volumes"),
       files_dir_((work_dir.empty() ? runtime_dir : work_dir) +
-                 "/provisioner/files"),
+                 kUploadsDirectory),
       work_dir_(std::move(work_dir)),
       volumes_(std::move(volumes)),
       queue_(environment, "volumes") {}
@@ -227,7 +273,11 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
       .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
       .archives = std::exchange(launch.archives, {})};
   queue_.Run(
-      [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
+      [this, owner, plans = *std::move(plans),
+       // PlanVolumes has checked the parameters.
+       shared = ParseDockerParameters(launch.config.container)->mount_points](
+          io::Disk& disk) -> Mounts {
+        RETURN_IF_ERROR(CheckMountPoints(disk, shared));
         MountMaker maker(disk, *volumes_, owner);
         std::vector<io::Mount> mounts;
         for (const VolumePlan& plan : plans) {
