@@ -28,14 +28,14 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "cluster_name disable_after_failures failure_retry http_allowed_origins "
      "job_history_limit mesos_task_cpu mesos_task_disk mesos_task_mem "
      "task_epsilon"},
-    {"dns", "allow forwarders metrics_address ttl"},
+    {"dns", "allow forwarders metrics_address port ttl"},
     {"haproxy",
      "allow_template_labels ipv6 metrics_address request_log stats_address "
      "trusted_proxies"},
     {"marathon",
      "default_network_name draining_seconds enable_features "
      "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
-     "zk_max_versions"},
+     "shared_paths zk_max_versions"},
     {"master",
      "agent_removal_rate_limit agent_unreachable_rate_limit cluster "
      "cluster_network_encryption domain http_allowed_origins "
@@ -95,7 +95,9 @@ std::vector<std::string> ListNames() {
 std::string AdviceFor(const std::string& name) {
   if (name == "agent.attributes" || name == "agent.domain")
     return "use 'mesos label set HOST KEY=VALUE'";
-  if (name == "agent.docker_config") return "use 'mesos registry login'";
+  if (name == "agent.docker_config")
+    return "use 'mesos registry login'; a credential helper, as for ECR, is "
+           "named in /etc/mesos-agent/docker_config on each host";
   if (const auto near = flags::Nearest(name, SettingNames(), 3))
     return absl::StrCat("did you mean ", *near, "?");
   return "'mesos settings names' lists them, and any other flag is a file on "

@@ -29,6 +29,8 @@ inline constexpr char kFirstValuesFile[] = "master/first-settings";
 inline constexpr char kFileVariable[] = "QUORATE_SETTINGS";
 
 inline constexpr char kMarathonPortName[] = "marathon.http_port";
+// Marathon moves here when a service publishes its usual port.
+inline constexpr int kSpareMarathonPort = 5080;
 inline constexpr char kEncryptionName[] = "master.cluster_network_encryption";
 
 struct Program {

@@ -125,6 +125,8 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
     CheckPublishedPorts,    // No other app has a port that a service publishes.
     CheckUdpPorts,          // The same holds for UDP.
     CheckDaemonPorts,       // Nor does a daemon have it.
+    CheckUnofferedPorts,    // A port with `mode: host` is free on enough hosts.
+    CheckBindAddresses,     // A load balancer has the address of a port.
     CheckRedirections,  // No route redirects to an HTTPS that nobody serves.
     CheckSidecars,      // A sidecar has a network to share.
     CheckMemoryShare,   // A team keeps to its share of Marathon's memory
@@ -148,11 +150,15 @@ constexpr AdmissionCheck kDeploymentChecks[] = {
 
 // These refuse nothing, and say what the user will notice.
 constexpr AdmissionCheck kAnnouncements[] = {
-    AnnounceOutages,          // An app is down,
-    AnnounceLeftData,         // leaves data behind,
-    AnnounceDisposableFiles,  // gives up the files of its containers,
-    AnnounceLostFiles,        // loses them,
-    AnnounceNewVolumes,       // or starts on a volume without data.
+    AnnounceOutages,             // An app is down,
+    AnnounceLeftData,            // leaves data behind,
+    AnnounceDisposableFiles,     // gives up the files of its containers,
+    AnnounceLostFiles,           // loses them,
+    AnnounceWrittenFiles,        // loses its changes of uploaded ones,
+    AnnounceNewVolumes,          // or starts on a volume without data,
+    AnnounceFilesOnClosedHosts,  // or on another host than its files.
+    AnnounceTakenUdpPorts,       // It takes a port from the hosts,
+    AnnouncePlainText,           // or serves a site without TLS at first.
 };
 
 // New settings finish an upgrade that was stopped halfway. A version with

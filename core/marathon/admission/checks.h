@@ -25,6 +25,7 @@ void CheckVolumeHosts(Review& review);
 void AnnounceLeftData(Review& review);
 void AnnounceDisposableFiles(Review& review);
 void AnnounceLostFiles(Review& review);
+void AnnounceWrittenFiles(Review& review);
 void AnnounceNewVolumes(Review& review);
 
 // outages.cc
@@ -34,6 +35,8 @@ void AnnounceOutages(Review& review);
 // ports.cc
 void CheckHostPorts(Review& review);
 void CheckDaemonPorts(Review& review);
+void CheckBindAddresses(Review& review);
+void CheckUnofferedPorts(Review& review);
 void CheckPublishedPorts(Review& review);
 void CheckUdpPorts(Review& review);
 void CheckRedirections(Review& review);
@@ -43,6 +46,11 @@ void CheckSidecars(Review& review);
 void CheckMemoryShare(Review& review);
 void CheckPortShare(Review& review);
 void CheckDeploymentShare(Review& review);
+
+// side_effects.cc
+void AnnounceFilesOnClosedHosts(Review& review);
+void AnnounceTakenUdpPorts(Review& review);
+void AnnouncePlainText(Review& review);
 
 }  // namespace quorate::marathon
 

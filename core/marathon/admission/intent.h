@@ -42,6 +42,8 @@ struct Intent {
   // Set if the request deploys a project. That refuses some changes that the
   // routes of apps, pods and groups have to accept with a warning.
   std::optional<ProjectIntent> project;
+  // In a dry run: the client will move Marathon off a port that it publishes.
+  bool moves_marathon = false;
 };
 
 }  // namespace quorate::marathon

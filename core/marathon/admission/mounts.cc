@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/marathon/admission/checks.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
@@ -313,14 +314,14 @@ void CheckWritersTogether(Review& review) {
                    RunSameProgram(spec, *other);
           });
       if (first == writers[i]) continue;
-      review.Warn(
-          spec.id,
-          StrCat(
-              "It writes to the volume ", name, " beside ", first->id,
-              ", which would damage a database; give each its own volume, or ",
-              PoliciesOf(spec).uses_compose_terms
-                  ? "use one service with replicas"
-                  : "set external.shared in one of the mounts"));
+      const std::string clause = StrCat(
+          "It writes to the volume ", name, " beside ", first->id,
+          ", which would damage a database; give each its own volume, or ",
+          PoliciesOf(spec).uses_compose_terms
+              ? "use one service with replicas"
+              : "set external.shared in one of the mounts");
+      review.Warn(spec.id, clause);
+      review.Announce(Consequence::Kind::kData, spec.id, clause);
     }
   }
 }
@@ -447,6 +448,26 @@ void AnnounceLostFiles(Review& review) {
         Consequence::Kind::kData, id,
         StrCat("The files that it has written to its image's VOLUME ", paths,
                " are lost, because nothing is mounted there"));
+  }
+}
+
+void AnnounceWrittenFiles(Review& review) {
+  for (const auto& [id, entry] : review.change.specs) {
+    if (!entry.before ||
+        (entry.after && entry.after->instances > 0 && !entry.Restarts()))
+      continue;
+    for (const std::string& path :
+         review.engine.written_files().Poll(*review.state.FindWorkload(id))) {
+      // The user is following the advice.
+      if (entry.after &&
+          std::ranges::any_of(VolumesOf(*entry.after), [&](const auto& next) {
+            return IsNamed(next) && next.container_path == path;
+          }))
+        continue;
+      review.Announce(Consequence::Kind::kData, id,
+                      StrCat("It loses what it has written to ", path, "; ",
+                             AdviceForWrittenFile(id, path)));
+    }
   }
 }
 

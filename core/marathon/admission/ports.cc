@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/haproxy/port_request.h"
@@ -15,6 +16,7 @@
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
 #include "core/marathon/engine/deployments/route_watch.h"
+#include "core/marathon/placement/constraints.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
@@ -26,6 +28,8 @@
 
 namespace quorate::marathon {
 namespace {
+
+constexpr int kDnsPort = 53;
 
 // Each port is paired with a group of load balancers.
 using PublishedPorts = std::set<std::pair<int, std::string>>;
@@ -46,16 +50,124 @@ PublishedPorts PublishedPortsOf(const RunSpecPtr& spec) {
   return ports;
 }
 
+// The addresses at which load balancers listen for `spec`, which may be null.
+std::set<io::Endpoint> ListenersOf(const RunSpecPtr& spec) {
+  std::set<io::Endpoint> listeners;
+  if (!spec) return listeners;
+  const haproxy::Service service = ServiceOf(*spec);
+  for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
+    if (!port.groups.empty()) listeners.insert(port.exposure.bind);
+  }
+  return listeners;
+}
+
 // The TCP ports that `spec`, which may be null, publishes beyond the loopback.
 std::set<int> TcpPortsOnHosts(const RunSpecPtr& spec) {
   std::set<int> ports;
   if (!spec) return ports;
-  const haproxy::Service service = ServiceOf(*spec);
-  for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
-    if (!port.groups.empty() && !port.exposure.bind.ip.starts_with("127."))
-      ports.insert(port.exposure.bind.port);
+  for (const io::Endpoint& each : ListenersOf(spec)) {
+    if (!each.ip.starts_with("127.")) ports.insert(each.port);
+  }
+  for (const auto& [number, protocol] : UnofferedPortsOf(*spec)) {
+    if (protocol == "tcp") ports.insert(number);
   }
   return ports;
+}
+
+// The TCP ports that the daemons of a cluster from `mesos init` keep, each with
+// its owner and the remedy.
+std::map<int, std::string> DaemonPorts(const EngineOptions& options) {
+  const int own = options.port_beside_balancers;
+  const auto or_move = [](const char* what, const char* setting, int port) {
+    return absl::StrCat(", or have an administrator move ", what,
+                        " with 'mesos settings set ", setting, "=", port, "'");
+  };
+  std::map<int, std::string> ports;
+  for (const settings::Program& program : settings::kPrograms) {
+    const absl::string_view name = program.name;
+    const std::string text =
+        absl::StrCat(program.unit, "; publish another port");
+    if (name == "marathon") {
+      ports[own] = text + or_move("Marathon", settings::kMarathonPortName,
+                                  settings::kSpareMarathonPort +
+                                      (own == settings::kSpareMarathonPort));
+    } else if (name == "dns") {
+      ports[kDnsPort] = text + or_move("that", "dns.port", 5053);
+    } else if (program.port != 0) {
+      ports[program.port] = text;
+    }
+  }
+  return ports;
+}
+
+// The name server may have been moved or stopped, and then a service may have
+// its port.
+bool HasNameServer(const Review& review, const RunSpecPtr& spec) {
+  const auto& is_taken = review.engine.options().is_port_taken;
+  return (ListenersOf(spec).contains({"0.0.0.0", kDnsPort}) ||
+          HasPortNumber(UnofferedPortsOf(*spec), kDnsPort)) &&
+         review.state.catalog.claims()
+             .Claimants(absl::StrCat("port ", kDnsPort))
+             .empty() &&
+         is_taken && is_taken(kDnsPort);
+}
+
+// In a cluster from `mesos init`, the addresses of the master hosts. Empty if
+// they are not known, or if load balancers also run elsewhere.
+std::set<std::string> BalancerHosts(const Review& review) {
+  std::set<std::string> hosts;
+  if (review.engine.options().port_beside_balancers == 0) return hosts;
+  for (const auto& [name, ip] : review.engine.ServerAddresses()) {
+    if (name.starts_with("master")) hosts.insert(ip);
+  }
+  if (review.engine.routes().balancer_count() > hosts.size()) hosts.clear();
+  return hosts;
+}
+
+std::vector<const Agent*> AgentsFor(const State& state, const RunSpec& spec) {
+  const Constraints constraints(spec.constraints);
+  std::vector<const Agent*> agents;
+  for (const auto& [id, known] : state.agents.all()) {
+    if (known.registered && constraints.Allow(*known.agent, {}))
+      agents.push_back(known.agent.get());
+  }
+  return agents;
+}
+
+bool MayRunBesideBalancer(const Review& review, const RunSpec& spec) {
+  const std::set<std::string> hosts = BalancerHosts(review);
+  return std::ranges::any_of(
+      AgentsFor(review.state, spec),
+      [&](const Agent* agent) { return hosts.contains(agent->ip); });
+}
+
+std::string NameOfRival(const Review& review, const std::string& id) {
+  return review.caller.May(rights::Right::kRead, id) ? id
+                                                     : "another team's app";
+}
+
+// `rivals` are the other definitions with the port, and `spec` has just got it.
+void CheckHostsForPort(Review& review, const RunSpec& spec, int number,
+                       const std::vector<RunSpecPtr>& rivals) {
+  std::set<const Agent*> hosts;
+  size_t needed = 0;
+  const auto add = [&](const RunSpec& each) {
+    const std::vector<const Agent*> agents = AgentsFor(review.state, each);
+    hosts.insert(agents.begin(), agents.end());
+    needed += RunsOnEveryAgent(each) ? agents.size() : each.instances;
+  };
+  add(spec);
+  for (const RunSpecPtr& rival : rivals) add(*rival);
+  if (hosts.empty() || needed <= hosts.size()) return;
+  review.Object(
+      spec.id,
+      absl::StrCat(
+          "each instance needs a host of its own for port ", number,
+          rivals.empty()
+              ? ""
+              : ", which " + NameOfRival(review, rivals[0]->id) + " has too",
+          ", and there are only ", hosts.size(), " for ", needed,
+          "; remove 'mode: host', publish another port, or add a host"));
 }
 
 }  // namespace
@@ -63,28 +175,91 @@ std::set<int> TcpPortsOnHosts(const RunSpecPtr& spec) {
 void CheckDaemonPorts(Review& review) {
   const int own = review.engine.options().port_beside_balancers;
   if (own == 0) return;
+  const auto kept = DaemonPorts(review.engine.options());
   for (const auto& [before, after] : review.defined) {
-    const std::set<int> wanted = TcpPortsOnHosts(after);
-    for (const settings::Program& program : settings::kPrograms) {
-      const bool is_own = &program == settings::FindProgram("marathon");
-      const int port = is_own ? own : program.port;
-      if (port == 0 || !wanted.contains(port)) continue;
-      std::string clause = absl::StrCat("port ", port, " belongs to ",
-                                        program.unit, "; publish another port");
-      if (is_own) {
-        absl::StrAppend(&clause,
-                        ", or have an administrator move Marathon with 'mesos "
-                        "settings set ",
-                        settings::kMarathonPortName, "=",
-                        own == 5080 ? 5081 : 5080, "'");
-      }
+    const std::set<int> held = TcpPortsOnHosts(before);
+    for (const int port : TcpPortsOnHosts(after)) {
+      if (!kept.contains(port) ||
+          (port == kDnsPort && !HasNameServer(review, after)) ||
+          (port == own && review.intent.moves_marathon))
+        continue;
+      const std::string clause =
+          absl::StrCat("port ", port, " belongs to ", kept.at(port));
       // An app that an earlier release has admitted can still be changed.
-      if (TcpPortsOnHosts(before).contains(port)) {
+      if (held.contains(port)) {
         review.Warn(after->id, clause);
       } else {
         review.Refuse(absl::FailedPreconditionError(
             absl::StrCat(after->id, ": ", clause)));
       }
+    }
+  }
+}
+
+void CheckBindAddresses(Review& review) {
+  const std::set<std::string> hosts = BalancerHosts(review);
+  if (hosts.empty()) return;
+  for (const auto& [before, after] : review.defined) {
+    for (const io::Endpoint& at : ListenersOf(after)) {
+      if (at.ip == "0.0.0.0" || hosts.contains(at.ip) ||
+          ListenersOf(before).contains(at))
+        continue;
+      for (const auto& [id, known] : review.state.agents.all()) {
+        if (!known.registered || known.agent->ip != at.ip) continue;
+        review.Object(
+            after->id,
+            absl::StrCat(at.ip, " is the address of ", known.agent->name(),
+                         ", which has no load balancer; remove the address, or "
+                         "publish the port with 'mode: host'"));
+      }
+    }
+  }
+}
+
+// The kernel's mapping would hide a load balancer's listener on the same host.
+void CheckUnofferedPorts(Review& review) {
+  const Overlay changed(review.state.catalog, review.change);
+  std::map<HostPorts::value_type, std::vector<RunSpecPtr>> holders;
+  if (std::ranges::all_of(review.defined, [](const SpecChange& each) {
+        return ListenersOf(each.after).empty() &&
+               UnofferedPortsOf(*each.after).empty();
+      }))
+    return;
+  const auto all = changed.SpecsBelow(std::string(kRootId));
+  for (const RunSpecPtr& spec : all) {
+    for (const auto& port : UnofferedPortsOf(*spec))
+      holders[port].push_back(spec);
+  }
+  for (const auto& [before, after] : review.defined) {
+    const std::set<int> held = TcpPortsOnHosts(before);
+    for (const io::Endpoint& at : ListenersOf(after)) {
+      for (const RunSpecPtr& rival : holders[{at.port, "tcp"}]) {
+        if (held.contains(at.port) || !MayRunBesideBalancer(review, *rival))
+          continue;
+        review.Object(after->id,
+                      absl::StrCat("port ", at.port, " is published by ",
+                                   NameOfRival(review, rival->id),
+                                   " with 'mode: host'; publish another port"));
+      }
+    }
+    for (const auto& port : UnofferedPortsOf(*after)) {
+      if (before && UnofferedPortsOf(*before).contains(port)) continue;
+      const int number = port.first;
+      std::vector<RunSpecPtr> rivals = holders[port];
+      std::erase_if(rivals,
+                    [id = after->id](auto& each) { return each->id == id; });
+      CheckHostsForPort(review, *after, number, rivals);
+      const auto listens = [number](const RunSpecPtr& spec) {
+        return std::ranges::count(ListenersOf(spec), number,
+                                  &io::Endpoint::port) > 0;
+      };
+      if (port.second == "tcp" && MayRunBesideBalancer(review, *after) &&
+          (number == 80 || number == 443 || std::ranges::any_of(all, listens)))
+        review.Object(after->id,
+                      absl::StrCat("the load balancers have port ", number,
+                                   " on the master hosts; remove 'mode: host', "
+                                   "or keep the service off those hosts with a "
+                                   "constraint"));
     }
   }
 }
@@ -111,15 +286,13 @@ void CheckPublishedPorts(Review& review) {
         if (!rivals.contains(id))
           rivals[id] = PublishedPortsOf(changed.FindSpec(id));
         if (id == after->id || !rivals[id].contains(port)) continue;
-        review.Object(after->id,
-                      absl::StrCat(claim, " is already published by ",
-                                   review.caller.May(rights::Right::kRead, id)
-                                       ? id
-                                       : "another team's app",
-                                   "; publish another port, or ",
-                                   review.intent.project->orphans.contains(id)
-                                       ? "add --remove-orphans"
-                                       : "delete that app"));
+        review.Object(
+            after->id,
+            absl::StrCat(claim, " is already published by ",
+                         NameOfRival(review, id), "; publish another port, or ",
+                         review.intent.project->orphans.contains(id)
+                             ? "add --remove-orphans"
+                             : "delete that app"));
         break;
       }
     }
@@ -140,13 +313,10 @@ void CheckUdpPorts(Review& review) {
   for (const RunSpecPtr& rival : changed.SpecsBelow(std::string(kRootId))) {
     for (const auto& [port, target] : PublishedUdpPortsOf(*rival)) {
       if (!added.contains(port) || added[port] == rival->id) continue;
-      review.Object(
-          added[port],
-          absl::StrCat("UDP port ", port, " is already published by ",
-                       review.caller.May(rights::Right::kRead, rival->id)
-                           ? rival->id
-                           : "another team's app",
-                       "; publish another port, or delete that app"));
+      review.Object(added[port],
+                    absl::StrCat("UDP port ", port, " is already published by ",
+                                 NameOfRival(review, rival->id),
+                                 "; publish another port, or delete that app"));
       break;
     }
   }

@@ -72,6 +72,10 @@ struct EngineOptions {
   // Marathon's own port in a cluster of `mesos init`, whose load balancers run
   // beside the daemons. In other clusters it is 0.
   int port_beside_balancers = 0;
+  // Whether a program of Marathon's host listens on a TCP port. May be null.
+  std::function<bool(int port)> is_port_taken = nullptr;
+  // The mount points that are the same storage on every host.
+  std::vector<std::string> shared_paths = {};
 };
 
 }  // namespace quorate::marathon

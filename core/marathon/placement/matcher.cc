@@ -66,7 +66,8 @@ Matcher::Matcher(RunSpecPtr spec, MatchSettings settings)
       roles_(RolesOf(*spec_, settings_)),
       constraints_(spec_->constraints),
       volumes_(*spec_),
-      ports_(DeclaredPorts(*spec_)) {
+      ports_(DeclaredPorts(*spec_)),
+      unoffered_ports_(UnofferedPortsOf(*spec_)) {
   std::erase_if(ports_,
                 [](const DeclaredPort& port) { return !port.host_port; });
   const App* app = spec_->app();
@@ -171,6 +172,7 @@ bool Matcher::HasPorts(const OpenOffer& offer) const {
   int64_t needed = 0;
   for (const DeclaredPort& port : ports_) {
     const int number = port.host_port.value_or(0);
+    if (HasPortNumber(unoffered_ports_, number)) continue;
     if (number != 0 && !offer.HasPort(number, roles_)) return false;
     if (number == 0 || fixed.insert(number).second) ++needed;
   }

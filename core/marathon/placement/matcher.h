@@ -11,6 +11,7 @@
 #include "core/marathon/placement/constraints.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/placement/volume_matcher.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/run_spec.h"
 #include "core/marathon/state/offer_statistics.h"
@@ -58,6 +59,8 @@ class Matcher {
   Matcher(RunSpecPtr spec, MatchSettings settings);
 
   const RunSpecPtr& spec() const { return spec_; }
+  // Check does not know who else has these.
+  const HostPorts& unoffered_ports() const { return unoffered_ports_; }
 
   // All reasons why an instance does not fit what is left of `offer`.
   Rejections Check(const OpenOffer& offer, const Spread& spread,
@@ -108,6 +111,7 @@ class Matcher {
   Constraints constraints_;
   VolumeMatcher volumes_;
   std::vector<DeclaredPort> ports_;  // Only those that need a host port.
+  HostPorts unoffered_ports_;
   std::vector<Scalars> tasks_;
   Scalars executor_;
   Scalars total_;

@@ -171,7 +171,12 @@ Demands SharedAliasDemands(const Caller& caller, const RunSpec& spec) {
 
 Demands BalancerDemandsOf(const RunSpec* spec) {
   Demands demands;
-  if (spec == nullptr || !UsesBalancers(*spec)) return demands;
+  if (spec == nullptr) return demands;
+  for (const auto& [number, protocol] : UnofferedPortsOf(*spec)) {
+    if (number < rights::kFirstFreePort)
+      demands.Add(Resource::kLowPort, absl::StrCat(number));
+  }
+  if (!UsesBalancers(*spec)) return demands;
   const haproxy::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
     const haproxy::Exposure& exposure = port.exposure;

@@ -5,8 +5,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/service_policies.h"
 #include "core/overlay/names.h"
 
 namespace quorate::marathon {
@@ -47,6 +49,28 @@ bool PublishesUdp(const RunSpec& spec) {
     return absl::StrContains(route.port.protocol, "udp") &&
            (route.port.host_port || PublishedUdpPortOf(route.port) != 0);
   });
+}
+
+HostPorts UnofferedPortsOf(const RunSpec& spec) {
+  HostPorts ports;
+  const App* app = spec.app();
+  if (app == nullptr || !app->container || spec.networks.empty() ||
+      !overlay::IsClusterNetwork(spec.networks.front().name))
+    return ports;
+  for (const PortMapping& mapping : app->container->port_mappings) {
+    const int number = mapping.host_port.value_or(0);
+    if (number == 0 ||
+        (number >= kFirstAgentPort && number <= kLastAgentPort) ||
+        !PoliciesOf(spec).takes_unoffered_ports)
+      continue;
+    for (const absl::string_view each : absl::StrSplit(mapping.protocol, ','))
+      ports.emplace(number, each);
+  }
+  return ports;
+}
+
+bool HasPortNumber(const HostPorts& ports, int number) {
+  return std::ranges::count(ports, number, &HostPorts::value_type::first) > 0;
 }
 
 std::string NetworkOwnerOf(const RunSpec& spec) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/marathon/spec/run_spec.h"
 
@@ -24,6 +25,17 @@ std::map<int, int> PublishedUdpPortsOf(const RunSpec& spec);
 std::set<int> PublishedTcpPortsOf(const RunSpec& spec);
 // True if a UDP port is open on every agent, or on the instance's own.
 bool PublishesUdp(const RunSpec& spec);
+
+// By default, agents offer these ports.
+inline constexpr int kFirstAgentPort = 31000;
+inline constexpr int kLastAgentPort = 32000;
+
+// The fixed host ports outside that range that `spec` takes whether or not they
+// are offered, with their protocols. Marathon keeps its own instances from
+// sharing one, and the agent checks that no other program has it.
+using HostPorts = std::set<std::pair<int, std::string>>;
+HostPorts UnofferedPortsOf(const RunSpec& spec);
+bool HasPortNumber(const HostPorts& ports, int number);
 
 // A sidecar has the Docker parameter network=container:NAME. Returns the id of
 // the app NAME in the sidecar's group, or "" if `spec` is no sidecar.

@@ -79,6 +79,8 @@ struct ServicePolicies {
   bool shares_volumes_by_name = false;
   // It may exchange a volume that it only reads for a new one.
   bool may_swap_read_only_volumes = false;
+  // It is a problem if an instance changes an uploaded file.
+  bool reports_written_files = false;
 
   // ---- Placement ----
 
@@ -99,6 +101,11 @@ struct ServicePolicies {
   bool takes_sidecars = false;
   // Inside an instance, the service's name leads to that instance first.
   bool resolves_own_name = false;
+  // While it has one replica, other services see that under the address of its
+  // name.
+  bool calls_from_its_address = false;
+  // It may have fixed host ports that agents do not offer; see networking.h.
+  bool takes_unoffered_ports = false;
 
   bool operator==(const ServicePolicies&) const = default;
 };

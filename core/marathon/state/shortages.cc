@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/state/ports.h"
 #include "core/problems/remedies.h"
 
@@ -18,7 +19,8 @@ std::string MissingPortsText(const State& state, const RunSpec& spec) {
   for (const DeclaredPort& port : DeclaredPorts(spec)) {
     const int number = port.host_port.value_or(0);
     if (number > 0 && number <= UINT16_MAX && missing.size() < kMaxNamed &&
-        state.agents.AnyHasPort(number) == false)
+        state.agents.AnyHasPort(number) == false &&
+        !HasPortNumber(UnofferedPortsOf(spec), number))
       missing.insert(number);
   }
   if (missing.empty()) return "";

@@ -5,9 +5,12 @@
 #include "absl/strings/strip.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/file_mounts.h"
+#include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/resolved_image.h"
+#include "core/marathon/spec/service_policies.h"
+#include "core/overlay/names.h"
 #include "core/volume_protocol/files/file_options.h"
 #include "core/volume_protocol/mount.h"
 
@@ -45,9 +48,14 @@ void AddNetworks(const RunSpec& spec, const LaunchSettings& settings,
       continue;
     mesos::v1::NetworkInfo& added = *info->add_network_infos();
     added.set_name(bridge ? settings.bridge_name : network.name);
-    if (!network.labels.empty()) {
-      SetLabels(network.labels, added.mutable_labels());
-    }
+    // No definition may borrow the address of another.
+    Labels labels = network.labels;
+    labels.erase(overlay::kServiceLabel);
+    if (PoliciesOf(spec).calls_from_its_address && IsReplicated(spec) &&
+        info->network_infos_size() == 1 &&
+        overlay::IsClusterNetwork(network.name))
+      labels[overlay::kServiceLabel] = spec.id;
+    if (!labels.empty()) SetLabels(labels, added.mutable_labels());
     if (!docker) AddPortMappings(ports, network.name, &added);
   }
 }
@@ -165,7 +173,8 @@ void AddVolume(const RunSpec& spec, const VolumeSpec& volume,
                         .lock = IsExclusive(volume) ? spec.id : "",
                         .wait = true,
                         .initialize = true,
-                        .nocopy = named != nullptr && named->nocopy},
+                        .nocopy = named != nullptr && named->nocopy,
+                        .subpath = named != nullptr ? named->subpath : ""},
                        out.mutable_source());
   } else if (volume.external) {
     SetExternalSource(*volume.external, out.mutable_source());

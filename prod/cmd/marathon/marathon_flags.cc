@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/resources/roles.h"
+#include "core/volume_protocol/name.h"
 
 namespace quorate::prod {
 namespace {
@@ -150,6 +151,23 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
             "external_volumes, gpu_resources.")
       .Check(CheckFeatures);
   flags
+      ->Add(
+          &shared_paths_, "shared_paths",
+          "The mount points, separated by commas, at which every host has the "
+          "same storage, such as NFS. A Compose service that mounts paths "
+          "below them may run on any host that has them mounted.")
+      .ValueName("PATHS")
+      .Check([](const std::string& text) {
+        for (const std::string& path : Items(text)) {
+          if (!path.starts_with('/') ||
+              !volumes::ValidateOption(volumes::kSubpath, path.substr(1)).ok())
+            return absl::InvalidArgumentError(absl::StrCat(
+                "'", path,
+                "' must be a path such as /mnt/shared, without a final slash"));
+        }
+        return absl::OkStatus();
+      });
+  flags
       ->Add(&gpu_scheduling_behavior_, "gpu_scheduling_behavior",
             "'restricted' keeps agents with free GPUs for the instances that "
             "need some; 'unrestricted' uses them for all.")
@@ -263,6 +281,7 @@ marathon::MarathonOptions MarathonFlags::Options() const {
     options.rules.features.insert(feature);
   }
   marathon::EngineOptions& engine = options.engine;
+  engine.shared_paths = Items(shared_paths_);
   engine.default_accepted_resource_roles =
       Items(default_accepted_resource_roles_);
   engine.restrict_gpu_agents = gpu_scheduling_behavior_ == "restricted";

@@ -32,6 +32,7 @@ class MarathonFlags {
   marathon::MarathonOptions options_;
   std::optional<std::string> default_accepted_resource_roles_;
   std::optional<std::string> enable_features_;
+  std::optional<std::string> shared_paths_;
   std::string gpu_scheduling_behavior_ = "restricted";
   std::optional<std::string> mesos_user_;
   std::optional<size_t> max_running_deployments_;

@@ -60,6 +60,12 @@ int main(int argc, char** argv) {
         if (given["master"] ==
             std::string(hosts::kDefaultDirectory) + "/" + hosts::kMastersFile)
           options.engine.port_beside_balancers = std::stoi(given["http_port"]);
+        options.engine.is_port_taken = [&environment](int port) {
+          return !io::WithoutTls(environment.network())
+                      .Listen({"0.0.0.0", static_cast<uint16_t>(port)},
+                              [](std::unique_ptr<io::Connection>) {})
+                      .ok();
+        };
         tools.emplace(&dynamic_cast<prod::EventLoop&>(environment.clock()));
         options.new_acme_backend = [&](io::Environment& own) {
           return prod::NewLegoBackend(*tools, own.disk(),

@@ -63,6 +63,7 @@ class RouteWatch {
   std::set<int> UnusedPortsOf(const Workload& workload) const;
   // True if load balancers report, and none of them has HTTPS.
   bool LacksHttps() const;
+  size_t balancer_count() const { return balancers_.size(); }
 
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
   void OnBalancerReport(const std::string& name, BalancerReport report);

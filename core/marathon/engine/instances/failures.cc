@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/launch_spec/unfit_host.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
@@ -105,16 +106,26 @@ bool FailsVerification(const Workload& workload, const Instance& instance,
          !may_retry;
 }
 
+// The agent has said that another host may do better.
+bool IsFaultOfHost(const Task& task, const std::string& message) {
+  return !task.started_at && launch_spec::BlamesHost(message);
+}
+
 // Spreading sends an instance to every agent, so one that cannot start tasks
 // would fail every verified deployment. A failure on a second agent, or of the
 // replacement, shows that the definition is at fault.
 bool MayBlameAgent(const Workload& workload, const Instance& instance,
-                   const Task& task, Condition condition) {
+                   const Task& task, Condition condition,
+                   const std::string& message) {
   if (task.started_at || condition != Condition::kFailed) return false;
+  const bool is_unfit = IsFaultOfHost(task, message);
   if (const TaskFailure* excused = ExcusedFailure(workload)) {
-    return excused->agent_id == instance.agent->id &&
-           instance.staged_at < excused->time;
+    // A launch returns to the agent that has failed only if no other will do.
+    return excused->agent_id == instance.agent->id
+               ? instance.staged_at < excused->time
+               : is_unfit;
   }
+  if (is_unfit) return true;
   const auto& shares = workload.instances.shares();
   return instance.spec->version == workload.active->version &&
          shares.size() > shares.count(instance.agent->id);
@@ -169,6 +180,7 @@ void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
   TaskFailure& failure = *workload.last_failure;
   const int attempts = RestartPolicyOf(*run.spec).max_failures.value_or(1);
   if (failure.condition == Condition::kDropped ||
+      IsFaultOfHost(run.tasks.front(), failure.message) ||
       (ending == Ending::kCrashed && ++workload.failures < attempts)) {
     return Delay(context, workload, run);
   }
@@ -206,7 +218,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       workload.instances.IsCurrent(instance) &&
       FailsVerification(workload, instance, ending) &&
       !(task.started_at && MayBeLaunchedAgain(context.state, workload, now)) &&
-      !MayBlameAgent(workload, instance, task, condition);
+      !MayBlameAgent(workload, instance, task, condition, message);
   const io::WallTime previous =
       workload.last_failure ? workload.last_failure->time : now;
   if (ending != Ending::kFinished)
@@ -235,7 +247,8 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
       workload.backoff.Reset();
     }
     if (delays) Delay(context, workload, instance);
-    if (ending == Ending::kCrashed || ending == Ending::kUnhealthy) {
+    if ((ending == Ending::kCrashed || ending == Ending::kUnhealthy) &&
+        !IsFaultOfHost(task, message)) {
       CountFailure(context, workload, task);
     }
     if (rejects) {

@@ -93,6 +93,22 @@ class SharersByIndex {
   std::map<int, VolumeSharers> found_;
 };
 
+// True if an instance on `agent` has one of `ports`, which no offer
+// accounts for.
+bool HasPortInUse(const State& state, const Agent& agent,
+                  const HostPorts& ports) {
+  if (ports.empty()) return false;
+  for (const auto& [id, workload] : state.workloads) {
+    for (const auto& [key, instance] : workload.instances.all()) {
+      if (instance.inactive || instance.agent->id != agent.id) continue;
+      for (const auto& port : UnofferedPortsOf(*instance.spec)) {
+        if (ports.contains(port)) return true;
+      }
+    }
+  }
+  return false;
+}
+
 // True if an app that runs on every agent wants no new instance on this one.
 bool IsCovered(const Workload& workload, const OpenOffer& offer) {
   return workload.agents && !workload.vacant.contains(offer.agent()->id);
@@ -386,6 +402,9 @@ Rejections Launcher::CheckNew(const Candidate& candidate,
       !KeepsSidecarsTogether(context_.state, spec, *offer.agent()) ||
       HasSuspectOn(workload.instances, offer.agent()->id))
     return Only(Rejection::kUnfulfilledConstraint);
+  if (HasPortInUse(context_.state, *offer.agent(),
+                   candidate.matcher.unoffered_ports()))
+    return Only(Rejection::kInsufficientPorts);
   if (!HasPersistentVolumes(spec)) {
     return is_active ? check(workload.instances.spread())
                      : check(SpreadOf(workload.instances, spec));

@@ -16,6 +16,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/tasks/ids.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -191,9 +192,11 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
       absl::StrCat("the volume ", first->name, " is on ", host);
   if (!first->report && !first->created)
     return reason + ", whose agent has not created it yet";
-  const KnownAgent* known = state.agents.Find(first->agent->id);
-  if (!first->report && index == 0 && state.agents.detailed() &&
-      (known == nullptr || !known->registered)) {
+  if (!first->report && HasLostAllReplicas(state, spec)) {
+    return absl::StrCat(reason, ", whose agent does not answer; ",
+                        AdviceForLostReplicas(spec.id));
+  }
+  if (!first->report && index == 0 && IsLostAgent(state, *first->agent)) {
     return absl::StrCat(reason,
                         ", whose agent does not answer; start it or, if that "
                         "host is lost, run 'mesos volume restore ",
@@ -208,8 +211,12 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
       (workload.failures > 0 && RestartPolicyOf(spec).max_failures))
     return reason;
-  return absl::StrCat(reason, "; if that is drained, run 'mesos drain ", host,
-                      " --reactivate' or 'mesos volume move'");
+  if (const KnownAgent* known = state.agents.Find(first->agent->id);
+      state.agents.detailed() && known != nullptr && !known->closed)
+    return reason;
+  return absl::StrCat(reason, "; if that is drained, run ",
+                      problems::Advice(problems::Remedy::kReactivateHost, host),
+                      " or 'mesos volume move'");
 }
 
 VolumeSharers::VolumeSharers(const State& state, std::vector<std::string> names)
