@@ -78,6 +78,8 @@ class Session {
   }
   // Declares a flag that may be repeated.
   void AddListFlag(std::vector<std::string>* values, const std::string& name);
+  // Makes -LETTER stand for the flag `name` in this command.
+  void AddLetter(char letter, const std::string& name) { letters_[letter] = name; }
 
   // Sets the flags, finds the servers and returns the words. Ends the process
   // for --help and for a wrong command line. Precedes everything below.
@@ -142,6 +144,15 @@ class Session {
   // masters.
   bool HasMaster();
   Client* FindMarathon();
+  // False if the user has named Marathon's address.
+  bool FindsMarathonAtMasters() {
+    return servers_.marathon.empty() && HasMaster();
+  }
+  // The next request looks for Marathon anew. Its client is no longer valid.
+  void ForgetMarathon() {
+    marathon_ = {client::kMarathon};
+    frameworks_.reset();
+  }
   Client* FindChronos();
   // If one of these is null although the framework may exist, says why.
   const absl::Status& search_error() const { return search_error_; }
@@ -180,6 +191,12 @@ class Session {
   void Print(const std::vector<std::string>& lines);
   // Goes to standard error with --json, and otherwise to standard output.
   void Progress(absl::string_view line);
+  // Whether a person reads standard output, or the progress. Show and Progress
+  // then fit their lines into the terminal, and into 100 columns.
+  bool ShowsToPerson() { return !json_ && shell_.Columns(Shell::kStdout) > 0; }
+  bool HasLiveProgress() { return shell_.Columns(progress_fd()) > 0; }
+  // Progress that the next output replaces. Needs HasLiveProgress.
+  void LiveProgress(absl::string_view text);
   // Sends progress to standard error, because standard output carries data.
   void ReserveOutput() { output_is_reserved_ = true; }
   // "mesos: LINE" on standard error.
@@ -214,6 +231,11 @@ class Session {
     bool searched = false;
   };
 
+  int progress_fd() const {
+    return json_ || output_is_reserved_ ? Shell::kStderr : Shell::kStdout;
+  }
+  std::string Fitted(int fd, absl::string_view text);
+  void EraseLiveProgress();
   void LoadFlags(std::vector<std::string> flags, const Syntax& syntax);
   void Connect();
   io::Environment* NewEnvironment(bool force_tls);
@@ -232,12 +254,14 @@ class Session {
   flags::FlagSet flags_;
   std::set<std::string> with_value_;
   std::map<std::string, std::vector<std::string>*> lists_;
+  std::map<char, std::string> letters_;
   Servers servers_;
   std::optional<std::string> profile_;
   std::optional<std::string> credential_;
   std::optional<flags::Duration> timeout_;
   bool json_ = false;
   bool output_is_reserved_ = false;
+  size_t live_rows_ = 0;
   std::string authorization_;
   int error_code_ = kError;
   std::function<void()> cleanup_ = [] {};

@@ -281,6 +281,21 @@ void AddSettingsNotes(Session& session, Part& part) {
   }
 }
 
+bool MayChooseSetting(Session& session, const std::string& name) {
+  auto overview =
+      session.AskMaster<SettingsOverview>({.target = "/ui/settings"});
+  return overview.ok() &&
+         std::ranges::none_of(overview->settings,
+                              [&](auto& each) { return each["name"] == name; });
+}
+
+void ApplySetting(Session& session, const std::string& name,
+                  const std::string& value) {
+  const json::Value begun = SendAssignments(
+      session, "/ui/settings", std::nullopt, /*sets=*/true, {{name, value}});
+  FollowSettingsChange(session, begun["id"].AsString());
+}
+
 void ManageSettings(Session& session) {
   std::optional<std::string> host;
   session.AddFlag(&host, "host");

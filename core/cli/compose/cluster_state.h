@@ -54,6 +54,8 @@ struct ClusterState {
   std::map<std::string, std::string>
       volume_agents;          // By the name of the volume.
   bool publishes_udp = true;  // Otherwise each UDP port is a host port.
+  bool predates_3_3 = false;
+  std::vector<std::string> shared_paths = {};  // See Marathon's flag.
 };
 
 }  // namespace quorate::cli::compose

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/compose/images.h"
+#include "core/cli/compose/local_mounts.h"
 #include "core/cli/compose/mounts.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/scheduling.h"
@@ -208,7 +209,8 @@ std::string PinWithHostPaths(const Context& context, const App& app,
     question.task.constraints = app.task.constraints;
     for (const Mount& mount : app.mounts) {
       const auto* host = mount.As<Mount::HostPath>();
-      if (host != nullptr && !marathon::IsSystemPath(host->path))
+      if (host != nullptr && !marathon::IsSystemPath(host->path) &&
+          SharedPathAround(context, host->path).empty())
         question.mounts.push_back(mount);
       // The data in a volume has already decided on the agent.
       const auto* volume = mount.As<Mount::NamedVolume>();

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/cli/compose/project.h"
@@ -28,6 +29,12 @@ class MemoryFiles : public Files {
     if (!contents_.contains(path)) return absl::NotFoundError("no such file");
     return contents_.at(path);
   }
+
+  std::vector<Access> AccessOf(const std::string& path) const override {
+    return access.contains(path) ? access.at(path) : std::vector<Access>();
+  }
+
+  std::map<std::string, std::vector<Access>> access;
 
  private:
   std::map<std::string, std::string> contents_;

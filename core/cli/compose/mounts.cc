@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/compose/implied_mounts.h"
+#include "core/cli/compose/local_mounts.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/compose/replicas.h"
@@ -29,6 +30,9 @@ using marathon::IsWithin;
 using UploadKind = Mount::Upload::Kind;
 
 constexpr size_t kMaxMounts = 100;
+constexpr char kSharedPathAdvice[] =
+    "mount the storage on all hosts, run 'mesos settings set "
+    "marathon.shared_paths=/mnt/NAME', and use that path";
 
 bool IsDockersPath(const std::string& path) {
   return IsOneOf(BaseName(path),
@@ -39,7 +43,10 @@ bool IsDockersPath(const std::string& path) {
 class MountTranslator {
  public:
   MountTranslator(const Context& context, const Field& service, App& app)
-      : context_(context), service_(service), app_(app) {}
+      : context_(context),
+        service_(service),
+        app_(app),
+        imports_(DecidedImports(context)) {}
 
   void Run() {
     app_.has_replica_volumes = HasVolumePerReplica(context_, service_);
@@ -64,9 +71,21 @@ class MountTranslator {
       return each.As<Mount::HostPin>() != nullptr;
     };
     if (needs_anchor_ && std::ranges::none_of(app_.mounts, is_pin)) AddAnchor();
+    RequireSharedPaths();
   }
 
  private:
+  void RequireSharedPaths() {
+    std::set<std::string> paths;
+    for (const Mount& mount : app_.mounts) {
+      if (const auto* host = mount.As<Mount::HostPath>())
+        paths.insert(SharedPathAround(context_, host->path));
+    }
+    paths.erase("");
+    for (const std::string& path : paths)
+      app_.AddParameter(service_, "mountpoint", path);
+  }
+
   void AddFrom(const Field& item) {
     for (Mount& mount : MountsOfDonor(context_, item)) {
       if (by_target_.contains(mount.target) ||
@@ -113,6 +132,9 @@ class MountTranslator {
     mount["volume"]["nocopy"].Bool();
     takes_two_writers_ = mount["x-shared"].Bool();
     read_only_ = mount["read_only"].Bool();
+    if (mount[kImportKey].present() && !IsLocal(mount.node()))
+      mount[kImportKey].Refuse(
+          "applies only to a path of the project, such as ./data; remove it");
     if (type == "tmpfs") return AddTmpfs(mount, "");
     if (type == "volume")
       return source.Text().empty() ? AddAnonymous(mount) : AddDeclared(mount);
@@ -157,7 +179,8 @@ class MountTranslator {
     if (entry["driver"].Text("local") != "local") {
       return entry["driver"].Refuse(
           "volume drivers are not supported; remove it to keep the data on one "
-          "agent, or mount the storage on the agents and use its path");
+          "agent, or " +
+          std::string(kSharedPathAdvice));
     }
     if (NamesSlot(name) && (IsExternal(entry) || !options.Members().empty()))
       return entry["name"].Refuse(
@@ -170,16 +193,22 @@ class MountTranslator {
         return AddHostPath(mount, options["device"].Text());
       }
       if (options["type"].Text() != "tmpfs")
-        return options.Refuse(
-            "only bind and tmpfs are supported; mount the storage on the "
-            "agents, and use its path");
+        return options.Refuse(absl::StrCat(
+            "only bind and tmpfs are supported; ", kSharedPathAdvice));
       options.Warn(
           "each instance gets a tmpfs of its own; remove driver_opts to share "
           "the files");
       return AddTmpfs(mount, ",exec," + options["o"].Text());
     }
     if (IsExternal(entry)) context_.result.external_volumes.insert(name);
-    AddNamed(mount, name);
+    AddNamed(mount, name, SubpathOf(mount["volume"]["subpath"]));
+  }
+
+  static std::string SubpathOf(const Field& field) {
+    const std::string path = AbsolutePath("/volume", field.Text("."));
+    if (!IsWithin(path, "/volume"))
+      field.Refuse("must be a relative path inside the volume");
+    return path.substr(std::min(path.size(), sizeof("/volume")));
   }
 
   bool Exists(const std::string& volume) const {
@@ -195,7 +224,8 @@ class MountTranslator {
            (app_.instances > 1 && app_.has_host_port);
   }
 
-  void AddNamed(const Field& mount, const std::string& name) {
+  void AddNamed(const Field& mount, const std::string& name,
+                const std::string& subpath = "") {
     const bool is_shared =
         (app_.instances > 1 || takes_two_writers_) && !app_.has_replica_volumes;
     if (app_.has_replica_volumes && app_.mode != ServiceMode::kEveryAgent) {
@@ -218,10 +248,11 @@ class MountTranslator {
     // A bind mount hides the image's files.
     const bool copies =
         !mount["volume"]["nocopy"].Bool() && mount["type"].Text() != "bind";
-    app_.mounts.push_back(
-        {mount["target"].Text(), read_only_,
-         Mount::NamedVolume{
-             .name = name, .shared = is_shared, .nocopy = !copies}});
+    app_.mounts.push_back({mount["target"].Text(), read_only_,
+                           Mount::NamedVolume{.name = name,
+                                              .shared = is_shared,
+                                              .nocopy = !copies,
+                                              .subpath = subpath}});
   }
 
   // Whether a bind mount means the user's files, and not the agent's.
@@ -243,17 +274,33 @@ class MountTranslator {
                             mount["source"].text)));
   }
 
-  // A directory stays a volume when files appear in it on the user's machine.
-  bool BecomesVolume(const Node& mount) const {
-    const Files::Kind kind = context_.files.KindOf(mount["source"].text);
-    if (kind != Files::Kind::kDirectory) return kind != Files::Kind::kFile;
-    return IsImported(mount["source"].text) ||
-           (Exists(VolumeFor(mount)) && !WasUploaded(mount) &&
-            !context_.options.replace_volumes);
+  // A file has another volume than a directory that once had its name.
+  std::string VolumeForFile(const Node& mount) const {
+    return VolumeFor(mount) + ".file";
   }
 
-  bool IsImported(const std::string& path) const {
-    return std::ranges::count(context_.options.imported, path) > 0;
+  // A path stays a volume when its files on the user's machine change.
+  bool IsImported(const Node& mount, const std::string& volume) const {
+    const auto decided = imports_.find(mount["source"].text);
+    return decided != imports_.end() ? decided->second
+                                     : Exists(volume) && !WasUploaded(mount) &&
+                                           !context_.options.replace_volumes;
+  }
+
+  bool IsImportedFile(const Node& mount) const {
+    const Files::Kind kind = context_.files.KindOf(mount["source"].text);
+    return (kind == Files::Kind::kFile ||
+            (kind == Files::Kind::kMissing && Exists(VolumeForFile(mount)))) &&
+           IsImported(mount, VolumeForFile(mount));
+  }
+
+  // Whether it becomes a whole volume.
+  bool BecomesVolume(const Node& mount) const {
+    const std::string& path = mount["source"].text;
+    const Files::Kind kind = context_.files.KindOf(path);
+    if (kind == Files::Kind::kFile || IsImportedFile(mount)) return false;
+    return (kind != Files::Kind::kDirectory && !imports_.contains(path)) ||
+           IsImported(mount, VolumeFor(mount));
   }
 
   bool WasUploaded(const Node& mount) const {
@@ -275,31 +322,47 @@ class MountTranslator {
     }
   }
 
-  void AddLocal(const Field& mount, const std::string& path) {
+  // Has the volume `name` filled from `path` if that is due.
+  void FillOnce(const Field& mount, const std::string& path,
+                const std::string& name) {
     const std::string shown = RelativePath(context_.project.directory, path);
-    if (!BecomesVolume(mount.node())) return AddUpload(mount, shown);
-    const std::string name = VolumeFor(mount.node());
     const Files::Kind kind = context_.files.KindOf(path);
-    if (kind == Files::Kind::kDirectory && !Exists(name)) {
+    const bool has_files =
+        kind == Files::Kind::kDirectory || kind == Files::Kind::kFile;
+    if (has_files && !Exists(name)) {
       AddImport(name, path);
       mount.Warn(
           absl::StrCat(shown, " is copied into the volume ", name,
                        " once, so stop whatever writes to it first; with "
                        "':ro', it would be uploaded at each deployment"));
-    } else if (kind == Files::Kind::kDirectory) {
-      mount.Warn(
-          absl::StrCat("the files in ", shown,
-                       " are not uploaded, because the volume ", name,
-                       " stands for it; --replace-volumes uploads them "
-                       "instead, and 'mesos volume import' copies them"));
     } else if (kind == Files::Kind::kMissing &&
                mount["bind"]["create_host_path"].Text() == "false") {
       mount.Refuse(shown + " does not exist; create it");
+    } else if (imports_.contains(path)) {
+      return;
+    } else if (has_files) {
+      mount.Warn(absl::StrCat(
+          "the files in ", shown, " are not uploaded, because the volume ",
+          name,
+          " stands for it; confirm that with 'x-import: true', or upload them "
+          "instead with --replace-volumes, or copy them with 'mesos volume "
+          "import'"));
     } else if (!Exists(name)) {
       mount.Warn(
           absl::StrCat(shown, " is missing or empty, and becomes the volume ",
                        name, "; if it should have files, create them first"));
     }
+  }
+
+  void AddLocal(const Field& mount, const std::string& path) {
+    const std::string shown = RelativePath(context_.project.directory, path);
+    if (IsImportedFile(mount.node())) {
+      FillOnce(mount, path, VolumeForFile(mount.node()));
+      return AddNamed(mount, VolumeForFile(mount.node()), BaseName(path));
+    }
+    if (!BecomesVolume(mount.node())) return AddUpload(mount, shown);
+    const std::string name = VolumeFor(mount.node());
+    FillOnce(mount, path, name);
     for (const std::string& other : context_.project.selected) {
       for (const Node& outer :
            context_.project.root["services"][other]["volumes"].items) {
@@ -409,25 +472,31 @@ class MountTranslator {
     }
   }
 
-  // Writing fails, rather than succeed and be lost. The exception is a
-  // directory in which mount points must be made.
+  // Writing to a directory fails, rather than succeed and be lost, unless mount
+  // points must be made in it. Entry points often change the owner or the mode
+  // of a single file, and Marathon reports a change of its content.
   void AddUpload(const Field& mount, const std::string& shown) {
     RefuseImplicitSecrets(mount);
     const std::string target = mount["target"].Text();
-    const bool is_directory = context_.files.KindOf(mount["source"].Text()) ==
-                              Files::Kind::kDirectory;
+    const Files::Kind kind = context_.files.KindOf(mount["source"].Text());
+    if (kind == Files::Kind::kMissing)
+      return mount.Refuse(
+          shown + " does not exist; create it, or remove 'x-import: false'");
+    const bool is_writable_file = kind == Files::Kind::kFile && !read_only_;
     const auto next = by_target_.lower_bound(target + "/");
     const bool is_copy = !read_only_ && next != by_target_.end() &&
                          IsWithin(next->first, target);
-    if (!read_only_) {
+    const bool is_in_doubt = !read_only_ && !is_writable_file &&
+                             !imports_.contains(mount["source"].Text());
+    if (is_in_doubt) {
       mount.Warn(absl::StrCat(
           shown,
           is_copy ? " is uploaded, and changes to it end with each instance; "
                   : " is uploaded and read-only; add ':ro', or ",
-          "use a named volume for data",
-          is_directory ? " (--import=" + shown + " copies it into one)" : ""));
+          "use a named volume for data (--import=", shown,
+          " or 'x-import: true' copies it into one)"));
     }
-    if (is_directory && !read_only_ && !is_copy && !WasUploaded(mount.node())) {
+    if (is_in_doubt && !is_copy && !WasUploaded(mount.node())) {
       const auto& image = app_.task.resolved_image;
       context_.result.writable_uploads[mount["source"].Text()] |=
           image && app_.instances == 1 &&
@@ -436,8 +505,9 @@ class MountTranslator {
           });
     }
     app_.mounts.push_back(
-        {target, !is_copy,
-         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text()}});
+        {target, !is_copy && !is_writable_file,
+         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text(),
+                       AccessOfUpload(context_, mount, is_writable_file)}});
   }
 
   void AddHostPath(const Field& mount, const std::string& path) {
@@ -453,15 +523,17 @@ class MountTranslator {
     if (!path.starts_with('/'))
       return mount.Refuse("needs an absolute path as its source");
     // A global service is meant to read each host's own files.
-    if (!IsSystemPath(path) &&
+    if (!IsSystemPath(path) && SharedPathAround(context_, path).empty() &&
         !(read_only_ && app_.mode == ServiceMode::kEveryAgent)) {
       needs_anchor_ = !NeedsSeveralAgents();
-      mount.Warn(absl::StrCat(
-          path,
-          needs_anchor_
-              ? " is a path of the agent, on which the service then stays"
-              : " is a path of each agent",
-          "; use a relative path to upload files, or a named volume for data"));
+      if (std::ranges::count(Deployed(), path, &DeployedMount::source) == 0)
+        mount.Warn(absl::StrCat(
+            path,
+            needs_anchor_
+                ? " is a path of the agent, on which the service then stays"
+                : " is a path of each agent",
+            "; use a relative path to upload files, or a named volume for "
+            "data"));
     }
     app_.mounts.push_back(
         {mount["target"].Text(), read_only_, Mount::HostPath{path}});
@@ -496,6 +568,7 @@ class MountTranslator {
   const Context& context_;
   const Field& service_;
   App& app_;
+  const std::map<std::string, bool> imports_;
   std::map<std::string, Field> by_target_;
   // These two apply to the mount that is being added.
   bool read_only_ = false;

@@ -21,9 +21,6 @@ namespace quorate::cli::compose {
 namespace {
 
 constexpr char kBalancerGroup[] = "external";
-// By default, agents give these ports to tasks.
-constexpr int kFirstAgentPort = 31000;
-constexpr int kLastAgentPort = 32000;
 
 // The names that the service has on all its networks.
 std::set<std::string> CommonAliases(const Context& context,
@@ -123,7 +120,7 @@ PublishedPort ReadPublishedPort(const Field& field) {
 // Opening such a port on every host would take it from other tasks.
 bool BelongsToAgents(const Context& context, const App& app, int port) {
   if (!context.options.cluster.publishes_udp || port == 0 ||
-      (port >= kFirstAgentPort && port <= kLastAgentPort))
+      (port >= marathon::kFirstAgentPort && port <= marathon::kLastAgentPort))
     return true;
   const DeployedApp* deployed = context.options.cluster.project.Find(app.id);
   return deployed != nullptr &&
@@ -225,11 +222,8 @@ void TranslateNetworks(const Context& context, const Field& service, App& app) {
           ? ""
           : service["network_mode"].Choice(
                 {"bridge", "host", "none", "service:NAME"});
-  if (const Field field = service["deploy"]["endpoint_mode"];
-      field.Choice({"vip", "dnsrr"}) == "dnsrr") {
-    field.Warn("has no effect; tasks." + service.key() +
-               " lists the instances");
-  }
+  app.names_instances =
+      service["deploy"]["endpoint_mode"].Choice({"vip", "dnsrr"}) == "dnsrr";
   std::vector<Field> joined = service["networks"].Members();
   if (!mode.empty() && !joined.empty())
     service["networks"].Refuse(

@@ -125,16 +125,25 @@ void TranslateHostSettings(const Field& service, App& app) {
                            device["permissions"].Text("rwm"))
             : device.Text());
   }
+}
+
+void TranslateInputAndHosts(const Context& context, const Field& service,
+                            App& app) {
+  const auto is_too_new = [&](const Field& field) {
+    if (context.options.cluster.predates_3_3)
+      field.Warn("has no effect until the cluster is upgraded");
+    return context.options.cluster.predates_3_3;
+  };
+  if (service["tty"].Bool()) app.task.tty = true;
+  // A terminal stays open in any case.
+  if (const Field open = service["stdin_open"];
+      open.Bool() && !service["tty"].Bool() && !is_too_new(open))
+    app.AddParameter(open, "interactive", "true");
   for (const Field& host : service["extra_hosts"].Items()) {
-    if (host.Text().ends_with("host-gateway")) {
-      host.Warn(
-          "host-gateway has no effect, because the service may run on any "
-          "host; write an address");
-    } else {
-      app.AddParameter(
-          host, "add-host",
-          absl::StrReplaceAll(host.Text(), {{"[", ""}, {"]", ""}}));
-    }
+    if (host.Text().ends_with(launch_spec::kHostGateway) && is_too_new(host))
+      continue;
+    app.AddParameter(host, "add-host",
+                     absl::StrReplaceAll(host.Text(), {{"[", ""}, {"]", ""}}));
   }
 }
 
@@ -179,7 +188,9 @@ void TranslateHealthCheck(const Field& field, App& app) {
                                : HealthCheckSpec::Protocol::kImage;
   check.interval_seconds = given_or(interval, 30);
   check.timeout_seconds = given_or(timeout, 30);
-  check.max_consecutive_failures = given_or(retries, 3);
+  const Field restarts = field["x-restart"];
+  check.max_consecutive_failures =
+      restarts.present() && !restarts.Bool() ? 0 : given_or(retries, 3);
   check.grace_period_seconds = given_or(start_period, 0);
   check.delay_seconds = 0;
   if (!has_command) return;
@@ -289,7 +300,7 @@ void TranslateProcess(const Context& context, const Field& service, App& app) {
   if (service["init"].Bool()) app.AddParameter(service, "init", "true");
   if (service["read_only"].Bool())
     app.AddParameter(service, "read-only", "true");
-  if (service["tty"].Bool()) app.task.tty = true;
+  TranslateInputAndHosts(context, service, app);
   app.task.kill_grace_period_seconds = service["stop_grace_period"].Seconds(10);
   TranslateHostSettings(service, app);
   TranslateHooks(service, app);

@@ -340,6 +340,11 @@ void Traefik::ReadProxy(const Field& service) {
                                        {{"traefik_", ""}, {"_", "."}}),
                    absl::AsciiStrToLower(variable.Text()));
   }
+  // Traefik has this entry point unless its settings name any.
+  if (std::ranges::none_of(flags_, [](const auto& flag) {
+        return flag.first.starts_with("entrypoints");
+      }))
+    flags_["entrypoints.http.address"] = ":80";
   for (const auto& [flag, value] : flags_) {
     if (flag == "configfile" || flag.starts_with("providers.file"))
       unread_file_ = service["command"];

@@ -16,7 +16,7 @@ struct UnsupportedKeys {
 };
 
 constexpr UnsupportedKeys kKeysWithoutEffect[] = {
-    {"attach stdin_open", "use 'mesos logs' and 'mesos exec'"},
+    {"attach", "use 'mesos logs' and 'mesos exec'"},
     {"develop", "deploy again after an edit"},
     {"blkio_config cpu_count cpu_percent cpu_rt_period cpu_rt_runtime "
      "cpu_shares cpuset mem_swappiness oom_kill_disable oom_score_adj "
@@ -39,7 +39,7 @@ constexpr UnsupportedKeys kRefusedKeys[] = {
     {"ipv4_address ipv6_address link_local_ips mac_address",
      "an instance takes its address from its host, and may move to another; "
      "remove it, and reach the service by its name"},
-    {"subpath", "use a volume of its own"},
+    {"subpath", "use it only with a plain named volume"},
     {"use_api_socket provider models credential_spec",
      "remove it, because agents run runc without a Docker daemon"},
     {"uts device_cgroup_rules",

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/deploy_command.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/volume_command.h"
 #include "core/cli/commands/volume_stream.h"
 #include "core/cli/setup/arguments.h"
@@ -76,14 +77,20 @@ client::Transfer CopyThroughTask(Session& session, TaskSession& remote,
   return stream.AwaitEnd();
 }
 
+// Unless it `unpacks` a file, that becomes the only one in the volume.
 client::Transfer ImportVolume(Session& session, TaskSession& remote,
                               const VolumeStream::Request& request,
-                              const std::string& source) {
+                              const std::string& source, bool unpacks) {
   TaskPipe pipe = {.direction = TaskPipe::Direction::kToTask};
   std::error_code error;
   if (source != "-" && fs::is_directory(source, error)) {
     pipe.program = LocalTar("--create", source);
     pipe.program.insert(pipe.program.end(), {"--sparse", "."});
+  } else if (!unpacks) {
+    const fs::path file = source;
+    pipe.program = LocalTar("--create", file.parent_path());
+    pipe.program.insert(pipe.program.end(),
+                        {"--dereference", "./" + file.filename().string()});
   } else if (source != "-") {
     pipe.program = {"cat", "--", source};
   }
@@ -144,7 +151,7 @@ void RunVolumeCommandWithStreams(Session& session) {
   const auto words = session.Parse({kVolumeStreamUsage, 3, 3});
   const bool imports = words[0] == "import";
   request.kind = words[0];
-  request.volume = marathon::ResolveId(words[1]);
+  request.volume = marathon::ResolveId(cli::commands::ExpandVolumeName(session, words[1]));
   if (imports ? request.stop || request.live : request.replace || request.to)
     session.FailUsage("one of the flags does not apply to " + words[0]);
   if (words[1].empty() || words[2].empty() ||
@@ -155,8 +162,9 @@ void RunVolumeCommandWithStreams(Session& session) {
                : isatty(STDOUT_FILENO) != 0 || session.json()))
     session.FailUsage("'-' needs a pipe or a file, which --json cannot share");
   const client::Transfer done =
-      imports ? ImportVolume(session, remote, request, words[2])
-              : ExportVolume(session, remote, request, words[2]);
+      imports
+          ? ImportVolume(session, remote, request, words[2], /*unpacks=*/true)
+          : ExportVolume(session, remote, request, words[2]);
   session.Show(
       json::Value(json::Value::Object{{"transfer", json::Value(done.id)}}), {});
   session.Exit(Session::kOk);
@@ -168,7 +176,7 @@ void DeployWithImports(Session& session) {
       session,
       [&](const VolumeStream::Request& request, const std::string& directory) {
         if (!remote) remote.emplace(session);
-        ImportVolume(session, *remote, request, directory);
+        ImportVolume(session, *remote, request, directory, /*unpacks=*/false);
       });
 }
 

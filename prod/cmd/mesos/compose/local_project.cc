@@ -1,6 +1,7 @@
 #include "prod/cmd/mesos/compose/local_project.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -110,6 +111,25 @@ LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
       return Kind::kDirectory;
   }
   return error ? Kind::kDirectory : Kind::kEmptyDirectory;
+}
+
+// Pack reports what cannot be examined.
+std::vector<LocalFiles::Access> LocalFiles::AccessOf(
+    const std::string& path) const {
+  struct stat info = {};
+  if (stat(path.c_str(), &info) != 0) return {};
+  std::vector<Access> all = {{info.st_mode & 0777, info.st_uid, info.st_gid}};
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(path, error), end;
+       !error && entry != end && all.size() <= volumes::kMaxFileEntries;
+       entry.increment(error)) {
+    if (entry->path().filename() == ".git") {
+      entry.disable_recursion_pending();
+    } else if (lstat(entry->path().c_str(), &info) == 0) {
+      all.push_back({info.st_mode & 0777, info.st_uid, info.st_gid});
+    }
+  }
+  return all;
 }
 
 absl::StatusOr<std::string> LocalFiles::Read(const std::string& path) const {

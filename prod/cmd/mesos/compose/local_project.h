@@ -15,6 +15,7 @@ namespace quorate::prod {
 class LocalFiles : public cli::commands::UserFiles {
  public:
   Kind KindOf(const std::string& path) const override;
+  std::vector<Access> AccessOf(const std::string& path) const override;
   absl::StatusOr<std::string> Read(const std::string& path) const override;
   absl::StatusOr<std::string> ReadUpTo(const std::optional<std::string>& path,
                                        size_t limit) const override;

@@ -1,0 +1,77 @@
+#include "core/cli/commands/marathon_port.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/cli/commands/settings_commands.h"
+#include "core/json/copy.h"
+#include "core/settings/values.h"
+
+namespace quorate::cli::commands {
+namespace {
+
+constexpr io::Duration kMaxWaitForMovedMarathon = std::chrono::minutes(1);
+
+// Marathon knows best whether it is in the way. The deployment itself reports
+// any other error of this request.
+bool IsRefusedForMarathonsPort(Session& session, const json::Value& app) {
+  json::Value::Object ports = {{"id", app["id"]},
+                               {"labels", app["labels"]},
+                               {"networks", app["networks"]}};
+  ports["container"] = json::Value(
+      json::Value::Object{{"type", app["container"]["type"]},
+                          {"docker", app["container"]["docker"]},
+                          {"portMappings", app["container"]["portMappings"]}});
+  const auto trial = session.Marathon(
+      {.method = "PUT",
+       .target = "/v2/apps?partialUpdate=false&dryRun=true",
+       .body = absl::StrCat("[", json::ToText(json::Value(ports)), "]")});
+  return absl::StrContains(trial.status().message(),
+                           settings::kMarathonPortName);
+}
+
+}  // namespace
+
+bool MustMoveMarathon(Session& session, const compose::Translation& draft) {
+  const int usual = settings::MarathonPort({});
+  const auto app = std::ranges::find_if(draft.apps, [&](const auto& each) {
+    return std::ranges::any_of(
+        each["container"]["portMappings"].items(),
+        [&](const json::Value& port) {
+          return port["protocol"].AsString() == "tcp" &&
+                 (port["servicePort"].AsInt(0) == usual ||
+                  port["hostPort"].AsInt(0) == usual);
+        });
+  });
+  if (app == draft.apps.end() || !session.FindsMarathonAtMasters() ||
+      !MayChooseSetting(session, settings::kMarathonPortName) ||
+      !IsRefusedForMarathonsPort(session, *app))
+    return false;
+  session.Progress(absl::StrCat(
+      "warning: ", (*app)["id"].AsString(), " takes port ", usual,
+      " from Marathon, which moves to ", settings::kSpareMarathonPort,
+      "; change your own scripts and firewall rules that name its port"));
+  return true;
+}
+
+void MoveMarathon(Session& session) {
+  ApplySetting(session, settings::kMarathonPortName,
+               absl::StrCat(settings::kSpareMarathonPort));
+  const io::Instant deadline = session.clock().Now() + kMaxWaitForMovedMarathon;
+  for (; session.clock().Now() < deadline;
+       session.Sleep(std::chrono::seconds(1))) {
+    session.ForgetMarathon();
+    const Session::Client* found = session.FindMarathon();
+    if (found != nullptr &&
+        found->server().port == settings::kSpareMarathonPort &&
+        session.Marathon({.target = "/v2/info"}).ok())
+      return;
+  }
+  session.Fail(absl::StrCat("Marathon has moved, but does not answer at port ",
+                            settings::kSpareMarathonPort,
+                            "; open that in the firewalls, and deploy again"));
+}
+
+}  // namespace quorate::cli::commands

@@ -1,0 +1,20 @@
+// Marathon leaves its usual port to the first project that publishes it.
+
+#ifndef QUORATE_CORE_CLI_COMMANDS_MARATHON_PORT_H_
+#define QUORATE_CORE_CLI_COMMANDS_MARATHON_PORT_H_
+
+#include "core/cli/commands/session.h"
+#include "core/cli/compose/translate.h"
+
+namespace quorate::cli::commands {
+
+// Warns and returns true if `draft` needs the port, the user may change the
+// cluster's settings, and nobody has chosen a port for Marathon.
+bool MustMoveMarathon(Session& session, const compose::Translation& draft);
+
+// Returns when the session reaches Marathon at its new port.
+void MoveMarathon(Session& session);
+
+}  // namespace quorate::cli::commands
+
+#endif  // QUORATE_CORE_CLI_COMMANDS_MARATHON_PORT_H_
