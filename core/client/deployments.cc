@@ -31,6 +31,7 @@ void AppSummary::Read(const Field& in) {
   in.Optional("staged", staged);
   in.Optional("outdated", outdated);
   in.Optional("unsettled", unsettled);
+  in.Optional("unchecked", unchecked);
   in.Optional("answersAt", answers_at);
   in.Optional("deploymentId", deployment_id);
   in.Optional("reason", reason);

@@ -56,6 +56,8 @@ struct AppSummary {
   int64_t unsettled = 0;
   // While a Compose service is deployed, where a new instance answers already.
   std::vector<std::string> answers_at = {};
+  // The instances that count as healthy only because their image has no check.
+  int64_t unchecked = 0;
 
   void Read(const Field& in);
 };

@@ -26,6 +26,7 @@ void AppTask::Read(const Field& in) {
   in.Optional("restarts", restarts);
   in.Optional("restarting", restarting);
   in.Optional("restartedAt", restarted_at);
+  in.Optional("unchecked", unchecked);
   in.Optional("ports", ports);
   in.Optional("ipAddresses", addresses);
   in.Optional("localVolumes", volumes);

@@ -50,6 +50,8 @@ struct AppTask {
   int64_t restarts = 0;  // By its agent, in place.
   bool restarting = false;
   std::string restarted_at;
+  // Its image has no HEALTHCHECK, so `health` says only that it runs.
+  bool unchecked = false;
 
   void Read(const Field& in);
 };

@@ -17,6 +17,7 @@ struct AppReplica {
   std::string task_id;
   std::vector<std::string> volumes;
   bool primary = false;
+  bool unchecked = false;  // No health check has a result.
 
   void Read(const Field& in) {
     in.Required("name", name);
@@ -25,6 +26,7 @@ struct AppReplica {
     in.Optional("taskId", task_id);
     in.Required("volumes", volumes);
     in.Required("primary", primary);
+    in.Optional("unchecked", unchecked);
   }
 };
 

@@ -175,6 +175,8 @@ void CommandTask::UseImageHealth() {
   if (launch == nullptr || launch->image_health == nullptr) return;
   *record().mutable_task()->mutable_health_check() =
       CombineChecks(*launch->image_health, task().info.health_check());
+  if (service_ && !launch->image_health->command().has_value())
+    service_->NoteLackOfCheck();
 }
 
 bool CommandTask::ProbesOftenAtStart() const {

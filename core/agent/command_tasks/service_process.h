@@ -51,6 +51,7 @@ class ServiceProcess {
   // Cancels the hook and the timer.
   void Cancel();
 
+  void NoteLackOfCheck() { report().set_lacks_check(true); }
   bool was_restarted() const { return report().restarts() > 0; }
 
  private:

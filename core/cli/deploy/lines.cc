@@ -27,6 +27,14 @@ std::vector<std::string> WarningsAbout(const std::string& id,
   return warnings;
 }
 
+// Empty if the app has no check, or only that of an image without one.
+std::string HealthyCountText(const client::AppSummary& app) {
+  const int64_t passed = app.healthy - app.unchecked;
+  return !app.has_health_checks || (app.unchecked > 0 && passed <= 0)
+             ? ""
+             : absl::StrCat(passed);
+}
+
 std::string NoteOf(const client::AppSummary& app) {
   std::string note = Printable(app.reason);
   const size_t count = app.warnings.size();
@@ -46,11 +54,11 @@ std::vector<std::string> AppsLines(const client::AppList& answer) {
                {"HEALTHY", kRight},
                {"NOTE"}});
   for (const client::AppSummary& app : answer.apps) {
-    table.Add(
-        {Printable(app.id), Printable(app.kind), Printable(app.status),
-         app.status.empty() ? "?"
-                            : absl::StrCat(app.running, "/", app.instances),
-         app.has_health_checks ? absl::StrCat(app.healthy) : "", NoteOf(app)});
+    table.Add({Printable(app.id), Printable(app.kind), Printable(app.status),
+               app.status.empty()
+                   ? "?"
+                   : absl::StrCat(app.running, "/", app.instances),
+               HealthyCountText(app), NoteOf(app)});
   }
   std::vector<std::string> lines = table.Lines();
   for (const client::AppSummary& app : answer.apps) {
@@ -141,8 +149,8 @@ std::vector<std::string> StepLines(const client::DryRun& dry_run) {
 std::string SummaryLine(const client::AppSummary& summary) {
   std::string line = absl::StrCat(Printable(summary.id), ": ", summary.running,
                                   " of ", summary.instances, " running");
-  if (summary.has_health_checks) {
-    absl::StrAppend(&line, ", ", summary.healthy, " healthy");
+  if (const std::string count = HealthyCountText(summary); !count.empty()) {
+    absl::StrAppend(&line, ", ", count, " healthy");
   }
   for (const auto& [count, word] : {std::pair(summary.unhealthy, "unhealthy"),
                                     std::pair(summary.staged, "staged"),

@@ -22,7 +22,7 @@ using json::Value;
 
 std::string HealthText(const client::AppTask& task) {
   if (task.restarting) return "no";
-  if (task.health.empty()) return "";
+  if (task.health.empty() || task.unchecked) return "";
   return std::ranges::all_of(task.health, &client::HealthResult::alive) ? "yes"
                                                                         : "no";
 }

@@ -117,6 +117,7 @@ struct TaskProcess {
   std::optional<io::WallTime> restarted_at;
   std::string message;  // Describes the latest exit or failed hook.
   std::string rule;  // The agent's RestartRule. Empty if it does not restart.
+  bool lacks_check = false;  // Its image has no HEALTHCHECK, so probes pass.
 
   bool is_up() const { return state == State::kUp; }
   bool is_failing() const { return !is_up() && state != State::kInHook; }

@@ -105,6 +105,7 @@ void Write(const TaskProcess& process, records::Instance::Process* out) {
   if (process.restarted_at) out->set_restarted_at(Nanos(*process.restarted_at));
   out->set_message(process.message);
   out->set_rule(process.rule);
+  if (process.lacks_check) out->set_lacks_check(true);
 }
 
 TaskProcess Read(const records::Instance::Process& in) {
@@ -112,7 +113,8 @@ TaskProcess Read(const records::Instance::Process& in) {
                       .restarts = in.restarts(),
                       .failures = in.failures(),
                       .message = in.message(),
-                      .rule = in.rule()};
+                      .rule = in.rule(),
+                      .lacks_check = in.lacks_check()};
   if (in.has_restarted_at()) process.restarted_at = Time(in.restarted_at());
   return process;
 }

@@ -47,6 +47,7 @@ void WriteTaskWith(const Instance& instance,
         .Put("restarting", task.process.state == TaskProcess::State::kDown);
     out.PutIfSet("restartedAt", task.process.restarted_at);
   }
+  if (task.process.lacks_check) out.Put("unchecked", true);
   out.Put("version", instance.spec->version);
   out.PutEach("healthCheckResults", task.health,
               [&](const HealthResult& result, ObjectWriter& item) {

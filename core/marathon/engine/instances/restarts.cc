@@ -43,6 +43,7 @@ bool ApplyProcessReport(const mesos::v1::TaskStatus& status, Instance& instance,
     process.failures = static_cast<int>(report->failures());
     process.message = report->message().substr(0, kMaxExitMessageBytes);
     process.rule = report->rule().SerializeAsString();
+    process.lacks_check = report->lacks_check();
   } else if (status.has_uuid() && status.state() == mesos::v1::TASK_RUNNING &&
              !HooksOf(*instance.spec).empty()) {
     process.state = TaskProcess::State::kHookFailed;
