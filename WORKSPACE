@@ -26,6 +26,7 @@ system_libraries(
     # Nearly every file uses abseil, glog and protobuf, so their versions are in
     # the key of every action instead. gmock has gtest's source package.
     packages = {
+        "acl": "libacl1-dev",
         "archive": "libarchive-dev",
         "benchmark": "libbenchmark-dev",
         "boost": "libboost-dev",
@@ -35,6 +36,7 @@ system_libraries(
         "gtest_main": "libgtest-dev",
         "isal": "libisal-dev",
         "leveldb": "libleveldb-dev",
+        "mnl": "libmnl-dev",
         "openssl": "libssl-dev",
         "rapidjson": "rapidjson-dev",
         "re2": "libre2-dev",
@@ -56,6 +58,7 @@ system_libraries(
         "absl_status": "absl_status absl_statusor",
         "absl_strings": "absl_strings absl_str_format",
         "absl_time": "absl_time",
+        "acl": "libacl",
         "archive": "libarchive",
         "benchmark": "benchmark",
         "curl": "libcurl",
@@ -63,6 +66,7 @@ system_libraries(
         "gmock": "gmock gtest",
         "gtest": "gtest",
         "gtest_main": "gtest_main",
+        "mnl": "libmnl",
         "openssl": "openssl",
         "protobuf": "protobuf",
         "re2": "re2",

@@ -27,6 +27,8 @@ _SYSTEM = re.compile(r"""
       | archive | crypto | curl | ssl
       # It must know the same system calls as the one that runc uses.
       | seccomp
+      # The system's libarchive loads it too.
+      | acl
     )\.so""", re.X)
 
 

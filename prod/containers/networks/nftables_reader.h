@@ -5,6 +5,7 @@
 #define QUORATE_PROD_CONTAINERS_NETWORKS_NFTABLES_READER_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,9 @@ class NftablesReader {
 
  private:
   // Returns the 32-bit values at a path of nested attributes in the replies.
-  absl::StatusOr<std::vector<uint32_t>> Query(int type, int flags,
-                                              const std::string& attributes,
-                                              const std::vector<int>& path);
+  absl::StatusOr<std::vector<uint32_t>> Query(
+      int type, int flags, const std::map<int, std::string>& attributes,
+      const std::vector<int>& path);
 
   // It stays open, because closing it waits for the kernel's transactions.
   UniqueFd socket_;

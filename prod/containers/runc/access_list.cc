@@ -1,14 +1,11 @@
 #include "prod/containers/runc/access_list.h"
 
-#include <endian.h>
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
+#include <sys/acl.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
-#include <map>
-#include <utility>
+#include <memory>
+#include <type_traits>
 
 #include "io/status_macros.h"
 #include "prod/runtime/posix.h"
@@ -16,81 +13,78 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kAttribute[] = "system.posix_acl_access";
 constexpr char kCannotOpen[] =
     "cannot open the sandbox to the container's user";
-constexpr uint16_t kAllRights = ACL_READ | ACL_WRITE | ACL_EXECUTE;
-constexpr uint32_t kNoId = ACL_UNDEFINED_ID;
-constexpr size_t kMaxEntries = 500;  // As many as ext4 stores.
 
-// The value of the attribute, in little-endian byte order.
-struct StoredList {
-  posix_acl_xattr_header header;
-  posix_acl_xattr_entry entries[kMaxEntries + 2];
-};
+using Acl = std::unique_ptr<std::remove_pointer_t<acl_t>, decltype(&acl_free)>;
 
-// By tag and id, which is the order that the kernel requires.
-using Rights = std::map<std::pair<uint16_t, uint32_t>, uint16_t>;
-
-size_t StoredSize(size_t entries) {
-  return sizeof(posix_acl_xattr_header) +
-         entries * sizeof(posix_acl_xattr_entry);
+absl::Status AclError(const char* context) {
+  return errno == ENOTSUP ? absl::UnimplementedError("no POSIX ACLs")
+                          : ErrnoStatus(errno, context);
 }
 
-// Empty if the mode says everything. Unimplemented on a file system without
-// ACLs.
-absl::StatusOr<Rights> ReadRights(int directory) {
-  StoredList list;
-  const ssize_t size =
-      fgetxattr(directory, kAttribute, &list, StoredSize(kMaxEntries));
-  if (size < 0 && errno == ENOTSUP) {
-    return absl::UnimplementedError("no POSIX ACLs");
+absl::StatusOr<Acl> ReadAcl(int directory) {
+  Acl acl(acl_get_fd(directory), acl_free);
+  if (acl == nullptr) return AclError("cannot read the sandbox's ACL");
+  return acl;
+}
+
+std::vector<acl_entry_t> EntriesOf(const Acl& acl, acl_tag_t wanted) {
+  std::vector<acl_entry_t> entries;
+  acl_entry_t entry = nullptr;
+  for (int which = ACL_FIRST_ENTRY; acl_get_entry(acl.get(), which, &entry) > 0;
+       which = ACL_NEXT_ENTRY) {
+    acl_tag_t tag = ACL_UNDEFINED_TAG;
+    if (acl_get_tag_type(entry, &tag) == 0 && tag == wanted)
+      entries.push_back(entry);
   }
-  if (size < 0 && errno != ENODATA) {
-    return ErrnoStatus(errno, "cannot read the sandbox's ACL");
+  return entries;
+}
+
+uid_t UserOfEntry(acl_entry_t entry) {
+  const std::unique_ptr<void, decltype(&acl_free)> id(acl_get_qualifier(entry),
+                                                      acl_free);
+  return id ? *static_cast<uid_t*>(id.get()) : ACL_UNDEFINED_ID;
+}
+
+// Creates the entry if it is missing. `uid` counts only for ACL_USER.
+bool AddRights(Acl& acl, acl_tag_t tag, uid_t uid, mode_t rights) {
+  acl_entry_t entry = nullptr;
+  for (acl_entry_t each : EntriesOf(acl, tag)) {
+    if (tag != ACL_USER || UserOfEntry(each) == uid) entry = each;
   }
-  Rights rights;
-  for (size_t i = 0; std::cmp_less(StoredSize(i), size); ++i) {
-    const posix_acl_xattr_entry& entry = list.entries[i];
-    rights[{le16toh(entry.e_tag), le32toh(entry.e_id)}] = le16toh(entry.e_perm);
+  if (entry == nullptr) {
+    acl_t list = acl.release();
+    const int created = acl_create_entry(&list, &entry);
+    acl.reset(list);
+    if (created != 0 || acl_set_tag_type(entry, tag) != 0 ||
+        (tag == ACL_USER && acl_set_qualifier(entry, &uid) != 0))
+      return false;
   }
-  return rights;
+  acl_permset_t set = nullptr;
+  return acl_get_permset(entry, &set) == 0 && acl_add_perm(set, rights) == 0;
 }
 
 // Unimplemented on a file system without ACLs.
-absl::Status Grant(int directory, const io::UserIds& user, uint16_t added) {
+absl::Status Grant(int directory, const io::UserIds& user, mode_t rights) {
   struct stat info;
   if (fstat(directory, &info) != 0) return ErrnoStatus(errno, "fstat");
   if (info.st_uid == user.uid) return absl::OkStatus();
-  const auto mode_bits = [&](int shift) -> uint16_t {
-    return info.st_mode >> shift & kAllRights;
-  };
-  ASSIGN_OR_RETURN(Rights stored, ReadRights(directory));
-  Rights rights = std::move(stored);
-  rights.insert({{{ACL_USER_OBJ, kNoId}, mode_bits(6)},
-                 {{ACL_GROUP_OBJ, kNoId}, mode_bits(3)},
-                 {{ACL_OTHER, kNoId}, mode_bits(0)}});
-  rights[{ACL_USER, user.uid}] |= added;
-  rights[{ACL_MASK, kNoId}] = mode_bits(3) | added;
-
-  StoredList list;
-  list.header.a_version = htole32(POSIX_ACL_XATTR_VERSION);
-  size_t count = 0;
-  for (const auto& [key, bits] : rights) {
-    list.entries[count++] = {htole16(key.first), htole16(bits),
-                             htole32(key.second)};
-  }
-  if (fsetxattr(directory, kAttribute, &list, StoredSize(count), 0) == 0) {
-    return absl::OkStatus();
-  }
-  return errno == ENOTSUP ? absl::UnimplementedError("no POSIX ACLs")
-                          : ErrnoStatus(errno, kCannotOpen);
+  ASSIGN_OR_RETURN(Acl acl, ReadAcl(directory));
+  // The mode's bits for the group are the mask, once there is one.
+  const mode_t mask = (info.st_mode & S_IRWXG) >> 3 | rights;
+  return AddRights(acl, ACL_USER, user.uid, rights) &&
+                 AddRights(acl, ACL_MASK, 0, mask) &&
+                 acl_set_fd(directory, acl.get()) == 0
+             ? absl::OkStatus()
+             : AclError(kCannotOpen);
 }
 
 }  // namespace
 
 absl::Status GrantDirectory(int directory, const io::UserIds& user) {
-  const absl::Status granted = Grant(directory, user, kAllRights);
+  const absl::Status granted =
+      Grant(directory, user, ACL_READ | ACL_WRITE | ACL_EXECUTE);
   if (!absl::IsUnimplemented(granted)) return granted;
   return fchown(directory, user.uid, user.gid) == 0
              ? absl::OkStatus()
@@ -106,11 +100,10 @@ absl::Status Exclude(int directory, const io::UserIds& user) {
 }
 
 absl::StatusOr<std::vector<io::UserIds>> NamedUsers(int directory) {
-  ASSIGN_OR_RETURN(const Rights rights, ReadRights(directory));
+  ASSIGN_OR_RETURN(const Acl acl, ReadAcl(directory));
   std::vector<io::UserIds> users;
-  for (const auto& [key, bits] : rights) {
-    if (key.first == ACL_USER) users.push_back({.uid = key.second});
-  }
+  for (acl_entry_t entry : EntriesOf(acl, ACL_USER))
+    users.push_back({.uid = UserOfEntry(entry)});
   return users;
 }
 
