@@ -47,6 +47,7 @@ struct RuntimeHost {
   // The highest RLIMIT_NOFILE that this process can pass on; 0 if unknown.
   uint64_t max_open_files = 0;
   bool lacks_x32 = false;  // The kernel has no system calls of the x32 ABI.
+  std::string apparmor_profile = {};  // For all containers; empty for none.
 };
 
 class ContainerRuntime {

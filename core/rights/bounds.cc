@@ -29,7 +29,7 @@ constexpr absl::string_view kPrivilegeNames[] = {
     "local_files",     "external_volumes",  "host_ipc",
     "seccomp",         "haproxy_templates", "limits_above_requests",
     "unsized_volumes", "udp_ports",         "containers",
-    "builds"};
+    "builds",          "cloud_metadata"};
 
 constexpr absl::string_view kRemoteSchemes[] = {"http://", "https://", "ftp://",
                                                 "ftps://"};

@@ -61,6 +61,7 @@ enum class Privilege {
   kUdpPorts,    // A published one hides that port of every host's own programs.
   kContainers,  // Confined containers, as any user; see confinement.h.
   kBuilds,      // Building images on the hosts, as root.
+  kCloudMetadata,  // Reaching 169.254.0.0/16 from the cluster network.
 };
 
 // What one definition asks for.

@@ -33,6 +33,7 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "allow_template_labels ipv6 metrics_address request_log stats_address "
      "trusted_proxies"},
     {"marathon",
+     "build_cpus build_mem "
      "default_network_name draining_seconds enable_features "
      "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
      "shared_paths zk_max_versions"},
@@ -66,6 +67,7 @@ constexpr struct {
     {"master.agent_reregister_timeout", "1mins", "1weeks"},
     {"master.allocation_interval", "10ms", "10secs"},
     {"master.cluster_network_mtu", "1280", "9216"},
+    {"master.image_retention", "10mins", "52weeks"},
     {"master.max_agent_ping_timeouts", "3", "1000"},
     {"master.offer_timeout", "10secs", "1weeks"},
 };

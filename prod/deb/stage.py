@@ -13,7 +13,8 @@ from prod.manual import formats, help_text
 _SERVICES = {
     "quorate": ("mesos-master.*", "mesos-agent.*", "mesos-containers.service",
                 "mesos-backup.*", "mesos-shutdown.service",
-                "mesos-renew.service", "mesos.default", "system-slice.conf"),
+                "mesos-renew.service", "mesos.default", "quorate.default",
+                "system-slice.conf"),
     "quorate-marathon": ("marathon.*",),
     "quorate-chronos": ("chronos.*",),
     "quorate-haproxy": ("marathon-haproxy.*", "marathon-floating-address.*"),
@@ -34,6 +35,11 @@ _SETTINGS = {
     "quorate-chronos": ("chronos/conf",),
     "quorate-haproxy": ("marathon-haproxy/conf",),
     "quorate-dns": ("marathon-dns/conf",),
+}
+# The files of prod/deb/etc, for other programs of the host.
+_FOR_OTHERS = {
+    "quorate-container.apparmor": "etc/apparmor.d/quorate-container",
+    "quorate.needrestart": "etc/needrestart/conf.d/quorate.conf",
 }
 # The files of prod/monitoring, by their directory in quorate-monitoring.
 _MONITORING = {
@@ -126,6 +132,9 @@ def lay_out(source: pathlib.Path, binaries: pathlib.Path, stage: pathlib.Path,
                 shutil.copyfile(file, new_file(stage / package / path))
         for path in _SETTINGS[package]:
             (stage / package / "etc" / path).mkdir(parents=True)
+    for name, path in _FOR_OTHERS.items():
+        shutil.copyfile(source / "prod/deb/etc" / name,
+                        new_file(stage / "quorate" / path))
     _libraries_link(stage).symlink_to("quorate")
     (stage / "quorate/lib/systemd/system/mesos-slave.service").symlink_to(
         "mesos-agent.service")

@@ -134,6 +134,8 @@ TEST(AgentOptions, DetectsWhatIsNotGiven) {
             "cpus:8;mem:3072;disk:4096;ports:[31000-32000]");
   EXPECT_EQ(*CompleteResources("mem:100;cpus(eng):1", machine),
             "mem:100;cpus(eng):1;disk:4096;ports:[31000-32000]");
+  EXPECT_EQ(*CompleteResources("", machine, /*up_to_host_reserve=*/true),
+            "cpus:8;mem:3712;disk:4096;ports:[31000-32000]");
   EXPECT_FALSE(CompleteResources("cpus:many", machine).ok());
 }
 

@@ -123,7 +123,8 @@ void ImageInspector::OnManifest(Lookup& lookup, const std::string& text) {
         std::ranges::count(facts.platforms(), platform) == 0)
       facts.add_platforms(platform);
   }
-  if (const std::string error = PlatformError(lookup); !error.empty())
+  if (const std::string error = PlatformError(lookup, /*of_index=*/true);
+      !error.empty())
     return Finish(lookup, ImageFacts::REFUSED, error);
   // Docker Hub would count the next request as a pull.
   ImageReference pinned = lookup.reference;
@@ -177,14 +178,17 @@ void ImageInspector::Describe(Lookup& lookup, const StoredImage& image) {
         lookup, ImageFacts::UNSUPPORTED,
         "the names of its variables, ports and volumes exceed 32 KiB");
   }
-  const std::string error = PlatformError(lookup);
+  const std::string error = PlatformError(lookup, /*of_index=*/false);
   Finish(lookup, error.empty() ? ImageFacts::FOUND : ImageFacts::FOREIGN,
          error);
 }
 
-std::string ImageInspector::PlatformError(const Lookup& lookup) const {
+std::string ImageInspector::PlatformError(const Lookup& lookup,
+                                          bool of_index) const {
   const std::string own = "linux/" + backend_.Architecture();
-  const auto runs = [&own](const std::string& platform) {
+  const auto runs = [&own, of_index](const std::string& platform) {
+    // skopeo takes only the host's own platform from an index.
+    if (of_index) return platform == own;
     return platform == own ||
            (own == "linux/amd64" && platform == "linux/386") ||
            (own == "linux/arm64" && platform == "linux/arm");

@@ -57,7 +57,7 @@ class ImageInspector {
   void OnError(Lookup& lookup, const absl::Status& error);
   void Describe(Lookup& lookup, const StoredImage& image);
   // Empty if one of the image's platforms runs on this host.
-  std::string PlatformError(const Lookup& lookup) const;
+  std::string PlatformError(const Lookup& lookup, bool of_index) const;
   void Finish(Lookup& lookup, volumes::ImageFacts::State state,
               absl::string_view message = "");
 

@@ -143,6 +143,21 @@ TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
             "--orig-dst 10.8.0.1 --reply-src 10.8.1.2\n");
 }
 
+TEST(MetadataTest, OnlyMarkedTasksAreKeptFromIt) {
+  const HostConfig config{.tag = "t", .range = "10.8.0.0/22"};
+  HostPlan plan;
+  plan.AddTask("a", {.address = *ParseAddress("10.8.1.2"),
+                     .interface = "va",
+                     .reaches_metadata = false});
+  plan.AddTask("b", {.address = *ParseAddress("10.8.1.3"), .interface = "vb"});
+  std::string text;
+  for (const io::HostCall& call : plan.TakeAll(config)) text += call.input;
+  EXPECT_THAT(
+      text, HasSubstr("ip daddr 169.254.0.0/16 ip saddr @no_metadata reject"));
+  EXPECT_THAT(text, HasSubstr("quorate_t no_metadata { 10.8.1.2 }"));
+  EXPECT_THAT(text, testing::Not(HasSubstr("no_metadata { 10.8.1.3 }")));
+}
+
 TEST(RestrictedPortsTest, TheRulesLastAsLongAsTheContainer) {
   const HostConfig config{.tag = "t", .range = "10.8.0.0/22"};
   const std::string flush = "flush chain ip quorate_t restricted\n";

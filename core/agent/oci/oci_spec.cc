@@ -140,6 +140,8 @@ void WriteProcess(const OciContainer& container, JsonWriter& writer) {
     writer.Key("hard").Uint(limit.hard.value_or(UINT64_MAX)).EndObject();
   }
   writer.EndArray().Key("noNewPrivileges").Bool(container.no_new_privileges);
+  if (!container.apparmor_profile.empty())
+    writer.Key("apparmorProfile").String(container.apparmor_profile);
   writer.EndObject();
 }
 

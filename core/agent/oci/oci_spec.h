@@ -61,6 +61,7 @@ struct OciContainer {
   std::map<std::string, std::vector<std::string>> hooks;  // JSON, by stage.
   // The sources of read-only `mounts` that are known not to be directories.
   std::set<std::string> mounted_files = {};
+  std::string apparmor_profile = {};  // Empty for none.
 };
 
 std::string OciConfig(const OciContainer& container);

@@ -1,36 +1,54 @@
 #include "core/master/tasks/confinement.h"
 
-#include <algorithm>
 #include <string>
 
 #include "core/auth/view_filter.h"
 #include "core/launch_spec/confinement.h"
+#include "core/overlay/names.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/rules.h"
 
 namespace quorate::master {
+namespace {
+
+void CloseMetadata(mesos::v1::ContainerInfo& container) {
+  for (mesos::v1::NetworkInfo& network : *container.mutable_network_infos()) {
+    if (overlay::IsClusterNetwork(network.name()))
+      network.mutable_labels()->add_labels()->set_key(
+          overlay::kNoMetadataLabel);
+  }
+}
+
+}  // namespace
 
 std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
     const Context& context, const mesos::v1::TaskInfo& task) {
-  const mesos::v1::ContainerInfo& container = task.container();
-  if (context.accounts == nullptr || context.accounts->rules() == nullptr ||
-      !task.has_command() ||
-      !(container.has_docker() || container.mesos().has_image())) {
+  if (context.accounts == nullptr || context.accounts->rules() == nullptr)
     return std::nullopt;
-  }
   const std::string owner = auth::OwnerOfTask(task.task_id().value());
-  const auto confines = [&](const rights::Team& team) {
-    return team.Owns(owner) &&
-           team.bounds.Has(rights::Privilege::kContainers) &&
-           !team.bounds.entries(rights::Resource::kUser).contains("root");
-  };
-  if (std::ranges::none_of(context.accounts->rules()->teams, confines))
-    return std::nullopt;
+  bool confines = false, closes_metadata = false;
+  for (const rights::Team& team : context.accounts->rules()->teams) {
+    if (!team.Owns(owner) ||
+        team.bounds.entries(rights::Resource::kUser).contains("root"))
+      continue;
+    confines |= team.bounds.Has(rights::Privilege::kContainers);
+    closes_metadata |= !team.bounds.Has(rights::Privilege::kCloudMetadata);
+  }
+  if (!confines && !closes_metadata) return std::nullopt;
   mesos::v1::TaskInfo marked = task;
-  auto& variable =
-      *marked.mutable_command()->mutable_environment()->add_variables();
-  variable.set_name(launch_spec::kConfinedVariable);
-  variable.set_value("1");
+  const mesos::v1::ContainerInfo& container = task.container();
+  if (confines && task.has_command() &&
+      (container.has_docker() || container.mesos().has_image())) {
+    auto& variable =
+        *marked.mutable_command()->mutable_environment()->add_variables();
+    variable.set_name(launch_spec::kConfinedVariable);
+    variable.set_value("1");
+  }
+  if (closes_metadata && task.has_container())
+    CloseMetadata(*marked.mutable_container());
+  if (closes_metadata && task.executor().has_container() &&
+      task.executor().type() == mesos::v1::ExecutorInfo::DEFAULT)
+    CloseMetadata(*marked.mutable_executor()->mutable_container());
   return marked;
 }
 

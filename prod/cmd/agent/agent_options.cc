@@ -20,6 +20,7 @@
 #include "core/resources/resource_flag.h"
 #include "core/resources/roles.h"
 #include "io/status_macros.h"
+#include "prod/containers/cgroups/host_reserve.h"
 #include "prod/options/mesos_flags.h"
 #include "prod/system/linux_system.h"
 
@@ -154,6 +155,10 @@ void AddExecutorFlags(AgentFlags* values, flags::FlagSet* flags) {
             "How a restarted agent may differ and still keep its tasks: equal, "
             "or additive, which allows more resources and more attributes.")
       .Check(CheckPolicy);
+  flags->Add(&values->offer_up_to_host_reserve, "offer_up_to_host_reserve",
+             "Unless --resources has mem, offers all the memory that "
+             "--reserve_for_host leaves to containers, instead of Mesos' "
+             "default. 'mesos init' and 'mesos join' set it.");
 }
 
 void AddMasterFlags(AgentFlags* values, flags::FlagSet* flags) {
@@ -316,8 +321,11 @@ absl::StatusOr<Machine> MeasureMachine(const std::string& work_dir) {
 }
 
 absl::StatusOr<std::string> CompleteResources(const std::string& text,
-                                              const Machine& machine) {
-  const uint64_t memory = LessReserve(machine.memory, kGibibyte);
+                                              const Machine& machine,
+                                              bool up_to_host_reserve) {
+  const uint64_t memory = up_to_host_reserve
+                              ? prod::MemoryForContainers(machine.memory)
+                              : LessReserve(machine.memory, kGibibyte);
   const uint64_t disk = LessReserve(machine.disk, 5 * kGibibyte);
   return NormalizeResourceFlag(
       text, absl::StrCat("cpus:", machine.cpus, ";mem:", memory / kMebibyte,
@@ -331,7 +339,8 @@ absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
   ASSIGN_OR_RETURN(auto master,
                    LocateMasters(values.master, values.zk_session_timeout));
   ASSIGN_OR_RETURN(auto resources,
-                   CompleteResources(values.resources.value_or(""), machine));
+                   CompleteResources(values.resources.value_or(""), machine,
+                                     values.offer_up_to_host_reserve));
 
   agent::AgentOptions options;
   options.bind = addresses.bind;

@@ -39,6 +39,7 @@ struct AgentFlags {
   bool switch_user = true;
   std::optional<std::string> executor_environment_variables;
   std::string reconfiguration_policy = "equal";
+  bool offer_up_to_host_reserve = false;
   std::optional<std::string> domain;
   prod::SecurityFlags security{prod::SecurityFlags::kAgent};
 
@@ -64,7 +65,8 @@ absl::StatusOr<Machine> MeasureMachine(const std::string& work_dir);
 // the machine: all cpus; memory and disk less a share for the system; ports
 // 31000-32000.
 absl::StatusOr<std::string> CompleteResources(const std::string& text,
-                                              const Machine& machine);
+                                              const Machine& machine,
+                                              bool up_to_host_reserve = false);
 
 absl::StatusOr<agent::AgentOptions> ToAgentOptions(const AgentFlags& values,
                                                    const flags::FlagSet& flags,

@@ -127,6 +127,10 @@ void ExecuteFromPath(const Plan& plan) {
 // The paths belong to the container, so they are resolved with its rights.
 [[noreturn]] void BecomeProgram(const Plan& plan) {
   Require(setsid() >= 0 && chdir(plan.directory) == 0);
+  // Linux prefixes a directory outside the root with "(unreachable)".
+  char directory[PATH_MAX];
+  Require(syscall(SYS_getcwd, directory, sizeof(directory)) > 0 &&
+          directory[0] == '/');
   umask(022);
   const char* const program = plan.argv[0];
   if (strchr(program, '/') == nullptr) {
@@ -144,6 +148,13 @@ void ExecuteFromPath(const Plan& plan) {
 void JoinCgroup(int directory, const char* file) {
   const int fd = openat(directory, file, O_WRONLY | O_CLOEXEC);
   Require(fd >= 0 && write(fd, "0", 1) == 1);
+}
+
+// Children inherit the request. This uses the host's /proc, which the container
+// cannot have replaced.
+void RequestAppArmorProfile() {
+  const int fd = open("/proc/self/attr/apparmor/exec", O_WRONLY | O_CLOEXEC);
+  Require(fd >= 0 && dprintf(fd, "exec %s", kAppArmorProfile) > 0);
 }
 
 void EnterNamespaces(const Plan& plan) {
@@ -200,6 +211,7 @@ void ChangeCredentials(const Plan& plan) {
   if (cgroup >= 0) JoinCgroup(cgroup, "cgroup.procs");
   for (char** file = plan.cgroup_files; *file != nullptr; ++file)
     JoinCgroup(AT_FDCWD, *file);
+  if (plan.has_apparmor_profile) RequestAppArmorProfile();
   EnterNamespaces(plan);
   GiveStreams(plan.uid);
   Require(close_range(kReportFd + 1, ~0u, 0) == 0);

@@ -6,8 +6,10 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -67,6 +69,42 @@ absl::Status ApplyWhiteout(const fs::path& marker) {
   return absl::OkStatus();
 }
 
+class ImpliedDirectories {
+ public:
+  // Call this before the entry is extracted.
+  void OnEntry(fs::path path) {
+    if (!path.has_filename()) path = path.parent_path();
+    implied_.erase(path.native());
+    if (fs::path above = path.parent_path(); above != last_parent_) {
+      last_parent_ = above;
+      struct stat info;
+      for (; !above.empty() && lstat(above.c_str(), &info) != 0;
+           above = above.parent_path())
+        implied_.insert(above.native());
+    }
+  }
+
+  absl::Status Record() const {
+    std::vector<std::string> paths(implied_.begin(), implied_.end());
+    std::ranges::stable_sort(paths, {}, &std::string::size);
+    std::string list;
+    for (const std::string& path : paths) {
+      if (list.size() + path.size() < kMaxImpliedBytes)
+        list.append(path.c_str(), path.size() + 1);
+    }
+    // Without attributes or the right to set them, the mode stays 755.
+    if (list.empty() ||
+        setxattr("/", kImpliedAttribute, list.data(), list.size(), 0) == 0 ||
+        errno == ENOTSUP || errno == EPERM)
+      return absl::OkStatus();
+    return ErrnoStatus(errno, "cannot record the layer's implied directories");
+  }
+
+ private:
+  std::set<std::string> implied_;
+  fs::path last_parent_;
+};
+
 absl::Status ExtractEntries(ArchiveReader& reader) {
   ArchiveWriter writer(
       ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
@@ -74,6 +112,7 @@ absl::Status ExtractEntries(ArchiveReader& reader) {
       kMaxLayerBytes, absl::ResourceExhaustedError("it is larger than 256 GB"));
   const bool keep_markers = IsOnOverlay("/");
   std::vector<fs::path> whiteouts;
+  ImpliedDirectories implied;
   while (true) {
     ASSIGN_OR_RETURN(archive_entry* const next, reader.Next());
     archive_entry* entry = next;
@@ -81,6 +120,7 @@ absl::Status ExtractEntries(ArchiveReader& reader) {
     const fs::path path = archive_entry_pathname(entry);
     const mode_t type = archive_entry_filetype(entry);
     if (path.empty() || type == AE_IFCHR || type == AE_IFBLK) continue;
+    implied.OnEntry(path);
     if (!keep_markers &&
         absl::StartsWith(path.filename().native(), kWhiteoutPrefix)) {
       whiteouts.push_back(path);
@@ -92,6 +132,7 @@ absl::Status ExtractEntries(ArchiveReader& reader) {
   for (const fs::path& marker : whiteouts) {
     RETURN_IF_ERROR(ApplyWhiteout(marker));
   }
+  RETURN_IF_ERROR(implied.Record());
   return writer.Close();
 }
 

@@ -18,6 +18,12 @@ inline constexpr char kWhiteoutPrefix[] = ".wh.";
 inline constexpr char kOpaqueMarker[] = ".wh..wh..opq";
 inline constexpr char kOpaqueAttribute[] = "trusted.overlay.opaque";
 
+// An attribute of a layer's top directory: the relative paths of its implied
+// directories, each ended by NUL. See implied_directories.h.
+inline constexpr char kImpliedAttribute[] = "trusted.quorate.implied";
+// ext4 has one block for all attributes. The longest paths are left out.
+inline constexpr size_t kMaxImpliedBytes = 3000;
+
 inline bool IsOnOverlay(const std::string& path) {
   struct statfs info;
   return statfs(path.c_str(), &info) == 0 &&

@@ -37,8 +37,8 @@ constexpr size_t kMaxFilters = 64;
 // The members that are reproduced here, or that the namespaces and cgroups
 // already embody. Any other leaves the work to the runtime.
 constexpr absl::string_view kProcessKeys[] = {
-    "args",    "capabilities", "cwd", "env", "noNewPrivileges",
-    "rlimits", "terminal",     "user"};
+    "apparmorProfile", "args",    "capabilities", "cwd", "env",
+    "noNewPrivileges", "rlimits", "terminal",     "user"};
 constexpr absl::string_view kUserKeys[] = {"additionalGids", "gid", "uid"};
 constexpr absl::string_view kLinuxKeys[] = {
     "cgroupsPath",   "devices",   "maskedPaths", "namespaces",
@@ -68,8 +68,13 @@ std::string SecurityLabelOf(const std::string& proc) {
   return labels;
 }
 
-absl::Status CheckSurroundings(const std::string& proc) {
-  if (SecurityLabelOf(proc) != SecurityLabelOf("/proc/self"))
+absl::Status CheckSurroundings(const std::string& proc,
+                               const json::Value& process, ExecPlan* plan) {
+  const json::Value& profile = process["apparmorProfile"];
+  plan->has_apparmor_profile = profile.AsString() == kAppArmorProfile;
+  if (!plan->has_apparmor_profile &&
+      (!profile.is_null() ||
+       SecurityLabelOf(proc) != SecurityLabelOf("/proc/self")))
     return absl::UnimplementedError("it has an AppArmor or SELinux label");
   PosixDisk disk;
   for (const std::string kind : {"/ns/user", "/ns/time"}) {
@@ -296,8 +301,8 @@ absl::Status DirectExec::Rewrite(const std::string& bundle,
   ExecPlan plan;
   RETURN_IF_ERROR(FindMainProcess(bundle, &plan));
   const std::string proc = absl::StrCat("/proc/", plan.main_pid);
-  RETURN_IF_ERROR(CheckSurroundings(proc));
   ASSIGN_OR_RETURN(const auto process, ReadJsonFile(process_file));
+  RETURN_IF_ERROR(CheckSurroundings(proc, process, &plan));
   RETURN_IF_ERROR(AddPrivileges(process, &plan));
   if (!plan.has_rlimit[RLIMIT_NOFILE]) AddRaisedFileLimit(proc, &plan);
   Strings strings = {isolation.pid_file, isolation.runtime_log,

@@ -1,6 +1,6 @@
 // What the agent asks of mesos-init in place of `runc exec --detach`:
 //
-//   mesos-init --enter=1 PLAN_FILE RUNTIME ARGUMENT...
+//   mesos-init --enter=2 PLAN_FILE RUNTIME ARGUMENT...
 //
 // It removes PLAN_FILE, starts the process, writes its pid to the pid file and
 // exits with 0. If the container lacks the program, it says so in the log and
@@ -19,7 +19,10 @@ namespace quorate::prod {
 
 // Raise the number with each change of the plan: an upgrade replaces the
 // program while the old agent still runs.
-inline constexpr char kEnterOption[] = "--enter=1";
+inline constexpr char kEnterOption[] = "--enter=2";
+
+// The package's profile, which keeps those of the host out of containers.
+inline constexpr char kAppArmorProfile[] = "quorate-container";
 
 // The beginning of PLAN_FILE. The seccomp filter's instructions and the groups
 // follow, and then these strings, each ended by NUL: the pid file, the log, the
@@ -40,6 +43,7 @@ struct ExecPlan {
   uint64_t inheritable = 0;
   uint64_t ambient = 0;
   bool no_new_privileges = false;
+  bool has_apparmor_profile = false;
   bool has_rlimit[RLIM_NLIMITS] = {};
   rlimit rlimits[RLIM_NLIMITS] = {};
 

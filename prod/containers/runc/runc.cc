@@ -30,6 +30,7 @@
 #include "prod/containers/containers.h"
 #include "prod/containers/runc/access_list.h"
 #include "prod/containers/runc/direct_exec.h"
+#include "prod/containers/runc/exec_plan.h"
 #include "prod/containers/runc/fill_volume.h"
 #include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
@@ -75,6 +76,15 @@ uint64_t BoundingSet() {
     if (prctl(PR_CAPBSET_READ, number) == 1) set |= uint64_t{1} << number;
   }
   return set;
+}
+
+// It may be loaded or removed while the agent runs.
+bool HasAppArmorProfile() {
+  const UniqueFd list(
+      open("/sys/kernel/security/apparmor/profiles", O_RDONLY | O_CLOEXEC));
+  return list && absl::StrContains(
+                     "\n" + ReadAll(list.get(), kMaxFileBytes).value_or(""),
+                     absl::StrCat("\n", kAppArmorProfile, " ("));
 }
 
 std::string Hostname() {
@@ -196,7 +206,9 @@ class Runc final : public io::ContainerRuntime {
     absl::Status status = FindTool(choice_.program).status();
     status.Update(FindTool(host_.init_program).status());
     if (!status.ok()) return status;
-    return host_;
+    io::RuntimeHost host = host_;
+    if (HasAppArmorProfile()) host.apparmor_profile = kAppArmorProfile;
+    return host;
   }
 
   // runc resolves a relative path beside its own cgroup, and crun at the top of

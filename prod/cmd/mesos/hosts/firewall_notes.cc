@@ -1,9 +1,12 @@
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 
 #include <chrono>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/overlay/public_address.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/units.h"
 #include "prod/runtime/posix.h"
@@ -24,6 +27,24 @@ std::string AwaitObstacle(Session& session) {
       .value_or("the cluster network is not up yet; 'mesos status' says why");
 }
 
+std::string WarningOfPublicPorts(const HostPlan& plan) {
+  std::vector<std::string> ports;
+  for (const HostService& service : ServicesOf(plan.role)) {
+    if (service.port != 0)
+      ports.push_back(absl::StrCat(service.port, " (", service.unit, ")"));
+  }
+  return absl::StrCat(
+      "warning: ", plan.ip,
+      " is a public address, so these ports now face the Internet:\n  ",
+      absl::StrJoin(ports, ", "),
+      ", behind TLS and a login;\n  31000-32000 (containers' host ports), "
+      "without either.\n"
+      "Let a firewall admit only the cluster's hosts to them",
+      plan.role == hosts::Role::kMaster ? ", and your own machines to 5050"
+                                        : "",
+      "; see /usr/share/doc/quorate/operating/cloud.md");
+}
+
 }  // namespace
 
 void NoteFirewall(Session& session, const std::string& name,
@@ -31,6 +52,8 @@ void NoteFirewall(Session& session, const std::string& name,
   const std::string obstacle =
       plan.cluster_network.empty() ? "" : AwaitObstacle(session);
   if (!obstacle.empty()) session.Note(absl::StrCat(name, ": ", obstacle));
+  if (overlay::IsPublicAddress(plan.ip))
+    session.Note(WarningOfPublicPorts(plan));
   // Which outside clients may connect is the operator's decision.
   if (plan.role == hosts::Role::kMaster &&
       absl::StrContains(ReadSmallFile("/etc/ufw/ufw.conf").value_or(""),

@@ -20,6 +20,8 @@ std::vector<std::string> FlagsBesideSecurity(const HostService& service,
   std::vector<std::string> flags =
       hosts::PolicyFlags(service.keys, plan.cluster_network);
   flags.push_back("--hostname=" + plan.ip);
+  if (service.unit == "mesos-agent")
+    flags.push_back("--offer_up_to_host_reserve");
   if (service.unit.starts_with("mesos-")) {
     flags.push_back("--ip=" + plan.ip);
   } else {
