@@ -1,10 +1,14 @@
 #include "core/cli/commands/deployments.h"
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/cli/table.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/line_splitter.h"
@@ -49,6 +53,43 @@ void ShowFailedTask(Session& session, const std::string& task_id,
     print({absl::StrCat("(it cannot be read: ", read.message(), ")")});
 }
 
+// On a terminal, shows only the latest line of each app of the current step.
+class StepDisplay {
+ public:
+  explicit StepDisplay(Session& session) : session_(session) {}
+
+  void Print(const std::string& line) {
+    constexpr size_t kMaxApps = 6;
+    if (!session_.HasLiveProgress()) return session_.Progress(line);
+    // This label repeats the image.
+    if (line.starts_with("  /") && absl::StrContains(line, "/QUORATE_IMAGE: "))
+      return;
+    // "step 1/2 /shop/web: 2 of 3 running".
+    const std::vector<std::string> words =
+        absl::StrSplit(line, absl::MaxSplits(' ', 3));
+    if (words.size() == 4 && words[0] == "step" &&
+        absl::StrContains(words[1], '/')) {
+      if (std::exchange(step_, words[1]) != words[1]) apps_.clear();
+      std::erase_if(apps_,
+                    [&](const auto& app) { return app.first == words[2]; });
+      apps_.emplace_back(words[2], line);
+      if (apps_.size() > kMaxApps) apps_.erase(apps_.begin());
+    } else {
+      session_.Progress(line);
+    }
+    std::vector<std::string> lines;
+    for (const auto& [id, latest] : apps_) lines.push_back(latest);
+    std::ranges::sort(lines);
+    if (!lines.empty()) session_.LiveProgress(absl::StrJoin(lines, "\n"));
+  }
+
+ private:
+  Session& session_;
+  std::string step_;
+  // The ids and their lines, in the order of their last changes.
+  std::vector<std::pair<std::string, std::string>> apps_;
+};
+
 }  // namespace
 
 ChangeFlags::ChangeFlags(Session& session) : session_(session) {
@@ -88,9 +129,10 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   std::deque<client::TaskFailure> crashes;
   asking.on_crash = [&](const auto& crash) { crashes.push_back(crash); };
   std::optional<DeployResult> result;
+  StepDisplay progress(session);
   Deployer deployer(
       session.clock(), client, change, asking,
-      [&](const std::string& line) { session.Progress(line); },
+      [&](const std::string& line) { progress.Print(line); },
       [&](const DeployResult& end) { result = end; });
   // The deployer goes on while the output of a crash is read.
   for (;; crashes.pop_front()) {
@@ -109,7 +151,7 @@ json::Value ReportResult(Session& session, const DeployResult& result) {
   if (!succeeded) {
     session.Note(result.message);
   } else if (!session.json()) {
-    session.Print(result.message);
+    session.Show({}, {result.message});
   }
   return session.Check(
       json::Parse(marathon::ObjectText([&](marathon::ObjectWriter& out) {

@@ -9,8 +9,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
+#include "core/cli/terminal.h"
 #include "core/client/instances.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
@@ -19,7 +21,7 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kPsUsage[] = R"(usage: mesos ps [flags] [PROJECT|SERVICE]
+constexpr char kPsUsage[] = R"(usage: mesos ps [flags] [PROJECT|SERVICE|REPLICA]
 
 Lists the containers of a Compose project or a service, and the services that
 have none. The default is the project of this directory, or else all apps.
@@ -36,9 +38,9 @@ std::string ContainerStatus(const client::AppTask& task, io::WallTime now) {
   const bool is_healthy =
       std::ranges::all_of(task.health, &client::HealthResult::alive);
   return absl::StrCat("up ", TextOf(now - *started),
-                      task.health.empty() ? ""
-                      : is_healthy        ? " (healthy)"
-                                          : " (unhealthy)");
+                      task.health.empty() || task.unchecked ? ""
+                      : is_healthy                          ? " (healthy)"
+                                                            : " (unhealthy)");
 }
 
 std::string PublishedPortsText(const marathon::Service& service) {
@@ -60,19 +62,24 @@ std::string PublishedPortsText(const marathon::Service& service) {
 }
 
 void AddContainerRows(Session& session, const json::Value& app,
-                      const client::AppSummary& summary, Table& table) {
+                      const client::AppSummary& summary,
+                      const std::optional<Replica>& replica, Table& table) {
   marathon::Problems problems;
   const marathon::Service service = marathon::DecodeService(
       marathon::ReadApp(marathon::Field(app, problems)));
   if (!problems.empty()) session.Fail(problems.ToStatus().message());
+  const absl::string_view image =
+      app["container"]["docker"]["image"].AsString();
   const auto add = [&](const client::AppTask& task, const std::string& status) {
     table.Add({Printable(service.id), Printable(OriginOf(task.id).instance),
-               Printable(app["container"]["docker"]["image"].AsString()),
+               Printable(session.ShowsToPerson() ? ShortImageName(image)
+                                                 : std::string(image)),
                Printable(session.HostName(task.host)), Printable(status),
                Printable(PublishedPortsText(service))});
   };
   const auto list = client::As<client::AppTaskList>(app);
   for (const client::AppTask& task : list.tasks) {
+    if (replica && task.id != replica->task_id) continue;
     add(task, std::ranges::count(summary.suspected_task_ids, task.id) > 0
                   ? "host is silent"
                   : ContainerStatus(task, session.clock().WallNow()));
@@ -90,9 +97,13 @@ void ShowContainers(Session& session) {
   session.AddFlag(&all, "a");
   const auto words = session.Parse({kPsUsage, 0, 1});
   const auto local = LocalProject(session.shell());
-  const std::string word = !words.empty() ? ExpandServiceName(session, words[0])
-                           : local        ? local->name
-                                          : "/";
+  const auto replica =
+      words.empty() ? std::nullopt : FindReplica(session, words[0]);
+  const std::string word = replica ? replica->service
+                           : !words.empty()
+                               ? ExpandServiceName(session, words[0])
+                           : local ? local->name
+                                   : "/";
   const std::string id = marathon::ResolveId(
       word.find('/') == word.npos ? compose::IdSegment(word) : word);
   const auto summaries = session.Check(
@@ -108,7 +119,7 @@ void ShowContainers(Session& session) {
                           &client::AppSummary::id);
     if (summary == summaries.apps.end() || !marathon::IsWithin(summary->id, id))
       continue;
-    AddContainerRows(session, app, *summary, table);
+    AddContainerRows(session, app, *summary, replica, table);
     shown.push_back(app);
   }
   if (shown.empty() && !words.empty())

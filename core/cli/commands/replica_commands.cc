@@ -42,13 +42,22 @@ std::string ReplicasPath(const std::string& id) {
   return "/v2/quorate/replicas" + client::IdPath(id);
 }
 
+// Marathon calls a replica healthy that only runs.
+std::string ReplicaStateText(const client::AppReplica& replica) {
+  return replica.state == "healthy" && replica.unchecked ? "running"
+                                                         : replica.state;
+}
+
+// `former` is the id of a task that does not count.
 void AwaitHealthyReplica(Session& session, const std::string& id,
-                         const std::string& name) {
+                         const std::string& name,
+                         const std::string& former = "",
+                         std::optional<io::Duration> limit = {}) {
+  const io::Instant start = session.clock().Now();
   std::string shown;
   for (io::Instant answered = session.clock().Now();;) {
     session.Sleep(std::chrono::seconds(1));
-    auto answer = session.AskMarathon<client::AppReplicaList>(
-        {.target = ReplicasPath(id)});
+    auto answer = FetchReplicas(session, id);
     if (!answer.ok() && !absl::IsNotFound(answer.status()) &&
         session.clock().Now() - answered < kReplicaPollPatience)
       continue;
@@ -59,12 +68,14 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
     if (replica == list.replicas.end())
       session.Fail(Printable(name + " was scaled away meanwhile"),
                    Session::kFailed);
-    if (replica->state == "healthy") {
+    if (replica->state == "healthy" && replica->task_id != former) {
       return session.Show(
           list.source,
-          {Printable(absl::StrCat(name, " is healthy on ",
-                                  session.HostName(replica->host)))});
+          {Printable(absl::StrCat(name, " is ", ReplicaStateText(*replica),
+                                  " on ", session.HostName(replica->host)))});
     }
+    if (limit && answered - start >= *limit)
+      session.Fail(Printable(name + " is not up again yet"), Session::kFailed);
     if (std::exchange(shown, list.reason) != list.reason)
       session.Progress(Printable(shown));
   }
@@ -74,11 +85,11 @@ void AwaitHealthyReplica(Session& session, const std::string& id,
 
 void ShowReplicas(Session& session) {
   const std::vector<std::string> words = session.Parse({kReplicasUsage, 1, 1});
-  const auto list = session.Check(session.AskMarathon<client::AppReplicaList>(
-      {.target = ReplicasPath(FindApp(session, words.front()).id)}));
+  const auto list = session.Check(FetchReplicas(
+      session, FindApp(session, ServiceIfReplica(session, words.front())).id));
   Table table({{"REPLICA"}, {"HOST"}, {"STATE"}, {"ROLE"}, {"VOLUMES"}});
   for (const client::AppReplica& each : list.replicas) {
-    table.Add({each.name, session.HostName(each.host), each.state,
+    table.Add({each.name, session.HostName(each.host), ReplicaStateText(each),
                each.primary ? "primary" : "",
                absl::StrJoin(each.volumes, ",")});
   }
@@ -87,6 +98,37 @@ void ShowReplicas(Session& session) {
     lines = {"It has no numbered replicas; 'mesos show' lists its tasks."};
   if (!list.reason.empty()) lines.push_back(Printable(list.reason));
   session.Show(list.source, lines);
+}
+
+void RestartReplica(Session& session, const Replica& replica,
+                    const DeployOptions& options) {
+  if (replica.task_id.empty())
+    session.Fail(
+        Printable(absl::StrCat(replica.name, " has no task; 'mesos why ",
+                               replica.service, "' tells why")));
+  const auto list = session.Check(FetchReplicas(session, replica.service));
+  for (const client::AppReplica& other : list.replicas) {
+    if (options.force || other.name == replica.name ||
+        other.state == "healthy" || replica.state != "healthy")
+      continue;
+    session.Fail(Printable(absl::StrCat(other.name, " is ", other.state,
+                                        "; wait for it, or add --force")));
+  }
+  const std::string line = Printable(
+      absl::StrCat(replica.name, replica.primary ? ", the primary," : "",
+                   options.dry_run ? " would restart" : " restarts"));
+  if (!options.dry_run) {
+    session.Check(session.Marathon(
+        {.method = "DELETE",
+         .target =
+             absl::StrCat("/v2/apps", client::IdPath(replica.service),
+                          "/tasks/", http::PercentEncode(replica.task_id))}));
+  }
+  if (options.dry_run || options.detach)
+    return session.Show(list.source, {line});
+  session.Progress(line);
+  AwaitHealthyReplica(session, replica.service, replica.name, replica.task_id,
+                      options.wait);
 }
 
 void ReplaceReplica(Session& session) {

@@ -12,6 +12,7 @@
 #include "core/cli/commands/environment_with_network.h"
 #include "core/cli/setup/arguments.h"
 #include "core/cli/setup/settings.h"
+#include "core/cli/terminal.h"
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
@@ -77,7 +78,7 @@ void Session::AddListFlag(std::vector<std::string>* values,
 
 std::vector<std::string> Session::Parse(const Syntax& syntax) {
   absl::StatusOr<Arguments> split =
-      SplitArguments(arguments_, with_value_, syntax.flags_first);
+      SplitArguments(arguments_, with_value_, syntax.flags_first, letters_);
   if (!split.ok()) FailUsage(split.status().message());
   LoadFlags(std::move(split->flags), syntax);
   const std::vector<std::string>& words = split->words;
@@ -460,6 +461,7 @@ void Session::Sleep(io::Duration time) {
 
 void Session::Write(int fd, absl::string_view bytes) {
   constexpr int kBrokenPipe = 128 + 13;  // As if SIGPIPE had ended the process.
+  EraseLiveProgress();
   const absl::Status written = shell_.Write(fd, bytes);
   if (written.ok()) return;
   // The reader, such as `head`, has seen enough.
@@ -478,12 +480,34 @@ void Session::Print(const std::vector<std::string>& lines) {
   for (const std::string& line : lines) Print(line);
 }
 
+std::string Session::Fitted(int fd, absl::string_view text) {
+  constexpr size_t kMaxColumns = 100;
+  const size_t columns = std::min(shell_.Columns(fd), kMaxColumns);
+  return columns > 0 ? FitToColumns(text, columns) : absl::StrCat(text, "\n");
+}
+
 void Session::Progress(absl::string_view line) {
-  Write(json_ || output_is_reserved_ ? Shell::kStderr : Shell::kStdout,
-        absl::StrCat(line, "\n"));
+  Write(progress_fd(), Fitted(progress_fd(), line));
+}
+
+void Session::LiveProgress(absl::string_view text) {
+  const std::string fitted = Fitted(progress_fd(), text);
+  // The terminal cuts a word that is too long, so that the rows can be counted.
+  Write(progress_fd(), absl::StrCat("\033[?7l", fitted, "\033[?7h"));
+  live_rows_ = std::ranges::count(fitted, '\n');
+}
+
+void Session::EraseLiveProgress() {
+  if (live_rows_ == 0) return;
+  // The write that follows meets any error again.
+  shell_
+      .Write(progress_fd(),
+             absl::StrCat("\033[", std::exchange(live_rows_, 0), "F\033[J"))
+      .IgnoreError();
 }
 
 void Session::Note(absl::string_view line) {
+  EraseLiveProgress();
   // There is no other place to report this error.
   shell_.Write(Shell::kStderr, absl::StrCat("mesos: ", line, "\n"))
       .IgnoreError();
@@ -491,7 +515,9 @@ void Session::Note(absl::string_view line) {
 
 void Session::Show(const json::Value& answer,
                    const std::vector<std::string>& lines) {
-  json_ ? Print(json::ToText(answer)) : Print(lines);
+  if (json_) return Print(json::ToText(answer));
+  for (const std::string& line : lines)
+    Write(Shell::kStdout, Fitted(Shell::kStdout, line));
 }
 
 void Session::Exit(int code) {

@@ -79,7 +79,9 @@ class Session {
   // Declares a flag that may be repeated.
   void AddListFlag(std::vector<std::string>* values, const std::string& name);
   // Makes -LETTER stand for the flag `name` in this command.
-  void AddLetter(char letter, const std::string& name) { letters_[letter] = name; }
+  void AddLetter(char letter, const std::string& name) {
+    letters_[letter] = name;
+  }
 
   // Sets the flags, finds the servers and returns the words. Ends the process
   // for --help and for a wrong command line. Precedes everything below.

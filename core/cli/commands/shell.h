@@ -101,6 +101,8 @@ class Shell {
   // Reads a line without showing it, if standard input is a terminal.
   virtual std::optional<std::string> PromptForSecret() = 0;
   virtual bool IsInteractive() { return false; }
+  // The width of the terminal at `fd`, or 0 if a program may read that output.
+  virtual size_t Columns(int /*fd*/) { return 0; }
   // Asks a question that takes yes or no, if a user is at the terminal.
   virtual std::optional<bool> Confirm(absl::string_view /*question*/) {
     return std::nullopt;

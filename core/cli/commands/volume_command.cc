@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/cli/table.h"
@@ -29,10 +30,12 @@ constexpr char kVolumeUsage[] =
 
 A named volume has a NAME such as /shop/pgdata, and stays until it is deleted.
 A deleted one, and the persistent volumes of a deleted APP, are kept, by default
-for a week.
+for a week. In a project's directory, NAME may be that in its Compose file.
+Docker's verbs rm and inspect stand for delete and show.
 
   list [GROUP]      lists the volumes, with their hosts, usage and states;
                     with --deleted, also the named ones that were deleted
+  ls [GROUP]        the same, by default for the project of this directory
   show APP|NAME     shows a named volume, or each volume of an app or a pod
   create NAME       creates a named volume on --host; an app creates its own,
                     but a job does not
@@ -353,6 +356,26 @@ void CreateVolume(Session& session, const std::string& name,
       "this release");
 }
 
+// Docker's verbs.
+std::string VolumeVerb(const std::string& word) {
+  return word == "ls"        ? "list"
+         : word == "rm"      ? "delete"
+         : word == "inspect" ? "show"
+                             : word;
+}
+
+// Scripts rely on 'list' for the volumes of all projects.
+std::string VolumeSubject(Session& session,
+                          const std::vector<std::string>& words) {
+  if (words.size() > 1) {
+    return marathon::ResolveId(
+        words[0] == "create" ? words[1] : ExpandVolumeName(session, words[1]));
+  }
+  return words[0] == "ls" && RequiredNames(session) == 0
+             ? NameOrLocalProject(session, {})
+             : marathon::ResolveId("");
+}
+
 void AllowEmptyVolumes(Session& session, const std::string& id) {
   const bool all = id == marathon::kRootId;
   session.Show(session.Check(session.Marathon(
@@ -389,7 +412,7 @@ void RunVolumeCommand(Session& session) {
   const std::vector<std::string> words =
       session.Parse({ChangeFlags::Usage(kVolumeUsage).c_str(), 1, 2});
   const DeployOptions& options = change.options();
-  const std::string& verb = words.front();
+  const std::string verb = VolumeVerb(words.front());
   const bool restores = verb == "restore";
   const bool deletes = verb == "delete";
   if (((flags.copy || flags.kind || flags.purge) && !deletes) ||
@@ -402,7 +425,7 @@ void RunVolumeCommand(Session& session) {
   }
   if (flags.host.has_value() != (verb == "create"))
     session.FailUsage("create, and only create, needs --host");
-  const std::string id = marathon::ResolveId(words.size() > 1 ? words[1] : "");
+  const std::string id = VolumeSubject(session, words);
   if (verb == "list") return ListVolumes(session, id, flags.deleted);
   if (verb == "allow-empty" && words.size() == 1)
     return AllowEmptyVolumes(session, id);

@@ -13,11 +13,20 @@ namespace {
 // Returns true if the last flag takes the next argument as its value.
 absl::StatusOr<bool> AddShortFlags(const std::string& argument,
                                    const std::set<std::string>& with_value,
+                                   std::map<char, std::string> names,
                                    Arguments& out) {
-  const std::map<char, std::string> names = {
-      {'T', "piped"},  {'a', "a"},    {'d', "detach"},      {'e', "env"},
-      {'f', "follow"}, {'h', "help"}, {'i', "interactive"}, {'n', "tail"},
-      {'t', "tty"},    {'u', "user"}, {'v', "volumes"},     {'w', "workdir"}};
+  names.insert({{'T', "piped"},
+                {'a', "a"},
+                {'d', "detach"},
+                {'e', "env"},
+                {'f', "follow"},
+                {'h', "help"},
+                {'i', "interactive"},
+                {'n', "tail"},
+                {'t', "tty"},
+                {'u', "user"},
+                {'v', "volumes"},
+                {'w', "workdir"}});
   for (size_t i = 1; i < argument.size(); ++i) {
     const auto name = names.find(argument[i]);
     if (name == names.end())
@@ -46,6 +55,13 @@ std::string WithUnderscores(std::string flag) {
 absl::StatusOr<Arguments> SplitArguments(
     const std::vector<std::string>& arguments,
     const std::set<std::string>& with_value, bool flags_first) {
+  return SplitArguments(arguments, with_value, flags_first, {});
+}
+
+absl::StatusOr<Arguments> SplitArguments(
+    const std::vector<std::string>& arguments,
+    const std::set<std::string>& with_value, bool flags_first,
+    const std::map<char, std::string>& letters) {
   Arguments out;
   bool only_words = false;
   for (size_t i = 0; i < arguments.size(); ++i) {
@@ -66,7 +82,7 @@ absl::StatusOr<Arguments> SplitArguments(
       }
     } else {
       ASSIGN_OR_RETURN(const bool takes_next,
-                       AddShortFlags(argument, with_value, out));
+                       AddShortFlags(argument, with_value, letters, out));
       if (takes_next && i + 1 < arguments.size())
         absl::StrAppend(&out.flags.back(), "=", arguments[++i]);
     }

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_CLI_SETUP_ARGUMENTS_H_
 #define QUORATE_CORE_CLI_SETUP_ARGUMENTS_H_
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -22,6 +23,11 @@ struct Arguments {
 absl::StatusOr<Arguments> SplitArguments(
     const std::vector<std::string>& arguments,
     const std::set<std::string>& with_value, bool flags_first);
+// `letters` has the flags for which a command takes other letters.
+absl::StatusOr<Arguments> SplitArguments(
+    const std::vector<std::string>& arguments,
+    const std::set<std::string>& with_value, bool flags_first,
+    const std::map<char, std::string>& letters);
 
 }  // namespace quorate::cli
 

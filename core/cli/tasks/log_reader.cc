@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/tasks/sandbox_path.h"
 #include "core/client/sandboxes.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
@@ -17,8 +18,8 @@ using mesos::v1::agent::Call;
 constexpr uint64_t kChunkBytes = 64 << 10;  // The most that an agent returns.
 constexpr uint64_t kRoundsPerTaskCheck = 4;
 
-// From the agent's /state. If that no longer lists the executor, the result is
-// the name under which the agent serves a sandbox that is still on its disk.
+}  // namespace
+
 std::string SandboxOf(const client::AgentState& state, const FoundTask& found) {
   const mesos::v1::Task& task = found.task;
   const bool nested = found.container.has_parent();
@@ -43,8 +44,6 @@ std::string SandboxOf(const client::AgentState& state, const FoundTask& found) {
   if (!nested || !task.has_executor_id()) return sandbox;
   return absl::StrCat(sandbox, "/containers/", found.container.value());
 }
-
-}  // namespace
 
 LogReader::LogReader(io::Environment& environment, FoundTask task,
                      Options options, Callbacks callbacks)

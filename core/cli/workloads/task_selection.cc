@@ -131,6 +131,21 @@ absl::StatusOr<Selection> SelectTasks(const MasterState& state,
       "; add --framework=", absl::StrJoin(frameworks, " or --framework="))));
 }
 
+std::vector<TaskSummary> TasksOfOwners(
+    const MasterState& state, const std::vector<std::string>& full_names) {
+  const std::set<std::string> wanted(full_names.begin(), full_names.end());
+  std::vector<TaskSummary> found;
+  const auto& tasks = state.get_tasks();
+  for (const auto* list :
+       {&tasks.completed_tasks(), &tasks.unreachable_tasks(), &tasks.tasks()}) {
+    for (const Task& task : *list) {
+      if (wanted.contains(OriginOf(task.task_id().value()).owner))
+        found.push_back(Summarize(state, task));
+    }
+  }
+  return found;
+}
+
 std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,
                                        const json::Value& summary) {
   std::vector<TaskSummary> tasks;

@@ -53,6 +53,11 @@ struct Selection {
 absl::StatusOr<Selection> SelectTasks(
     const mesos::v1::master::Response::GetState& state, const TaskQuery& query);
 
+// All tasks of these apps, pods and jobs.
+std::vector<TaskSummary> TasksOfOwners(
+    const mesos::v1::master::Response::GetState& state,
+    const std::vector<std::string>& full_names);
+
 // `answer` is the checked one of an app's /tasks, a pod's ::status or a job's
 // /runs. `summary` may have a `lastTaskFailure`.
 std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,

@@ -8,12 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/event_views.h"
 #include "core/client/refusal.h"
 #include "core/history/event.h"
 #include "core/json/copy.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/version.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/names.h"
 
@@ -30,6 +32,8 @@ is an app, a pod, a group, a job, host:HOST, or a subject such as user:USER.
   --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
   --limit=LINES     shows the latest LINES lines (200; at most 10000)
   --tasks           lists each task that has ended, and nothing else
+  --all             on a terminal, overrides the default NAME, which is the
+                    project of this directory
 )";
 
 constexpr uint64_t kMaxEventLines = 10000;
@@ -145,6 +149,24 @@ void NameHostsOfEvent(Session& session, client::PastEvent& event) {
     event.name = history::kHostPrefix + session.HostName(std::string(name));
 }
 
+// Empty for all events. Scripts get those wherever they run.
+std::string ParseSubjectOfEvents(Session& session) {
+  bool all = false;
+  session.AddFlag(&all, "all");
+  const std::vector<std::string> words = session.Parse({kEventsUsage, 0, 1});
+  if (all && !words.empty()) session.FailUsage("--all takes no NAME");
+  if (!words.empty()) {
+    return ExpandServiceName(
+        session, cli::commands::ServiceIfReplica(session, words.front()));
+  }
+  if (all || !session.ShowsToPerson() ||
+      cli::commands::RequiredNames(session) > 0)
+    return "";
+  std::string project = cli::commands::NameOrLocalProject(session, words);
+  session.Note("these are the events of " + project + "; --all shows all");
+  return project;
+}
+
 // A misspelt name must not look like a quiet night.
 void FailIfUnknown(Session& session, const std::string& name) {
   if (name.empty() || name == "/" ||
@@ -171,9 +193,7 @@ void ShowEvents(Session& session) {
   session.AddFlag(&since, "since");
   session.AddFlag(&limit, "limit");
   session.AddFlag(&tasks, "tasks");
-  const std::vector<std::string> words = session.Parse({kEventsUsage, 0, 1});
-  const std::string name =
-      words.empty() ? "" : ExpandServiceName(session, words.front());
+  const std::string name = ParseSubjectOfEvents(session);
   if (limit == 0 || limit > kMaxEventLines)
     session.FailUsage(absl::StrCat("--limit is from 1 to ", kMaxEventLines));
   std::string parameters =
@@ -206,6 +226,61 @@ void ShowEvents(Session& session) {
   }
   if (!all.error.ok())
     session.Fail(absl::StrCat("the list is incomplete: ", all.error.message()));
+}
+
+TimeRange::TimeRange(Session& session) : session_(session) {
+  session.AddFlag(&since_, "since");
+  session.AddFlag(&until_, "until");
+}
+
+void TimeRange::Resolve() {
+  const auto parse = [this, now = absl::Now()](const char* flag,
+                                               const std::string& text) {
+    const auto time = cli::ParseSince(text, now, absl::LocalTimeZone());
+    if (!time.ok())
+      session_.FailUsage(absl::StrCat(
+          flag, absl::StripPrefix(time.status().message(), "--since")));
+    return std::max<int64_t>(absl::ToUnixMillis(*time), 0);
+  };
+  if (since_) since_ms = parse("--since", *since_);
+  if (until_) until_ms = parse("--until", *until_);
+  if (since_ms && until_ms && *until_ms <= *since_ms)
+    session_.FailUsage("--until must be later than --since");
+}
+
+void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
+                  int64_t since_ms, std::vector<cli::TaskSummary>& tasks) {
+  const std::set<std::string> wanted(full_names.begin(), full_names.end());
+  // One request covers all services of a project.
+  std::set<std::string> groups;
+  for (const std::string& name : wanted) {
+    groups.insert(wanted.size() > 1 && cli::MayBeApp(name)
+                      ? std::string(marathon::ParentId(name))
+                      : name);
+  }
+  std::set<std::string> known;
+  for (const cli::TaskSummary& task : tasks) known.insert(task.id);
+  for (const std::string& group : groups) {
+    const MergedHistory all = FetchHistory(
+        session, group,
+        absl::StrCat("&tasks=true&limit=", kMaxEventLines, "&since=",
+                     http::PercentEncode(
+                         absl::FormatTime(absl::FromUnixMillis(since_ms)))));
+    if (!all.error.ok()) {
+      session.Note(absl::StrCat("instances that have ended may be missing: ",
+                                all.error.message()));
+    }
+    for (const client::PastEvent& end : all.events) {
+      if (!wanted.contains(end.name) || !known.insert(end.task_id).second)
+        continue;
+      const auto time = marathon::ParseTimestamp(end.last);
+      tasks.push_back({.id = end.task_id,
+                       .host = end.hosts.empty() ? "" : end.hosts.back(),
+                       .state = mesos::v1::TASK_GONE,
+                       .message = end.message,
+                       .time = time ? io::ToUnixSeconds(*time) : 0});
+    }
+  }
 }
 
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(

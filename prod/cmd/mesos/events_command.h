@@ -3,15 +3,40 @@
 #ifndef QUORATE_PROD_CMD_MESOS_EVENTS_COMMAND_H_
 #define QUORATE_PROD_CMD_MESOS_EVENTS_COMMAND_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/cli/workloads/task_selection.h"
 #include "core/client/events.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
 
 void ShowEvents(Session& session);
+
+// The flags --since and --until.
+class TimeRange {
+ public:
+  // This object outlives session.Parse(), which Resolve follows.
+  explicit TimeRange(Session& session);
+  void Resolve();
+
+  // Since 1970.
+  std::optional<int64_t> since_ms;
+  std::optional<int64_t> until_ms;
+
+ private:
+  Session& session_;
+  std::optional<std::string> since_;
+  std::optional<std::string> until_;
+};
+
+// Adds to `tasks` the other tasks of these apps and jobs that have ended since
+// `since_ms`. Says so if the history cannot be read.
+void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
+                  int64_t since_ms, std::vector<cli::TaskSummary>& tasks);
 
 // The ended tasks in the history of an app, a pod or a job, which may have been
 // deleted, oldest first. NotFound if there is none.

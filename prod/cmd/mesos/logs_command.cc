@@ -1,7 +1,5 @@
 #include "prod/cmd/mesos/logs_command.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -14,35 +12,48 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/project_commands.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
+#include "core/cli/tasks/log_merger.h"
 #include "core/cli/tasks/log_reader.h"
 #include "core/cli/workloads/event_views.h"
-#include "core/cli/workloads/line_splitter.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/client/refusal.h"
-#include "core/marathon/json/object.h"
+#include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
+#include "core/wire/project_jobs/names.h"
+#include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
 #include "prod/cmd/mesos/events_command.h"
+#include "prod/cmd/mesos/logs_output.h"
 #include "prod/cmd/mesos/names.h"
 
 namespace quorate::prod {
 namespace {
 
-constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] [NAME]
+constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] [NAME...]
        mesos logs [flags] --previous NAME [TASK]
 
 Copies the stdout and stderr of an app, a pod, a job or a task to standard
 output and standard error. That is the output of each instance and of a recent
-failure, or of a job's last run. Lines begin with their instance and host if
-there may be several. With --json, each line is an object.
-NAME may also be a Compose project, and is by default that of this directory.
+failure, or of a job's last run. Lines are merged by their times, and begin with
+their instance and host if there may be several. With --json, each line is an
+object. NAME may also be a replica or a Compose project, and is by default the
+project of this directory.
 
   -f, --follow      goes on, also with instances that start later; for a task,
                     until it has ended
+  -t, --timestamps  shows the time of each line
+  --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
+  --until=TIME      only the lines before then
+  --search=TEXT     only the lines that contain TEXT, in either case; like
+                    --since and --until, it includes instances that have ended
   --previous        the task that has ended last, or the TASK of 'mesos events'
   --host=HOST       with --previous and the whole id of a task that the history
                     no longer has: where it ran, as HOST or HOST/AGENT_ID
@@ -59,23 +70,53 @@ bool IsStarting(const cli::TaskSummary& task) {
          task.state == mesos::v1::TASK_STARTING;
 }
 
+// The service of a project's job, or else `owner`.
+std::string ServiceOfOwner(const std::string& owner) {
+  const std::string service =
+      wire::ServiceOfJob(absl::StripPrefix(owner, cli::kJobPrefix));
+  return service.empty() ? owner : service;
+}
+
+// Without a location, only Marathon can tell.
+bool MayBeOfScheduledService(const cli::TaskSummary& task) {
+  return task.has_ended() &&
+         (!task.location ||
+          std::ranges::any_of(task.location->task.labels().labels(),
+                              [](const mesos::v1::Label& label) {
+                                return label.key() == marathon::kScheduleLabel;
+                              }));
+}
+
 // Finds tasks at the masters or, for a user without rights there, at Marathon
 // and Chronos, and copies their output.
 class LogsCommand {
  public:
-  explicit LogsCommand(Session& session) : session_(session) {
+  explicit LogsCommand(Session& session) : session_(session), range_(session) {
     session.AddFlag(&follow_, "follow");
     session.AddFlag(&tail_, "tail");
     session.AddFlag(&container_, "container");
     session.AddFlag(&query_.framework, "framework");
     session.AddFlag(&previous_, "previous");
     session.AddFlag(&host_, "host");
-    const std::vector<std::string> words =
-        session.Parse({kLogsUsage, cli::commands::RequiredNames(session), 2});
+    session.AddFlag(&timestamps_, "timestamps");
+    session.AddLetter('t', "timestamps");
+    session.AddFlag(&search_, "search");
+    words_ = session.Parse(
+        {kLogsUsage, cli::commands::RequiredNames(session), SIZE_MAX});
+    const std::vector<std::string>& words = words_;
+    range_.Resolve();
     query_.task = cli::commands::NameOrLocalProject(session, words);
     if (words.size() > 1) ended_task_ = words[1];
-    if (words.size() > 1 && !previous_)
-      session.FailUsage("too many arguments; only --previous takes a TASK");
+    if (words.size() > 2 && previous_)
+      session.FailUsage(
+          "too many arguments; --previous takes a NAME and a TASK");
+    if (words.size() > 1 && !previous_ &&
+        !(container_ + query_.framework).empty())
+      session.FailUsage("--container and --framework take only one NAME");
+    if (follow_ && range_.until_ms)
+      session.FailUsage("--until does not go with --follow");
+    if (search_ && (search_->empty() || search_->find('\n') != search_->npos))
+      session.FailUsage("--search takes a text within one line");
     if (previous_ && (follow_ || !query_.framework.empty()))
       session.FailUsage("--previous takes neither --follow nor --framework");
     host_ = cli::commands::HostAddress(session_, host_);
@@ -83,12 +124,21 @@ class LogsCommand {
         (!previous_ || words.size() > 1 || !container_.empty() ||
          cli::OriginOf(query_.task).owner.empty()))
       session.FailUsage("write --previous --host=HOST and a task's whole id");
+    output_.emplace(session, timestamps_);
+    merger_.emplace(
+        session.clock(),
+        cli::LogMerger::Options{follow_, range_.since_ms, range_.until_ms,
+                                search_.value_or(""), session.timeout()},
+        cli::LogMerger::Callbacks{[this] { output_->Flush(); },
+                                  [this](const auto& host) { OnLate(host); }});
   }
 
   void Run() {
     if (!host_.empty())
       return CopyEnded({{.hosts = {host_}, .task_id = query_.task}});
     if (previous_) return CopyEnded(session_.Check(SelectEnded()));
+    if (words_.size() > 1)
+      return CopyServices(cli::commands::FindServices(session_, words_));
     absl::StatusOr<cli::Selection> current = Select();
     // Only the history has a task that the masters have forgotten.
     if (absl::IsNotFound(current.status()) && query_.framework.empty() &&
@@ -97,15 +147,25 @@ class LogsCommand {
         return CopyEnded(*ended);
     }
     if (absl::IsNotFound(current.status()) && query_.framework.empty() &&
-        container_.empty())
-      return CopyProject(cli::commands::FindProjectInstead(
-          session_, query_.task, current.status()));
-    const cli::Selection selection = session_.Check(std::move(current));
-    const std::vector<cli::TaskSummary> tasks =
-        cli::TasksToLog(selection, session_.loop().WallNow());
+        container_.empty()) {
+      if (cli::commands::FindReplica(session_, query_.task))
+        return CopyServices(
+            cli::commands::FindServices(session_, {query_.task}));
+      cli::commands::Services services;
+      const client::Project project = cli::commands::FindProjectInstead(
+          session_, query_.task, current.status());
+      services.Add(project);
+      owner_ = project.id;
+      return CopyServices(std::move(services));
+    }
+    cli::Selection selection = session_.Check(std::move(current));
+    ReplaceServiceByItsJob(selection);
     owner_ = selection.owner;
     if (!owner_.empty()) query_.task = owner_;
-    if (tasks.empty() && !follow_) {
+    const std::vector<cli::TaskSummary> tasks =
+        owner_.empty() ? selection.tasks
+                       : FirstTasks({owner_}, selection.tasks);
+    if (tasks.empty() && !follow_ && !range_.since_ms) {
       session_.Fail(container_.empty()
                         ? absl::StrCat(owner_, " has no task yet; 'mesos why ",
                                        owner_, "' tells why")
@@ -117,53 +177,112 @@ class LogsCommand {
   }
 
  private:
-  void CopyProject(const client::Project& project) {
-    owner_ = project.id;
-    services_ = project.services;
-    prefixes_ = true;
-    const cli::Selection all = session_.Check(SelectServices());
-    std::vector<cli::TaskSummary> tasks;
-    for (const std::string& id : services_) {
-      cli::Selection own = all;
-      std::erase_if(own.tasks, [&](const auto& task) {
-        return cli::OriginOf(task.id).owner != id;
+  bool filters() const { return range_.since_ms || range_.until_ms || search_; }
+
+  void ReplaceServiceByItsJob(cli::Selection& selection) {
+    if (!selection.owner.starts_with('/') ||
+        !std::ranges::all_of(selection.tasks, MayBeOfScheduledService))
+      return;
+    const auto app = FindWorkload(session_, selection.owner);
+    if (!app.ok()) return;
+    const cli::Workload job = cli::commands::RunsOf(session_, *app);
+    if (!job.is_job()) return;
+    query_.task = job.FullName();
+    uses_masters_ = false;
+    selection = session_.Check(Select());
+  }
+
+  // The tasks to begin with, of those that the owners `names` have.
+  std::vector<cli::TaskSummary> FirstTasks(
+      const std::vector<std::string>& names,
+      std::vector<cli::TaskSummary> all) {
+    if (filters()) {
+      const int64_t since_ms = range_.since_ms.value_or(0);
+      if (query_.framework.empty() &&
+          (session_.FindMarathon() || session_.FindChronos()))
+        AddPastTasks(session_, names, since_ms, all);
+      std::erase_if(all, [&](const cli::TaskSummary& task) {
+        return (task.has_ended() && task.time > 0 &&
+                task.time * 1000 < since_ms) ||
+               !services_.Includes(task) ||
+               (!container_.empty() &&
+                cli::OriginOf(task.id).container != container_);
       });
+      return all;
+    }
+    std::map<std::string, cli::Selection> by_owner;
+    for (cli::TaskSummary& task : all)
+      by_owner[cli::OriginOf(task.id).owner].tasks.push_back(std::move(task));
+    std::vector<cli::TaskSummary> tasks;
+    for (auto& [owner, own] : by_owner) {
+      own.owner = owner;
       std::ranges::copy(cli::TasksToLog(own, session_.loop().WallNow()),
                         std::back_inserter(tasks));
     }
-    if (tasks.empty() && !follow_)
-      session_.Fail(owner_ + " has no task yet; see 'mesos ps'");
+    return tasks;
+  }
+
+  void CopyServices(cli::commands::Services services) {
+    services_ = std::move(services);
+    if (owner_.empty()) owner_ = absl::StrJoin(words_, " ");
+    prefixes_ = true;
+    const cli::Selection all = session_.Check(SelectServices());
+    const std::vector<cli::TaskSummary> tasks =
+        FirstTasks(services_.names, all.tasks);
+    if (tasks.empty() && !follow_ && !range_.since_ms)
+      session_.Fail(cli::Printable(owner_) +
+                    " has no task yet; see 'mesos ps'");
+    for (const std::string& name : services_.names)
+      groups_.emplace(marathon::ParentId(ServiceOfOwner(name)));
     CopyTasks(tasks, all);
   }
 
-  // Marathon is asked about the services whose tasks the masters do not show.
+  // The frameworks are asked about the services whose tasks the masters do not
+  // show.
   absl::StatusOr<cli::Selection> SelectServices() {
     const cli::State state = session_.HasMaster()
                                  ? FetchState(session_).value_or(cli::State())
                                  : cli::State();
-    cli::Selection all = {owner_};
-    for (const std::string& id : services_) {
-      absl::StatusOr<cli::Selection> own =
-          cli::SelectTasks(state, {.task = id});
-      uses_frameworks_ |= !own.ok();
-      if (!own.ok()) own = SelectAtFrameworks(session_, id);
-      if (absl::IsNotFound(own.status()))
-        continue;  // It was deleted meanwhile.
-      if (!own.ok()) return own;
-      all.tasks.insert(all.tasks.end(), own->tasks.begin(), own->tasks.end());
+    cli::Selection all = {owner_, cli::TasksOfOwners(state, services_.names)};
+    std::set<std::string> shown;
+    for (const cli::TaskSummary& task : all.tasks)
+      shown.insert(cli::OriginOf(task.id).owner);
+    std::vector<std::string> apps;
+    std::vector<std::string> jobs;
+    for (const std::string& name : services_.names) {
+      if (!shown.contains(name))
+        (cli::MayBeApp(name) ? apps : jobs).push_back(name);
     }
+    uses_frameworks_ |= !apps.empty() || !jobs.empty();
+    for (const auto* names : {&apps, &jobs}) {
+      const auto tasks = cli::commands::TasksAtFrameworks(session_, *names);
+      if (tasks.ok()) {
+        all.tasks.insert(all.tasks.end(), tasks->begin(), tasks->end());
+      } else if (names == &apps) {
+        return tasks.status();
+      } else if (seen_.empty()) {
+        ++failures_;
+        session_.Note(absl::StrCat("the runs of jobs are missing: ",
+                                   tasks.status().message()));
+      }
+    }
+    for (auto& [service, replica] : services_.replicas) {
+      if (const auto now = cli::commands::FindReplica(session_, replica.name))
+        replica = *now;
+    }
+    std::erase_if(all.tasks, [this](const auto& task) {
+      return !services_.Includes(task);
+    });
     return all;
   }
 
   // `tasks` are those of `selection` to begin with.
   void CopyTasks(const std::vector<cli::TaskSummary>& tasks,
                  const cli::Selection& selection) {
-    for (const cli::TaskSummary& task : tasks) {
-      Start(task, tail_);
-      while (!follow_ && Reap()) {
-        session_.loop().RunOnce();
-        RenewTickets();
-      }
+    for (const cli::TaskSummary& task : tasks) Start(task, tail_);
+    while (Reap() && !follow_) {
+      session_.loop().RunOnce();
+      RenewTickets();
     }
     // A prefix may come to match other tasks.
     if (owner_.empty() && !tasks.empty()) query_.task = tasks.front().id;
@@ -178,16 +297,17 @@ class LogsCommand {
 
   struct Copy {
     cli::TaskSummary task;
-    std::string label;  // For the prefix of its lines.
+    LogsOutput::Origin origin;
     std::optional<uint64_t> tail;
+    // A server of 3.2 or earlier has only plain files, which `reader` copies.
+    bool is_plain = false;
     std::optional<cli::LogReader> reader;
-    cli::LineSplitter lines[2];  // Of stdout and stderr.
     bool has_output = false;
     std::optional<absl::Status> result;
   };
 
   absl::StatusOr<cli::Selection> Select() {
-    if (!services_.empty()) return SelectServices();
+    if (!services_.names.empty()) return SelectServices();
     absl::StatusOr<cli::Selection> selection = absl::NotFoundError("");
     if (!uses_frameworks_ && session_.HasMaster()) {
       const absl::StatusOr<cli::State> state = FetchState(session_);
@@ -223,10 +343,16 @@ class LogsCommand {
 
   absl::StatusOr<std::vector<client::PastEvent>> SelectEnded() {
     const std::string owner = cli::OriginOf(query_.task).owner;
-    const std::string& name = owner.empty() ? query_.task : owner;
+    const auto replica = cli::commands::FindReplica(session_, query_.task);
+    const std::string& name = replica         ? replica->service
+                              : owner.empty() ? query_.task
+                                              : owner;
     auto ended = FetchEndedTasks(session_, name);
     if (!ended.ok()) return ended;
-    std::erase_if(*ended, [this](const client::PastEvent& each) {
+    std::erase_if(*ended, [&](const client::PastEvent& each) {
+      if (replica && !replica->shares_host &&
+          std::ranges::count(each.hosts, replica->host) == 0)
+        return true;
       return !container_.empty() &&
              cli::OriginOf(each.task_id).container != container_;
     });
@@ -255,8 +381,8 @@ class LogsCommand {
             " ended at ", end.last, " (", end.kind, "): ", end.message)));
       }
       Read(copy);
-      while (Reap()) session_.loop().RunOnce();
     }
+    while (Reap()) session_.loop().RunOnce();
     if (failures_ > 0) session_.Exit(Session::kError);
   }
 
@@ -264,20 +390,24 @@ class LogsCommand {
   // last ones serve.
   void RenewTickets() {
     for (Copy& copy : copies_) {
-      if (!copy.reader || !copy.task.location) continue;
+      if (copy.result || !copy.task.location) continue;
       AgentLogin& login = logins_.at(copy.task.agent_id);
       if (login.due()) {
         const absl::Status renewed = login.Renew();
         if (client::IsDenied(renewed)) session_.Fail(renewed.message());
         if (absl::IsUnavailable(renewed)) return;
       }
-      copy.reader->set_authorization(login.authorization());
+      if (copy.reader) copy.reader->set_authorization(login.authorization());
     }
   }
 
   void Start(const cli::TaskSummary& task, std::optional<uint64_t> tail) {
     if ((follow_ && IsStarting(task)) || !seen_.insert(task.id).second) return;
-    if (!owner_.empty() || task.id != query_.task)
+    // A person sees in the prefixes which instances there are.
+    const bool is_evident = prefixes_ && session_.ShowsToPerson() &&
+                            task.state == mesos::v1::TASK_RUNNING;
+    if ((!owner_.empty() || task.id != query_.task) && !is_evident &&
+        !filters())
       session_.Note(cli::commands::TaskSentence(session_, task));
     Copy& copy = copies_.emplace_back();
     copy.task = task;
@@ -285,46 +415,87 @@ class LogsCommand {
     Read(copy);
   }
 
+  // "[web 1a2b3c4d node7] ".
+  std::string PrefixOf(cli::TaskSummary task) {
+    if (!prefixes_ || session_.json()) return "";
+    task.host = session_.HostName(task.host);
+    std::string service = ServiceOfOwner(cli::OriginOf(task.id).owner);
+    if (groups_.size() == 1) service.erase(0, service.rfind('/') + 1);
+    return absl::StrCat("[",
+                        groups_.empty() ? "" : cli::Printable(service) + " ",
+                        task.Label(), "] ");
+  }
+
+  // A failure is remembered until the next attempt is due.
+  absl::StatusOr<AgentLogin*> LogInAt(const std::string& agent_id) {
+    AgentLogin& login = logins_
+                            .try_emplace(agent_id, session_,
+                                         "/tickets/logs?agent_id=" +
+                                             http::PercentEncode(agent_id))
+                            .first->second;
+    if (login.due()) login_errors_[agent_id] = login.Renew();
+    if (login.authorization().empty()) RETURN_IF_ERROR(login_errors_[agent_id]);
+    return &login;
+  }
+
   // Reads from the agent if its address is known, and else through a framework.
   void Read(Copy& copy) {
     const cli::TaskSummary& task = copy.task;
-    if (prefixes_ && !session_.json()) {
-      cli::TaskSummary named = task;
-      named.host = session_.HostName(task.host);
-      copy.label = named.Label();
-    }
-    cli::LogReader::Options options = {follow_ && !task.has_ended(), copy.tail,
-                                       session_.timeout(),
-                                       session_.authorization()};
-    const cli::LogReader::Callbacks callbacks = {
-        [this, &copy](Stream stream, absl::string_view bytes) {
-          OnOutput(copy, stream, bytes);
-        },
-        [&copy](const absl::Status& status) { copy.result = status; }};
+    copy.origin = {task.id, task.host, PrefixOf(task)};
+    const client::JoinedHost* host = session_.FindHost(task.host);
+    cli::LogMerger::Source source = {
+        .environment = &session_.environment(),
+        .host = task.host,
+        .is_silent = task.state == mesos::v1::TASK_UNREACHABLE ||
+                     (host != nullptr && (host->silent || !host->connected)),
+        .has_ended = task.has_ended(),
+        .tail = copy.tail,
+        .authorization = [this] { return session_.authorization(); },
+        .on_lines = [this, &copy](
+                        Stream stream,
+                        const auto& lines) { OnLines(copy, stream, lines); },
+        .on_done =
+            [&copy](const absl::Status& status) { copy.result = status; }};
     if (task.location) {
-      AgentLogin& login =
-          logins_
-              .try_emplace(task.agent_id, session_,
-                           "/tickets/logs?agent_id=" +
-                               http::PercentEncode(task.agent_id))
-              .first->second;
-      if (const absl::Status renewed = login.Renew(); !renewed.ok()) {
-        copy.result = renewed;
+      const absl::StatusOr<AgentLogin*> login = LogInAt(task.agent_id);
+      if (!login.ok()) {
+        copy.result = login.status();
         return;
       }
-      options.authorization = login.authorization();
-      copy.reader.emplace(session_.environment(), *task.location, options,
-                          callbacks);
+      source.place = *task.location;
+      source.authorization = [login = *login] {
+        return login->authorization();
+      };
     } else if (Session::Client* relay =
-                   uses_frameworks_ ? RelayOf(task) : nullptr) {
-      copy.reader.emplace(
-          session_.EnvironmentOf(*relay),
-          cli::LogReader::Relay{relay->server(), task.id, task.agent_id, host_},
-          options, callbacks);
+                   uses_frameworks_ || filters() ? RelayOf(task) : nullptr) {
+      source.environment = &session_.EnvironmentOf(*relay);
+      source.place =
+          cli::LogReader::Relay{relay->server(), task.id, task.agent_id, host_};
     } else {
       copy.result = absl::UnavailableError(
           "its agent is not registered with the leading master");
+      return;
     }
+    copy.is_plain ? ReadPlainFiles(copy, source)
+                  : merger_->Add(std::move(source));
+  }
+
+  void ReadPlainFiles(Copy& copy, const cli::LogMerger::Source& source) {
+    const cli::LogReader::Options options = {follow_ && !source.has_ended,
+                                             copy.tail, session_.timeout(),
+                                             source.authorization()};
+    const cli::LogReader::Callbacks callbacks = {
+        [this, &copy](Stream stream, absl::string_view bytes) {
+          copy.has_output = true;
+          output_->Add(copy.origin, stream, std::nullopt, bytes);
+          output_->Flush();
+        },
+        source.on_done};
+    std::visit(
+        [&](const auto& place) {
+          copy.reader.emplace(*source.environment, place, options, callbacks);
+        },
+        source.place);
   }
 
   Session::Client* RelayOf(const cli::TaskSummary& task) {
@@ -334,66 +505,74 @@ class LogsCommand {
                                 : session_.FindChronos();
   }
 
-  void OnOutput(Copy& copy, Stream stream, absl::string_view bytes) {
+  void OnLines(Copy& copy, Stream stream, const cli::LogMerger::Lines& lines) {
     copy.has_output = true;
-    if (!prefixes_ && !session_.json()) {
-      return session_.Write(
-          stream == Stream::kOut ? STDOUT_FILENO : STDERR_FILENO, bytes);
+    if (lines.estimated &&
+        (timestamps_ || range_.since_ms || range_.until_ms) &&
+        estimated_.insert(copy.task.id).second) {
+      output_->Flush();
+      session_.Note(cli::Printable(absl::StrCat(
+          "a file of task ", copy.task.id,
+          " has no times; all its lines have that of its last change")));
     }
-    PrintLines(copy, stream, copy.lines[stream == Stream::kErr].Feed(bytes));
+    output_->Add(copy.origin, stream, lines.time_ms, lines.data);
   }
 
-  void PrintLines(const Copy& copy, Stream stream,
-                  const std::vector<std::string>& lines) {
-    const cli::TaskSummary& task = copy.task;
-    const bool is_out = stream == Stream::kOut;
-    const std::string service =
-        services_.empty()
-            ? ""
-            : cli::OriginOf(task.id).owner.substr(owner_.size() + 1) + " ";
-    const std::string prefix = absl::StrCat("[", service, copy.label, "] ");
-    std::string text;
-    for (const std::string& line : lines) {
-      if (!session_.json()) {
-        absl::StrAppend(&text, prefix, line, "\n");
-        continue;
-      }
-      text +=
-          marathon::ObjectText([&](marathon::ObjectWriter& out) {
-            out.Put("task", task.id).Put("host", task.host);
-            out.Put("stream", is_out ? "stdout" : "stderr").Put("line", line);
-          }) +
-          "\n";
-    }
-    session_.Write(is_out || session_.json() ? STDOUT_FILENO : STDERR_FILENO,
-                   text);
+  // The names of all hosts are known by now, so HostName sends no request.
+  void OnLate(const std::string& host) {
+    if (!prefixes_) return;
+    session_.Note(cli::Printable(
+        absl::StrCat(session_.HostName(host),
+                     " does not answer; going on without its lines")));
   }
 
-  // Removes the copies that are done, and returns whether any remains.
+  // Returns false if the copy has begun again in another way.
+  bool Finish(Copy& copy) {
+    const absl::Status result = *std::exchange(copy.result, std::nullopt);
+    const bool is_old = absl::IsUnimplemented(result);
+    // The agent may refuse a user whom the masters show the task.
+    const bool is_refused = absl::IsUnknown(result) && !copy.has_output &&
+                            copy.task.location && RelayOf(copy.task) != nullptr;
+    if (is_refused) {
+      uses_frameworks_ = true;
+      uses_masters_ = false;
+      copy.task.location.reset();
+    }
+    if (is_refused || (is_old && !filters() && !timestamps_ &&
+                       !std::exchange(copy.is_plain, true))) {
+      Read(copy);
+      return false;
+    }
+    output_->EndLastLines(copy.origin);
+    output_->Flush();
+    if (result.ok()) return true;
+    // An instance that is just starting has no files yet, and those of an
+    // earlier one do not stay forever.
+    if (owner_.empty() ||
+        !(IsStarting(copy.task) ||
+          (filters() && copy.task.has_ended() && absl::IsNotFound(result))))
+      ++failures_;
+    session_.Note(cli::Printable(absl::StrCat(
+        "cannot read the output of task ", copy.task.id, ": ", result.message(),
+        " (on ", session_.HostName(copy.task.host), ")",
+        is_old ? "; upgrade the cluster, or leave out --since, --until, "
+                 "--search and --timestamps"
+               : "")));
+    return true;
+  }
+
+  // Removes the copies that are done, lets the merger go on, and returns
+  // whether any copy remains.
   bool Reap() {
-    copies_.remove_if([this](Copy& copy) {
-      if (!copy.result) return false;
-      // The agent may refuse a user whom the masters show the task.
-      if (absl::IsUnknown(*copy.result) && !copy.has_output &&
-          copy.task.location && RelayOf(copy.task) != nullptr) {
-        uses_frameworks_ = true;
-        uses_masters_ = false;
-        copy.task.location.reset();
-        copy.result.reset();
-        Read(copy);
-        return false;
-      }
-      PrintLines(copy, Stream::kOut, copy.lines[0].Flush());
-      PrintLines(copy, Stream::kErr, copy.lines[1].Flush());
-      if (!copy.result->ok()) {
-        // An instance that is just starting has no files yet.
-        if (owner_.empty() || !IsStarting(copy.task)) ++failures_;
-        session_.Note(cli::Printable(
-            absl::StrCat("cannot read the output of task ", copy.task.id, ": ",
-                         copy.result->message())));
-      }
-      return true;
-    });
+    const auto is_done = [](const Copy& copy) {
+      return copy.result.has_value();
+    };
+    do {
+      while (std::ranges::any_of(copies_, is_done))
+        copies_.remove_if(
+            [&](Copy& copy) { return copy.result && Finish(copy); });
+      merger_->Resume();
+    } while (std::ranges::any_of(copies_, is_done));
     return !copies_.empty();
   }
 
@@ -409,6 +588,8 @@ class LogsCommand {
       const io::Instant start = session_.loop().Now();
       const absl::StatusOr<cli::Selection> selection = Select();
       took = selection.ok() ? session_.loop().Now() - start : io::Duration();
+      // The masters have forgotten the one task.
+      if (owner_.empty() && absl::IsNotFound(selection.status())) OnTasks({});
       if (!std::exchange(is_failing, !selection.ok()) && is_failing) {
         session_.Note(absl::StrCat(selection.status().message(), "; retrying"));
       }
@@ -424,12 +605,19 @@ class LogsCommand {
       const bool runs = std::ranges::any_of(tasks, [&](const auto& task) {
         return task.id == copy.task.id && !task.has_ended();
       });
-      if (!runs && copy.reader) copy.reader->OnTaskEnded();
+      if (runs) continue;
+      copy.reader ? copy.reader->OnTaskEnded()
+                  : merger_->OnTaskEnded(copy.task.id);
     }
+    Reap();
   }
 
   Session& session_;
+  std::vector<std::string> words_;
   cli::TaskQuery query_;
+  TimeRange range_;
+  std::optional<std::string> search_;
+  bool timestamps_ = false;
   bool follow_ = false;
   bool previous_ = false;
   std::string ended_task_;  // The word after the name, if any.
@@ -437,15 +625,20 @@ class LogsCommand {
   std::string container_;
   std::string host_;
 
-  std::string owner_;                  // Empty for a single task.
-  std::vector<std::string> services_;  // Empty unless the owner is a project.
+  std::string owner_;                 // Empty for a single task.
+  cli::commands::Services services_;  // Empty for one app, pod, job or task.
+  std::set<std::string> groups_;      // Those of `services_`.
   // The source that has known the name is kept.
   bool uses_masters_ = false;
   bool uses_frameworks_ = false;
   bool prefixes_ = false;
   std::set<std::string> seen_;
   std::map<std::string, AgentLogin> logins_;  // By agent id.
+  std::map<std::string, absl::Status> login_errors_;
+  std::set<std::string> estimated_;  // Tasks whose lack of times was noted.
+  std::optional<LogsOutput> output_;
   std::list<Copy> copies_;
+  std::optional<cli::LogMerger> merger_;
   int failures_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "prod/cmd/mesos/session.h"
 
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -55,6 +56,14 @@ std::optional<std::string> ProcessShell::PromptForSecret() {
 // Some CI systems provide a terminal at which nobody sits.
 bool ProcessShell::IsInteractive() {
   return tcgetpgrp(kStderr) == getpgrp() && std::getenv("CI") == nullptr;
+}
+
+size_t ProcessShell::Columns(int fd) {
+  constexpr size_t kAssumed = 100;
+  winsize size = {};
+  if (std::getenv("CI") != nullptr || ioctl(fd, TIOCGWINSZ, &size) != 0)
+    return 0;
+  return size.ws_col > 0 ? size.ws_col : kAssumed;
 }
 
 std::optional<bool> ProcessShell::Confirm(absl::string_view question) {

@@ -29,6 +29,7 @@ class ProcessShell final : public cli::commands::Shell {
   absl::Status Write(int fd, absl::string_view bytes) override;
   std::optional<std::string> PromptForSecret() override;
   bool IsInteractive() override;
+  size_t Columns(int fd) override;
   std::optional<bool> Confirm(absl::string_view question) override;
   const LocalFiles& files() override { return files_; }
   absl::StatusOr<cli::compose::LoadOptions> LoadOptions() override;

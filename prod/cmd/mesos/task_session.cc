@@ -6,6 +6,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -16,8 +17,10 @@
 #include "absl/strings/str_split.h"
 #include "core/api/nested_calls.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/commands/service_names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
+#include "core/marathon/spec/labels.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
@@ -86,6 +89,53 @@ absl::StatusOr<cli::Selection> SelectToEnter(Session& session,
   return known.ok() && !known->tasks.empty() ? known : selection;
 }
 
+// Leaves only the primary, if the service has one that runs.
+void PreferPrimary(Session& session, cli::Selection& selection) {
+  const auto has_primary = [](const cli::TaskSummary& task) {
+    return !task.location ||
+           std::ranges::any_of(task.location->task.labels().labels(),
+                               [](const mesos::v1::Label& label) {
+                                 return label.key() ==
+                                        marathon::kPrimaryCheckLabel;
+                               });
+  };
+  if (selection.tasks.size() < 2 || !selection.owner.starts_with('/') ||
+      std::ranges::none_of(selection.tasks, has_primary) ||
+      session.FindMarathon() == nullptr)
+    return;
+  const auto list = cli::commands::FetchReplicas(session, selection.owner);
+  if (!list.ok()) {
+    if (absl::IsNotFound(list.status())) return;
+    return session.Note(
+        absl::StrCat("this may not be the primary: ", list.status().message()));
+  }
+  for (const client::AppReplica& replica : list->replicas) {
+    const auto task = std::ranges::find(selection.tasks, replica.task_id,
+                                        &cli::TaskSummary::id);
+    if (!replica.primary || replica.state == "unreachable" ||
+        task == selection.tasks.end() || task->state != mesos::v1::TASK_RUNNING)
+      continue;
+    selection.tasks = {*task};
+    return;
+  }
+}
+
+// Also takes the name of a replica.
+cli::Selection SelectByAnyName(Session& session, cli::TaskQuery query) {
+  absl::StatusOr<cli::Selection> selection = SelectToEnter(session, query);
+  if (selection.ok()) PreferPrimary(session, *selection);
+  const auto replica = absl::IsNotFound(selection.status())
+                           ? cli::commands::FindReplica(session, query.task)
+                           : std::nullopt;
+  if (!replica) return session.Check(std::move(selection));
+  if (replica->task_id.empty())
+    session.Fail(
+        cli::Printable(absl::StrCat(replica->name, " has no task; 'mesos why ",
+                                    replica->service, "' tells why")));
+  query.task = replica->task_id;
+  return session.Check(SelectToEnter(session, query));
+}
+
 bool IsOnSilentHost(Session& session, const cli::TaskSummary& task) {
   const client::JoinedHost* host = session.FindHost(task.host);
   return host != nullptr && (host->silent || !host->connected);
@@ -95,7 +145,7 @@ bool IsOnSilentHost(Session& session, const cli::TaskSummary& task) {
 
 cli::TaskSummary ChooseTask(Session& session, const cli::TaskQuery& query,
                             const std::string& container) {
-  cli::Selection selection = session.Check(SelectToEnter(session, query));
+  cli::Selection selection = SelectByAnyName(session, query);
   if (!container.empty()) {
     std::erase_if(selection.tasks, [&](const cli::TaskSummary& task) {
       return cli::OriginOf(task.id).container != container;

@@ -151,7 +151,8 @@ void RunVolumeCommandWithStreams(Session& session) {
   const auto words = session.Parse({kVolumeStreamUsage, 3, 3});
   const bool imports = words[0] == "import";
   request.kind = words[0];
-  request.volume = marathon::ResolveId(cli::commands::ExpandVolumeName(session, words[1]));
+  request.volume =
+      marathon::ResolveId(cli::commands::ExpandVolumeName(session, words[1]));
   if (imports ? request.stop || request.live : request.replace || request.to)
     session.FailUsage("one of the flags does not apply to " + words[0]);
   if (words[1].empty() || words[2].empty() ||

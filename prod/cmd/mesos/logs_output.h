@@ -1,0 +1,52 @@
+// Writes what `mesos logs` has read. Each stream keeps its descriptor.
+
+#ifndef QUORATE_PROD_CMD_MESOS_LOGS_OUTPUT_H_
+#define QUORATE_PROD_CMD_MESOS_LOGS_OUTPUT_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/cli/workloads/line_splitter.h"
+#include "io/stdio.h"
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+class LogsOutput {
+ public:
+  // The output of one task.
+  struct Origin {
+    std::string task_id;
+    std::string host;
+    std::string prefix;  // Of each line; may be empty.
+    struct {
+      cli::LineSplitter lines;
+      bool is_open = false;            // Its last line has no end yet.
+      std::optional<int64_t> time_ms;  // Of that line.
+    } streams[2] = {};
+  };
+
+  LogsOutput(Session& session, bool timestamps)
+      : session_(session), timestamps_(timestamps) {}
+
+  // These two only collect text.
+  void Add(Origin& origin, io::Stdio::Stream stream,
+           std::optional<int64_t> time_ms, absl::string_view bytes);
+  void EndLastLines(Origin& origin);
+  void Flush();
+
+ private:
+  void AddLine(const Origin& origin, bool is_error,
+               std::optional<int64_t> time_ms, const std::string& line);
+  std::string& BufferOf(bool is_error);
+
+  Session& session_;
+  const bool timestamps_;
+  std::string buffer_;
+  bool buffer_is_error_ = false;
+};
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_LOGS_OUTPUT_H_

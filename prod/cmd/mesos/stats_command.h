@@ -1,0 +1,14 @@
+// `mesos stats`.
+
+#ifndef QUORATE_PROD_CMD_MESOS_STATS_COMMAND_H_
+#define QUORATE_PROD_CMD_MESOS_STATS_COMMAND_H_
+
+#include "prod/cmd/mesos/session.h"
+
+namespace quorate::prod {
+
+void ShowStats(Session& session);
+
+}  // namespace quorate::prod
+
+#endif  // QUORATE_PROD_CMD_MESOS_STATS_COMMAND_H_
