@@ -10,8 +10,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/crypto/secret.h"
 #include "core/hosts/calls.h"
 #include "core/hosts/joiner.h"
+#include "core/http/tunnel.h"
 #include "core/master/host_operations/operation_store.h"
 #include "core/registry/registrar.h"
 #include "scenarios/scenario.h"
@@ -32,6 +35,57 @@ using std::chrono::days;
 
 bool IsRefused(const absl::StatusOr<hosts::Files>& joined, const char* reason) {
   return absl::StrContains(joined.status().message(), reason);
+}
+
+// `client` asks `master` for a tunnel.
+absl::Status OpenTunnel(JoinedHost& client, JoinedHost& master,
+                        const io::Endpoint& to,
+                        const char* password = "password") {
+  return client.Run([&](sim::Process& process, const JoinedHost::Done& done) {
+    const auto tunnels = std::make_shared<http::TunnelNetwork>(
+        process.clock(), process.network(),
+        http::TunnelNetwork::Options{
+            {{master.ip(), hosts::kMasterPort}}, [password] {
+              return auth::BasicAuthorization({"guest", password});
+            }});
+    return sim::MakeWith<std::unique_ptr<io::Connector>>(
+        tunnels, tunnels->Connect(
+                     to, 10s, [done](auto result) { done(result.status()); }));
+  });
+}
+
+// Each master leads a user to every member's agent, and to no other port.
+void ExpectTunnels(sim::World& world, JoinedCluster& c) {
+  JoinedHost& client = c.NewHost();
+  for (JoinedHost* master : c.Masters()) {
+    for (JoinedHost* member : c.members()) {
+      c.Repeat("a tunnel opens", [&] {
+        return OpenTunnel(client, *master, {member->ip(), 5051});
+      });
+    }
+    for (const io::Endpoint& to :
+         {io::Endpoint{master->ip(), 22}, io::Endpoint{client.ip(), 5051}}) {
+      const absl::Status opened = OpenTunnel(client, *master, to);
+      if (!absl::IsPermissionDenied(opened))
+        world.Fail(absl::StrCat("a tunnel to ", to.ToString(), " gives ",
+                                opened.ToString()));
+    }
+  }
+}
+
+SCENARIO(Hosts, EveryMasterOpensTunnelsForUsers) {
+  JoinedCluster c(world);
+  c.Add(Role::kMaster);
+  JoinedHost& agent = c.Add(Role::kAgent);
+  c.AwaitHealthy();
+  ExpectTunnels(world, c);
+  JoinedHost& client = c.NewHost();
+  JoinedHost& master = *c.Masters().front();
+  const io::Endpoint to = {agent.ip(), 5051};
+  EXPECT_NOW(absl::IsUnauthenticated(OpenTunnel(client, master, to, "wrong")));
+  c.Remove(agent);
+  world.RunFor(10s);
+  EXPECT_NOW(absl::IsPermissionDenied(OpenTunnel(client, master, to)));
 }
 
 // A join needs a valid token of this cluster and a correct clock. A host that
@@ -475,6 +529,7 @@ void RunHostSwarm(sim::World& world, const sim::Plan& plan) {
         std::exchange(removed, RunHostRound(world, plan, c, *random));
     if (earlier != nullptr) earlier->LosePower();
   }
+  if (!world.failure()) ExpectTunnels(world, c);
 }
 
 const Registration host_swarm({"Swarm.Hosts", nullptr, DrawHostPlan,
