@@ -11,6 +11,7 @@
 #include "core/cli/disagreements.h"
 #include "core/cli/survey.h"
 #include "core/cli/table.h"
+#include "core/cli/terminal.h"
 #include "core/cli/views.h"
 #include "core/http/server.h"
 #include "core/http/testing/fakes.h"
@@ -22,6 +23,18 @@ using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
+
+TEST(Terminal, LinesFitAndCommandsStayWhole) {
+  EXPECT_EQ(FitToColumns("/web  waits for a host with enough memory", 32),
+            "/web  waits for a host with\n      enough memory\n");
+  EXPECT_EQ(FitToColumns("to see the reason, run 'mesos why /web' now", 32),
+            "to see the reason, run\n    'mesos why /web' now\n");
+  EXPECT_EQ(FitToColumns("  mesos join --token=abc host1", 16),
+            "  mesos join --token=abc host1\n");
+  EXPECT_EQ(FitToColumns("a@sha256:" + std::string(64, 'f') + " b", 32),
+            "a@sha256:ffffffffffff b\n");
+  EXPECT_EQ(ShortImageName("host:5000/shop/web:3@sha256:ff"), "web:3");
+}
 
 std::string Joined(const Lines& lines) { return absl::StrJoin(lines, "\n"); }
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/agent/command_tasks/stand_in_keeper.h"
+#include "scenarios/agent/output_and_usage.h"
 #include "scenarios/agent/task_outcomes.h"
 #include "scenarios/scenario.h"
 #include "sim/swarm/plan.h"
@@ -62,6 +63,8 @@ class AgentSwarm {
       world_.Fail("tasks or containers are left");
     outcomes_.Verify();
     if (collects) AwaitCollection();
+    if (!world_.failure()) CheckMergedLogs(w_, *random_);
+    if (!world_.failure()) CheckUsageHistory(w_);
   }
 
  private:
