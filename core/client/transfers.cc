@@ -21,6 +21,8 @@ void Transfer::Read(const Field& in) {
   in.Optional("newVolumes", new_volumes);
   in.Optional("undoneBy", undone_by);
   in.Optional("pausedSeconds", paused_seconds);
+  in.Optional("service", service);
+  in.Optional("keptForGood", kept_for_good);
 }
 
 void VolumeBackups::Read(const Field& in) {
@@ -35,6 +37,8 @@ void VolumeBackups::Read(const Field& in) {
   in.Required("lastError", last_error);
   in.Required("ids", ids);
   in.Optional("sameDisk", same_disk);
+  in.Optional("scope", scope);
+  in.Optional("atSeconds", at_seconds);
   in.Optional("companions", companions);
   in.Optional("warnings", warnings);
 }
@@ -42,6 +46,7 @@ void VolumeBackups::Read(const Field& in) {
 void TransferList::Read(const Field& in) {
   in.Required("transfers", transfers);
   in.Required("backups", backups);
+  in.Optional("leftOut", left_out);
 }
 
 }  // namespace quorate::client

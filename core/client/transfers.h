@@ -30,6 +30,8 @@ struct Transfer {
   std::vector<std::string> new_volumes;  // A restore with --as creates them.
   std::string undone_by;  // The transfer that returns its users to the source.
   double paused_seconds = 0;
+  std::string service;  // Set if the volume stands for all of its replicas.
+  bool kept_for_good = false;  // The source never expires.
 
   bool ended() const { return state == "succeeded" || state == "failed"; }
   void Read(const Field& in);
@@ -50,6 +52,8 @@ struct VolumeBackups {
   bool same_disk = false;
   std::vector<std::string> companions;
   std::vector<std::string> warnings;
+  std::string scope;        // The service or project whose schedule it has.
+  int64_t at_seconds = -1;  // The time of day in UTC, if there is one.
 
   void Read(const Field& in);
 };
@@ -60,6 +64,7 @@ struct TransferList {
 
   std::vector<Transfer> transfers;
   std::vector<VolumeBackups> backups;
+  std::vector<std::string> left_out;  // Why a request skips some volumes.
 
   void Read(const Field& in);
 };

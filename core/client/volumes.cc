@@ -4,6 +4,8 @@ namespace quorate::client {
 
 void VolumeRecord::Read(const Field& in) {
   in.Optional("replica", replica);
+  in.Optional("allReplicasLost", all_replicas_lost);
+  in.Optional("lastBackup", last_backup);
   in.Optional("hostSilent", host_silent);
   in.Optional("laterWrites", later_writes);
   in.Optional("fillsDiskPercent", fills_disk_percent);

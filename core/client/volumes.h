@@ -40,6 +40,9 @@ struct VolumeRecord {
   // How full its disk is, if that is nearly full and it has much of it.
   int64_t fills_disk_percent = 0;
   std::string replica;  // Set if it belongs to one of several replicas.
+  // These are set if its host is lost, and no other replica has its data.
+  bool all_replicas_lost = false;
+  std::string last_backup;
 
   void Read(const Field& in);
 };

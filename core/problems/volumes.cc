@@ -20,6 +20,24 @@ std::string DiskShare(const client::VolumeRecord& volume,
                       volume.used_bytes.value_or(0) >> 20, " MiB of it");
 }
 
+std::string WayBack(const client::VolumeRecord& volume, const std::string& id) {
+  const std::string backup =
+      absl::StrCat("'mesos volume restore --lost', which finds the backup ",
+                   volume.last_backup, " or a later one");
+  if (volume.replica.empty()) {
+    return absl::StrCat("'mesos volume restore ", id, " --backup=latest'",
+                        volume.last_backup.empty()
+                            ? ""
+                            : ", or for all lost volumes " + backup);
+  }
+  if (!volume.all_replicas_lost)
+    return "'mesos replace " + volume.replica + "'";
+  if (!volume.last_backup.empty()) return backup;
+  return absl::StrCat("'mesos replace ", volume.replica,
+                      " --force' to begin empty; no replica is left, and no "
+                      "backup is known");
+}
+
 }  // namespace
 
 std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
@@ -70,10 +88,7 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
         absl::StrCat("the volume ", volume.name, " of ",
                      named ? absl::StrJoin(volume.apps, ", ") : id, " is on ",
                      volume.host, ", which does not answer"),
-        absl::StrCat("start it, or run 'mesos ",
-                     volume.replica.empty()
-                         ? "volume restore " + id + " --backup=latest'"
-                         : "replace " + volume.replica + "'"));
+        "start it, or run " + WayBack(volume, id));
   }
   if (volume.fills_disk_percent == 0) return std::nullopt;
   return filling(IsFormer(volume) ? "a kept copy of " : "",

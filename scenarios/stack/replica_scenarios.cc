@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/json/value.h"
 #include "glog/logging.h"
 #include "scenarios/scenario.h"
+#include "sim/containers/script.h"
 #include "sim/stack/ledger.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -17,6 +21,9 @@ namespace {
 using sim::stack::Exit;
 using sim::stack::Instance;
 using sim::stack::Ledger;
+
+constexpr char kLedgerBackup[] =
+    "volume backup /ledger --repository=s3:b --password_file=/key ";
 
 bool Says(const Exit& exit, const char* text) {
   return absl::StrContains(exit.output, text);
@@ -59,6 +66,39 @@ struct LedgerSite {
 
   bool RoutesTo(const Instance* member) {
     return db.Leads(HostOf(3), "db", member) && db.PortLeadsTo(member);
+  }
+
+  void Write(int index, const std::string& row) {
+    const Instance& member = *db.Member(index);
+    sim::AppendToFile(member.host->files(),
+                      stack.SourceOfMount(member, "/data") + "/rows", row);
+  }
+  // The rows of the three members, separated by commas.
+  std::string Rows() {
+    std::vector<std::string> rows;
+    for (int index = 1; index <= Ledger::kReplicas; ++index) {
+      const Instance* member = db.Member(index);
+      rows.push_back(member
+                         ? member->ReadOnHost(
+                               stack.SourceOfMount(*member, "/data") + "/rows")
+                         : "none");
+    }
+    return absl::StrJoin(rows, ",");
+  }
+
+  // The entry of the first plan at or below `id`.
+  json::Value Backups(const std::string& id) {
+    const json::Value list =
+        json::Parse(db.Run("volume backups --json " + id).output)
+            .value_or(json::Value());
+    return list["backups"][size_t{0}];
+  }
+  std::vector<std::string> BackupIds(const std::string& id) {
+    const json::Value plan = Backups(id);
+    std::vector<std::string> ids;
+    for (const json::Value& each : plan["ids"].items())
+      ids.emplace_back(each.AsString());
+    return ids;
   }
 
   const sim::Plan plan;
@@ -219,6 +259,119 @@ volumes:
   EXPECT_NOW(Says(db.Run(undo), "the others may rely on"));
   EXPECT_NOW(site.Does(undo + " --force"));
   EXPECT_NOW(copy_of("/pair/rows-2") == rows && copy_of("/pair/log-2") == log);
+}
+
+SCENARIO(Replicas, AProjectsScheduleTakesAHealthyOneAndEachNewVolume) {
+  LedgerSite site(world, 4);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  REQUIRE_NOW(site.Does(
+      absl::StrCat(kLedgerBackup, "--every=10mins --at=00:05 --keep=2")));
+  EXPECT_NOW(
+      Says(db.Run("volume unschedule /ledger/db"), "schedule of /ledger"));
+  REQUIRE_NOW(
+      site.Does("volume create /ledger/later --host=" + site.HostOf(2).ip()));
+  world.RunFor(1min);
+  EXPECT_NOW(site.BackupIds("/ledger/later").size() == 1);
+
+  // The backups go on, at their minute, without the replica that gave the
+  // first.
+  site.stack.faults.PowerOff(site.HostOf(1), 30min);
+  world.RunFor(28min);
+  const std::vector<std::string> scheduled = site.BackupIds("/ledger/db");
+  REQUIRE_NOW(scheduled.size() == 2);
+  EXPECT_NOW(scheduled.back().at(std::string_view("20260101T000").size()) ==
+             '5');
+  EXPECT_NOW(!site.Backups("/ledger/db")["overdue"].AsBool());
+
+  REQUIRE_NOW(site.Does("volume unschedule /ledger"));
+  world.RunFor(10min);
+  const std::vector<std::string> last = site.BackupIds("/ledger/db");
+  world.RunFor(11min);
+  EXPECT_NOW(site.BackupIds("/ledger/db") == last);
+}
+
+SCENARIO(Replicas, OnlyAGoodBackupDisplacesAGoodOne) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  site.Write(1, "good");
+  REQUIRE_NOW(site.Does(absl::StrCat(kLedgerBackup, "--every=4mins --keep=1")));
+  const std::string good = site.BackupIds("/ledger/db").at(0);
+  const auto keeps_it = [&] {
+    return std::ranges::count(site.BackupIds("/ledger/db"), good) == 1;
+  };
+  REQUIRE_NOW(site.Does("volume backup /ledger/db --keep=1"));
+  EXPECT_NOW(keeps_it());
+
+  db.broken_releases = {db.release()};
+  world.RunFor(10s);
+  site.Write(1, " and broken");
+  world.RunFor(10min);
+  EXPECT_NOW(keeps_it() && site.BackupIds("/ledger/db").size() == 3);
+  EXPECT_NOW(Says(db.Run("status"), "its replica was not healthy"));
+  REQUIRE_NOW(db.Restore("/ledger/db --backup=latest --detach").status.ok());
+  world.RunFor(40s);
+  EXPECT_NOW(site.Rows() == "good,,");
+
+  for (int index = 1; index <= Ledger::kReplicas; ++index) {
+    db.Run("volume cancel /ledger/db");
+    REQUIRE_NOW(db.Replace(index, "--force --detach").status.ok());
+  }
+  world.RunFor(20s);
+  db.broken_releases.clear();
+  world.RunFor(10min);
+  EXPECT_NOW(site.Rows() == ",," && keeps_it());
+  EXPECT_NOW(site.Backups("/ledger/db")["lastError"].AsString().empty());
+}
+
+SCENARIO(Replicas, OneCommandSetsAllBackAndAnotherUndoesThat) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  db.Promote(db.Member(2));
+  world.RunFor(10s);
+  site.Write(2, "old");
+  // Release 3.2 knew only the backups of one replica's volume.
+  REQUIRE_NOW(site.Does(world.seed() % 2 == 0
+                            ? kLedgerBackup
+                            : "volume backup /ledger/db-2 --repository=s3:b "
+                              "--password_file=/key"));
+  for (int index = 1; index <= Ledger::kReplicas; ++index)
+    site.Write(index, "new");
+  REQUIRE_NOW(db.Restore("/ledger --backup=latest --detach").status.ok());
+  world.RunFor(world.NewRandom(kScenarioStream)->Between(0s, 12s));
+  site.stack.faults.PowerOff(*site.stack.product.marathon.Leader(), 10s);
+  world.RunFor(2min);
+  EXPECT_NOW(site.Rows() == ",old,");
+  const json::Value list =
+      json::Parse(db.Run("volume transfers --json").output).value();
+  const json::Value& restore = list["transfers"].items().back();
+  EXPECT_NOW(restore["state"].AsString() == "succeeded");
+  EXPECT_NOW(site.Does(absl::StrCat("volume restore /ledger/db --copy=",
+                                    restore["source"].AsString())));
+  EXPECT_NOW(site.Rows() == "new,oldnew,new");
+}
+
+SCENARIO(Replicas, TheStatusNamesTheCommandThatUndoesTheLossOfAll) {
+  LedgerSite site(world, 6);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  site.Write(1, "rows");
+  REQUIRE_NOW(site.Does(absl::StrCat(kLedgerBackup, "--every=1days")));
+  EXPECT_NOW(Says(db.Run("volume restore --lost"), "No volume is lost"));
+  for (sim::Node* host : {&site.HostOf(1), &site.HostOf(2), &site.HostOf(3)})
+    site.stack.faults.PowerOff(*host, 2h);
+  world.RunFor(15min);
+  const Exit status = db.Run("status");
+  EXPECT_NOW(Says(status, "mesos volume restore --lost"));
+  EXPECT_NOW(Says(status, site.BackupIds("/ledger/db").at(0).c_str()));
+  EXPECT_NOW(!Says(status, "mesos replace"));
+  EXPECT_NOW(Says(db.Run("replace ledger/db-1"), "volume restore /ledger/db "));
+  EXPECT_NOW(Says(db.Run("volume restore --lost"), "--host_is_off"));
+  REQUIRE_NOW(db.Restore("--lost --host_is_off").status.ok());
+  EXPECT_NOW(db.IsWhole());
+  EXPECT_NOW(site.Rows() == "rows,,");
 }
 
 }  // namespace

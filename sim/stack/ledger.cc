@@ -57,6 +57,11 @@ Exit Ledger::Replace(int index, const std::string& flags) {
   return Run(absl::StrCat("replace ", kApp, "-", index, " ", flags));
 }
 
+Exit Ledger::Restore(const std::string& arguments) {
+  for (int index = 1; index <= kReplicas; ++index) ++replacements_[index];
+  return Run("volume restore " + arguments);
+}
+
 int Ledger::IndexOf(const Instance& member) {
   int index = 0;
   return absl::SimpleAtoi(member.Variable("QUORATE_INSTANCE_INDEX"), &index)

@@ -27,6 +27,8 @@ class Ledger {
   Exit Run(const std::string& line);
   Exit Deploy(const std::string& flags = "");
   Exit Replace(int index, const std::string& flags = "");
+  // Runs `mesos volume restore`, after which each member may start empty once.
+  Exit Restore(const std::string& arguments);
 
   void OnStarted(const Instance& instance);
   void Tick();

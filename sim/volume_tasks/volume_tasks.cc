@@ -9,7 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
@@ -288,8 +290,13 @@ class VolumeProgram final : public Program {
   }
 
   void Report(bool completes) {
-    if (outside_->observer)
-      outside_->observer(Variable("SERIES"), Variable("BACKUP"), completes);
+    if (!outside_->observer) return;
+    outside_->observer(
+        {Variable("SERIES"),
+         absl::StrReplaceAll(spec_.arguments.at(kActionArgument + 1),
+                             {{"%2F", "/"}}),
+         Variable("BACKUP"), completes,
+         absl::StrContains(Variable("TAGS"), "doubtful")});
   }
 
   size_t volumes() const {

@@ -17,10 +17,16 @@ namespace quorate::sim {
 // The hosts can then copy from each other, and share all repositories.
 void AddVolumeTasks(const std::vector<Host*>& hosts);
 
-// The same. `observer` is called before a task of the backup `id` reads from
-// `series`, and once more when the repository has all of that backup.
-using BackupObserver = std::function<void(
-    const std::string& series, const std::string& id, bool completes)>;
+struct ObservedBackup {
+  std::string series;
+  std::string volume;  // The first of those that it has.
+  std::string id;
+  bool is_complete = false;
+  bool is_doubtful = false;  // Marathon does not count it as a good one.
+};
+// The same. `observer` is called before a task of a backup reads from its
+// volumes, and once more when the repository has all of that backup.
+using BackupObserver = std::function<void(const ObservedBackup&)>;
 void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer);
 
 }  // namespace quorate::sim

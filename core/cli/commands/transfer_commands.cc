@@ -7,9 +7,13 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/cli/commands/host_names.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/client/transfers.h"
@@ -26,9 +30,11 @@ using TransferAnswer = client::Answer<client::TransferList>;
 constexpr char kTransferUsage[] =
     R"(usage: mesos volume move|backup|restore|cancel|unschedule [flags] VOLUME
        mesos volume transfers|backups [VOLUME]
+       mesos volume restore --lost
 
-VOLUME is a named volume, or an app or a pod with persistent volumes. Marathon
-does the work, so it goes on if the command is interrupted.
+VOLUME is a named volume, or an app or a pod with persistent volumes. Except for
+move, it may also be a service or a project, and then means all of its volumes.
+Marathon does the work, so it goes on if the command is interrupted.
 
   move              copies it to another agent while its users run, stops them
                     for the last changes, verifies, and keeps the source
@@ -42,7 +48,10 @@ does the work, so it goes on if the command is interrupted.
 
   --to=AGENT        for move and restore; the default is an agent that fits
   --instance=ID     one instance of an app that has several
-  --all             for move and restore: every instance, one after the other
+  --all             for move and restore: every instance, one after the other;
+                    for a service's backup: every replica, and not a healthy one
+  --lost            restore the latest backup of each volume whose host is lost,
+                    and of each service that has lost all its replicas
   --backup=ID       the backup to restore, or 'latest'
   --copy=ID         the kept source of an earlier move or restore to return to
   --as=NAME         restore into a new named volume, and replace nothing
@@ -59,7 +68,9 @@ does the work, so it goes on if the command is interrupted.
                     a variable for restic, such as a key for S3; may be repeated
   --every=TIME      repeat the backup, such as every 1d; a backup without this
                     flag leaves a schedule as it is
-  --keep=N          keep the last N backups; the default with --every is 7
+  --at=HH:MM        with --every: the time of day, in UTC
+  --keep=N          keep the last N backups; the default with --every is 7, and
+                    those by hand are counted apart from a schedule's
   --before=COMMAND  first run this in the app's container, such as a dump
   --in=NAME         the app or the pod's container for that, if there are several
   --max_pause=TIME  give the backup up after a pause this long; default: 30secs
@@ -81,11 +92,11 @@ const std::map<std::string, std::set<std::string>>& TransferVerbs() {
           {"backup",
            {"instance", "repository", "secret", "password_file", "secret_env",
             "every", "keep", "before", "in", "live", "stop", "max_pause",
-            "only", "force"}},
+            "only", "force", "at", "all"}},
           {"restore",
            {"to", "instance", "all", "backup", "repository", "secret",
-            "password_file", "secret_env", "as", "only", "force",
-            "host_is_off"}},
+            "password_file", "secret_env", "as", "only", "force", "host_is_off",
+            "lost"}},
           {"revert", {"copy", "force", "as", "only", "host_is_off"}},
           {"transfers", {}},
           {"backups", {}},
@@ -96,8 +107,9 @@ const std::map<std::string, std::set<std::string>>& TransferVerbs() {
 
 struct TransferFlags {
   void Declare(Session& session) {
-    for (const char* name : {"to", "instance", "backup", "copy", "repository",
-                             "secret", "password_file", "before", "in", "as"})
+    for (const char* name :
+         {"to", "instance", "backup", "copy", "repository", "secret",
+          "password_file", "before", "in", "as", "at"})
       session.AddFlag(&texts[name], name);
     session.AddListFlag(&secret_env, "secret_env");
     session.AddFlag(&every, "every");
@@ -105,6 +117,7 @@ struct TransferFlags {
     session.AddFlag(&max_pause, "max_pause");
     session.AddFlag(&host_is_off, "host_is_off");
     session.AddFlag(&all, "all");
+    session.AddFlag(&lost, "lost");
     session.AddFlag(&force, "force");
     session.AddFlag(&detach, "detach");
     session.AddFlag(&wait, "wait");
@@ -124,7 +137,8 @@ struct TransferFlags {
                                        {"keep", keep.has_value()},
                                        {"max_pause", max_pause.has_value()},
                                        {"host_is_off", host_is_off},
-                                       {"all", all},
+                                       {"all", all.has_value()},
+                                       {"lost", lost},
                                        {"force", force}};
     for (const auto& [name, text] : texts) set[name] = text.has_value();
     std::set<std::string> given = given_switches;
@@ -141,6 +155,7 @@ struct TransferFlags {
         .PutIfSet("secretEnv", secret_env)
         .PutIfSet("keep", keep);
     if (every) out.Put("everySeconds", *every / std::chrono::seconds(1));
+    out.PutIfSet("atSeconds", at_seconds);
     if (max_pause)
       out.Put("maxPauseSeconds", *max_pause / std::chrono::seconds(1));
     for (const std::string& name : given_switches)
@@ -152,7 +167,8 @@ struct TransferFlags {
       out.Put("kind", kind);
       for (const char* key : {"to", "instance", "backup", "copy"})
         out.PutIfSet(key, texts[key]);
-      if (all) out.Put("all", true);
+      // A schedule remembers it, so --no-all differs from leaving it out.
+      if (all && (*all || kind == "backup")) out.Put("all", *all);
       if (force) out.Put("force", true);
       if (host_is_off) out.Put("hostIsOff", true);
       if (const auto& name = texts["as"])
@@ -177,7 +193,9 @@ struct TransferFlags {
   std::map<std::string, bool> switches;
   std::set<std::string> given_switches;
   bool host_is_off = false;
-  bool all = false;
+  std::optional<bool> all;
+  std::optional<int> at_seconds;
+  bool lost = false;
   bool force = false;
   bool detach = false;
 };
@@ -185,6 +203,11 @@ struct TransferFlags {
 std::string TransfersPath(const std::string& id) {
   return absl::StrCat("/v2/quorate/transfers",
                       id == marathon::kRootId ? "" : client::IdPath(id));
+}
+
+// The restore of a service may turn to the volume of another replica.
+const std::string& SubjectOf(const client::Transfer& transfer) {
+  return transfer.service.empty() ? transfer.volume : transfer.service;
 }
 
 std::string TransferProgress(const client::Transfer& transfer) {
@@ -199,8 +222,9 @@ std::string TransferProgress(const client::Transfer& transfer) {
 std::string TransferOutcome(Session& session, client::Transfer t) {
   t.from = session.HostName(t.from);
   t.to = session.HostName(t.to);
+  if (!t.service.empty()) t.volume = t.service;
   std::string text = t.volume;
-  if (!t.companions.empty())
+  if (!t.companions.empty() && t.service.empty())
     absl::StrAppend(&text, " (with ", absl::StrJoin(t.companions, ", "), ")");
   if (!t.undone_by.empty()) {
     absl::StrAppend(&text, " did not work on ", t.to, " after the ", t.kind,
@@ -215,10 +239,12 @@ std::string TransferOutcome(Session& session, client::Transfer t) {
         &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
         " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
         ". Its former data stays on ", t.from,
-        " for a time; 'mesos volume restore ", t.volume, " --copy=", t.source,
+        t.kept_for_good ? " until you delete it" : " for a time",
+        "; 'mesos volume restore ", t.volume, " --copy=", t.source,
         "' returns to it");
   } else if (t.error.empty()) {
-    absl::StrAppend(&text, " has the new backup ", t.id);
+    absl::StrAppend(&text, " has the new backup ",
+                    t.backup.empty() ? t.id : t.backup);
     if (t.paused_seconds > 0) {
       absl::StrAppend(&text, " (paused for ",
                       std::lround(t.paused_seconds * 1000), " ms)");
@@ -240,7 +266,7 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
       session.Fail("the transfer goes on; see 'mesos volume transfers'",
                    Session::kFailed);
     auto answer = session.AskMarathon<client::TransferList>(
-        {.target = TransfersPath(transfer.volume)});
+        {.target = TransfersPath(SubjectOf(transfer))});
     if (!answer.ok() && !client::IsDenied(answer.status()) &&
         clock.Now() - heard < kTransferOutage)
       continue;
@@ -258,7 +284,7 @@ TransferAnswer FollowTransfer(Session& session, client::Transfer& transfer,
     if (!is_due || line == TransferProgress(transfer)) continue;
     line = TransferProgress(transfer);
     printed = heard;
-    session.Progress(Printable(transfer.volume + ": " + line));
+    session.Progress(Printable(SubjectOf(transfer) + ": " + line));
   }
 }
 
@@ -329,7 +355,14 @@ std::string BackupScheduleText(const client::VolumeBackups& backups) {
       "every ",
       flags::ValueToText(
           io::Duration(std::chrono::seconds(backups.every_seconds))),
+      backups.at_seconds < 0
+          ? ""
+          : absl::StrFormat(" at %02d:%02d UTC", backups.at_seconds / 3600,
+                            backups.at_seconds / 60 % 60),
       ", keeping ", backups.keep,
+      backups.scope.empty() || backups.scope == backups.volume
+          ? ""
+          : ", as all of " + backups.scope,
       backups.stops_users ? "; each backup stops its users" : "",
       backups.overdue ? "; overdue" : "");
 }
@@ -366,7 +399,77 @@ void RunPlainTransferVerb(Session& session, const std::string& verb,
                                 : VolumeBackupLines(list));
 }
 
+std::string VolumeOfCommand(Session& session, const std::string& verb,
+                            const std::vector<std::string>& words, bool lost) {
+  const std::string id = marathon::ResolveId(
+      words.size() > 1 ? ExpandVolumeName(session, words[1]) : "");
+  if (lost && words.size() > 1)
+    session.FailUsage(
+        "--lost takes no VOLUME, since it restores all lost ones");
+  if (id == marathon::kRootId && !lost && verb != "transfers" &&
+      verb != "backups")
+    session.FailUsage("VOLUME is missing");
+  return id;
+}
+
+// Exits with kFailed if a restore has left a volume out.
+void FinishTransfers(Session& session, const std::string& verb,
+                     const TransferFlags& flags,
+                     const TransferAnswer& started) {
+  for (const std::string& each : started.left_out)
+    session.Note(Printable(each));
+  if (flags.lost && started.transfers.empty() && started.left_out.empty())
+    return session.Show(started.source, {"No volume is lost."});
+  TransferAnswer last = started;
+  if (!flags.detach && !started.transfers.empty()) {
+    last = AwaitTransfers(session, started.transfers,
+                          TransferDeadline(session, flags.wait));
+  }
+  if (verb == "backup" && !flags.detach && !last.backups.empty() &&
+      last.backups.front().every_seconds > 0 && !flags.Given().empty()) {
+    session.Progress(absl::StrCat(
+        flags.every ? "schedule: " : "schedule, which only --every changes: ",
+        BackupScheduleText(last.backups.front())));
+  }
+  session.Show(last.source, flags.detach
+                                ? TransferLines(WithHostNames(session, started))
+                                : std::vector<std::string>());
+  if (verb == "restore" && !started.left_out.empty())
+    session.Exit(Session::kFailed);
+}
+
+// Returns false, and explains why, unless the cluster has a recent backup. Only
+// a cluster from 'mesos init' has a schedule, which not every user may see.
+bool CheckClusterBackups(Session& session, std::string& summary,
+                         std::vector<std::string>& details) {
+  if (!session.HasMaster()) return true;
+  const auto answer = session.MasterJson({.target = "/ui/backup-schedule"});
+  if (!answer.ok() || !(*answer)["possible"].AsBool()) return true;
+  if (!(*answer)["scheduled"].AsBool()) {
+    summary += "; none of the cluster itself";
+    details.emplace_back(
+        "a restore also needs the cluster's projects, secrets and keys; run "
+        "'mesos backup' with --every on a master host");
+    return false;
+  }
+  const bool is_recent = (*answer)["recent"].AsBool();
+  summary +=
+      is_recent ? "; the cluster's is recent" : "; the cluster's is overdue";
+  return is_recent;
+}
+
 }  // namespace
+
+int ParseTimeOfDay(Session& session, const std::string& text) {
+  if (text.empty()) return -1;
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits(':', 1));
+  uint32_t hour = 0, minute = 0;
+  if (!absl::SimpleAtoi(parts.first, &hour) || parts.second.size() != 2 ||
+      !absl::SimpleAtoi(parts.second, &minute) || hour > 23 || minute > 59)
+    session.FailUsage("--at takes a time of day in UTC, such as 03:30");
+  return static_cast<int>(hour * 3600 + minute * 60);
+}
 
 bool IsTransferCommand(const std::vector<std::string>& arguments) {
   for (const std::string& word : arguments) {
@@ -374,7 +477,8 @@ bool IsTransferCommand(const std::vector<std::string>& arguments) {
     if (word == "restore") {
       return std::ranges::any_of(arguments, [](const std::string& each) {
         return each.starts_with("--backup") || each.starts_with("--copy") ||
-               each.starts_with("--repository") || each.starts_with("--as=");
+               each.starts_with("--repository") || each.starts_with("--as=") ||
+               each == "--lost";
       });
     }
     if (TransferVerbs().contains(word)) return true;
@@ -399,11 +503,14 @@ void RunTransferCommand(Session& session) {
   if (flags.detach + flags.wait.has_value() + allowed.empty() > 1)
     session.FailUsage(
         "move, backup and restore take either --detach or --wait");
+  if (flags.lost && !flags.texts["backup"]) flags.texts["backup"] = "latest";
+  if (const auto& at = flags.texts["at"]) {
+    if (!flags.every) session.FailUsage("--at needs --every");
+    flags.at_seconds = ParseTimeOfDay(session, *at);
+  }
   if (verb == "restore" && !flags.texts["backup"])
     session.FailUsage("give --backup=ID or --backup=latest");
-  const std::string id = marathon::ResolveId(words.size() > 1 ? words[1] : "");
-  if (id == marathon::kRootId && verb != "transfers" && verb != "backups")
-    session.FailUsage("VOLUME is missing");
+  const std::string id = VolumeOfCommand(session, verb, words, flags.lost);
   if (allowed.empty()) return RunPlainTransferVerb(session, verb, id);
   if (verb == "backup" &&
       flags.texts["repository"].value_or("").starts_with("/")) {
@@ -411,19 +518,8 @@ void RunTransferCommand(Session& session) {
         "the repository is a directory of the agent; unless it is a shared "
         "file system, it is lost with that host");
   }
-  const TransferAnswer started = StartTransfers(session, id, flags.Body(verb));
-  if (flags.detach)
-    return session.Show(started.source,
-                        TransferLines(WithHostNames(session, started)));
-  const TransferAnswer last = AwaitTransfers(
-      session, started.transfers, TransferDeadline(session, flags.wait));
-  if (verb == "backup" && !last.backups.empty() &&
-      last.backups.front().every_seconds > 0 && !flags.Given().empty()) {
-    session.Progress(absl::StrCat(
-        flags.every ? "schedule: " : "schedule, which only --every changes: ",
-        BackupScheduleText(last.backups.front())));
-  }
-  session.Show(last.source, {});
+  FinishTransfers(session, verb, flags,
+                  StartTransfers(session, id, flags.Body(verb)));
 }
 
 absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(
@@ -497,20 +593,27 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
   if (!list.ok())
     return parts.push_back(
         {"backups", Health::kDegraded, std::string(list.status().message())});
-  int scheduled = 0, overdue = 0, unsafe = 0;
+  int scheduled = 0, overdue = 0, unsafe = 0, awaited = 0;
   std::vector<std::string> details;
   for (const client::VolumeBackups& each : list->backups) {
     if (each.every_seconds == 0) continue;
     ++scheduled;
     overdue += each.overdue;
     unsafe += each.same_disk;
+    awaited += !each.overdue && each.last_success.empty() &&
+               (!each.scope.empty() || !each.last_error.empty());
     for (const problems::Problem& problem : problems::ProblemsOfBackups(each))
       details.push_back(Printable(problem.summary + "; " + problem.remedy));
   }
   if (scheduled == 0) return;
-  parts.push_back(
-      {"backups", overdue + unsafe > 0 ? Health::kDegraded : Health::kHealthy,
-       absl::StrCat(scheduled, " scheduled, ", overdue, " overdue"), details});
+  std::string summary =
+      absl::StrCat(scheduled, " scheduled, ", overdue, " overdue");
+  if (awaited > 0)
+    absl::StrAppend(&summary, ", ", awaited, " without a good backup");
+  const bool is_healthy = CheckClusterBackups(session, summary, details) &&
+                          overdue + unsafe + awaited == 0;
+  parts.push_back({"backups", is_healthy ? Health::kHealthy : Health::kDegraded,
+                   summary, details});
 }
 
 }  // namespace quorate::cli::commands

@@ -16,6 +16,8 @@ namespace quorate::cli::commands {
 // True if the arguments of `mesos volume` are for RunTransferCommand.
 bool IsTransferCommand(const std::vector<std::string>& arguments);
 void RunTransferCommand(Session& session);
+// The seconds since midnight in the value of --at, or -1 if that is empty.
+int ParseTimeOfDay(Session& session, const std::string& text);
 
 // All copies of volumes that Marathon has on that agent.
 absl::StatusOr<std::vector<client::VolumeRecord>> VolumesOnAgent(

@@ -52,7 +52,7 @@ http::Response ReplaceReplica(const Call& call);
 http::Response EndVolumeSearch(const Call& call);
 http::Response DisregardVolumes(const Call& call);
 
-// transfers.cc
+// transfers.cc and transfer_lists.cc
 http::Response ListTransfers(const Call& call);
 http::Response PostTransfers(const Call& call);
 http::Response ImportVolume(const Call& call);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -134,6 +135,29 @@ absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
       "' replaces it with the deleted one"));
 }
 
+// Names the backup that 'mesos volume restore --lost' would find. `app` is set
+// for the volume of a replica.
+void PutWayBack(const Call& call, const VolumeCopy& copy, const RunSpecPtr& app,
+                ObjectWriter& out) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  std::vector<std::string> keys;
+  if (app) {
+    if (!HasLostAllReplicas(call.state(), *app)) return;
+    out.Put("allReplicasLost", true);
+    keys = plans.SourcesFor(*app);
+  } else {
+    const std::set<std::string> others = plans.BackedUpWith(copy.name);
+    keys = {copy.name};
+    keys.insert(keys.end(), others.begin(), others.end());
+  }
+  for (const std::string& key : keys) {
+    const auto& ids = plans.HistoryOf(key, key).backups();
+    if (ids.empty()) continue;
+    out.Put("lastBackup", *ids.rbegin());
+    return;
+  }
+}
+
 }  // namespace
 
 absl::Status CheckCreation(const Call& call, const std::string& agent_id) {
@@ -183,9 +207,12 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   std::vector<std::string> apps = AppsUsing(call.state(), copy.name);
   std::erase_if(apps, [&](const std::string& id) { return !call.Reads(id); });
   out.Put("apps", apps);
-  if (const RunSpecPtr app = ReplicatedUserOf(call.state(), copy.name);
-      app && call.Reads(app->id))
+  const RunSpecPtr app = ReplicatedUserOf(call.state(), copy.name);
+  if (app && call.Reads(app->id))
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
+  if (copy.goal == VolumeCopy::Goal::kCurrent &&
+      IsLostAgent(call.state(), *copy.agent))
+    PutWayBack(call, copy, app, out);
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",
                copy.deleted_at && !copy.has_later_writes

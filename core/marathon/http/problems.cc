@@ -378,11 +378,15 @@ void AddSecretUsers(Engine& engine, problems::UsersBySecret& users) {
         AddSecretsOf(spec, absl::StrCat("version ", number, " of ", id), users);
     }
   }
-  for (const auto& [volume, plan] : engine.transfers().plans().all()) {
-    const std::string user = "the backups of " + volume;
-    problems::AddUserOfSecret(plan.settings().secret(), user, users);
-    for (const std::string& pair : plan.settings().secret_variables())
-      problems::AddUserOfSecret(pair.substr(pair.find('=') + 1), user, users);
+  const BackupPlans& plans = engine.transfers().plans();
+  for (const BackupPlans::Plans* list : {&plans.all(), &plans.scopes()}) {
+    for (const auto& [key, plan] : *list) {
+      if (plan.has_scope()) continue;
+      const std::string user = "the backups of " + SubjectOfPlan(key);
+      problems::AddUserOfSecret(plan.settings().secret(), user, users);
+      for (const std::string& pair : plan.settings().secret_variables())
+        problems::AddUserOfSecret(pair.substr(pair.find('=') + 1), user, users);
+    }
   }
 }
 

@@ -54,6 +54,9 @@ void WriteReplica(const State& state, const Workload& workload, int index,
   if (instance != nullptr) {
     out.Put("host", instance->agent->hostname)
         .Put("taskId", instance->tasks.front().id);
+    const Task& task = instance->tasks.front();
+    if (task.health.empty() || task.process.lacks_check)
+      out.Put("unchecked", true);
   } else if (copy != nullptr) {
     out.Put("host", copy->agent->hostname);
   }
@@ -104,8 +107,14 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
                        "cancel that (see 'mesos operations')"));
     }
   }
-  if (!call.query.Flag("force"))
-    RETURN_IF_ERROR(CheckReplaceable(workload, index));
+  if (call.query.Flag("force")) return names;
+  if (HasLostAllReplicas(call.state(), *spec)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(ReplicaName(call.id, index),
+                     " would stay empty: ", AdviceForLostReplicas(call.id),
+                     ". To begin without data, add --force (force=true)"));
+  }
+  RETURN_IF_ERROR(CheckReplaceable(workload, index));
   return names;
 }
 

@@ -144,6 +144,7 @@ constexpr Route kRoutes[] = {
      kAdministerAll},
     {"GET", "/v2/quorate/transfers", h::ListTransfers, kReadSome},
     {"GET", "/v2/quorate/transfers{id}", h::ListTransfers, kReadId},
+    {"POST", "/v2/quorate/transfers", h::PostTransfers, kAdministerAll, kBody},
     {"POST", "/v2/quorate/transfers{id}", h::PostTransfers, kDeployId, kBody},
     {"DELETE", "/v2/quorate/transfers{id}", h::CancelTransfers, kDeployId},
     {"POST", "/v2/quorate/imports{id}", h::ImportVolume, kAdministerAll, kEdit},

@@ -1,9 +1,11 @@
-// Starts, lists and cancels the moves, backups and restores of volumes.
+// Starts the moves, backups and restores of volumes, services and projects.
 
 #include "core/marathon/engine/transfers/transfers.h"
 
 #include <algorithm>
-#include <chrono>
+#include <functional>
+#include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -19,6 +21,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/json/field.h"
+#include "core/marathon/spec/id.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
@@ -30,41 +33,9 @@ using TransferRecord = records::Transfer;
 
 constexpr size_t kMaxTransferRequestBytes = 16 << 10;
 constexpr int64_t kMinBackupPeriodSeconds = 10;
-constexpr int64_t kMaxBackupPeriodSeconds = int64_t{366} * 24 * 3600;
+constexpr int64_t kBackupDaySeconds = 24 * 3600;
+constexpr int64_t kMaxBackupPeriodSeconds = 366 * kBackupDaySeconds;
 constexpr int kDefaultKeptBackups = 7;
-
-io::WallTime TimeOfSeconds(int64_t seconds) {
-  return io::WallTime() + std::chrono::seconds(seconds);
-}
-
-template <typename Texts>
-std::vector<std::string> TextsOf(const Texts& texts) {
-  return {texts.begin(), texts.end()};
-}
-
-void WriteTransfer(const TransferRecord* transfer, ObjectWriter& out) {
-  const TransferRecord& t = *transfer;
-  out.Put("id", t.id())
-      .Put("kind", absl::AsciiStrToLower(t.Kind_Name(t.kind())));
-  out.Put("volume", t.volume())
-      .Put("instanceId", IsNamedSeries(t.series()) ? "" : t.source());
-  out.Put("source", t.source()).Put("from", t.from()).Put("to", t.to());
-  out.Put("state", absl::AsciiStrToLower(t.State_Name(t.state())))
-      .Put("step", t.step());
-  out.Put("bytesDone", t.bytes_done()).Put("bytesTotal", t.bytes_total());
-  out.Put("switched", t.switched())
-      .Put("error", t.error())
-      .PutIfSet("backup", t.backup());
-  out.PutIfSet("companions", TextsOf(t.companions()));
-  out.PutIfSet("warnings", TextsOf(t.warnings()));
-  out.PutIfSet("newVolumes", TextsOf(t.new_volumes()));
-  out.PutIfSet("undoneBy", t.undone_by());
-  if (t.has_paused_seconds()) out.Put("pausedSeconds", t.paused_seconds());
-  out.Put("startedAt", TimeOfSeconds(t.started_at()));
-  if (t.has_finished_at())
-    out.Put("finishedAt", TimeOfSeconds(t.finished_at()));
-  if (t.has_stopped_seconds()) out.Put("stoppedSeconds", t.stopped_seconds());
-}
 
 void CheckSecretOf(const Field& field, const std::string& name) {
   const absl::Status valid = auth::CheckSecretName(name);
@@ -109,6 +80,20 @@ void ReadScheduleSettings(const Field& in, records::BackupSettings& out) {
     out.set_every_seconds(every);
     if (!out.has_keep()) out.set_keep(kDefaultKeptBackups);
   }
+  // A negative time drops the one that was remembered.
+  if (int at = 0; in["atSeconds"].Read(at)) {
+    if (at >= kBackupDaySeconds)
+      in["atSeconds"].Fail("must be less than a day");
+    if (!in["everySeconds"].present())
+      in["atSeconds"].Fail("needs everySeconds");
+    at < 0 ? out.clear_at_seconds() : out.set_at_seconds(at);
+  }
+  if (const int64_t every = out.every_seconds();
+      every > 0 && out.has_at_seconds() && every % kBackupDaySeconds != 0 &&
+      kBackupDaySeconds % every != 0) {
+    in["everySeconds"].Fail(
+        "must be whole days or divide a day, since there is a time of day");
+  }
   if (int keep = 0; in["keep"].Read(keep)) {
     if (keep < 1) in["keep"].Fail("must be at least 1");
     out.set_keep(keep);
@@ -140,6 +125,12 @@ struct TransferRequest {
   bool only = false;
 };
 
+// What a request is going to queue.
+struct WantedTransfers {
+  std::vector<std::pair<TransferRecord, VolumeSeries>> transfers;
+  std::vector<std::string> left_out;  // A sentence for each volume.
+};
+
 void ReadRestoreChoices(const Field& in, TransferRequest& request) {
   TransferRecord& record = request.record;
   in["only"].Read(request.only);
@@ -155,30 +146,34 @@ void ReadRestoreChoices(const Field& in, TransferRequest& request) {
 
 absl::Status ReadBackupSettings(const Call& call, const Field& in,
                                 TransferRecord& record) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  const bool schedules = in["everySeconds"].present();
   const records::BackupSettings& known =
-      call.engine.transfers().plans().Of(call.id).settings();
+      (schedules && record.has_scope() ? plans.OfScope(record.scope())
+                                       : plans.Of(call.id))
+          .settings();
   records::BackupSettings& settings = *record.mutable_settings() = known;
   if (!known.has_repository()) settings.set_stop(false);
   // The tasks run as root, with any path and any secret.
   if (in.present()) RETURN_IF_ERROR(call.caller.Check(rights::kAdministerAll));
   const bool backs_up = record.kind() == record.BACKUP;
-  RefuseOtherKeys(
-      in,
-      absl::StrCat(
-          "repository secret passwordFile secretEnv",
-          backs_up
-              ? " everySeconds keep live stop maxPauseSeconds only before in"
-              : ""));
+  RefuseOtherKeys(in,
+                  absl::StrCat("repository secret passwordFile secretEnv",
+                               backs_up ? " everySeconds atSeconds keep live "
+                                          "stop maxPauseSeconds only before in"
+                                        : ""));
   ReadRepositorySettings(in, settings);
-  record.set_single(backs_up && known.every_seconds() > 0 &&
-                    !in["everySeconds"].present());
+  record.set_single(backs_up && known.every_seconds() > 0 && !schedules);
   ReadMethodSettings(in, settings);
-  // A backup of another kind is no replacement for those of the schedule.
-  if (record.single() &&
-      (settings.repository() != known.repository() ||
-       settings.live() != known.live() || settings.only() != known.only() ||
-       settings.before() != known.before()))
-    settings.clear_keep();
+  if (record.single()) settings.clear_keep();  // That is the schedule's.
+  if (backs_up && record.has_scope()) {
+    if (!call.body["all"].is_null())
+      settings.set_every_replica(call.body["all"].AsBool());
+    if (in["only"].present()) in["only"].Fail("needs the name of a volume");
+    if (in["before"].present() && !settings.before().empty() &&
+        !call.catalog().FindSpec(record.scope()))
+      in["before"].Fail("needs the name of a service or a volume");
+  }
   ReadScheduleSettings(in, settings);
   return absl::OkStatus();
 }
@@ -186,16 +181,18 @@ absl::Status ReadBackupSettings(const Call& call, const Field& in,
 absl::Status NoRepositoryFor(const Call& call) {
   for (const auto& [volume, plan] : call.engine.transfers().plans().all()) {
     for (const auto& history : plan.series()) {
-      if (std::ranges::count(history.companions(), call.id) == 0 ||
-          !call.Reads(volume))
+      if ((std::ranges::count(history.companions(), call.id) == 0 &&
+           std::ranges::count(history.replica_volumes(), call.id) == 0) ||
+          !call.Reads(SubjectOfPlan(volume)))
         continue;
-      return absl::FailedPreconditionError(
-          absl::StrCat(call.id, " is part of the backups of ", volume,
-                       "; name that volume, or give --repository"));
+      return absl::FailedPreconditionError(absl::StrCat(
+          call.id, " is part of the backups of ", SubjectOfPlan(volume),
+          IsReplicasKey(volume) ? "; name that service" : "; name that volume",
+          ", or give --repository"));
     }
   }
   return absl::FailedPreconditionError(
-      absl::StrCat("No repository is known for ", call.id,
+      absl::StrCat("No repository is known for ", SubjectOfPlan(call.id),
                    "; give --repository, and --secret or --password_file"));
 }
 
@@ -214,7 +211,7 @@ absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
     return problems.ToStatus();
   }
   constexpr const char* kKeys[] = {
-      "kind instance all to force", "kind instance force settings",
+      "kind instance all to force", "kind instance all force settings",
       "kind instance all to backup force as only hostIsOff settings",
       "kind copy force as only hostIsOff"};
   RefuseOtherKeys(in, kKeys[kind]);
@@ -239,22 +236,31 @@ absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
   RETURN_IF_ERROR(ReadBackupSettings(call, in["settings"], record));
   RETURN_IF_ERROR(problems.ToStatus());
   const records::BackupSettings& settings = record.settings();
-  if (settings.repository().empty() ||
-      (settings.secret().empty() && settings.password_file().empty()))
-    return NoRepositoryFor(call);
+  if (settings.repository().empty()) return NoRepositoryFor(call);
+  if (settings.secret().empty() && settings.password_file().empty()) {
+    return absl::FailedPreconditionError(
+        "The repository needs a password; give --secret or --password_file");
+  }
   return absl::OkStatus();
 }
 
 absl::Status CheckNoReplicaIsSetBack(const Call& call,
                                      const TransferRecord& record) {
+  const RunSpecPtr app = ReplicatedUserOf(call.state(), call.id);
   if ((record.kind() != record.RESTORE && record.kind() != record.REVERT) ||
-      record.force() || !ReplicatedUserOf(call.state(), call.id))
+      record.force() || record.has_scope() || !app)
     return absl::OkStatus();
+  if (HasLostAllReplicas(call.state(), *app))
+    return absl::FailedPreconditionError(
+        absl::StrCat(call.id, " belongs to one of several replicas; ",
+                     AdviceForLostReplicas(app->id)));
   return absl::FailedPreconditionError(
       absl::StrCat(call.id,
                    " belongs to one of several replicas, and the others may "
                    "rely on what it has acknowledged since; use 'mesos "
-                   "replace', restore it with --as=NAME, or add --force"));
+                   "replace', restore it with --as=NAME, or add --force. "
+                   "'mesos volume restore ",
+                   app->id, "' sets back all replicas"));
 }
 
 absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
@@ -301,14 +307,31 @@ absl::Status AddRestoredCompanions(const Call& call, TransferRecord& record) {
   return absl::OkStatus();
 }
 
+absl::Status NoSuchVolume(const Call& call) {
+  return absl::NotFoundError(
+      absl::StrCat("There is no volume '", call.id,
+                   "'; see 'mesos volume list', or deploy its app first"));
+}
+
+// A scheduled backup and the verification of a new copy give way.
+bool GivesWay(const TransferRecord& other) {
+  return other.scheduled() || other.switched();
+}
+
+absl::Status TransferIsInTheWay(const TransferRecord& other,
+                                const std::string& id) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("The transfer ", other.id(),
+                   " has not ended; wait for it, or run 'mesos volume cancel ",
+                   SubjectOfPlan(id), "'"));
+}
+
 absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     const Call& call, const TransferRequest& request) {
   const TransferRecord& record = request.record;
-  std::vector<VolumeSeries> all = SeriesOf(call.state(), call.id);
-  if (all.empty())
-    return absl::NotFoundError(
-        absl::StrCat("There is no volume '", call.id,
-                     "'; see 'mesos volume list', or deploy its app first"));
+  std::vector<VolumeSeries> all =
+      call.engine.transfers().plans().SeriesOfPlan(call.id);
+  if (all.empty()) return NoSuchVolume(call);
   if (record.kind() == record.REVERT) {
     const KeptCopy kept = FindKeptCopy(call.state(), call.id, record.target());
     std::erase_if(all,
@@ -322,23 +345,21 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     });
   }
   const std::string hint =
-      absl::StrCat("; see 'mesos volume show ", call.id, "'");
+      absl::StrCat("; see 'mesos volume show ", SubjectOfPlan(call.id), "'");
   if (all.empty())
     return absl::NotFoundError("There is no such instance or kept copy" + hint);
-  if (all.size() > 1 && !request.all && record.kind() != record.BACKUP) {
+  if (all.size() > 1 && !request.all && record.kind() != record.BACKUP &&
+      (!record.has_scope() || record.backup() != "latest" ||
+       record.has_new_name())) {
     return absl::FailedPreconditionError(absl::StrCat(
         call.id, " has ", all.size(),
         " instances with volumes, so give --instance or --all", hint));
   }
   for (const VolumeSeries& each : all) {
     const TransferRecord* other = call.engine.transfers().UnfinishedOf(each.id);
-    if (other != nullptr && !other->scheduled() && !other->switched() &&
-        (other->volume() == call.id || other->kind() != other->BACKUP)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "The transfer ", other->id(),
-          " has not ended; wait for it, or run 'mesos volume cancel ", call.id,
-          "'"));
-    }
+    if (other != nullptr && !GivesWay(*other) &&
+        (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
+      return TransferIsInTheWay(*other, call.id);
     if (record.kind() == record.MOVE && IsNamedSeries(each.id)) {
       for (const std::string& name : CompanionsOf(call.state(), each.id))
         RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, name));
@@ -354,46 +375,238 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
   return all;
 }
 
-}  // namespace
-
-http::Response TransferList(
-    const Call& call, const std::vector<const TransferRecord*>& transfers) {
-  const BackupPlans& plans = call.engine.transfers().plans();
-  std::vector<std::pair<std::string, VolumeSeries>> backed_up;
-  for (const auto& [volume, plan] : plans.all()) {
-    if (!call.Reads(volume) || (call.id != "/" && call.id != volume)) continue;
-    for (VolumeSeries& series : SeriesOf(call.state(), volume))
-      backed_up.emplace_back(volume, std::move(series));
+// call.id is the key of a plan. `record` has its scope and its service, if any.
+absl::Status WantForPlan(const Call& call, const TransferRecord& record,
+                         WantedTransfers& wanted) {
+  TransferRequest request{.record = record};
+  RETURN_IF_ERROR(
+      call.caller.Check(rights::Right::kAdminister, SubjectOfPlan(call.id)));
+  RETURN_IF_ERROR(ReadTransferRequest(call, request));
+  RETURN_IF_ERROR(CheckDestination(call, request.record));
+  ASSIGN_OR_RETURN(const auto selected, SelectSeries(call, request));
+  for (const VolumeSeries& series : selected) {
+    TransferRecord each = request.record;
+    if (each.scope() == kRootId && !each.has_service() &&
+        !IsLostAgent(call.state(), *series.agent))
+      continue;
+    if (IsNamedSeries(series.id) && !IsReplicasKey(series.id) && !request.only)
+      RETURN_IF_ERROR(AddRestoredCompanions(call, each));
+    if (each.kind() == each.REVERT && each.has_new_name()) {
+      each.set_kept_copy(each.target());
+      each.clear_target();
+    }
+    wanted.transfers.emplace_back(std::move(each), series);
   }
-  const auto write = [&](const auto& entry, ObjectWriter& out) {
-    const auto& [volume, series] = entry;
-    const records::BackupSettings& settings = plans.Of(volume).settings();
-    const auto& history = plans.HistoryOf(volume, series.id);
-    out.Put("volume", volume)
-        .Put("instanceId", IsNamedSeries(series.id) ? "" : series.copy);
-    // Its URL may hold a password.
-    out.Put("repository", call.caller.MayAll(rights::Right::kAdminister)
-                              ? settings.repository()
-                              : "");
-    out.Put("everySeconds", settings.every_seconds())
-        .Put("keep", settings.keep());
-    out.Put("stopsUsers", history.has_stopped_users()
-                              ? history.stopped_users()
-                              : !settings.live() && settings.before().empty());
-    out.Put("sameDisk", history.same_disk());
-    out.PutIfSet("companions", TextsOf(history.companions()));
-    out.PutIfSet("warnings", TextsOf(history.warnings()));
-    out.Put("overdue", plans.IsOverdue(volume, series))
-        .Put("lastError", history.last_error());
-    if (history.has_last_success())
-      out.Put("lastSuccess", TimeOfSeconds(history.last_success()));
-    out.Put("ids", TextsOf(history.backups()));
-  };
-  return ObjectResponse([&](ObjectWriter& out) {
-    out.PutEach("transfers", transfers, WriteTransfer)
-        .PutEach("backups", backed_up, write);
+  return absl::OkStatus();
+}
+
+absl::Status WantWithin(const Call& call, const std::string& key,
+                        const std::string& service, WantedTransfers& wanted) {
+  TransferRecord record;
+  record.set_scope(call.id);
+  if (!service.empty()) {
+    record.set_service(service);
+    for (const VolumeCopy* copy :
+         CopiesOfReplicas(call.state(), *call.catalog().FindSpec(service)))
+      RETURN_IF_ERROR(
+          call.caller.Check(rights::Right::kAdminister, copy->name));
+  }
+  Call of_plan = call;
+  of_plan.id = key;
+  return WantForPlan(of_plan, record, wanted);
+}
+
+// Whether the replicas of a service are independent, by its schedule.
+bool TakesEveryReplica(const BackupPlans& plans, const State& state,
+                       const RunSpec& service) {
+  return std::ranges::any_of(
+             CopiesOfReplicas(state, service),
+             [&](const VolumeCopy* copy) {
+               return plans.Of(copy->name).settings().every_replica();
+             }) &&
+         plans.Of(ReplicasKey(service.id)).settings().every_seconds() == 0;
+}
+
+// The plans of a service or a project, each with the service whose replicas it
+// stands for.
+std::map<std::string, std::string> PlansWithin(const Call& call) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  const bool schedules = !call.body["settings"]["everySeconds"].is_null();
+  const json::Value& all = call.body["all"];
+  const bool every_replica =
+      all.is_null()
+          ? schedules && plans.OfScope(call.id).settings().every_replica()
+          : all.AsBool();
+  std::map<std::string, std::string> found;
+  for (const std::string& key : plans.KeysWithin(call.id, every_replica)) {
+    const std::string id = SubjectOfPlan(key);
+    if (!IsReplicasKey(key)) {
+      found[key] = "";
+    } else if (schedules || !all.is_null() ||
+               !TakesEveryReplica(plans, call.state(),
+                                  *call.catalog().FindSpec(id))) {
+      found[key] = id;
+    } else {
+      for (const std::string& each : plans.KeysWithin(id, true))
+        found[each] = "";
+    }
+  }
+  return found;
+}
+
+absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
+  BackupPlans& plans = call.engine.transfers().plans();
+  const bool schedules = !call.body["settings"]["everySeconds"].is_null();
+  for (const auto& [key, service] : PlansWithin(call)) {
+    const records::BackupPlan& plan = plans.Of(key);
+    if (schedules && plan.settings().every_seconds() > 0 &&
+        !(plan.has_scope() && IsWithin(call.id, plan.scope()))) {
+      wanted.left_out.push_back(
+          absl::StrCat(SubjectOfPlan(key), " keeps its own schedule"));
+      continue;
+    }
+    RETURN_IF_ERROR(WantWithin(call, key, service, wanted));
+  }
+  if (!wanted.transfers.empty()) return absl::OkStatus();
+  if (!schedules) return NoSuchVolume(call);
+  // There is no backup that could try the settings out.
+  TransferRequest request;
+  request.record.set_scope(call.id);
+  RETURN_IF_ERROR(ReadTransferRequest(call, request));
+  plans.ScheduleScope(call.id, request.record.settings(),
+                      EpochSeconds(call.clock.WallNow()));
+  call.engine.transfers().StartDueBackupsSoon();
+  wanted.left_out.push_back(
+      absl::StrCat("the schedule of ", call.id, " waits for new volumes"));
+  return absl::OkStatus();
+}
+
+// The schedules of release 3.2 took the volumes of single replicas.
+absl::StatusOr<std::string> SourceOfService(const Call& call,
+                                            const RunSpec& service) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  const std::string backup(call.body["backup"].AsString());
+  std::vector<std::string> keys = plans.SourcesFor(service);
+  if (backup != "latest") {
+    std::erase_if(keys, [&](const std::string& key) {
+      return std::ranges::count(plans.HistoryOf(key, key).backups(), backup) ==
+             0;
+    });
+  }
+  if (keys.empty() || IsReplicasKey(keys.front()))
+    return ReplicasKey(service.id);
+  if (std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) == 1)
+    return keys.front();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "Several replicas of ", service.id,
+      " have backups of their own; run 'mesos volume restore ", service.id,
+      "' with the --backup=ID that all should get, or with --all for each "
+      "one's "
+      "own"));
+}
+
+bool IsLostPlan(const Call& call, const std::string& key,
+                const std::string& service) {
+  const State& state = call.state();
+  if (!service.empty())
+    return HasLostAllReplicas(state, *state.catalog.FindSpec(service));
+  return std::ranges::any_of(SeriesOf(state, key), [&](const auto& series) {
+    return IsLostAgent(state, *series.agent);
   });
 }
+
+// At the root, only the volumes of lost hosts are restored.
+absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  const bool only_lost = call.id == kRootId;
+  const auto within = PlansWithin(call);
+  if (within.empty() && !only_lost) return NoSuchVolume(call);
+  const bool has_several = within.size() > 1 || only_lost;
+  if (has_several && (call.body["backup"].AsString() != "latest" ||
+                      !call.body["as"].is_null())) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        call.id,
+        " has several volumes, so it takes only --backup=latest, and no --as"));
+  }
+  for (const auto& [own_key, service] : within) {
+    if (only_lost && !IsLostPlan(call, own_key, service)) continue;
+    const absl::StatusOr<std::string> key =
+        service.empty()
+            ? own_key
+            : SourceOfService(call, *call.catalog().FindSpec(service));
+    if (only_lost && !key.ok()) {
+      wanted.left_out.emplace_back(key.status().message());
+      continue;
+    }
+    RETURN_IF_ERROR(key.status());
+    if (has_several && plans.Of(*key).settings().repository().empty() &&
+        call.body["settings"]["repository"].is_null()) {
+      wanted.left_out.push_back(SubjectOfPlan(*key) +
+                                " has no known backup, and is left as it is");
+      continue;
+    }
+    RETURN_IF_ERROR(WantWithin(call, *key, service, wanted));
+  }
+  if (wanted.transfers.empty() && !only_lost) return NoRepositoryFor(call);
+  return absl::OkStatus();
+}
+
+// Gives all replicas the data that they had before a restore.
+absl::Status WantReversalOfService(const Call& call, WantedTransfers& wanted) {
+  const Transfers& transfers = call.engine.transfers();
+  TransferRequest request;
+  RETURN_IF_ERROR(ReadTransferRequest(call, request));
+  if (request.record.has_new_name())
+    return absl::InvalidArgumentError("--as with --copy needs a volume's name");
+  for (const auto& [number, each] : std::views::reverse(transfers.all())) {
+    if (each.service() != call.id || !each.switched() ||
+        each.source() != request.record.target() ||
+        FindKeptCopy(call.state(), each.volume(), each.source()).series.empty())
+      continue;
+    const TransferRecord* other = transfers.UnfinishedOf(ReplicasKey(call.id));
+    if (other != nullptr && !GivesWay(*other))
+      return TransferIsInTheWay(*other, call.id);
+    RETURN_IF_ERROR(
+        call.caller.Check(rights::Right::kAdminister, each.volume()));
+    request.record.MergeFrom(transfers.ReversalOf(each));
+    for (const VolumeSeries& series : SeriesOf(call.state(), each.volume()))
+      wanted.transfers.emplace_back(request.record, series);
+    if (!wanted.transfers.empty()) return absl::OkStatus();
+  }
+  return absl::NotFoundError(
+      absl::StrCat("No recent restore of ", call.id,
+                   " has kept that copy; see 'mesos volume list --deleted'"));
+}
+
+// A name that is a volume's and a service's means the volume.
+bool NamesScope(const Call& call) {
+  const auto is_within = [&](const auto& each) {
+    return IsWithin(each.first, call.id);
+  };
+  return SeriesOf(call.state(), call.id).empty() &&
+         (std::ranges::any_of(call.catalog().specs(), is_within) ||
+          !call.engine.transfers().plans().KeysWithin(call.id, true).empty());
+}
+
+absl::Status WantTransfers(const Call& call, WantedTransfers& wanted) {
+  RETURN_IF_ERROR(call.caller.Check(rights::Right::kAdminister, call.id));
+  const std::string kind = absl::AsciiStrToLower(call.body["kind"].AsString());
+  call.engine.transfers().plans().Inherit();
+  if (call.id == kRootId) {
+    if (kind == "restore") return WantRestoresWithin(call, wanted);
+    return absl::InvalidArgumentError("Only a restore can do without a volume");
+  }
+  if (kind == "move" || !NamesScope(call)) return WantForPlan(call, {}, wanted);
+  if (!call.body["instance"].is_null() || !call.body["only"].is_null())
+    return absl::InvalidArgumentError(
+        "--instance and --only need a volume's name");
+  if (kind == "backup") return WantBackupsWithin(call, wanted);
+  if (kind == "restore") return WantRestoresWithin(call, wanted);
+  if (kind == "revert") return WantReversalOfService(call, wanted);
+  return WantForPlan(call, {}, wanted);
+}
+
+}  // namespace
 
 void RefuseOtherKeys(const Field& in, absl::string_view keys) {
   const std::vector<std::string> known = absl::StrSplit(keys, ' ');
@@ -405,66 +618,20 @@ void RefuseOtherKeys(const Field& in, absl::string_view keys) {
   }
 }
 
-http::Response ListTransfers(const Call& call) {
-  std::vector<const TransferRecord*> found;
-  for (const auto& [number, each] : call.engine.transfers().all()) {
-    if (call.Reads(each.volume()) &&
-        (call.id == "/" || call.id == each.volume()))
-      found.push_back(&each);
-  }
-  return TransferList(call, found);
-}
-
 http::Response PostTransfers(const Call& call) {
-  TransferRequest request;
-  absl::Status status = call.caller.Check(rights::Right::kAdminister, call.id);
-  if (status.ok()) status = ReadTransferRequest(call, request);
-  if (status.ok()) status = CheckDestination(call, request.record);
-  const auto selected = status.ok() ? SelectSeries(call, request) : status;
-  if (!selected.ok()) return ErrorResponse(selected.status());
+  WantedTransfers wanted;
+  const absl::Status status = WantTransfers(call, wanted);
+  if (!status.ok()) return ErrorResponse(status);
   Transfers& transfers = call.engine.transfers();
-  std::vector<const TransferRecord*> added;
-  std::vector<TransferRecord> wanted;
-  for (const VolumeSeries& series : *selected) {
-    TransferRecord& record = wanted.emplace_back(request.record);
-    if (IsNamedSeries(series.id) && !request.only)
-      status = AddRestoredCompanions(call, record);
-    if (!status.ok()) return ErrorResponse(status);
-    if (record.kind() == record.REVERT && record.has_new_name()) {
-      record.set_kept_copy(record.target());
-      record.clear_target();
-    }
-  }
-  for (const VolumeSeries& series : *selected) {
+  for (const auto& [record, series] : wanted.transfers) {
     const TransferRecord* other = transfers.UnfinishedOf(series.id);
-    if (other != nullptr && (other->scheduled() || other->switched()))
-      transfers.Cancel(*other);
-    added.push_back(&transfers.Add(wanted[added.size()], series));
+    if (other != nullptr && GivesWay(*other)) transfers.Cancel(*other);
   }
-  return TransferList(call, added);
-}
-
-http::Response CancelTransfers(const Call& call) {
-  const absl::Status allowed =
-      call.caller.Check(rights::Right::kAdminister, call.id);
-  if (!allowed.ok()) return ErrorResponse(allowed);
-  std::vector<const TransferRecord*> cancelled;
-  for (const auto& [number, each] : call.engine.transfers().all()) {
-    if (each.volume() != call.id || each.has_finished_at()) continue;
-    call.engine.transfers().Cancel(each);
-    cancelled.push_back(&each);
-  }
-  if (cancelled.empty())
-    return MessageResponse(
-        404, absl::StrCat("No transfer of ", call.id, " is queued or runs"));
-  return TransferList(call, cancelled);
-}
-
-http::Response DeleteBackupSchedule(const Call& call) {
-  if (call.engine.transfers().plans().Unschedule(call.id))
-    return TransferList(call, {});
-  return MessageResponse(404,
-                         absl::StrCat(call.id, " has no scheduled backups"));
+  std::vector<const TransferRecord*> added;
+  added.reserve(wanted.transfers.size());
+  for (const auto& [record, series] : wanted.transfers)
+    added.push_back(&transfers.Add(record, series));
+  return TransferList(call, added, wanted.left_out);
 }
 
 }  // namespace quorate::marathon::handlers

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_TRANSFERS_H_
 #define QUORATE_CORE_MARATHON_HTTP_TRANSFERS_H_
 
+#include <string>
 #include <vector>
 
 #include "core/marathon/engine/transfers/transfers.h"
@@ -11,9 +12,10 @@
 
 namespace quorate::marathon::handlers {
 
-// Also lists the backups of the volume in the path, or of all volumes.
+// Also lists the backups of the volume, service or group in the path.
 http::Response TransferList(
-    const Call& call, const std::vector<const records::Transfer*>& transfers);
+    const Call& call, const std::vector<const records::Transfer*>& transfers,
+    const std::vector<std::string>& left_out = {});
 
 // `keys` are separated by spaces.
 void RefuseOtherKeys(const Field& in, absl::string_view keys);

@@ -205,8 +205,8 @@ class RetentionTest(BackupTest):
         self.assertIn("may be corrupt", self.mesos(
             "volume", "restore", "db/rows", "--backup=latest"))
         self.deploy("DELETE", "/v2/apps/db/store")
-        self.assertIn("(with /db/wal)", self.mesos(*backup))
-        self.assertEqual(len(self.backups()["ids"]), 1)
+        self.assertIn("(with /db/wal)", self.mesos(*backup, "--keep=1"))
+        self.assertEqual(self.backups()["ids"][:-1], [whole])
 
 
 @root_only

@@ -152,19 +152,22 @@ void InterruptAMove(User& u) {
               u.Toss() ? "copying" : "copying the last changes and verifying");
   if (way == 0) u.Accepted("DELETE", t.path);
   if (way == 1) u.Accepted("DELETE", "/v2/quorate/operations?operation=" + id);
-  if (way == 2) u.RestartMarathon();
+  if (way == 2) {
+    u.RestartMarathon();
+    t.AwaitEnd(id);
+    t.db.Verify();
+    u.Require(&t.db.Host() == &target, "a move goes on after a failover");
+    return t.AwaitCount("incomplete", 0, 2 * kVolumeRetention + 30s);
+  }
   if (way == 3) {
     u.Silence(target, /*power_off=*/true);
     u.Heal();
   }
-  const char* const errors[] = {"cancel", "cancel", "leader has changed",
-                                "the"};
-  t.AwaitEnd(id, errors[way]);
+  t.AwaitEnd(id, way == 3 ? "the" : "cancel");
   t.db.Verify();
   u.Require(&t.db.Host() == &source, "a move that fails leaves the volume");
-  t.AwaitCount("incomplete", way == 2);
+  t.AwaitCount("incomplete", 0);
   u.Checkpoint();
-  if (u.Toss()) t.AwaitCount("incomplete", 0, 2 * kVolumeRetention + 30s);
   t.Run(MoveTo(target));
   t.db.Verify();
 }
@@ -241,11 +244,12 @@ void BackUpAndRestore(User& u) {
   t.db.Verify();
 }
 
-// An unfinished backup never counts, and its lock does not stop the next one.
+// A cancelled backup never counts, and its lock does not stop the next one. A
+// failover only delays a backup.
 void InterruptABackup(User& u) {
   Transfers t(u);
   t.BackUp(u.Toss() ? ",'stop':true" : "");
-  const Database::Rows saved = t.db.rows;
+  Database::Rows saved = t.db.rows;
   t.db.Verify();
   const std::string id = t.Start("'kind':'backup'");
   t.AwaitStep(id, "backing up");
@@ -253,7 +257,8 @@ void InterruptABackup(User& u) {
   const bool cancels = u.Toss();
   if (cancels) u.Accepted("DELETE", t.path);
   if (!cancels) u.RestartMarathon();
-  t.AwaitEnd(id, cancels ? "cancel" : "leader has changed");
+  t.AwaitEnd(id, cancels ? "cancel" : "");
+  if (!cancels) saved = t.db.rows;
   t.db.Verify();
   t.Run(kLatest);
   t.db.rows = saved;

@@ -392,7 +392,7 @@ SCENARIO(StoredDrain, TheKeptVolumeOfADeletedAppCausesAWarning) {
       list, s.named ? "named volume /db/rows" : "warning: the kept"));
 }
 
-// Marathon's failover ends the move, so the drain must start another one.
+// The move outlasts Marathon's failover, and the drain finds it again.
 SCENARIO(StoredDrain, AVolumeIsMovedBeforeItsHostIsRetired) {
   MoveSetup s(world);
   REQUIRE_NOW(s.home != nullptr);

@@ -110,20 +110,26 @@ std::optional<Row> Data::RowOfCopy(const std::string& copy_id) const {
   return std::nullopt;
 }
 
-void Data::OnBackupTask(const std::string& name, const std::string& id,
-                        bool completes) {
+void Data::OnBackupTask(const ObservedBackup& task) {
+  const std::string& name = task.volume;
+  const std::string& id = task.id;
+  // A project's schedule may name a backup of two volumes after the second.
+  if (task.is_complete && name.ends_with("-log"))
+    backed_up_at[name.substr(0, name.rfind('-'))] = stack_.world.now();
   if (!volumes.contains(name)) return;
   Volume& volume = volumes.at(name);
   std::optional<Backup>& backup = volume.unfinished;
   if (!backup || backup->id != id) {
-    backup = {id, stack_.world.now(), volume.rows};
+    backup = {id, stack_.world.now(), volume.rows, name};
     // No process need have started since a restore.
     if (volume.writer == nullptr || volume.writer->ended)
       backup->rows.insert(volume.requested.begin(), volume.requested.end());
   }
-  if (!completes) return;
+  if (!task.is_complete) return;
+  backup->is_doubtful = task.is_doubtful;
+  backed_up_at[volume.app] = backup->began;
   stack_.transcript.Add("the repository has the backup ", id, " of ", name);
-  if (volume.stale_since &&
+  if (volume.stale_since && !task.is_doubtful &&
       stack_.Breaks(
           "no backup is taken from an unhealthy replica",
           Path().Marathon().Agents().Links(), *volume.stale_since,
@@ -131,7 +137,8 @@ void Data::OnBackupTask(const std::string& name, const std::string& id,
     stack_.transcript.Fail("the backup of an unhealthy replica counts");
   if (volume.latest_is_requested)
     volume.requested.insert(backup->rows.begin(), backup->rows.end());
-  volume.backups.push_back(*std::exchange(backup, std::nullopt));
+  (task.series == name ? volume.backups : service_backups[volume.app])
+      .push_back(*std::exchange(backup, std::nullopt));
 }
 
 }  // namespace quorate::sim::stack::model

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "sim/stack/stack.h"
+#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::sim::stack::model {
 
@@ -28,6 +29,8 @@ struct Backup {
   std::string id;
   io::Instant began;
   Rows rows;  // Those that the volume has had while this was made.
+  std::string volume;
+  bool is_doubtful = false;
 };
 
 struct Volume {
@@ -68,10 +71,14 @@ class Data {
   void Check(Volume& volume, Row row, const std::string& reader);
 
   std::map<std::string, Volume> volumes;  // By name.
+  // The complete backups that stand for all replicas, by the app's id.
+  std::map<std::string, std::vector<Backup>> service_backups;
+  // When the last complete backup of any of an app's volumes began.
+  std::map<std::string, io::Instant> backed_up_at;
+  std::set<std::string> scheduled_projects;  // Others may be scheduled too.
 
  private:
-  void OnBackupTask(const std::string& volume, const std::string& id,
-                    bool completes);
+  void OnBackupTask(const ObservedBackup& task);
 
   Stack& stack_;
   // The directories on the writer's host, by the volume's name.

@@ -295,7 +295,8 @@ std::string Model::FindUnfinishedWork() {
   for (const json::Value& each : all["transfers"].items()) {
     if (each["finishedAt"].is_null() &&
         !(each["kind"].AsString() == "backup" &&
-          scheduled.contains(std::string(each["volume"].AsString())) &&
+          scheduled.contains(std::string(
+              each["service"].AsString(each["volume"].AsString()))) &&
           !absl::StrContains(each["step"].AsString(), "waiting")))
       return json::ToText(each);
   }
@@ -337,6 +338,11 @@ void Model::CheckSchedules() {
           ProjectOf(name).steady.contains(NameOf(volume.app)) &&
           volume.backups.back().began < began - kPeriod)
         return name + " gets no backup";
+      if (data.scheduled_projects.contains(ProjectOf(name).name) &&
+          ProjectOf(name).steady.contains(NameOf(volume.app)) &&
+          !volume.writer->ended &&
+          data.backed_up_at[volume.app] < began - kPeriod)
+        return "the schedule of its project leaves out " + volume.app;
     }
     for (const auto& [name, job] : jobs) {
       if (!job.releases.contains(0) && job.last_run < began - kPeriod)

@@ -13,6 +13,14 @@ constexpr char kRepository[] = " --repository=s3:b --secret=backups/password";
 
 bool HasBackup(const Volume& volume) { return !volume.backups.empty(); }
 
+// That is a doubtful one only if all are.
+const Backup& LatestOf(const Volume& volume) {
+  const auto good =
+      std::find_if(volume.backups.rbegin(), volume.backups.rend(),
+                   [](const Backup& each) { return !each.is_doubtful; });
+  return good == volume.backups.rend() ? volume.backups.back() : *good;
+}
+
 const char* ObstacleFor(Model& m, const Volume& volume) {
   return m.Obstacle(m.ProjectOf(volume.app));
 }
@@ -63,6 +71,30 @@ bool Schedule(Model& m) {
   return true;
 }
 
+// A backup by hand takes the same volumes as the project's schedule would.
+bool BackUpProject(Model& m) {
+  const Volume* const volume = m.AnyVolume();
+  if (volume == nullptr) return false;
+  Project& project = m.ProjectOf(volume->app);
+  std::set<std::string>& scheduled = m.data.scheduled_projects;
+  if (scheduled.contains(project.name) && m.Chance(40)) {
+    if (m.is_authorized()) scheduled.erase(project.name);
+    m.Succeeds("volume unschedule /" + project.name);
+    return true;
+  }
+  const bool schedules = m.Chance(60);
+  if (m.Completes(absl::StrCat("volume backup /", project.name, kRepository,
+                               " --no-stop",
+                               schedules ? absl::StrCat(" --keep=3 --every=",
+                                                        kPeriod / 1s, "secs")
+                                         : ""),
+                  project.state.empty() ? "its volumes may be gone"
+                                        : m.Obstacle(project)) &&
+      schedules)
+    scheduled.insert(project.name);
+  return true;
+}
+
 // Runs a command that gives the volume one of `rows`.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
              const char* excuse) {
@@ -97,7 +129,7 @@ Backup AnyBackup(Model& m, const Volume& volume) {
   const std::vector<std::string> ids = ListedBackups(m, volume);
   // A schedule may remove the oldest one at any time.
   if (ids.empty() || m.Chance(60))
-    return {.id = "latest", .rows = volume.backups.back().rows};
+    return {.id = "latest", .rows = LatestOf(volume).rows};
   const std::string id = ids.size() == 3 ? ids[m.Draw(1, 2)] : ids.back();
   const auto found = std::ranges::find(volume.backups, id, &Backup::id);
   if (found != volume.backups.end()) return *found;
@@ -112,6 +144,60 @@ bool Restore(Model& m) {
   const Backup backup = AnyBackup(m, *volume);
   SetBack(m, *volume, absl::StrCat(kRepository, " --backup=", backup.id),
           backup.rows, obstacle);
+  return true;
+}
+
+// One replica gets the backup, and the others begin empty.
+bool RestoreService(Model& m) {
+  const Volume* const any = m.AnyVolume([&](const Volume& each) {
+    return m.data.service_backups.contains(each.app);
+  });
+  if (any == nullptr) return false;
+  const std::string app = any->app;
+  std::vector<Volume*> replicas;
+  for (auto& [name, each] : m.data.volumes) {
+    if (each.app == app) replicas.push_back(&each);
+  }
+  // The other steps expect that a replica which was scaled away has its volume.
+  if (std::ranges::any_of(replicas, [](const Volume* each) {
+        return each->writer->ended.has_value();
+      }))
+    return false;
+  const char* const obstacle = ObstacleFor(m, *any);
+  const Backup backup = m.data.service_backups.at(app).back();
+  Volume& restored = m.data.volumes.at(backup.volume);
+  std::map<std::string, size_t> findings;
+  for (Volume* each : replicas) {
+    findings[each->name] = each->found.size();
+    if (!m.is_authorized()) continue;
+    m.Disturb(app);
+    each->requested.merge(Rows(each == &restored ? backup.rows : Rows{0}));
+  }
+  const io::Instant began = m.now();
+  if (!m.Completes(absl::StrCat("volume restore ", app, kRepository,
+                                " --backup=", backup.id),
+                   obstacle))
+    return true;
+  for (const Volume* each : replicas) {
+    const size_t first = findings.at(each->name);
+    const bool is_set_back = std::any_of(
+        each->found.begin() + static_cast<ptrdiff_t>(first), each->found.end(),
+        [&](Row row) {
+          return each == &restored ? backup.rows.contains(row) : row == 0;
+        });
+    if (m.stack.Breaks(
+            "a service is restored with all its replicas",
+            Path::Command().Agents().Unless(obstacle != nullptr, obstacle),
+            began, !is_set_back))
+      m.Fail("the restore of a service exits with 0, but leaves ", each->name);
+  }
+  return true;
+}
+
+// While every host answers, the promises about data forbid any effect.
+bool RestoreLostVolumes(Model& m) {
+  if (m.HasFaultSince(m.now()) || m.stack.faults.active()) return false;
+  m.Succeeds("volume restore --lost");
   return true;
 }
 
@@ -183,7 +269,7 @@ bool RestoreAfterLoss(Model& m) {
   if (m.Run("volume restore " + volume->name + flags).status.ok())
     m.Fail("a restore passes over a silent host");
   const size_t findings = volume->found.size();
-  SetBack(m, *volume, flags + " --host_is_off", volume->backups.back().rows,
+  SetBack(m, *volume, flags + " --host_is_off", LatestOf(*volume).rows,
           nullptr);
   m.Await("the volume of a lost host is restored", 1min, [&] {
     return volume->found.size() > findings ? "" : "no process has it";
@@ -254,7 +340,10 @@ std::vector<Step> VolumeSteps() {
           {"step-restore-lost", 1, RestoreAfterLoss},
           {"step-move", 3, Move},
           {"step-cancel-transfer", 6, CancelTransfer},
-          {"step-replace", 2, ReplaceReplica}};
+          {"step-replace", 2, ReplaceReplica},
+          {"step-back-up-project", 5, BackUpProject},
+          {"step-restore-service", 4, RestoreService},
+          {"step-restore-all-lost", 1, RestoreLostVolumes}};
 }
 
 }  // namespace quorate::sim::stack::model

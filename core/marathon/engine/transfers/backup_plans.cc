@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
 
+#include "absl/strings/str_cat.h"
 #include "core/marathon/engine/transfers/repository.h"
+#include "core/marathon/engine/volumes/replicas.h"
 #include "core/monitoring/exposition.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -12,18 +16,82 @@ namespace {
 using SeriesHistory = records::BackupPlan::Series;
 
 constexpr absl::string_view kBackupsKey = "backups:";
+constexpr absl::string_view kBackupScopeKey = "backup-scope:";
 // Each attempt may stop the app, so a period has few of them.
 constexpr int kBackupAttemptsPerPeriod = 4;
+constexpr int64_t kSecondsPerDay = 24 * 3600;
+
+absl::Status LoadBackupPlans(const store::State& stored,
+                             absl::string_view prefix,
+                             BackupPlans::Plans& plans) {
+  for (const auto& [key, bytes] : store::WithPrefix(stored, prefix)) {
+    if (!plans[key.substr(prefix.size())].ParseFromString(bytes))
+      return absl::DataLossError("cannot load Marathon's record '" + key + "'");
+  }
+  return absl::OkStatus();
+}
+
+const records::BackupPlan& FindBackupPlan(const BackupPlans::Plans& plans,
+                                          const std::string& key) {
+  const auto it = plans.find(key);
+  return it == plans.end() ? records::BackupPlan::default_instance()
+                           : it->second;
+}
+
+void SetBackupSettings(const records::BackupSettings& settings, int64_t now,
+                       records::BackupPlan& plan) {
+  const records::BackupSettings& known = plan.settings();
+  const int64_t every = settings.every_seconds();
+  if (known.repository() != settings.repository()) plan.clear_series();
+  if (known.every_seconds() != every ||
+      known.has_at_seconds() != settings.has_at_seconds() ||
+      known.at_seconds() != settings.at_seconds()) {
+    const bool is_aligned = every > 0 && settings.has_at_seconds();
+    plan.set_since(is_aligned
+                       ? now - (now + kSecondsPerDay - settings.at_seconds()) %
+                                   std::min(every, kSecondsPerDay)
+                       : now);
+  }
+  *plan.mutable_settings() = settings;
+}
+
+template <typename Predicate>
+void ForgetEmptiedVolumes(SeriesHistory& history, Predicate is_filled) {
+  auto& names = *history.mutable_emptied_volumes();
+  names.erase(std::remove_if(names.begin(), names.end(), is_filled),
+              names.end());
+}
+
+bool CopiesVolume(const records::Transfer& transfer, const std::string& name) {
+  return name == transfer.volume() ||
+         std::ranges::count(transfer.companions(), name) > 0;
+}
 
 }  // namespace
 
+const std::string& PlanOf(const records::Transfer& transfer) {
+  return transfer.has_plan() ? transfer.plan() : transfer.volume();
+}
+
+const std::string& BackupSeriesOf(const records::Transfer& transfer) {
+  return transfer.has_plan() ? transfer.plan() : transfer.series();
+}
+
+std::string AttemptOf(const records::Transfer& transfer) {
+  return transfer.restarts() == 0
+             ? transfer.id()
+             : absl::StrCat(transfer.id(), "-", transfer.restarts() + 1);
+}
+
+const std::string& BackupIdOf(const records::Transfer& transfer) {
+  return transfer.has_backup() ? transfer.backup() : transfer.id();
+}
+
 absl::Status BackupPlans::Load(const store::State& stored) {
-  for (const auto& [key, bytes] : store::WithPrefix(stored, kBackupsKey)) {
-    if (!plans_[key.substr(kBackupsKey.size())].ParseFromString(bytes))
-      return absl::DataLossError("cannot load Marathon's record '" + key + "'");
-  }
+  RETURN_IF_ERROR(LoadBackupPlans(stored, kBackupsKey, plans_));
+  RETURN_IF_ERROR(LoadBackupPlans(stored, kBackupScopeKey, scopes_));
   // Release 3.1 left passwords in errors.
-  for (auto& [volume, plan] : plans_) {
+  for (auto& [key, plan] : plans_) {
     for (SeriesHistory& each : *plan.mutable_series()) {
       each.set_last_error(
           WithoutPasswords(each.last_error(), plan.settings().repository()));
@@ -32,129 +100,227 @@ absl::Status BackupPlans::Load(const store::State& stored) {
   return absl::OkStatus();
 }
 
-const records::BackupPlan& BackupPlans::Of(const std::string& volume) const {
-  const auto it = plans_.find(volume);
-  return it == plans_.end() ? records::BackupPlan::default_instance()
-                            : it->second;
+const records::BackupPlan& BackupPlans::Of(const std::string& key) const {
+  return FindBackupPlan(plans_, key);
 }
 
-const SeriesHistory& BackupPlans::HistoryOf(const std::string& volume,
+const records::BackupPlan& BackupPlans::OfScope(const std::string& id) const {
+  return FindBackupPlan(scopes_, id);
+}
+
+const SeriesHistory& BackupPlans::HistoryOf(const std::string& key,
                                             const std::string& series) const {
-  const auto& all = Of(volume).series();
+  const auto& all = Of(key).series();
   const auto it = std::ranges::find(all, series, &SeriesHistory::id);
   return it == all.end() ? SeriesHistory::default_instance() : *it;
 }
 
-bool BackupPlans::IsDue(const std::string& volume,
+bool BackupPlans::IsDue(const std::string& key,
                         const VolumeSeries& series) const {
-  const records::BackupPlan& plan = Of(volume);
+  const records::BackupPlan& plan = Of(key);
   const int64_t every = plan.settings().every_seconds();
   if (every == 0 || series.deleted || !series.has_data) return false;
   const int64_t now = context_.WallSeconds();
   // A time in the future was taken from a wrong clock, and delays nothing.
   const int64_t period_began =
       now - ((now - plan.since()) % every + every) % every;
-  const SeriesHistory& history = HistoryOf(volume, series.id);
+  const SeriesHistory& history = HistoryOf(key, series.id);
   return (history.last_success() < period_began ||
           history.last_success() > now) &&
          std::abs(now - history.last_failure()) >=
              every / kBackupAttemptsPerPeriod;
 }
 
-int64_t BackupPlans::AgeOf(const std::string& volume,
+int64_t BackupPlans::AgeOf(const std::string& key,
                            const VolumeSeries& series) const {
-  const SeriesHistory& history = HistoryOf(volume, series.id);
+  const SeriesHistory& history = HistoryOf(key, series.id);
   return std::abs(
       context_.WallSeconds() -
       (history.has_last_success()
            ? history.last_success()
-           : std::max(Of(volume).since(), EpochSeconds(series.created_at))));
+           : std::max(Of(key).since(), EpochSeconds(series.created_at))));
 }
 
-bool BackupPlans::IsOverdue(const std::string& volume,
+bool BackupPlans::IsOverdue(const std::string& key,
                             const VolumeSeries& series) const {
-  const int64_t every = Of(volume).settings().every_seconds();
-  return every > 0 && !series.deleted &&
-         AgeOf(volume, series) > every + every / 2;
+  const int64_t every = Of(key).settings().every_seconds();
+  return every > 0 && !series.deleted && AgeOf(key, series) > every + every / 2;
 }
 
 std::string BackupPlans::Metrics() const {
   std::map<std::string, int64_t> ages;
-  for (const auto& [volume, plan] : plans_) {
+  for (const auto& [key, plan] : plans_) {
     if (ages.size() == monitoring::kMaxLabelValues) break;
-    for (const VolumeSeries& each : SeriesOf(context_.engine.state, volume)) {
-      if (!each.deleted)
-        ages[volume] = std::max(ages[volume], AgeOf(volume, each));
+    for (const VolumeSeries& each : SeriesOfPlan(key)) {
+      if (!each.deleted) ages[key] = std::max(ages[key], AgeOf(key, each));
     }
   }
   monitoring::Exposition out;
   out.StartFamily("marathon_volume_backup_age_seconds", "gauge",
                   "The time since the last backup of the volume, or of the "
                   "instance that has waited longest.");
-  for (const auto& [volume, age] : ages)
-    out.AddSample({{"volume", volume}}, static_cast<double>(age));
+  for (const auto& [key, age] : ages)
+    out.AddSample({{"volume", key}}, static_cast<double>(age));
   out.StartFamily("marathon_volume_backup_period_seconds", "gauge",
                   "The period of the volume's schedule, or 0 without one.");
-  for (const auto& [volume, age] : ages) {
-    out.AddSample({{"volume", volume}},
-                  static_cast<double>(Of(volume).settings().every_seconds()));
+  for (const auto& [key, age] : ages) {
+    out.AddSample({{"volume", key}},
+                  static_cast<double>(Of(key).settings().every_seconds()));
   }
   return out.Take();
+}
+
+void BackupPlans::OnVolumeCreated(const std::string& name) {
+  inherited_for_.reset();
+  for (auto& [key, plan] : plans_) {
+    for (SeriesHistory& history : *plan.mutable_series()) {
+      const int64_t mentions =
+          (key == name) + std::ranges::count(history.companions(), name) +
+          std::ranges::count(history.replica_volumes(), name);
+      if (mentions == 0 ||
+          std::ranges::count(history.emptied_volumes(), name) > 0)
+        continue;
+      history.add_emptied_volumes(name);
+      Save(key);
+    }
+  }
+}
+
+void BackupPlans::ChooseOrigin(records::Transfer& backup) const {
+  const std::string& key = PlanOf(backup);
+  const SeriesHistory& history = HistoryOf(key, BackupSeriesOf(backup));
+  if (backup.settings().repository() != Of(key).settings().repository()) {
+    // Nothing is recorded of such a single backup, so all have one origin.
+    backup.set_origin(backup.single() ? "" : backup.id());
+  } else if (std::ranges::any_of(history.emptied_volumes(),
+                                 std::bind_front(CopiesVolume, backup))) {
+    backup.set_origin(backup.id());
+    backup.add_warnings(
+        "a volume has begun empty since the last backup, so the earlier "
+        "backups are kept for good");
+  } else {
+    backup.set_origin(history.backups().empty() ? backup.id()
+                                                : history.origin());
+  }
+}
+
+void BackupPlans::Remember(const records::Transfer& backup) {
+  if (backup.has_scope() && backup.settings().every_seconds() > 0) {
+    return ScheduleScope(backup.scope(), backup.settings(),
+                         backup.started_at());
+  }
+  records::BackupPlan& plan = plans_[PlanOf(backup)];
+  SetBackupSettings(backup.settings(), backup.started_at(), plan);
+  plan.clear_scope();
+  inherited_for_.reset();
 }
 
 void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   const bool succeeded = backup.state() == records::Transfer::SUCCEEDED;
   if (!succeeded && !backup.scheduled()) return;
-  records::BackupPlan& plan = plans_[backup.volume()];
-  if (backup.single()) {
-    if (plan.settings().repository() != backup.settings().repository()) return;
-  } else if (!backup.scheduled()) {
-    if (plan.settings().repository() != backup.settings().repository())
-      plan.clear_series();
-    if (plan.settings().every_seconds() != backup.settings().every_seconds())
-      plan.set_since(backup.started_at());
-    *plan.mutable_settings() = backup.settings();
-  }
-  auto& all = *plan.mutable_series();
-  const auto existing = SeriesOf(context_.engine.state, backup.volume());
+  const std::string& key = PlanOf(backup);
+  if (!backup.single() && !backup.scheduled()) Remember(backup);
+  if (!plans_.contains(key) ||
+      Of(key).settings().repository() != backup.settings().repository())
+    return;
+  auto& all = *plans_.at(key).mutable_series();
+  const auto existing = SeriesOfPlan(key);
   for (auto it = all.begin(); it != all.end();) {
-    it = std::ranges::count(existing, it->id(), &VolumeSeries::id) > 0
+    it = it->id() == key ||
+                 std::ranges::count(existing, it->id(), &VolumeSeries::id) > 0
              ? it + 1
              : all.erase(it);
   }
   const auto known =
-      std::ranges::find(all, backup.series(), &SeriesHistory::id);
+      std::ranges::find(all, BackupSeriesOf(backup), &SeriesHistory::id);
   SeriesHistory& history = known == all.end() ? *all.Add() : *known;
-  history.set_id(backup.series());
+  history.set_id(BackupSeriesOf(backup));
   history.set_last_error(backup.error());
   history.set_last_order(std::max(history.last_order(), backup.order()));
   if (succeeded) {
-    history.set_last_success(backup.finished_at());
-    history.set_original_layout(backup.original_layout());
+    if (history.backups().empty()) history.set_origin(backup.origin());
     *history.mutable_backups() = backup.kept_backups();
     history.set_checks(backup.check_number() + 1);
-    history.set_same_disk(backup.same_disk());
-    if (!backup.single())
-      history.set_stopped_users(backup.has_stopped_seconds());
-    if (!backup.single() || !backup.settings().only())
-      *history.mutable_companions() = backup.companions();
-    *history.mutable_warnings() = backup.warnings();
+  }
+  if (succeeded && !backup.doubtful()) {
+    NoteGoodBackup(backup, history);
   } else {
     history.set_last_failure(backup.finished_at());
+    if (succeeded) history.set_last_error("its replica was not healthy");
   }
-  Save(backup.volume());
+  Save(key);
 }
 
-bool BackupPlans::Unschedule(const std::string& volume) {
-  if (Of(volume).settings().every_seconds() == 0) return false;
-  plans_.at(volume).mutable_settings()->clear_every_seconds();
-  Save(volume);
+void BackupPlans::NoteGoodBackup(const records::Transfer& backup,
+                                 SeriesHistory& history) const {
+  history.set_last_success(backup.finished_at());
+  history.set_original_layout(backup.original_layout());
+  history.set_same_disk(backup.same_disk());
+  if (!backup.single()) history.set_stopped_users(backup.has_stopped_seconds());
+  if (!backup.single() || !backup.settings().only())
+    *history.mutable_companions() = backup.companions();
+  *history.mutable_warnings() = backup.warnings();
+  history.set_origin(backup.origin());
+  const State& state = context_.engine.state;
+  const RunSpecPtr app =
+      backup.has_plan() ? state.catalog.FindSpec(backup.service()) : nullptr;
+  // A replica that is healthy beside the one that was backed up has its data.
+  ForgetEmptiedVolumes(history, [&](const std::string& name) {
+    return CopiesVolume(backup, name) ||
+           (app && ReplicaServes(*state.FindWorkload(app->id), name));
+  });
+  if (!app) return;
+  history.set_last_volume(backup.volume());
+  history.clear_replica_volumes();
+  for (const VolumeCopy* copy : CopiesOfReplicas(state, *app))
+    history.add_replica_volumes(copy->name);
+}
+
+// The next backups continue those before the restored one.
+void BackupPlans::OnRestored(const records::Transfer& restore) {
+  const auto plan = plans_.find(PlanOf(restore));
+  if (plan == plans_.end() ||
+      plan->second.settings().repository() != restore.settings().repository())
+    return;
+  for (SeriesHistory& history : *plan->second.mutable_series()) {
+    if (history.id() != BackupSeriesOf(restore)) continue;
+    history.set_origin(restore.origin());
+    ForgetEmptiedVolumes(history, std::bind_front(CopiesVolume, restore));
+    // A failure while the volume was lost need not delay the next attempt.
+    history.clear_last_failure();
+  }
+  Save(plan->first);
+}
+
+void BackupPlans::ScheduleScope(const std::string& id,
+                                const records::BackupSettings& settings,
+                                int64_t now) {
+  SetBackupSettings(settings, now, scopes_[id]);
+  context_.engine.journal.Put(absl::StrCat(kBackupScopeKey, id),
+                              scopes_.at(id).SerializeAsString());
+  inherited_for_.reset();
+  Inherit();
+}
+
+bool BackupPlans::UnscheduleScope(const std::string& id) {
+  if (scopes_.erase(id) == 0) return false;
+  context_.engine.journal.Erase(absl::StrCat(kBackupScopeKey, id));
+  inherited_for_.reset();
+  Inherit();
   return true;
 }
 
-void BackupPlans::Save(const std::string& volume) {
-  context_.engine.journal.Put(std::string(kBackupsKey) + volume,
-                              plans_.at(volume).SerializeAsString());
+bool BackupPlans::Unschedule(const std::string& key) {
+  if (Of(key).settings().every_seconds() == 0) return false;
+  plans_.at(key).mutable_settings()->clear_every_seconds();
+  Save(key);
+  inherited_for_.reset();
+  return true;
+}
+
+void BackupPlans::Save(const std::string& key) {
+  context_.engine.journal.Put(std::string(kBackupsKey) + key,
+                              plans_.at(key).SerializeAsString());
 }
 
 }  // namespace quorate::marathon

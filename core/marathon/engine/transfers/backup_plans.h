@@ -1,10 +1,18 @@
-// The remembered settings and the schedule of each volume's backups.
+// The remembered settings, the schedule and the history of backups.
+//
+// A *plan* has one repository. Its key is a named volume, an app or a pod with
+// persistent volumes, or the ReplicasKey of a service, which stands for any one
+// of its replicas. A *scope* is a service or a project with a schedule. Each
+// plan within it inherits that schedule, unless it has a nearer one.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_BACKUP_PLANS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_BACKUP_PLANS_H_
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,39 +21,84 @@
 
 namespace quorate::marathon {
 
+// No volume can have this key as its name.
+std::string ReplicasKey(const std::string& app_id);
+bool IsReplicasKey(const std::string& key);
+// The volume or the app that users know the plan by.
+std::string SubjectOfPlan(const std::string& key);
+
+// The key of a transfer's plan, and its series within that repository.
+const std::string& PlanOf(const records::Transfer& transfer);
+const std::string& BackupSeriesOf(const records::Transfer& transfer);
+// Its id, and a suffix after a restart.
+std::string AttemptOf(const records::Transfer& transfer);
+// The backup that it makes or restores.
+const std::string& BackupIdOf(const records::Transfer& transfer);
+
 class BackupPlans {
  public:
-  using Plans = std::map<std::string, records::BackupPlan>;  // By volume.
+  using Plans = std::map<std::string, records::BackupPlan>;
 
   explicit BackupPlans(const TransferContext& context) : context_(context) {}
 
   absl::Status Load(const store::State& stored);
 
-  const Plans& all() const { return plans_; }
+  const Plans& all() const { return plans_; }      // By key.
+  const Plans& scopes() const { return scopes_; }  // By id.
   // These return an empty record if there is none.
-  const records::BackupPlan& Of(const std::string& volume) const;
-  const records::BackupPlan::Series& HistoryOf(const std::string& volume,
+  const records::BackupPlan& Of(const std::string& key) const;
+  const records::BackupPlan& OfScope(const std::string& id) const;
+  const records::BackupPlan::Series& HistoryOf(const std::string& key,
                                                const std::string& series) const;
 
-  bool IsDue(const std::string& volume, const VolumeSeries& series) const;
-  // True after one and a half periods without a backup, and if the last one
-  // lies that far in the future.
-  bool IsOverdue(const std::string& volume, const VolumeSeries& series) const;
+  // For a ReplicasKey, the replica that should be backed up now, with the key
+  // as its id. Otherwise the same as SeriesOf.
+  std::vector<VolumeSeries> SeriesOfPlan(const std::string& key) const;
+  // The other volumes in a backup of the named volume.
+  std::set<std::string> BackedUpWith(const std::string& name) const;
+  // The keys of plans that together cover the volumes of a service or a group.
+  // With `every_replica`, none of them is a ReplicasKey.
+  std::vector<std::string> KeysWithin(const std::string& scope,
+                                      bool every_replica) const;
+  // The keys that have backups of the service's replicas, the latest first.
+  std::vector<std::string> SourcesFor(const RunSpec& service) const;
+
+  bool IsDue(const std::string& key, const VolumeSeries& series) const;
+  // True after one and a half periods without a good backup, and if the last
+  // one lies that far in the future.
+  bool IsOverdue(const std::string& key, const VolumeSeries& series) const;
 
   // The families marathon_volume_backup_*, in Prometheus' format.
   std::string Metrics() const;
 
+  void OnVolumeCreated(const std::string& name);
+  // Gives the backup a new origin if its data may not continue the last one's.
+  void ChooseOrigin(records::Transfer& backup) const;
   // Settings are remembered only when they have worked.
   void OnBackupEnded(const records::Transfer& backup);
-  // False if the volume has no schedule. Its repository is remembered.
-  bool Unschedule(const std::string& volume);
+  void OnRestored(const records::Transfer& restore);
+
+  void ScheduleScope(const std::string& id,
+                     const records::BackupSettings& settings, int64_t now);
+  // Passes the schedules of scopes on to the plans that are now within them.
+  void Inherit();
+  // These return false if there is no schedule. Repositories are remembered.
+  bool Unschedule(const std::string& key);
+  bool UnscheduleScope(const std::string& id);
 
  private:
-  int64_t AgeOf(const std::string& volume, const VolumeSeries& series) const;
-  void Save(const std::string& volume);
+  int64_t AgeOf(const std::string& key, const VolumeSeries& series) const;
+  void Remember(const records::Transfer& backup);
+  void NoteGoodBackup(const records::Transfer& backup,
+                      records::BackupPlan::Series& history) const;
+  void Save(const std::string& key);
 
   const TransferContext& context_;
   Plans plans_;
+  Plans scopes_;
+  // Inherit has nothing to do while the catalog's version and the numbers of
+  // volumes and reservations are these.
+  std::optional<std::tuple<Version, size_t, size_t>> inherited_for_;
 };
 
 }  // namespace quorate::marathon

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "io/status_macros.h"
@@ -69,6 +70,19 @@ bool HasUnfrozenUser(const volumes::Answer& answer, const VolumeTask& task) {
   return !std::ranges::all_of(answer.freezers(), [&](const std::string& each) {
     return frozen.contains(each);
   });
+}
+
+// The tags that Repository::Parse reads.
+std::string TagsOfBackup(const records::Transfer& record, bool unchanged) {
+  std::string tags = "complete";
+  if (unchanged) tags += ",unchanged";
+  if (record.settings().live()) tags += ",live";
+  if (record.single()) tags += ",extra";
+  if (record.doubtful()) tags += ",doubtful";
+  if (!record.origin().empty()) tags += ",origin=" + record.origin();
+  if (record.order() > record.started_at())
+    absl::StrAppend(&tags, ",order=", record.order());
+  return tags;
 }
 
 }  // namespace
@@ -129,11 +143,14 @@ Transfer::Done Transfer::OpenRepository() {
   if (!found->is_locked()) return true;
   const State& state = context_.engine.state;
   std::set<std::string> out_of_reach;
-  for (const VolumeSeries& each : SeriesOf(state, record_.volume())) {
-    const KnownAgent* known = state.agents.Find(each.agent->id);
-    if (each.agent->id != source_.agent->id && !(known && known->listed))
-      out_of_reach.insert(each.agent->id);
-  }
+  for (const VolumeSeries& each : SeriesOf(state, record_.volume()))
+    out_of_reach.insert(each.agent->id);
+  for (const VolumeCopy* each : OtherReplicas())
+    out_of_reach.insert(each->agent->id);
+  std::erase_if(out_of_reach, [&](const std::string& id) {
+    const KnownAgent* known = state.agents.Find(id);
+    return id == source_.agent->id || (known && known->listed);
+  });
   const RepositoryLock* lock = found->LiveLock(out_of_reach);
   if (lock == nullptr)
     return Then({{"removing abandoned locks", &T::ReadSource, "unlock"}});
@@ -160,10 +177,11 @@ Transfer::Done Transfer::AwaitReplica() {
     return false;
   const InstanceSet& replicas = state.FindWorkload(app->id)->instances;
   if (record_.force() || replicas.Count(Availability::kAvailable) == 0) {
-    if (!std::exchange(has_unhealthy_replica_, true)) {
+    if (!record_.doubtful()) {
       record_.add_warnings(
-          "its replica was not healthy, so no older backup is removed");
+          "its replica was not healthy, so this backup displaces no good one");
     }
+    record_.set_doubtful(true);
     return true;
   }
   return absl::FailedPreconditionError(
@@ -353,28 +371,22 @@ Transfer::Done Transfer::Seal() {
   Done done = RunTask(
       source_,
       {{"VOLUME_CHECK", CheckedPart(record_.check_number(), volume_bytes_)},
-       {"VOLUME_TAGS",
-        absl::StrCat("complete", unchanged_ ? ",unchanged" : "",
-                     record_.settings().live() ? ",live" : "",
-                     record_.order() > record_.started_at()
-                         ? absl::StrCat(",order=", record_.order())
-                         : "")}});
+       {"VOLUME_TAGS", TagsOfBackup(record_, unchanged_)}});
   if (!done.ok() || !*done) return done;
   const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
   RETURN_IF_ERROR(found.status());
-  const auto made = found->Find(record_.id(), record_.series());
+  const auto made = found->Find(BackupIdOf(record_), BackupSeriesOf(record_));
   if (!made.ok()) {
     return absl::DataLossError(
         "the repository lacks a snapshot that was just written");
   }
   // The repository may have outlived Marathon's record of the order.
-  const int64_t last = found->LastOrder(record_.series());
+  const int64_t last = found->LastOrder(BackupSeriesOf(record_));
   if (made->order < last && task_->plan().repetition == 0) {
     record_.set_order(last + 1);
     return Then({steps_[step_]});
   }
-  auto [kept, forgotten] = found->Retain(
-      *made, has_unhealthy_replica_ ? 0 : record_.settings().keep());
+  auto [kept, forgotten] = found->Retain(*made, record_.settings().keep());
   record_.mutable_kept_backups()->Assign(
       kept.end() - std::min(std::ssize(kept), kMaxListedBackups), kept.end());
   forgotten_ = std::move(forgotten);

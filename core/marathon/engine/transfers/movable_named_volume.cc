@@ -22,10 +22,11 @@ namespace {
 class MovableNamedVolume final : public MovableVolume {
  public:
   MovableNamedVolume(const TransferContext& context,
-                     std::vector<std::string> names)
+                     std::vector<std::string> names, bool replaces_replicas)
       : context_(context),
         state_(context.engine.state),
-        names_(std::move(names)) {}
+        names_(std::move(names)),
+        replaces_replicas_(replaces_replicas) {}
 
   AgentPtr AgentOf(const std::string& copy) const override {
     AgentPtr agent;
@@ -63,11 +64,13 @@ class MovableNamedVolume final : public MovableVolume {
       }
     }
     const VolumeCopy& source = *state_.FindVolume(names_.front());
-    if (agent->id != source.agent->id &&
-        !VolumeSharers(state_, names_).Fit(slot.offer, match)) {
+    VolumeSharers sharers(state_, names_);
+    if (replaces_replicas_) sharers.DisregardReplicas();
+    if (agent->id != source.agent->id && !sharers.Fit(slot.offer, match)) {
       return absl::FailedPreconditionError(absl::StrCat(
-          IsReplicaVolume(state_, names_.front()) ? "it has another replica, "
-                                                  : "",
+          !replaces_replicas_ && IsReplicaVolume(state_, names_.front())
+              ? "it has another replica, "
+              : "",
           "its users lack room, or their constraints exclude it"));
     }
     std::vector<std::string> ids;
@@ -176,6 +179,7 @@ class MovableNamedVolume final : public MovableVolume {
   const TransferContext& context_;
   const State& state_;
   const std::vector<std::string> names_;
+  const bool replaces_replicas_;
 };
 
 }  // namespace
@@ -225,8 +229,10 @@ std::map<std::string, std::string> ReplacedTogetherWith(
 }
 
 std::unique_ptr<MovableVolume> NewMovableNamedVolume(
-    const TransferContext& context, std::vector<std::string> names) {
-  return std::make_unique<MovableNamedVolume>(context, std::move(names));
+    const TransferContext& context, std::vector<std::string> names,
+    bool replaces_replicas) {
+  return std::make_unique<MovableNamedVolume>(context, std::move(names),
+                                              replaces_replicas);
 }
 
 }  // namespace quorate::marathon

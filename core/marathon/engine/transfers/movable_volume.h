@@ -93,8 +93,10 @@ class MovableVolume {
 // `reservation` is the id of the current copy.
 std::unique_ptr<MovableVolume> NewMovableReservation(
     const TransferContext& context, const std::string& reservation);
+// With `replaces_replicas`, a new copy may be on the host of another replica.
 std::unique_ptr<MovableVolume> NewMovableNamedVolume(
-    const TransferContext& context, std::vector<std::string> names);
+    const TransferContext& context, std::vector<std::string> names,
+    bool replaces_replicas = false);
 
 // The other named volumes that its users tie to the same agent.
 std::set<std::string> CompanionsOf(const State& state, const std::string& name);

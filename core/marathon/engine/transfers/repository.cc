@@ -85,6 +85,9 @@ absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
     backup.snapshots[tags["volume"]] = words[1];
     backup.torn |= words[2] == "live" && !tags.contains("unchanged");
     backup.live = tags.contains("live");
+    backup.origin = tags["origin"];
+    backup.extra = tags.contains("extra");
+    backup.doubtful = tags.contains("doubtful");
     if (size_t size = 0; absl::SimpleAtoi(tags["volumes"], &size))
       sizes[backup.id] = size;
   }
@@ -120,7 +123,8 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
   // The snapshot that cannot be read may be the latest.
   if (latest && !damage_.empty()) return DamagedBackup(damage_);
   std::vector<std::string> others;
-  const std::vector<const StoredBackup*> all = OldestFirst();
+  std::vector<const StoredBackup*> all = OldestFirst();
+  if (latest) std::ranges::stable_partition(all, &StoredBackup::doubtful);
   for (const StoredBackup* each : std::views::reverse(all)) {
     if (latest ? each->series == series : each->id == id) return *each;
     if (std::ssize(others) < kMaxSuggestedBackups) others.push_back(each->id);
@@ -143,13 +147,17 @@ Repository::Selection Repository::Retain(const StoredBackup& made,
                                          int keep) const {
   Selection selection;
   std::vector<std::string>& kept = selection.kept_backups;
-  for (const StoredBackup* each : OldestFirst()) {
-    if (each->series == made.series && each->id != made.id)
-      kept.push_back(each->id);
+  kept = {made.id};
+  int alike = 1;
+  const std::vector<const StoredBackup*> all = OldestFirst();
+  for (const StoredBackup* each : std::views::reverse(all)) {
+    if (each->series != made.series || each->id == made.id) continue;
+    const bool is_alike = each->extra == made.extra &&
+                          each->doubtful == made.doubtful &&
+                          (made.doubtful || each->origin == made.origin);
+    if (!is_alike || keep == 0 || ++alike <= keep) kept.push_back(each->id);
   }
-  kept.push_back(made.id);
-  if (keep > 0 && std::ssize(kept) > keep)
-    kept.erase(kept.begin(), kept.end() - keep);
+  std::ranges::reverse(kept);
   std::map<std::string, std::string> rest = series_of_;
   for (const std::string& id : kept) {
     for (const auto& [volume, snapshot] : backups_.at(id).snapshots)

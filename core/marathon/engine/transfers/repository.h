@@ -35,6 +35,10 @@ struct StoredBackup {
   bool torn = false;  // Its files changed while they were read.
   bool live =
       false;  // It was made with --live. Release 3.1 did not record that.
+  // It changes when a volume begins empty. Releases before 3.3 left it empty.
+  std::string origin;
+  bool extra = false;     // It was made by hand, beside a schedule.
+  bool doubtful = false;  // Its replica was not healthy.
 };
 
 struct RepositoryLock {
@@ -47,7 +51,8 @@ class Repository {
   // Reads the output of volume_task.sh, which may lack its beginning.
   static absl::StatusOr<Repository> Parse(absl::string_view output);
 
-  // `id` may be "latest", which means the latest of `series`.
+  // `id` may be "latest", which means the latest of `series`. That is doubtful
+  // only if all are.
   absl::StatusOr<StoredBackup> Find(const std::string& id,
                                     const std::string& series) const;
 
@@ -58,8 +63,10 @@ class Repository {
     std::vector<std::string> kept_backups;  // Oldest first.
     std::vector<std::string> forgotten_snapshots;
   };
-  // Keeps `made`, even if a clock was wrong, and the latest others of its
-  // series up to a total of `keep`. 0 keeps all that are complete.
+  // Keeps `made`, even if a clock was wrong, and the latest others of its kind
+  // up to a total of `keep`. 0 keeps all that are complete. A backup never
+  // displaces one that differs in `series`, `extra` or `doubtful`, nor a good
+  // one of another `origin`.
   Selection Retain(const StoredBackup& made, int keep) const;
 
   bool is_locked() const { return !locks_.empty(); }

@@ -57,6 +57,31 @@ TEST(Repository, ABackupFromAWrongClockIsNotTheLatestForGood) {
   EXPECT_EQ(all.Retain(latest, 2).forgotten_snapshots, Ids{"a"});
 }
 
+TEST(Repository, ABackupDisplacesOnlyItsOwnKind) {
+  for (const char* kind : {"doubtful", "extra", "origin=3"}) {
+    const Repository all = Listing(absl::StrCat(
+        "snapshot a paused series=/s,backup=1,complete\n"
+        "snapshot b paused series=/s,backup=2,complete\n"
+        "snapshot c paused series=/s,backup=3,complete,",
+        kind, "\nsnapshot d paused series=/s,backup=4,complete,", kind, "\n"));
+    const auto selection = all.Retain(*all.Find("4", "/s"), 1);
+    EXPECT_EQ(selection.forgotten_snapshots, Ids{"c"}) << kind;
+    EXPECT_EQ(selection.kept_backups, (Ids{"1", "2", "4"})) << kind;
+    EXPECT_EQ(all.Retain(*all.Find("2", "/s"), 1).forgotten_snapshots, Ids{"a"})
+        << kind;
+  }
+}
+
+TEST(Repository, TheLatestIsDoubtfulOnlyIfAllAre) {
+  const Repository all = Listing(
+      "snapshot a paused series=/s,backup=1,complete\n"
+      "snapshot b paused series=/s,backup=2,complete,doubtful\n"
+      "snapshot c paused series=/t,backup=3,complete,doubtful\n"
+      "snapshot d paused series=/t,backup=4,complete,doubtful\n");
+  EXPECT_EQ(all.Find("latest", "/s")->id, "1");
+  EXPECT_EQ(all.Find("latest", "/t")->id, "4");
+}
+
 TEST(Repository, AnUnreadableSnapshotMayBeAnyOne) {
   const Repository all = Listing(kSnapshots, "could not load snapshot h");
   EXPECT_TRUE(absl::IsDataLoss(all.Find("latest", "/s").status()));

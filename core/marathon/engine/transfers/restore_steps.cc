@@ -8,9 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/http/message.h"
+#include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
+#include "core/marathon/spec/id.h"
 #include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
 
@@ -88,10 +90,15 @@ Transfer::Done Transfer::FindBackup() {
   if (!done.ok() || !*done) return done;
   const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
   RETURN_IF_ERROR(found.status());
-  auto backup = found->Find(record_.backup(), record_.series());
+  auto backup = found->Find(record_.backup(), BackupSeriesOf(record_));
   RETURN_IF_ERROR(backup.status());
   backup_ = *std::move(backup);
   record_.set_backup(backup_.id);
+  record_.set_origin(backup_.origin);
+  if (backup_.doubtful) {
+    record_.add_warnings(absl::StrCat(
+        "the backup ", backup_.id, " is from a replica that was not healthy"));
+  }
   if (backup_.torn) {
     const std::string torn =
         absl::StrCat("the backup ", backup_.id,
@@ -107,6 +114,7 @@ Transfer::Done Transfer::FindBackup() {
     }
     record_.add_warnings(torn);
   }
+  if (record_.has_plan()) RETURN_IF_ERROR(SelectReplica());
   if (IsNamedSeries(record_.series())) RETURN_IF_ERROR(SelectVolumes());
   if (!record_.has_new_name()) return true;
   if (IsNamedSeries(record_.series())) {
@@ -172,19 +180,32 @@ std::string Transfer::AddNewVolumes(const AgentPtr& agent) {
   return absl::StrJoin(ids, ",");
 }
 
-bool Transfer::FormerHostIsOff() const {
-  return former_host_ == HostPresence::Verdict::kGone ||
-         (former_host_ == HostPresence::Verdict::kSilent &&
-          record_.host_is_off());
+bool Transfer::IsOff(HostPresence::Verdict verdict) const {
+  return verdict == HostPresence::Verdict::kGone ||
+         (verdict == HostPresence::Verdict::kSilent && record_.host_is_off());
 }
 
 Transfer::Done Transfer::CheckFormerHost() {
-  if (!presence_ || FormerHostIsOff()) return true;
-  if (former_host_ != HostPresence::Verdict::kSilent)
-    return former_host_ == HostPresence::Verdict::kAnswers;
+  if (!presence_) return true;
+  // A request for all lost volumes replaces none that is back.
+  const auto answers = [](const auto& each) {
+    return each.second.verdict == HostPresence::Verdict::kAnswers;
+  };
+  if (record_.scope() == kRootId &&
+      (former_host_ == HostPresence::Verdict::kAnswers ||
+       (std::ranges::any_of(other_hosts_, answers) && !IsServiceLost())))
+    return absl::AbortedError("its host answers again");
+  Done known = CheckHost(former_host_, record_.from());
+  return known.ok() && *known ? CheckOtherHosts() : known;
+}
+
+Transfer::Done Transfer::CheckHost(HostPresence::Verdict verdict,
+                                   const std::string& host) const {
+  if (IsOff(verdict)) return true;
+  if (verdict != HostPresence::Verdict::kSilent)
+    return verdict == HostPresence::Verdict::kAnswers;
   std::string text = absl::StrCat(
-      record_.from(),
-      " does not answer, but may only be cut off and still take writes");
+      host, " does not answer, but may only be cut off and still take writes");
   if (const std::optional<int64_t> time = TimeOfBackup(backup_.id);
       time && *time <= context_.WallSeconds()) {
     absl::StrAppend(&text, ". The backup ", backup_.id, " is ",
@@ -208,8 +229,9 @@ Transfer::Done Transfer::Download() {
     }
     snapshots.push_back(found->second);
   }
-  return RunTask(target_,
-                 {{"VOLUME_SNAPSHOTS", absl::StrJoin(snapshots, " ")}});
+  return RunTask(
+      target_, {{"VOLUME_SNAPSHOTS", absl::StrJoin(snapshots, " ")},
+                {"VOLUME_MARK", ReplacesReplicas(record_) ? ".restored" : ""}});
 }
 
 Transfer::Done Transfer::FindKept() {

@@ -37,6 +37,8 @@ constexpr io::Duration kUploadStallWhileStopped = std::chrono::minutes(2);
 constexpr io::Duration kWaitForFormerHost = std::chrono::seconds(15);
 constexpr io::Duration kWaitForHostThatIsOff = std::chrono::seconds(3);
 constexpr size_t kMaxUnfitHosts = 5;
+// A transfer that makes each leader fail must not do so for ever.
+constexpr int kMaxTransferRestarts = 20;
 
 std::string CurrentCopyOf(const TransferRecord& record) {
   return record.switched()
@@ -51,12 +53,25 @@ std::unique_ptr<MovableVolume> OpenVolumeOf(const TransferContext& context,
   std::vector<std::string> names = {record.volume()};
   names.insert(names.end(), record.companions().begin(),
                record.companions().end());
-  return NewMovableNamedVolume(context, std::move(names));
+  return NewMovableNamedVolume(context, std::move(names),
+                               ReplacesReplicas(record));
 }
 
 bool HasUnfinishedCopy(const TransferRecord& record) {
   return record.has_target() && !record.switched() &&
          (record.kind() != TransferRecord::REVERT || record.has_new_name());
+}
+
+// Why a new leader cannot begin the transfer again, or null.
+const char* ObstacleToRestart(const State& state,
+                              const TransferRecord& record) {
+  // Its target may have been in use since that backup was taken.
+  if (state.unrecorded.searching) return "Marathon was restored from a backup";
+  if (record.kind() == record.IMPORT || record.kind() == record.EXPORT)
+    return "Marathon's leader has changed";
+  return record.restarts() < kMaxTransferRestarts
+             ? nullptr
+             : "Marathon's leader has changed too often";
 }
 
 }  // namespace
@@ -78,10 +93,8 @@ Transfer::Transfer(const TransferContext& context, TransferRecord& record)
   roles_ = {volume_->Role(), context.engine.options.mesos_role};
   for (const std::string& role : roles_) context_.demand.Add(role);
   if ((record.kind() == record.RESTORE || record.kind() == record.REVERT) &&
-      !record.has_new_name()) {
-    presence_.emplace(context, record.host_is_off() ? kWaitForHostThatIsOff
-                                                    : kWaitForFormerHost);
-  }
+      !record.has_new_name())
+    presence_.emplace(context, PatienceForHost());
   if (record.kind() != TransferRecord::MOVE) return;
   key_ = absl::BytesToHexString(context.keys.UuidBytes());
   key_ += absl::BytesToHexString(context.keys.UuidBytes());
@@ -89,15 +102,25 @@ Transfer::Transfer(const TransferContext& context, TransferRecord& record)
 
 void Transfer::OpenVolume() { volume_ = OpenVolumeOf(context_, record_); }
 
-Transfer::Steps Transfer::SwitchSteps() {
-  return {{"switching", &Transfer::Switch},
-          {"starting its users", &Transfer::ReleaseUsers},
-          {"waiting for its users", &Transfer::VerifyUsers}};
+io::Duration Transfer::PatienceForHost() const {
+  return record_.host_is_off() ? kWaitForHostThatIsOff : kWaitForFormerHost;
+}
+
+Transfer::Steps Transfer::SwitchSteps() const {
+  using T = Transfer;
+  Steps steps;
+  if (!record_.switched())
+    steps = {{"switching", &T::Switch},
+             {"starting its users", &T::ReleaseUsers}};
+  steps.push_back({"waiting for its users", &T::VerifyUsers});
+  if (ReplacesReplicas(record_))
+    steps.push_back({"waiting for the other replicas", &T::AwaitOtherReplicas});
+  return steps;
 }
 
 Transfer::Steps Transfer::Plan() const {
   using T = Transfer;
-  if (record_.switched()) return {SwitchSteps().back()};
+  if (record_.switched()) return SwitchSteps();
   switch (record_.kind()) {
     case TransferRecord::IMPORT:
       return ImportSteps();
@@ -156,25 +179,45 @@ bool Transfer::Then(const Steps& steps) {
   return true;
 }
 
-// The store may be from a backup, and the target in use since then. Resuming
-// the transfer or destroying its target would then lose data.
-absl::Status Transfer::Abandon(const TransferContext& context,
-                               const TransferRecord& record) {
+absl::Status Transfer::Rewind(const TransferContext& context,
+                              TransferRecord& record) {
   const auto volume = record.has_new_name()
                           ? NewMovableNamedVolume(context, {record.new_name()})
                           : OpenVolumeOf(context, record);
-  std::string error = "Marathon's leader has changed; run the command again";
+  const char* const obstacle = ObstacleToRestart(context.engine.state, record);
+  std::string remains;
   if (HasUnfinishedCopy(record)) {
     if (Mutated(NamedBug("marathon.move_trusts_unfinished_copy"))) {
       volume->Switch(record.target(), /*has_later_writes=*/false);
+    } else if (obstacle == nullptr && IsNamedSeries(record.series())) {
+      // If the store is outdated after all, the agent's revision prevails.
+      volume->Destroy(record.target());
     } else {
       volume->Retain(record.target());
+      remains = absl::StrCat("the incomplete copy ", record.target(),
+                             " stays until it expires or is deleted");
     }
-    absl::StrAppend(&error, " (the incomplete copy ", record.target(),
-                    " stays until it expires or is deleted)");
+    record.clear_target();
   }
   volume->Release();
-  return absl::AbortedError(error);
+  for (const std::string& name : record.held_volumes())
+    context.named.Release(name);
+  record.set_step("waiting for Marathon's new leader");
+  if (obstacle != nullptr) {
+    return absl::AbortedError(
+        absl::StrCat(obstacle, "; run the command again",
+                     remains.empty() ? "" : " (" + remains + ")"));
+  }
+  record.set_state(record.QUEUED);
+  record.set_restarts(record.restarts() + 1);
+  if (record.has_requested_to()) record.set_to(record.requested_to());
+  record.clear_held_volumes();
+  record.clear_new_volumes();
+  record.clear_bytes_done();
+  record.clear_bytes_total();
+  record.clear_warnings();
+  if (!remains.empty()) record.add_warnings(remains);
+  return absl::OkStatus();
 }
 
 absl::Status Transfer::CheckCopies() const {
@@ -195,6 +238,7 @@ absl::StatusOr<bool> Transfer::Advance() {
   if (snapshot_) RETURN_IF_ERROR(snapshot_->Poll());
   if (presence_)
     former_host_ = presence_->Poll(volume_->AgentOf(record_.source()));
+  PollOtherHosts();
   while (step_ < steps_.size()) {
     record_.set_step(steps_[step_].text);
     Done done = (this->*steps_[step_].run)();
@@ -214,6 +258,8 @@ void Transfer::End() {
   if (server_) server_->Kill();
   if (task_) task_->Kill();
   if (holds_) volume_->Release();
+  for (const std::string& name : record_.held_volumes())
+    context_.named.Release(name);
   ReleaseSnapshot();
   if (HasUnfinishedCopy(record_)) destination().Destroy(record_.target());
   for (const std::string& role : roles_) context_.demand.Remove(role);
@@ -274,8 +320,15 @@ void Transfer::OnAnswer(const std::string& agent_id,
   if (inquiry_) inquiry_->OnAnswer(agent_id, answer);
   if (snapshot_) snapshot_->OnAnswer(agent_id, answer);
   if (presence_) presence_->OnAnswer(agent_id, answer);
+  for (auto& [id, host] : other_hosts_)
+    host.presence.OnAnswer(agent_id, answer);
   if (server_) server_->OnAnswer(agent_id, answer);
   if (task_) task_->OnAnswer(agent_id, answer);
+}
+
+void Transfer::OnAgents(const volumes::Report& report) {
+  if (presence_) presence_->OnAgents(report);
+  for (auto& [id, host] : other_hosts_) host.presence.OnAgents(report);
 }
 
 void Transfer::AskForOffers() {
@@ -448,15 +501,16 @@ Transfer::Done Transfer::StopUsers() {
         "transfers')");
   }
   if (!inquiry_) quiet_since_ = context_.Now();
+  const bool others_are_quiet = StopOtherReplicas();
   if (FormerHostIsOff()) {
     for (const Instance* user : volume_->Users())
       context_.tracker.GiveUp(*user);
-    return true;
+    if (others_are_quiet) return true;
   }
   if (Lasts(kWaitForUsers))
     return absl::DeadlineExceededError(
         "a task still uses the volume; wait for its end, or kill it");
-  if (!volume_->SeemsQuiet()) return false;
+  if (!others_are_quiet || !volume_->SeemsQuiet()) return false;
   // Marathon gives up an unreachable task, which may well go on writing.
   Done found = FindSource();
   // A restore also replaces a volume that its agent has lost.
@@ -471,7 +525,9 @@ Transfer::Done Transfer::Switch() {
   record_.set_source_agent(volume_->AgentOf(record_.source())->id);
   const bool drops_writes =
       record_.has_undoes() && record_.kind() == record_.REVERT;
-  volume_->Switch(record_.target(), FormerHostIsOff() || drops_writes);
+  record_.set_kept_for_good(FormerHostIsOff() || drops_writes);
+  EmptyOtherReplicas();
+  volume_->Switch(record_.target(), record_.kept_for_good());
   if (record_.kind() == record_.IMPORT && !holds_) {
     record_.clear_source();  // The volume had no earlier data.
     quiet_since_ = context_.Now();

@@ -3,7 +3,8 @@
 // Only a new copy or a repository is written to, and one transaction gives the
 // users the new copy. Whatever fails before that ends the transfer, and the
 // users go on with their source. The steps that only a backup or only a restore
-// takes are in backup_steps.cc and restore_steps.cc.
+// takes are in backup_steps.cc and restore_steps.cc, and those for the other
+// replicas of a restored service in replica_steps.cc.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFER_H_
@@ -29,15 +30,23 @@ inline constexpr char kTransferKey[] = "transfer:";
 void SaveTransfer(const TransferContext& context,
                   const records::Transfer& record);
 
+// True for a restore that leaves its volume as the only one of a service that
+// has data.
+inline bool ReplacesReplicas(const records::Transfer& record) {
+  return record.has_service() && record.kind() != record.BACKUP &&
+         !record.has_new_name();
+}
+
 class Transfer {
  public:
   // `record` has its source, and outlives this object. If it has switched, only
   // the verification is left.
   Transfer(const TransferContext& context, records::Transfer& record);
 
-  // Cleans up after a transfer that an earlier leader was running.
-  static absl::Status Abandon(const TransferContext& context,
-                              const records::Transfer& record);
+  // Cleans up after a transfer that an earlier leader has not switched. Either
+  // `record` can then begin again, or the error says why not.
+  static absl::Status Rewind(const TransferContext& context,
+                             records::Transfer& record);
 
   // Takes all steps that are possible now. True after the last one.
   absl::StatusOr<bool> Advance();
@@ -45,14 +54,14 @@ class Transfer {
   void End();
   // True if the users worked on the source, and have failed on the target.
   bool should_be_undone() const { return should_be_undone_; }
+  // Forgets the failures of its users so far, which have another cause.
+  void ExcuseUsers() { watch_.reset(); }
 
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // False for the status of another task.
   bool OnStatus(const mesos::v1::TaskStatus& status);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
-  void OnAgents(const volumes::Report& report) {
-    if (presence_) presence_->OnAgents(report);
-  }
+  void OnAgents(const volumes::Report& report);
 
  private:
   static constexpr io::Duration kWaitForUsers = std::chrono::minutes(10);
@@ -77,7 +86,7 @@ class Transfer {
   Steps Plan() const;
   Steps ImportSteps() const;
   Steps ExportSteps() const;
-  static Steps SwitchSteps();
+  Steps SwitchSteps() const;
   // Inserts `steps` after the current one, and returns true.
   bool Then(const Steps& steps);
   void OpenVolume();
@@ -127,7 +136,19 @@ class Transfer {
   absl::Status SelectVolumes();
   absl::Status NameNewVolumes();
   std::string AddNewVolumes(const AgentPtr& agent);
-  bool FormerHostIsOff() const;
+  bool IsOff(HostPresence::Verdict verdict) const;
+  bool FormerHostIsOff() const { return IsOff(former_host_); }
+  Done CheckHost(HostPresence::Verdict verdict, const std::string& host) const;
+  io::Duration PatienceForHost() const;
+
+  absl::Status SelectReplica();
+  std::vector<const VolumeCopy*> OtherReplicas() const;
+  bool IsServiceLost() const;
+  void PollOtherHosts();
+  Done CheckOtherHosts() const;
+  bool StopOtherReplicas();
+  void EmptyOtherReplicas();
+  Done AwaitOtherReplicas();
 
   bool MayHostTarget(const Agent& agent) const;
   // The volume that the target is a copy of.
@@ -164,7 +185,6 @@ class Transfer {
   std::string snapshot_directories_;
   bool pauses_ = false;
   std::optional<io::Instant> replica_down_since_;
-  bool has_unhealthy_replica_ = false;
   bool unchanged_ = false;  // No file changed during a live upload.
   int64_t volume_bytes_ = 0;
   std::vector<std::string> forgotten_;
@@ -172,7 +192,12 @@ class Transfer {
   // These belong to a restore.
   std::optional<HostPresence> presence_;
   HostPresence::Verdict former_host_ = HostPresence::Verdict::kUnknown;
-  Place reader_;  // It lists the backups.
+  struct OtherHost {
+    HostPresence presence;
+    HostPresence::Verdict verdict = HostPresence::Verdict::kUnknown;
+  };
+  std::map<std::string, OtherHost> other_hosts_;  // By agent id.
+  Place reader_;                                  // It lists the backups.
   StoredBackup backup_;
   std::unique_ptr<MovableVolume> new_volumes_;
   std::vector<std::string> originals_;  // What each new volume is a copy of.

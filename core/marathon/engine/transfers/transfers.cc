@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/marathon/engine/recorder.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
-#include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/scheduler/call_queue.h"
 
 namespace quorate::marathon {
@@ -21,22 +21,11 @@ namespace {
 
 constexpr io::Duration kTransferTick = std::chrono::milliseconds(100);
 constexpr io::Duration kBackupScheduleTick = std::chrono::seconds(5);
+// The tasks of the former leader are killed within this time.
+constexpr io::Duration kTransferRestartDelay = std::chrono::seconds(5);
 
 bool IsUnfinished(const records::Transfer& record) {
   return record.state() <= records::Transfer::RUNNING;
-}
-
-// A volume without apps keeps the companions of its last backup. Retention
-// would otherwise remove every backup that has them.
-std::set<std::string> BackedUpWith(const State& state, const BackupPlans& plans,
-                                   const std::string& name) {
-  if (!VolumeSharers(state, {name}).specs().empty())
-    return UsedTogetherWith(state, name);
-  std::set<std::string> names;
-  for (const std::string& other : plans.HistoryOf(name, name).companions()) {
-    if (state.FindVolume(other) != nullptr) names.insert(other);
-  }
-  return names;
 }
 
 // An error may name the repository, which only administrators see.
@@ -62,6 +51,11 @@ history::Event EventOfTransfer(const records::Transfer& record) {
 
 }  // namespace
 
+Transfers::Transfers(TransferContext context) : context_(context) {
+  context_.named.set_on_created(
+      [this](const std::string& name) { plans_.OnVolumeCreated(name); });
+}
+
 absl::Status Transfers::Load(const store::State& stored) {
   for (const auto& [key, bytes] : store::WithPrefix(stored, kTransferKey)) {
     records::Transfer record;
@@ -79,11 +73,15 @@ void Transfers::Recover() {
     if (!IsUnfinished(record)) continue;
     if (record.switched()) {
       running_[number] = std::make_unique<Transfer>(context_, record);
-    } else {
-      Finish(record, Transfer::Abandon(context_, record));
+    } else if (const absl::Status status = Transfer::Rewind(context_, record);
+               !status.ok()) {
+      Finish(record, status);
+      continue;
     }
+    SaveTransfer(context_, record);
+    AdvanceAfter(io::Duration::zero());
   }
-  AdvanceSoon();
+  restart_at_ = context_.Now() + kTransferRestartDelay;
   StartDueBackups();
 }
 
@@ -92,10 +90,25 @@ const records::Transfer* Transfers::UnfinishedOf(
   for (const auto& [number, record] : records_) {
     if (IsUnfinished(record) &&
         (record.series() == series ||
-         std::ranges::count(record.companions(), series) > 0))
+         (IsNamedSeries(record.series()) && ClaimsOf(record).contains(series))))
       return &record;
   }
   return nullptr;
+}
+
+// No two transfers run with the same volume or repository.
+std::set<std::string> Transfers::ClaimsOf(
+    const records::Transfer& record) const {
+  std::set<std::string> names = {record.volume(), PlanOf(record)};
+  names.insert(record.companions().begin(), record.companions().end());
+  if (!ReplacesReplicas(record)) return names;
+  const State& state = context_.engine.state;
+  names.insert(ReplicasKey(record.service()));
+  if (const RunSpecPtr app = state.catalog.FindSpec(record.service())) {
+    for (const VolumeCopy* copy : CopiesOfReplicas(state, *app))
+      names.insert(copy->name);
+  }
+  return names;
 }
 
 const records::Transfer& Transfers::Add(records::Transfer request,
@@ -107,18 +120,25 @@ const records::Transfer& Transfers::Add(records::Transfer request,
                                                  {{"-", ""}, {":", ""}}),
                              "Z-", number));
   record.set_number(number);
+  record.set_requested_to(record.to());
+  record.set_series(series.id);
+  const State& state = context_.engine.state;
+  if (IsReplicasKey(series.id)) {
+    record.set_plan(series.id);
+    record.set_service(SubjectOfPlan(series.id));
+    record.set_volume(state.volume_copies.at(series.copy).name);
+    record.set_series(record.volume());
+  }
   const bool moves = record.kind() == record.MOVE;
   if (IsNamedSeries(series.id) && (moves || (record.kind() == record.BACKUP &&
                                              !record.settings().only()))) {
-    const State& state = context_.engine.state;
-    for (const std::string& name :
-         moves ? CompanionsOf(state, series.id)
-               : BackedUpWith(state, plans_, series.id)) {
+    for (const std::string& name : moves
+                                       ? CompanionsOf(state, record.volume())
+                                       : plans_.BackedUpWith(record.volume())) {
       if (state.FindVolume(name)->agent->id == series.agent->id)
         record.add_companions(name);
     }
   }
-  record.set_series(series.id);
   record.set_source(series.copy);
   record.set_from(series.agent->hostname);
   record.set_started_at(context_.WallSeconds());
@@ -131,12 +151,14 @@ const records::Transfer& Transfers::Add(records::Transfer request,
 
 // A backup that has failed may still be complete in its repository.
 int64_t Transfers::NextOrderOf(const records::Transfer& backup) const {
-  const auto& history = plans_.HistoryOf(backup.volume(), backup.series());
+  const auto& history =
+      plans_.HistoryOf(PlanOf(backup), BackupSeriesOf(backup));
   int64_t last = history.last_order();
   for (const std::string& id : history.backups())
     last = std::max(last, TimeOfBackup(id).value_or(0));
   for (const auto& [number, other] : records_) {
-    if (other.series() == backup.series()) last = std::max(last, other.order());
+    if (BackupSeriesOf(other) == BackupSeriesOf(backup))
+      last = std::max(last, other.order());
   }
   return std::max(backup.started_at(), last + 1);
 }
@@ -175,24 +197,47 @@ void Transfers::AdvanceAfter(io::Duration delay) {
 }
 
 void Transfers::Advance() {
+  if (!context_.calls.subscribed())
+    restart_at_ = context_.Now() + kTransferRestartDelay;
   std::set<std::string> busy;
   for (auto& [number, record] : records_) {
     if (!IsUnfinished(record)) continue;
-    bool is_first = busy.insert(record.volume()).second;
-    for (const std::string& name : record.companions())
+    bool is_first = true;
+    for (const std::string& name : ClaimsOf(record))
       is_first &= busy.insert(name).second;
-    if (!is_first) continue;
-    // Scheduled backups leave room for what an operator waits for.
-    if (record.state() == record.QUEUED &&
-        running_.size() < (record.scheduled() ? kMaxRunning / 2 : kMaxRunning))
+    if (is_first && record.state() == record.QUEUED && MayBegin(record))
       Begin(record);
     if (record.state() != record.RUNNING) continue;
+    if (AwaitsOtherRestores(record)) {
+      running_.at(number)->ExcuseUsers();
+      continue;
+    }
     const absl::StatusOr<bool> done = running_.at(number)->Advance();
     if (running_.at(number)->should_be_undone()) Undo(record);
     if (!done.ok() || *done) Finish(record, done.status());
   }
   ForgetOldest();
   if (!busy.empty()) AdvanceAfter(kTransferTick);
+}
+
+bool Transfers::MayBegin(const records::Transfer& record) const {
+  if (record.restarts() > 0 && context_.Now() < restart_at_) return false;
+  const size_t copying = std::ranges::count_if(running_, [&](const auto& each) {
+    return !records_.at(each.first).switched();
+  });
+  // Scheduled backups leave room for what an operator waits for.
+  return copying < (record.scheduled() ? kMaxRunning / 2 : kMaxRunning);
+}
+
+// A service may fail until the others of its project have their data. A queued
+// restore may be waiting for this one.
+bool Transfers::AwaitsOtherRestores(const records::Transfer& record) const {
+  return record.switched() && record.has_scope() &&
+         std::ranges::any_of(running_, [&](const auto& each) {
+           const records::Transfer& other = records_.at(each.first);
+           return other.kind() == other.RESTORE && !other.switched() &&
+                  other.scope() == record.scope();
+         });
 }
 
 void Transfers::Begin(records::Transfer& record) {
@@ -202,14 +247,24 @@ void Transfers::Begin(records::Transfer& record) {
     return Finish(record,
                   absl::NotFoundError("the volume was deleted meanwhile"));
   }
-  const records::BackupSettings& known = plans_.Of(volume).settings();
+  const records::BackupPlan& plan = plans_.Of(PlanOf(record));
+  const records::BackupSettings& known = plan.settings();
   if (record.scheduled()) *record.mutable_settings() = known;
+  const auto& history =
+      plans_.HistoryOf(PlanOf(record), BackupSeriesOf(record));
   // A known repository that is missing, as on a share that is not mounted, is
   // an error.
-  record.set_creates_repository(record.kind() == record.BACKUP &&
-                                record.settings().repository() !=
-                                    known.repository());
-  const auto& history = plans_.HistoryOf(volume, record.series());
+  if (record.kind() == record.BACKUP) {
+    record.set_creates_repository(
+        record.settings().repository() != known.repository() ||
+        (plan.has_scope() && !history.has_last_success()));
+    plans_.ChooseOrigin(record);
+    // An earlier attempt may have completed a backup.
+    if (record.restarts() > 0) {
+      record.set_backup(AttemptOf(record));
+      record.set_order(NextOrderOf(record));
+    }
+  }
   record.set_original_layout(history.original_layout());
   record.set_check_number(record.creates_repository() ? record.number()
                                                       : history.checks());
@@ -231,13 +286,30 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
     recorder->Add(EventOfTransfer(record));
   if (record.kind() == record.BACKUP) {
     plans_.OnBackupEnded(record);
-    if (!record.scheduled())
-      schedule_ = context_.engine.clock.RunAfter(io::Duration::zero(),
-                                                 [this] { StartDueBackups(); });
+    if (!record.scheduled()) StartDueBackupsSoon();
   }
+  if (record.kind() == record.RESTORE && record.switched() &&
+      !record.has_undone_by())
+    plans_.OnRestored(record);
   record.clear_kept_backups();
   record.clear_settings();
   SaveTransfer(context_, record);
+}
+
+records::Transfer Transfers::ReversalOf(
+    const records::Transfer& restore) const {
+  records::Transfer back;
+  back.set_kind(back.REVERT);
+  back.set_volume(restore.volume());
+  back.set_target(restore.source());
+  for (const auto& [name, copy] :
+       ReplacedTogetherWith(context_.engine.state, restore.source())) {
+    back.add_companions(name);
+    absl::StrAppend(back.mutable_target(), ",", copy);
+  }
+  if (restore.has_service()) back.set_service(restore.service());
+  *back.mutable_returning_copies() = restore.emptied_copies();
+  return back;
 }
 
 // A move is undone by another move, since the users may have written meanwhile.
@@ -249,20 +321,14 @@ void Transfers::Undo(records::Transfer& failed) {
       Finish(next, absl::AbortedError("the instance before it has failed"));
   }
   records::Transfer back;
-  back.set_volume(failed.volume());
-  back.set_undoes(failed.id());
-  back.set_force(true);
   if (failed.kind() == failed.MOVE) {
+    back.set_volume(failed.volume());
     back.set_to(failed.source_agent());
   } else {
-    back.set_kind(back.REVERT);
-    back.set_target(failed.source());
-    for (const auto& [name, copy] :
-         ReplacedTogetherWith(state, failed.source())) {
-      back.add_companions(name);
-      absl::StrAppend(back.mutable_target(), ",", copy);
-    }
+    back = ReversalOf(failed);
   }
+  back.set_undoes(failed.id());
+  back.set_force(true);
   for (const VolumeSeries& series : SeriesOf(state, failed.volume())) {
     if (series.id == failed.series())
       failed.set_undone_by(Add(back, series).id());
@@ -282,13 +348,19 @@ void Transfers::ForgetOldest() {
   }
 }
 
+void Transfers::StartDueBackupsSoon() {
+  schedule_ = context_.engine.clock.RunAfter(io::Duration::zero(),
+                                             [this] { StartDueBackups(); });
+}
+
 void Transfers::StartDueBackups() {
-  bool any = false;
+  plans_.Inherit();
+  bool any = !plans_.scopes().empty();
   for (const auto& [volume, plan] : plans_.all()) {
     if (plan.settings().every_seconds() == 0) continue;
     any = true;
     if (!context_.calls.subscribed()) break;
-    const auto all = SeriesOf(context_.engine.state, volume);
+    const auto all = plans_.SeriesOfPlan(volume);
     // An empty volume of the same name would push the good backups out. A
     // restored Marathon may know only a former copy for a while.
     if (all.empty() && context_.engine.state.CopiesOf(volume).empty() &&

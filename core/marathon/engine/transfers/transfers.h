@@ -1,6 +1,6 @@
 // Queues and runs the moves, backups and restores of volumes. Those of one app
-// or named volume run one after the other. A new leader only completes the
-// verification of those that have switched.
+// or named volume run one after the other. A new leader verifies those that
+// have switched, and begins the others again.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -22,7 +23,7 @@ class Transfers {
   static constexpr size_t kMaxFinished = 200;
   static constexpr char kCancelled[] = "it was cancelled";  // As an error.
 
-  explicit Transfers(TransferContext context) : context_(context) {}
+  explicit Transfers(TransferContext context);
 
   absl::Status Load(const store::State& stored);
   // Follows the recovery of the reservations.
@@ -34,9 +35,14 @@ class Transfers {
   // Null unless the series has a transfer that is queued or runs.
   const records::Transfer* UnfinishedOf(const std::string& series) const;
 
-  // `request` has its kind, its volume and what the user has chosen.
+  // `request` has its kind, the key of a plan as its volume, and what the user
+  // has chosen. `series` is one of BackupPlans::SeriesOf.
   const records::Transfer& Add(records::Transfer request,
                                const VolumeSeries& series);
+  // The request that returns the users to the source of `restore`.
+  records::Transfer ReversalOf(const records::Transfer& restore) const;
+  // Call this after a schedule was added.
+  void StartDueBackupsSoon();
   // `record` is unfinished.
   void Cancel(const records::Transfer& record);
 
@@ -52,6 +58,9 @@ class Transfers {
   void AdvanceAfter(io::Duration delay);
   void Advance();
   int64_t NextOrderOf(const records::Transfer& backup) const;
+  std::set<std::string> ClaimsOf(const records::Transfer& record) const;
+  bool MayBegin(const records::Transfer& record) const;
+  bool AwaitsOtherRestores(const records::Transfer& record) const;
   void Begin(records::Transfer& record);
   void Finish(records::Transfer& record, const absl::Status& status);
   void Undo(records::Transfer& failed);
@@ -62,6 +71,7 @@ class Transfers {
   BackupPlans plans_{context_};
   std::map<uint64_t, records::Transfer> records_;
   std::map<uint64_t, std::unique_ptr<Transfer>> running_;
+  io::Instant restart_at_;  // For the transfers of an earlier leader.
   io::Timer advance_;
   io::Timer schedule_;
 };

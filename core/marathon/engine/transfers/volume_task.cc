@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/marathon/engine/instances/status.h"
+#include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/repository.h"
 #include "core/marathon/engine/transfers/volume_script.h"
 #include "core/marathon/tasks/containers.h"
@@ -53,13 +54,11 @@ void SetResticVariables(const records::Transfer& transfer,
   SetPlainVariable(
       "RESTIC_REPOSITORY",
       absl::StrCat(absl::StripSuffix(settings.repository(), "/"), "/",
-                   absl::StrReplaceAll(transfer.volume().substr(1),
+                   absl::StrReplaceAll(PlanOf(transfer).substr(1),
                                        {{"_", "_-"}, {"/", "_"}})),
       task);
-  SetPlainVariable("VOLUME_SERIES", transfer.series(), task);
-  SetPlainVariable("VOLUME_BACKUP",
-                   transfer.has_backup() ? transfer.backup() : transfer.id(),
-                   task);
+  SetPlainVariable("VOLUME_SERIES", BackupSeriesOf(transfer), task);
+  SetPlainVariable("VOLUME_BACKUP", BackupIdOf(transfer), task);
   SetPlainVariable("VOLUME_HOST", kLockHostPrefix + task.agent_id().value(),
                    task);
   std::vector<std::string> secrets(settings.secret_variables().begin(),
@@ -93,7 +92,7 @@ VolumeTask::VolumeTask(const TransferContext& context,
       transfer_(transfer),
       plan_(std::move(plan)),
       id_(absl::StrCat(
-          kVolumeTaskPrefix, transfer.id(), ".", plan_.action,
+          kVolumeTaskPrefix, AttemptOf(transfer), ".", plan_.action,
           plan_.repetition > 0 ? absl::StrCat("-", plan_.repetition) : "")),
       progressed_at_(context.Now()) {}
 

@@ -520,9 +520,9 @@ upload() {
   cd "$VOLUME_WORK"
 }
 
-# Uploads the volume with the index $2 itself, with an archive of its odd links.
-# restic compares only backups of the same paths, so the archive needs one that
-# is the same in every task. restic reports what find and tar cannot read.
+# Uploads the volume with the index $2 itself, with its odd links and a list of
+# its sparse files. restic compares only backups of the same paths, so these are
+# the same in every task. restic reports what find and tar cannot read.
 upload_in_place() {
   local notes=()
   odd_links "${directories[$2]}" >links || true
@@ -530,6 +530,8 @@ upload_in_place() {
     archive "${directories[$2]}" --ignore-failed-read <links >links.tar
     notes=("/$WORK_BY_DESCRIPTOR/links.tar")
   fi
+  sparse_files "${directories[$2]}" >sparse
+  [[ ! -s sparse ]] || notes+=("/$WORK_BY_DESCRIPTOR/sparse")
   upload "$1" "$2" "${directories[$2]}" "${notes[@]}" 7<"$VOLUME_WORK"
 }
 
@@ -625,6 +627,7 @@ restore_links() {
 # the notes of complete_snapshot or upload_in_place.
 download() {
   local total top reporter status=0 staging=$2/.restoring-$1
+  local notes=$staging/$WORK_BY_DESCRIPTOR
   run_restic stats --no-lock --json "$1" >size
   total=$(jq .total_size size)
   require_space "$2" "$total"
@@ -636,9 +639,9 @@ download() {
     status=$?
   kill "$reporter"
   ((status == 0)) || fail_as restic "$status $errors"
-  if [[ -f $staging/$WORK_BY_DESCRIPTOR/links.tar ]]; then
+  if [[ -f $notes/links.tar || -f $notes/sparse ]]; then
     chmod -R u+w "$staging/${WORK_BY_DESCRIPTOR%%/*}"
-    mv "$staging/$WORK_BY_DESCRIPTOR/links.tar" "$staging"
+    mv "$notes"/* "$staging"
     env -C "$staging" rmdir -p "$WORK_BY_DESCRIPTOR"
   fi
   top=$(find "$staging" -mindepth 1 -maxdepth 1 -type d)
@@ -651,6 +654,7 @@ download() {
   find "$top" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +
   rsync -aAX --super --numeric-ids "$top/" "$2/"
   rmdir "$top" "$staging"
+  [[ -z ${VOLUME_MARK-} ]] || install -Tm 644 /dev/null "$2/$VOLUME_MARK"
   sync -f "$2"
 }
 

@@ -45,6 +45,7 @@ NamedVolumes::NamedVolumes(Context& context, scheduler::CallQueue& calls,
 
 void NamedVolumes::Create(const std::string& name, const AgentPtr& agent) {
   Switch(AddCopy(name, agent));
+  on_created_(name);
 }
 
 bool AwaitsImport(const VolumeCopy& copy) {

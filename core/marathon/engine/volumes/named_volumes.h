@@ -106,6 +106,11 @@ class NamedVolumes {
     on_missing_ = std::move(callback);
   }
 
+  // It runs when a volume begins empty, and receives its name.
+  void set_on_created(std::function<void(const std::string&)> callback) {
+    on_created_ = std::move(callback);
+  }
+
   void CheckInvariants(Invariants& check) const;
 
  private:
@@ -128,6 +133,7 @@ class NamedVolumes {
   std::map<std::string, io::Instant> creating_;  // Since when, by copy id.
   std::set<std::string> to_ask_;                 // At the end of this turn.
   std::function<void()> on_missing_ = [] {};
+  std::function<void(const std::string&)> on_created_ = [](const auto&) {};
   bool polling_ = false;
   io::Timer poll_;
   io::Timer ask_;

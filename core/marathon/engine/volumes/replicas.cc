@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/planner/rollout.h"
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/replicas.h"
@@ -94,6 +95,45 @@ bool CoversForAnotherReplica(const State& state, const std::string& volume) {
     const int index = WantedReplicaOf(each.second, volume);
     return index > 0 && IsNeededReplica(each.second, index);
   });
+}
+
+bool HasSeparateReplicas(const RunSpec& spec) {
+  return HasReplicaVolumes(spec) && IsReplicated(spec) &&
+         !HasOwnAndCommonVolumes(spec);
+}
+
+std::vector<const VolumeCopy*> CopiesOfReplicas(const State& state,
+                                                const RunSpec& spec) {
+  std::vector<const VolumeCopy*> copies;
+  for (const auto& [id, copy] : state.volume_copies) {
+    if (copy.goal == VolumeCopy::Goal::kCurrent &&
+        ReplicaOfVolume(spec, copy.name) > 0)
+      copies.push_back(&copy);
+  }
+  std::ranges::sort(copies, {}, &VolumeCopy::name);
+  return copies;
+}
+
+bool IsLostAgent(const State& state, const Agent& agent) {
+  const KnownAgent* known = state.agents.Find(agent.id);
+  return state.agents.detailed() && (known == nullptr || !known->registered);
+}
+
+bool HasLostAllReplicas(const State& state, const RunSpec& spec) {
+  if (!HasSeparateReplicas(spec)) return false;
+  const auto copies = CopiesOfReplicas(state, spec);
+  const auto is_lost = [&](const VolumeCopy* copy) {
+    return IsLostAgent(state, *copy->agent) ||
+           (spec.instances > 0 &&
+            ReplicaOfVolume(spec, copy->name) > spec.instances);
+  };
+  return !copies.empty() && std::ranges::all_of(copies, is_lost);
+}
+
+std::string AdviceForLostReplicas(const std::string& app_id) {
+  return absl::StrCat(
+      "no replica is left, so start their hosts, or run 'mesos volume restore ",
+      app_id, " --backup=latest'");
 }
 
 absl::Status CheckReplaceable(const Workload& workload, int index) {

@@ -30,6 +30,19 @@ bool ReplicaServes(const Workload& workload, const std::string& volume);
 // True if an app cannot do without the replica that has `volume` just now.
 bool CoversForAnotherReplica(const State& state, const std::string& volume);
 
+// True if the replicas of `spec` each have volumes of their own, and no others.
+bool HasSeparateReplicas(const RunSpec& spec);
+// The current copies of its replicas' volumes, by name. They include those of
+// replicas that were scaled away.
+std::vector<const VolumeCopy*> CopiesOfReplicas(const State& state,
+                                                const RunSpec& spec);
+// True if the master has removed the agent, or has given up waiting for it.
+bool IsLostAgent(const State& state, const Agent& agent);
+// True if the replicas that should run have volumes, and only on such agents.
+bool HasLostAllReplicas(const State& state, const RunSpec& spec);
+// The advice for that case.
+std::string AdviceForLostReplicas(const std::string& app_id);
+
 // Whether the other replicas can fill an empty one in the place of `index`.
 absl::Status CheckReplaceable(const Workload& workload, int index);
 

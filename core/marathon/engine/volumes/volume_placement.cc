@@ -100,6 +100,18 @@ void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
     users[name].push_back(spec);
 }
 
+std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
+                                int index, const VolumeCopy& copy) {
+  if (HasLostAllReplicas(state, spec)) return AdviceForLostReplicas(spec.id);
+  if (index > 0)
+    return "start it, or run 'mesos replace " + ReplicaName(spec.id, index) +
+           "'";
+  if (!IsLostAgent(state, *copy.agent)) return "start it";
+  return absl::StrCat(
+      "start it or, if that host is lost, run 'mesos volume restore ",
+      copy.name, " --backup=latest'");
+}
+
 }  // namespace
 
 std::vector<std::string> UnrecordedOf(const State& state,
@@ -192,21 +204,9 @@ std::string VolumeWaitReason(const State& state, const Workload& workload) {
       absl::StrCat("the volume ", first->name, " is on ", host);
   if (!first->report && !first->created)
     return reason + ", whose agent has not created it yet";
-  if (!first->report && HasLostAllReplicas(state, spec)) {
-    return absl::StrCat(reason, ", whose agent does not answer; ",
-                        AdviceForLostReplicas(spec.id));
-  }
-  if (!first->report && index == 0 && IsLostAgent(state, *first->agent)) {
-    return absl::StrCat(reason,
-                        ", whose agent does not answer; start it or, if that "
-                        "host is lost, run 'mesos volume restore ",
-                        first->name, " --backup=latest'");
-  }
   if (!first->report) {
-    return absl::StrCat(reason, ", whose agent does not answer; start it",
-                        index > 0 ? ", or run 'mesos replace " +
-                                        ReplicaName(spec.id, index) + "'"
-                                  : "");
+    return absl::StrCat(reason, ", whose agent does not answer; ",
+                        AdviceForSilentHost(state, spec, index, *first));
   }
   if (workload.queue->offers.last_unused.contains(first->agent->id) ||
       (workload.failures > 0 && RestartPolicyOf(spec).max_failures))

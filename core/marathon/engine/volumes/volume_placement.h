@@ -44,6 +44,8 @@ class VolumeSharers {
   // True if `offer` has room for all, suits their constraints, and keeps
   // replicas apart.
   bool Fit(const OpenOffer& offer, const MatchContext& context) const;
+  // Lets Fit accept the host of another replica.
+  void DisregardReplicas() { replicas_.clear(); }
   // True if one of their volumes is on that agent, or they have none and Fit.
   bool Prefer(const OpenOffer& offer, const MatchContext& context) const;
 

@@ -1,0 +1,152 @@
+// What the restore of a replicated service does to its other replicas. They
+// stop together with the restored one, and begin empty after the switch. Their
+// former volumes are kept like deleted ones.
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/http/message.h"
+#include "core/marathon/engine/instances/tracker.h"
+#include "core/marathon/engine/transfers/transfer.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/engine/volumes/replicas.h"
+
+namespace quorate::marathon {
+
+// A backup returns to the replica that it was taken from, since its data may
+// name that member.
+absl::Status Transfer::SelectReplica() {
+  const State& state = context_.engine.state;
+  const RunSpecPtr app = state.catalog.FindSpec(record_.service());
+  if (!app) return absl::AbortedError("the service was deleted meanwhile");
+  for (const VolumeCopy* copy : CopiesOfReplicas(state, *app)) {
+    const bool is_scaled_away =
+        app->instances > 0 &&
+        ReplicaOfVolume(*app, copy->name) > app->instances;
+    if (!backup_.snapshots.contains(http::PercentEncode(copy->name)) ||
+        (is_scaled_away && !record_.has_new_name()))
+      continue;
+    if (copy->id != record_.source())
+      former_host_ = HostPresence::Verdict::kUnknown;
+    record_.set_volume(copy->name);
+    record_.set_series(copy->name);
+    record_.set_source(copy->id);
+    record_.set_from(copy->agent->hostname);
+    record_.clear_companions();
+    for (const std::string& name : UsedTogetherWith(state, copy->name))
+      record_.add_companions(name);
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the backup ", backup_.id,
+      " is from a replica that has no volume now; scale the service up to its "
+      "former size, with a host for each replica"));
+}
+
+std::vector<const VolumeCopy*> Transfer::OtherReplicas() const {
+  const State& state = context_.engine.state;
+  const RunSpecPtr app = record_.has_service()
+                             ? state.catalog.FindSpec(record_.service())
+                             : nullptr;
+  if (!app) return {};
+  std::vector<const VolumeCopy*> copies = CopiesOfReplicas(state, *app);
+  std::erase_if(copies, [&](const VolumeCopy* each) {
+    return ReplicaOfVolume(*app, each->name) ==
+           ReplicaOfVolume(*app, record_.volume());
+  });
+  return copies;
+}
+
+bool Transfer::IsServiceLost() const {
+  const State& state = context_.engine.state;
+  const RunSpecPtr app = state.catalog.FindSpec(record_.service());
+  return app && HasLostAllReplicas(state, *app);
+}
+
+void Transfer::PollOtherHosts() {
+  if (!presence_) return;
+  for (const VolumeCopy* copy : OtherReplicas()) {
+    OtherHost& host =
+        other_hosts_
+            .try_emplace(copy->agent->id,
+                         OtherHost{HostPresence(context_, PatienceForHost())})
+            .first->second;
+    host.verdict = host.presence.Poll(copy->agent);
+  }
+}
+
+Transfer::Done Transfer::CheckOtherHosts() const {
+  for (const VolumeCopy* copy : OtherReplicas()) {
+    const auto host = other_hosts_.find(copy->agent->id);
+    if (host == other_hosts_.end()) return false;
+    Done known = CheckHost(host->second.verdict, copy->agent->hostname);
+    if (!known.ok() || !*known) return known;
+  }
+  return true;
+}
+
+// Follows CheckOtherHosts. Returns true once none of them runs.
+bool Transfer::StopOtherReplicas() {
+  if (!ReplacesReplicas(record_)) return true;
+  bool quiet = true;
+  for (const VolumeCopy* copy : OtherReplicas()) {
+    const auto other = NewMovableNamedVolume(context_, {copy->name});
+    if (std::ranges::count(record_.held_volumes(), copy->name) == 0) {
+      record_.add_held_volumes(copy->name);
+      SaveTransfer(context_, record_);
+    }
+    other->Hold("its service is being restored (see 'mesos volume transfers')");
+    if (IsOff(other_hosts_.at(copy->agent->id).verdict)) {
+      for (const Instance* user : other->Users())
+        context_.tracker.GiveUp(*user);
+    } else {
+      quiet &= other->SeemsQuiet();
+    }
+  }
+  return quiet;
+}
+
+void Transfer::EmptyOtherReplicas() {
+  if (!ReplacesReplicas(record_)) return;
+  const State& state = context_.engine.state;
+  for (const VolumeCopy* copy : OtherReplicas()) {
+    record_.add_emptied_copies(copy->id);
+    context_.named.Delete(std::string(copy->name));
+  }
+  for (const std::string& id : record_.returning_copies()) {
+    const auto kept = state.volume_copies.find(id);
+    if (kept != state.volume_copies.end() && kept->second.deleted_at &&
+        kept->second.goal == VolumeCopy::Goal::kSpare &&
+        state.CopiesOf(kept->second.name).empty()) {
+      context_.named.Undelete(kept->second);
+    } else {
+      record_.add_warnings(absl::StrCat(
+          "the copy ", id, " of another replica is no longer kept"));
+    }
+  }
+  for (const std::string& name : record_.held_volumes())
+    context_.named.Release(name);
+  record_.clear_held_volumes();
+  other_hosts_.clear();
+}
+
+// The restore has succeeded even if they take longer, or lack hosts.
+Transfer::Done Transfer::AwaitOtherReplicas() {
+  const State& state = context_.engine.state;
+  const Workload* service = state.FindWorkload(record_.service());
+  if (service == nullptr || !service->active) return true;
+  const int available = service->instances.Count(Availability::kAvailable);
+  if (available >= service->Wanted()) return true;
+  const int64_t places =
+      ReplicasPerHost(*service->active) *
+      std::ranges::count_if(state.agents.all(), [](const auto& each) {
+        return each.second.listed && !each.second.closed;
+      });
+  if (available < places && !Lasts(kWaitForUsers)) return false;
+  record_.add_warnings(absl::StrCat(
+      service->id, " has only ", available, " of ", service->Wanted(),
+      " healthy replicas so far; see 'mesos replicas ", service->id, "'"));
+  return true;
+}
+
+}  // namespace quorate::marathon
