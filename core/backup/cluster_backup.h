@@ -15,6 +15,10 @@ namespace quorate::backup {
 
 inline constexpr char kBackupRoute[] = "/quorate/backup";
 inline constexpr char kMastersPart[] = "the masters";
+// The keys of the registry's records problems::BackupSchedule. The name of a
+// host follows the prefix.
+inline constexpr char kClusterSchedule[] = "cluster-backup";
+inline constexpr char kHostSchedulePrefix[] = "backup-schedule/";
 
 // The keys are kMastersPart and the names of frameworks.
 using Parts = store::State;

@@ -119,7 +119,7 @@ constexpr RouteRule kRouteRules[] = {
     {"GET", "/ui/problems", kReadOnly},
     {"GET", "/ui/alerts", kReadOnly},
     {"*", "/ui/alerts", kReadWrite},
-    {"PUT", "/ui/backup-schedule", kReadWrite, Call::READ_FILE},
+    {"*", "/ui/backup-schedule", kReadWrite, Call::READ_FILE},
     {"GET", "/ui/targets", kReadOnly, Call::GET_METRICS},
     {"GET", "/ui/scrape", kReadOnly, Call::GET_METRICS},
     {"*", "/ui/quorum", kReadOnly, Call::GET_MASTER},

@@ -13,6 +13,7 @@
 #include "core/json/value.h"
 #include "core/master/hosts/host_authority.h"
 #include "core/master/hosts/host_records.h"
+#include "core/master/problems/cluster_backups.h"
 #include "core/problems/remedies.h"
 #include "core/problems/report.h"
 #include "core/problems/tracker.h"
@@ -30,7 +31,6 @@ constexpr io::Duration kMaxClockOffset = std::chrono::seconds(10);
 // A delayed pong looks like a slow clock until the next one arrives.
 constexpr io::Duration kClockGrace = std::chrono::seconds(20);
 constexpr io::Duration kCertificateNotice = std::chrono::days(7);
-constexpr int64_t kBackupSlackSeconds = 1800;
 
 std::string Roughly(io::Duration time) {
   return absl::FormatDuration(
@@ -175,28 +175,6 @@ void KeepReportsOfDeadHosts(const std::vector<problems::Entry>& known,
     out.push_back(AboutHost(each.kind().c_str(), each.host(), each.summary(),
                             each.remedy()));
     if (each.critical()) out.back().severity = kCritical;
-  }
-}
-
-void AddOverdueBackups(Context& context, ProblemList& out) {
-  const registry::RegistryState& state = context.registry->state();
-  for (const auto& [name, schedule] :
-       registry::ReadRecords<problems::BackupSchedule>(state,
-                                                       kBackupSchedulePrefix)) {
-    const int64_t age =
-        std::abs(UnixSecondsOf(context) - schedule.last_success());
-    if (age - kBackupSlackSeconds <= schedule.every_seconds()) continue;
-    const bool is_member =
-        state.hosts().contains(name) && !state.hosts().at(name).has_removed();
-    out.push_back(AboutHost(
-        "cluster_backup_overdue", name,
-        absl::StrCat("the cluster's backup on ", name,
-                     " is overdue: the last one is ",
-                     absl::FormatDuration(absl::Seconds(age)), " old"),
-        is_member ? "see 'journalctl -u mesos-backup' and 'mesos backup "
-                    "--schedule' there"
-                  : "that host has left, so run 'mesos backup' with --every or "
-                    "--unschedule on another"));
   }
 }
 

@@ -18,9 +18,6 @@ class HostAuthority;
 
 using ProblemList = std::vector<problems::Problem>;
 
-// The records problems::BackupSchedule, by the name of their host.
-inline constexpr char kBackupSchedulePrefix[] = "backup-schedule/";
-
 int64_t UnixSecondsOf(Context& context);
 
 // Covers dead hosts, disks, clocks, the cluster's backups and abandoned tasks.

@@ -9,7 +9,7 @@
 #include "core/auth/security.h"
 #include "core/json/value.h"
 #include "core/master/auth/protected_changes.h"
-#include "core/registry/records.h"
+#include "core/master/problems/cluster_backups.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/caller.h"
 
@@ -102,42 +102,6 @@ void ChangeWebhook(Context& context, Webhooks& webhooks, const char* action,
       });
 }
 
-// Also forgets the schedules of the hosts that have left.
-void PutBackupSchedule(Context& context, const http::Request& request,
-                       http::Responder responder) {
-  const registry::RegistryState& state = context.registry->state();
-  const json::Value body = SmallBodyOf(request);
-  const std::string host(body["host"].AsString());
-  problems::BackupSchedule schedule;
-  schedule.set_every_seconds(body["everySeconds"].AsInt(-1));
-  schedule.set_last_success(body["lastSuccess"].AsInt(-1));
-  if (!state.hosts().contains(host) || schedule.every_seconds() < 0 ||
-      schedule.last_success() < 0) {
-    return responder.Send(
-        http::Response::Text(400,
-                             "The body needs 'everySeconds', 'lastSuccess' and "
-                             "a 'host' that 'mesos hosts' lists"));
-  }
-  registry::Operation write;
-  for (const auto& [name, old] :
-       registry::ReadRecords<problems::BackupSchedule>(state,
-                                                       kBackupSchedulePrefix)) {
-    if (!state.hosts().contains(name) || state.hosts().at(name).has_removed())
-      registry::EraseRecord(kBackupSchedulePrefix + name, write);
-  }
-  if (schedule.every_seconds() == 0) {
-    registry::EraseRecord(kBackupSchedulePrefix + host, write);
-  } else {
-    registry::PutRecord(kBackupSchedulePrefix + host, schedule, write);
-  }
-  ApplyAndRespond(context, std::move(write), std::move(responder),
-                  [](const absl::Status& outcome) {
-                    return RegistryWriter::IsDurable(outcome)
-                               ? http::Response::Json("{}")
-                               : ErrorResponse(outcome);
-                  });
-}
-
 }  // namespace
 
 void AddProblemRoutes(Dispatch& dispatch, Context& context,
@@ -172,10 +136,7 @@ void AddProblemRoutes(Dispatch& dispatch, Context& context,
       "Sends a test message to the webhook `name`.");
   add("DELETE", "REMOVE_WEBHOOK", &Webhooks::Remove,
       "Removes the webhook `name`.");
-  dispatch.AddRoute({"PUT", "/ui/backup-schedule", Scope::kLeader,
-                     "`mesos backup --every` reports its schedule and its last "
-                     "success here."},
-                    std::bind_front(PutBackupSchedule, std::ref(context)));
+  AddBackupScheduleRoutes(dispatch, context);
 }
 
 }  // namespace quorate::master

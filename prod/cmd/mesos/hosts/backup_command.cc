@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,13 +14,16 @@
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
 #include "core/store/backup_file.h"
+#include "prod/cmd/mesos/hosts/backup_repository.h"
 #include "prod/cmd/mesos/hosts/backup_schedule.h"
+#include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr char kBackupUsage[] = R"(usage: mesos backup [flags] FILE
+       mesos backup --repository=URL --secret=NAME [--every=TIME] [flags]
        mesos backup --every=TIME [--keep=N] [--after=COMMAND] DIRECTORY
        mesos backup --schedule | --unschedule | --if_due
 
@@ -30,15 +34,22 @@ the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
   --no-with_marathon, --no-with_chronos
            for a cluster that does not run this program
   --force  replace FILE if it exists
+  --repository=URL, --secret=NAME, --password_file=PATH,
+  --secret_env=VARIABLE=SECRET
+           write to a restic repository, as 'mesos volume backup' does
   --every=TIME
-           back up now, and have this host repeat it, such as every 1d
-  --keep=N keep the last N files in DIRECTORY (default: 14)
+           back up now, and repeat it, such as every 1d. A repository's schedule
+           is stored in the cluster, and that of a DIRECTORY on this host
+  --at=HH:MM
+           for a repository: the time of day, in UTC
+  --keep=N keep the last N scheduled backups (default: 14)
   --after=COMMAND
            run this in bash, with each new file as $1, to copy it elsewhere
   --schedule
-           show this host's schedule; exits with 3 if a backup is overdue
+           show the cluster's schedule and this host's;
+           exits with 3 if a backup is overdue
   --unschedule
-           end it, and stop expecting backups of hosts that have left
+           end both, and stop expecting backups of hosts that have left
   --if_due take the scheduled backup if it is due, as mesos-backup.timer does
 )";
 
@@ -93,13 +104,73 @@ store::State ReadKeys(Session& session, const registry::RegistryState& state) {
   return keys;
 }
 
-void WriteBackup(Session& session, const std::string& file, bool with_marathon,
-                 bool with_chronos) {
+void WriteBackup(Session& session, BackedUpFrameworks with,
+                 const std::string& file, const registry::Operation& addition) {
+  const ClusterBackup made = MakeBackup(session, with, addition);
+  umask(S_IRWXG | S_IRWXO);
+  const absl::Status written =
+      session.environment().disk().WriteFileDurably(file, made.bytes);
+  if (!written.ok()) session.Fail(written.message());
+  session.Show(
+      json::Value(json::Value::Object{{"file", json::Value(file)}}),
+      {absl::StrCat("saved ", absl::StrJoin(made.part_names, ", "), " to ",
+                    file),
+       "Keep it secret, and outside the cluster. It does not have the data of "
+       "volumes; see 'mesos volume backups'."});
+}
+
+struct BackupFlags : RepositoryFlags {
+  void AddTo(Session& session) {
+    session.AddFlag(&force, "force");
+    session.AddFlag(&with.marathon, "with_marathon");
+    session.AddFlag(&with.chronos, "with_chronos");
+    session.AddFlag(&every, "every");
+    session.AddFlag(&at, "at");
+    session.AddFlag(&keep, "keep");
+    session.AddFlag(&after, "after");
+    session.AddFlag(&show, "schedule");
+    session.AddFlag(&unschedule, "unschedule");
+    session.AddFlag(&if_due, "if_due");
+    session.AddFlag(&repository, "repository");
+    session.AddFlag(&secret, "secret");
+    session.AddFlag(&password_file, "password_file");
+    session.AddListFlag(&secret_env, "secret_env");
+  }
+
+  void Check(Session& session, size_t words) const {
+    if (show + unschedule + if_due + repository.has_value() + words != 1 ||
+        (every && words == 0 && !repository))
+      session.FailUsage(
+          "expected one of FILE, --repository, DIRECTORY with --every, "
+          "--schedule, --unschedule and --if_due");
+    if (!repository && (secret || password_file || !secret_env.empty() || at))
+      session.FailUsage(
+          "--secret, --password_file, --secret_env and --at need --repository");
+    if (repository && (after || force || !with.marathon || !with.chronos))
+      session.FailUsage(
+          "--after, --force and --no-with_... do not apply to --repository");
+    if (at && !every) session.FailUsage("--at needs --every");
+    if ((keep || after) && !every && !repository)
+      session.FailUsage("--keep and --after need --every");
+    if (every && (*every < std::chrono::minutes(10) || keep.value_or(1) < 1))
+      session.FailUsage(
+          "--every must be at least 10mins, and --keep at least 1");
+  }
+
+  BackedUpFrameworks with;
+  bool force = false, show = false, unschedule = false, if_due = false;
+  std::optional<std::string> after;
+};
+
+}  // namespace
+
+ClusterBackup MakeBackup(Session& session, BackedUpFrameworks with,
+                         const registry::Operation& addition) {
   backup::Parts parts;
-  if (with_marathon)
+  if (with.marathon)
     parts["Marathon"] =
         FetchFramework(session, session.FindMarathon(), "Marathon");
-  if (with_chronos)
+  if (with.chronos)
     parts["Chronos"] =
         FetchFramework(session, session.FindChronos(), "Chronos");
   // The registry is read last, so that it has the agents and the secrets that
@@ -111,9 +182,13 @@ void WriteBackup(Session& session, const std::string& file, bool with_marathon,
         "'mesos-log backup'");
   }
   parts[backup::kMastersPart] = session.Check(masters);
-  const auto registry = session.Check(backup::RegistryBackup::Decode(*masters));
+  auto registry = session.Check(backup::RegistryBackup::Decode(*masters));
+  if (addition.ByteSizeLong() > 0) {
+    RequireOk(session, registry.state.Apply(addition));
+    parts[backup::kMastersPart] = registry.Encode();
+  }
   if (!registry.state.hosts().empty()) {
-    if (!with_marathon || !with_chronos)
+    if (!with.marathon || !with.chronos)
       session.FailUsage(
           "a cluster from 'mesos init' cannot be restored without Marathon and "
           "Chronos; omit the flag");
@@ -124,65 +199,36 @@ void WriteBackup(Session& session, const std::string& file, bool with_marathon,
         "the secrets in this backup need the masters' --secrets_key, which it "
         "does not have");
   }
-
-  umask(S_IRWXG | S_IRWXO);
-  const absl::Status written = session.environment().disk().WriteFileDurably(
-      file, session.Check(backup::EncodeCluster(parts)));
-  if (!written.ok()) session.Fail(written.message());
   std::vector<std::string> names;
   for (const auto& [name, bytes] : parts) names.push_back(name);
-  session.Show(
-      json::Value(json::Value::Object{{"file", json::Value(file)}}),
-      {absl::StrCat("saved ", absl::StrJoin(names, ", "), " to ", file),
-       "Keep it secret, and outside the cluster. It does not have the data of "
-       "volumes; see 'mesos volume backups'."});
+  return {session.Check(backup::EncodeCluster(parts)), std::move(names),
+          std::move(registry.state)};
 }
 
-}  // namespace
-
 void BackUpCluster(Session& session) {
-  bool force = false, with_marathon = true, with_chronos = true;
-  bool show = false, unschedule = false, if_due = false;
-  std::optional<io::Duration> every;
-  std::optional<int> keep;
-  std::optional<std::string> after;
-  session.AddFlag(&force, "force");
-  session.AddFlag(&with_marathon, "with_marathon");
-  session.AddFlag(&with_chronos, "with_chronos");
-  session.AddFlag(&every, "every");
-  session.AddFlag(&keep, "keep");
-  session.AddFlag(&after, "after");
-  session.AddFlag(&show, "schedule");
-  session.AddFlag(&unschedule, "unschedule");
-  session.AddFlag(&if_due, "if_due");
+  BackupFlags flags;
+  flags.AddTo(session);
   const std::vector<std::string> words = session.Parse({kBackupUsage, 0, 1});
-  if (show + unschedule + if_due + words.size() != 1 ||
-      (every && words.empty()))
-    session.FailUsage(
-        "expected one of FILE, DIRECTORY with --every, --schedule, "
-        "--unschedule and --if_due");
-  if ((keep || after) && !every)
-    session.FailUsage("--keep and --after need --every");
-  const BackupWriter write = [&](const std::string& file) {
-    WriteBackup(session, file, with_marathon, with_chronos);
-  };
-  if (show) return ShowBackupSchedule(session);
-  if (unschedule) return UnscheduleBackups(session);
-  if (if_due) return BackUpIfDue(session, write);
+  flags.Check(session, words.size());
+  const BackupWriter write =
+      std::bind_front(WriteBackup, std::ref(session), flags.with);
+  if (flags.repository) return BackUpToRepository(session, flags);
+  if (flags.show) return ShowBackupSchedule(session);
+  if (flags.unschedule) return UnscheduleBackups(session);
+  if (flags.if_due) return BackUpIfDue(session, write);
   if (words[0].empty()) session.FailUsage("the name of the file is empty");
   const std::string path =
       std::filesystem::absolute(words[0]).lexically_normal();
-  if (every) {
-    const BackupSchedule schedule{
-        path, *every, keep.value_or(BackupSchedule().keep), after.value_or("")};
-    if (schedule.every < std::chrono::minutes(10) || schedule.keep < 1)
-      session.FailUsage(
-          "--every must be at least 10mins, and --keep at least 1");
-    return ScheduleBackups(session, schedule, write);
+  if (flags.every) {
+    return ScheduleBackups(
+        session,
+        {path, *flags.every, flags.keep.value_or(BackupSchedule().keep),
+         flags.after.value_or("")},
+        write);
   }
-  if (!force && PathExists(path))
+  if (!flags.force && PathExists(path))
     session.Fail(path + " exists; add --force to replace it");
-  write(path);
+  write(path, {});
 }
 
 }  // namespace quorate::prod

@@ -11,6 +11,9 @@
 #include "core/backup/cluster_backup.h"
 #include "core/client/decode.h"
 #include "core/json/writer.h"
+#include "core/problems/problems.pb.h"
+#include "core/registry/records.h"
+#include "prod/cmd/mesos/hosts/backup_repository.h"
 #include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/units.h"
@@ -63,13 +66,15 @@ int64_t AgeOfBackup(Session& session, const StoredSchedule& schedule) {
   return std::abs(UnixSeconds(session) - schedule.last_success);
 }
 
+[[noreturn]] void FailWithoutSchedule(Session& session) {
+  session.Fail("this host takes no backups; see 'mesos backup --help'",
+               Session::kFailed);
+}
+
 StoredSchedule ReadSchedule(Session& session) {
   const auto text =
       session.environment().disk().ReadFile(KeyPath(kScheduleFile));
-  if (absl::IsNotFound(text.status())) {
-    session.Fail("this host takes no backups; see 'mesos backup --help'",
-                 Session::kFailed);
-  }
+  if (absl::IsNotFound(text.status())) FailWithoutSchedule(session);
   return session.Check(client::DecodeText<StoredSchedule>(text));
 }
 
@@ -129,7 +134,17 @@ void TakeScheduledBackup(Session& session, StoredSchedule schedule,
       prefix + absl::FormatTime(kBackupTime,
                                 absl::FromUnixSeconds(schedule.last_success),
                                 absl::UTCTimeZone());
-  write(file);
+  // A cluster that is restored from the file reports the loss of the schedule.
+  problems::BackupSchedule record;
+  record.set_every_seconds(schedule.every_seconds);
+  record.set_last_success(schedule.last_success);
+  registry::Operation addition;
+  if (const auto member = session.Check(ReadLocalMember())) {
+    registry::PutRecord(
+        backup::kHostSchedulePrefix + member->identity.enrollment.name, record,
+        addition);
+  }
+  write(file, addition);
   absl::Status status =
       backup::DecodeCluster(session.Check(disk.ReadFile(file))).status();
   if (status.ok() && !schedule.after.empty()) {
@@ -148,6 +163,11 @@ void TakeScheduledBackup(Session& session, StoredSchedule schedule,
             disk.WriteFileDurably(KeyPath(kScheduleFile), schedule.Text()));
   ReportSchedule(session, schedule);
   RemoveOldBackups(session, schedule, prefix, file);
+}
+
+void FailAsOverdue(Session& session) {
+  session.Note("a backup is overdue; see 'journalctl -u mesos-backup'");
+  session.Exit(Session::kFailed);
 }
 
 bool IsOnDiskOfKeys(const std::string& directory) {
@@ -191,15 +211,30 @@ void ScheduleBackups(Session& session, const BackupSchedule& schedule,
 }
 
 void BackUpIfDue(Session& session, const BackupWriter& write) {
+  if (!PathExists(KeyPath(kScheduleFile))) {
+    if (!BackUpToRepositoryIfDue(session)) FailWithoutSchedule(session);
+    return;
+  }
   const StoredSchedule schedule = ReadSchedule(session);
   ReportSchedule(session, schedule);
-  if (AgeOfBackup(session, schedule) < schedule.every_seconds) return;
-  const auto lock = LockHost();
-  RequireOk(session, lock.status());
-  TakeScheduledBackup(session, ReadSchedule(session), write);
+  if (AgeOfBackup(session, schedule) >= schedule.every_seconds) {
+    const auto lock = LockHost();
+    RequireOk(session, lock.status());
+    TakeScheduledBackup(session, ReadSchedule(session), write);
+  }
+  BackUpToRepositoryIfDue(session);
 }
 
 void ShowBackupSchedule(Session& session) {
+  const bool has_own = PathExists(KeyPath(kScheduleFile));
+  const std::optional<ShownSchedule> stored =
+      DescribeRepositorySchedule(session, /*needs_answer=*/!has_own);
+  if (stored && has_own) session.Progress(stored->line);
+  if (stored && !has_own) {
+    session.Show(stored->json, {stored->line});
+    if (stored->is_overdue) FailAsOverdue(session);
+    return;
+  }
   const StoredSchedule schedule = ReadSchedule(session);
   const int64_t age = AgeOfBackup(session, schedule);
   session.Show(
@@ -210,15 +245,17 @@ void ShowBackupSchedule(Session& session) {
                     "; the last one is ",
                     absl::FormatDuration(absl::Seconds(age)), " old")});
   WarnOfOwnDisk(session, schedule);
-  if (age <= schedule.every_seconds + kOverdueSeconds) return;
-  session.Note("a backup is overdue; see 'journalctl -u mesos-backup'");
-  session.Exit(Session::kFailed);
+  if (age > schedule.every_seconds + kOverdueSeconds ||
+      (stored && stored->is_overdue))
+    FailAsOverdue(session);
 }
 
 void UnscheduleBackups(Session& session) {
   const auto lock = LockHost();
   RequireOk(session, lock.status());
   const bool reported = ReportSchedule(session, {});
+  if (reported && UnscheduleRepository(session))
+    session.Progress("The cluster takes no more backups to its repository.");
   if (!PathExists(KeyPath(kScheduleFile))) {
     if (!reported) session.Fail("this host has no schedule to end");
     return session.Show(json::Value(json::Value::Object{}),
@@ -226,8 +263,9 @@ void UnscheduleBackups(Session& session) {
                          "hosts that have left."});
   }
   const StoredSchedule schedule = ReadSchedule(session);
-  session.Check(RunHostTool(
-      session, {"systemctl", "disable", "--now", "--quiet", kBackupTimer}));
+  // The timer runs on, since the cluster may get a schedule of its own.
+  session.Check(
+      RunHostTool(session, {"systemctl", "disable", "--quiet", kBackupTimer}));
   RequireOk(session,
             session.environment().disk().Remove(KeyPath(kScheduleFile)));
   session.Show(json::Value(json::Value::Object{}),

@@ -1,6 +1,7 @@
-// Scheduled backups of the cluster. They need a master host's keys, so that
-// host keeps the schedule, and mesos-backup.timer asks every few minutes
-// whether one is due. A backup that fails or is missed is therefore repeated.
+// Scheduled backups of the cluster to a directory of one master host, which
+// keeps that schedule; backup_repository.h has the other kind. A timer asks
+// every few minutes whether one is due, so a backup that fails or is missed is
+// repeated.
 
 #ifndef QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_SCHEDULE_H_
 #define QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_SCHEDULE_H_
@@ -8,6 +9,7 @@
 #include <functional>
 #include <string>
 
+#include "core/registry/registrar.h"
 #include "prod/cmd/mesos/session.h"
 
 namespace quorate::prod {
@@ -19,12 +21,15 @@ struct BackupSchedule {
   std::string after;  // A shell command, or empty.
 };
 
-// Writes a backup to the file, or ends the command.
-using BackupWriter = std::function<void(const std::string& file)>;
+// Writes a backup to the file, or ends the command. See MakeBackup.
+using BackupWriter = std::function<void(const std::string& file,
+                                        const registry::Operation& addition)>;
 
 // Takes the first backup, and stores the schedule only if that succeeds.
 void ScheduleBackups(Session& session, const BackupSchedule& schedule,
                      const BackupWriter& write);
+// The remaining functions also cover the schedule that is stored in the
+// cluster.
 void BackUpIfDue(Session& session, const BackupWriter& write);
 // Exits with 3 if there is no schedule, or a backup is overdue.
 void ShowBackupSchedule(Session& session);

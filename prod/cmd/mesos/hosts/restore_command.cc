@@ -1,18 +1,23 @@
 #include "prod/cmd/mesos/hosts/restore_command.h"
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
 #include "core/master/settings/stored.h"
+#include "core/problems/problems.pb.h"
+#include "core/registry/records.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
+#include "prod/cmd/mesos/hosts/backup_repository.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/join_commands.h"
 #include "prod/cmd/mesos/hosts/units.h"
@@ -24,6 +29,7 @@ namespace {
 
 constexpr char kRestoreUsage[] =
     R"(usage: mesos restore --agents=lost|alive [flags] FILE
+       mesos restore --agents=lost|alive --repository=URL --password_file=PATH
 
 Makes this host the first master of the cluster that 'mesos backup' has saved.
 No old master may run. It never overwrites a cluster. If it is interrupted, run
@@ -31,6 +37,13 @@ it again.
 
   --agents=lost     all old hosts are gone for good; their apps start elsewhere
   --agents=alive    some old agents will return, with their tasks and volumes
+
+instead of FILE
+  --repository=URL  that of 'mesos backup'; restic reads its keys, such as
+                    AWS_ACCESS_KEY_ID, from the environment
+  --password_file=PATH
+                    a file with the repository's password
+  --backup=ID       an earlier backup than the latest; a wrong ID lists them
 
 for a cluster from 'mesos init', which this command starts
   --ip=ADDRESS, --name=NAME, --no-check_kernel  as for 'mesos init'
@@ -40,6 +53,7 @@ for a cluster that was set up by hand
 )";
 
 constexpr uint64_t kMaxBackupBytes = 1 << 30;
+constexpr char kDownloadDirectory[] = "/run/mesos-restore";
 constexpr char kOldSettingsFile[] = "host/old-settings";
 
 struct OpenedBackup {
@@ -128,6 +142,12 @@ absl::Status EnrollFounder(OpenedBackup& opened,
         host.ip() == founder.ip)
       changes.emplace_back().set_forget_host(name);
   }
+  // A schedule for a directory was a file of the lost host of this name.
+  const std::string key = backup::kHostSchedulePrefix + founder.name;
+  if (auto lost = registry::ReadRecord<problems::BackupSchedule>(state, key)) {
+    lost->set_last_success(0);
+    registry::PutRecord(key, *lost, changes.emplace_back());
+  }
   registry::Registry::Host& host = *changes.emplace_back().mutable_put_host();
   host.set_name(founder.name);
   host.set_ip(founder.ip);
@@ -199,12 +219,54 @@ void RestoreFounded(Session& session, OpenedBackup& opened,
     session.Note("the old host had more flags, which are not applied; see " +
                  KeyPath(kOldSettingsFile));
   }
+  if (!registry::ReadRecords<problems::BackupSchedule>(
+           opened.registry.state, backup::kHostSchedulePrefix)
+           .empty()) {
+    session.Note(
+        "a schedule of backups to a directory ends with its host; set it again "
+        "with 'mesos backup --every'");
+  }
   session.Note(opened.agents_are_lost
-                   ? "apps with volumes wait for 'mesos volume restore VOLUME "
-                     "--backup=latest'"
+                   ? "apps with volumes wait; join the other hosts, and then "
+                     "run 'mesos volume restore --lost'"
                    : "repeat 'mesos join' on each surviving agent, and run "
                      "'mesos leave HOST --dead' for each lost host");
 }
+
+struct BackupSource {
+  void AddTo(Session& session) {
+    session.AddFlag(&repository, "repository");
+    session.AddFlag(&password_file, "password_file");
+    session.AddFlag(&id, "backup");
+  }
+
+  // Returns the path of the backup. A download lasts as long as the command.
+  std::string Fetch(Session& session, const std::vector<std::string>& words) {
+    if (words.size() + repository.has_value() != 1 ||
+        repository.has_value() != password_file.has_value() ||
+        (id && !repository))
+      session.FailUsage("give FILE, or else --repository and --password_file");
+    if (!repository) return words.front();
+    RequireStep(session, MakePrivateDirectory(kDownloadDirectory));
+    session.set_cleanup([&disk = session.environment().disk()] {
+      disk.RemoveTree(kDownloadDirectory).IgnoreError();  // /run is in memory.
+    });
+    const auto absolute = [](const std::string& path) {
+      return std::filesystem::absolute(path).string();
+    };
+    if (repository->empty() || password_file->empty())
+      session.FailUsage("--repository and --password_file must not be empty");
+    return DownloadBackup(
+        session,
+        absl::StrContains(*repository, ':') ? *repository
+                                            : absolute(*repository),
+        absolute(*password_file), id.value_or("latest"), kDownloadDirectory);
+  }
+
+  std::optional<std::string> repository;
+  std::optional<std::string> password_file;
+  std::optional<std::string> id;
+};
 
 }  // namespace
 
@@ -215,13 +277,16 @@ void RestoreCluster(Session& session) {
   flags.AddTo(session);
   session.AddFlag(&agents, "agents");
   session.AddFlag(&work_dir, "work_dir");
-  const std::string file = session.Parse({kRestoreUsage, 1, 1}).front();
+  BackupSource source;
+  source.AddTo(session);
+  const std::vector<std::string> words = session.Parse({kRestoreUsage, 0, 1});
   if (agents != "lost" && agents != "alive") {
     session.FailUsage(
         "add --agents=alive if any old agent may return, and otherwise "
         "--agents=lost");
   }
-  OpenedBackup opened = OpenBackup(session, file, agents == "lost");
+  OpenedBackup opened =
+      OpenBackup(session, source.Fetch(session, words), agents == "lost");
   session.Note(
       "a restore brings back the tokens, logins and hosts that were revoked "
       "after the backup; revoke them again");
