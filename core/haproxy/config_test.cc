@@ -49,6 +49,19 @@ bool Has(const BuiltConfig& built, const std::string& text) {
   return absl::StrContains(Render(built.config, {}), text);
 }
 
+TEST(ConfigTest, TheStatisticsYieldTheirPortIfTheyHaveAnother) {
+  const Services services = {{"/a", App({}, {{.number = 9090}})}};
+  Settings settings = {.spare_stats_port = 5090};
+  const BuiltConfig built = Build(services, settings);
+  EXPECT_EQ(Log(built), "");
+  EXPECT_TRUE(
+      absl::StrContains(Render(built.config, settings), "bind 127.0.0.1:5090"));
+  EXPECT_TRUE(absl::StrContains(Render({}, settings), "bind 127.0.0.1:9090"));
+  settings.spare_stats_port = 22;
+  EXPECT_TRUE(
+      absl::StrContains(Log(Build(services, settings)), "--stats_port"));
+}
+
 TEST(ServicesTest, OnlyServingEndpointsWithAnAddressAreServers) {
   const auto services = ParseServices(R"({"services": [{"id": "/a", "ports": [
       {"servicePort": 1, "protocol": "udp,tcp", "endpoints": [

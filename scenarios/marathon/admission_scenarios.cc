@@ -113,6 +113,35 @@ class AdmissionCluster : public MarathonCluster {
   sim::Remote remote_;
 };
 
+SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
+  marathon::MarathonOptions options;
+  options.engine.port_beside_balancers = 8080;
+  options.engine.is_port_taken = [](int) { return true; };
+  AdmissionCluster c(world, options);
+  const auto service = [](const char* name, int port) {
+    return ComposeApp(
+        name, StrCat(", 'networks': [{'name': '/shop/default'}], 'container': "
+                     "{'type': 'DOCKER', 'docker': {'image': 'app'}, "
+                     "'portMappings': [{'containerPort': 80, 'hostPort': ",
+                     port, "}]}"));
+  };
+  const auto expect = [&](const std::string& services, const char* query,
+                          int status, const char* text) {
+    const http::Response answer =
+        c.Call("PUT", StrCat(kProjectRoute, "dryRun=true", query),
+               StrCat("{'services': [", services, "]}"));
+    if (answer.status != status || !StrContains(answer.body, text))
+      world.Fail(StrCat(services, " got ", answer.status, " ", answer.body));
+  };
+  expect(service("a", 1883), "", 200, "/shop/a");
+  expect(service("a", 1883) + "," + service("b", 1883), "", 409,
+         "needs a host of its own for port 1883");
+  expect(service("a", 53), "", 409, "belongs to marathon-dns");
+  expect(service("a", 5051), "", 409, "belongs to mesos-agent");
+  expect(service("a", 8080), "", 409, "marathon.http_port=5080");
+  expect(service("a", 8080), "&movesMarathon=true", 200, "/shop/a");
+}
+
 SCENARIO(Admission, NoServiceIsStoppedWithoutItsSecret) {
   marathon::MarathonOptions options;
   options.engine.port_beside_balancers = 8080;

@@ -81,12 +81,25 @@ struct LookupSetup {
       all.insert(layers.begin(), layers.end());
     return all;
   }
+  static sim::ProcessDisk DiskOf(sim::AgentNode& agent) {
+    return {agent.files(), [](io::Duration) { return absl::OkStatus(); },
+            [] { return io::WallTime(); }};
+  }
   absl::Status Fill(int agent, const std::string& directory) {
-    sim::ProcessDisk disk(
-        c.cluster.agents()[agent]->files(),
-        [](io::Duration) { return absl::OkStatus(); },
-        [] { return io::WallTime(); });
-    return disk.MakeDirectories(directory + "/rows");
+    return DiskOf(*c.cluster.agents()[agent])
+        .MakeDirectories(directory + "/rows");
+  }
+  // Every agent has the directory, whether or not it is mounted.
+  void MountOnlyOn(int agent, const std::string& path) {
+    for (int i = 0; i < 3; ++i) {
+      sim::ProcessDisk disk = DiskOf(*c.cluster.agents()[i]);
+      absl::Status status = Fill(i, path);
+      status.Update(disk.MakeDirectories("/proc/self"));
+      status.Update(disk.WriteFileDurably(
+          "/proc/self/mountinfo",
+          absl::StrCat("2 1 0:9 / ", i == agent ? path : "/", " rw\n")));
+      if (!status.ok()) world.Fail(status.ToString());
+    }
   }
 
   sim::World& world;
@@ -162,6 +175,54 @@ SCENARIO(Lookups, AHostPathSelectsItsAgent) {
   s.Write(LookupSetup::Service("a", on("r9")) + b);
   s.Expect("deploy /shop --dry-run", 1, "exclude every agent");
   s.Expect("deploy /shop --project=new --dry-run", 0, "exclude every agent");
+}
+
+SCENARIO(Lookups, AServiceFollowsASharedPathToTheHostsThatHaveMountedIt) {
+  marathon::MarathonOptions options;
+  options.engine.shared_paths = {"/mnt/nfs"};
+  LookupSetup s(world, options);
+  const auto write = [&s](int release) {
+    s.Write(LookupSetup::Service(
+        "a", absl::StrCat("volumes: ['/mnt/nfs/rows:/a'], environment: [R=",
+                          release, "]")));
+  };
+  for (int agent = 0; agent < 3; ++agent) {
+    s.MountOnlyOn(agent, "/mnt/nfs");
+    write(agent);
+    s.Expect("deploy /shop");
+    REQUIRE_NOW(s.c.Count("/shop/a") == 1);
+    EXPECT_NOW(s.c.Running("/shop/a")[0]->agent == s.c.cluster.agents()[agent]);
+  }
+  s.MountOnlyOn(-1, "/mnt/nfs");
+  s.Expect("deploy /shop --project=other", 3, "/mnt/nfs is not mounted");
+  EXPECT_NOW(s.c.Starts("/other/a").empty());
+}
+
+SCENARIO(Lookups, APlanNamesTheUploadThatAnInstanceHasChanged) {
+  LookupSetup s(world);
+  s.mesos.files["/shop/state"] = "first";
+  s.Write(LookupSetup::Service("a", "volumes: ['./state:/state']"));
+  s.Expect("deploy /shop");
+  s.mesos.files["/shop/state"] = "second";
+  const auto is_named = [&] {
+    s.Expect("deploy /shop --dry-run");
+    world.RunFor(10s);
+    s.Expect("deploy /shop --dry-run");
+    world.RunFor(10s);
+    return absl::StrContains(s.mesos.Run("deploy /shop --dry-run").output,
+                             "--import=FILE");
+  };
+  EXPECT_NOW(!is_named());
+  sim::ProcessDisk disk =
+      LookupSetup::DiskOf(*s.c.Running("/shop/a")[0]->agent);
+  const std::string uploads = "/var/lib/mesos/provisioner/files";
+  const auto containers = disk.List(uploads);
+  REQUIRE_NOW(containers.ok() && containers->size() == 1);
+  REQUIRE_NOW(
+      disk.WriteFileDurably(
+              absl::StrCat(uploads, "/", containers->front(), "/0"), "own")
+          .ok());
+  EXPECT_NOW(is_named());
 }
 
 SCENARIO(Lookups, EqualUploadsAreStoredOnceAndADryRunChecksTheRoom) {

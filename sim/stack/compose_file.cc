@@ -176,7 +176,7 @@ std::string ComposeAuthor::Mistype(const ComposeFile& file,
       OneOf(random,
             {"enviroment: [A=1]", "depends_on: [wbe]", "restart: allways",
              "volumes: ['post:/data']", "ports: ['10000:80']",
-             "ports: [{target: 80, published: 81, mode: host}]",
+             "ports: [{target: 80, published: 81, mode: host}], scale: 40",
              "labels: [QUORATE_CANARY_INSTANCES=on]"}),
       "}");
 }

@@ -115,6 +115,18 @@ TEST(Cni, ReadsResultsOfAllVersions) {
               ElementsAre("10.0.0.3"));
 }
 
+TEST(HostsFile, HasTheDomainAndTheGateway) {
+  NameSources sources{.host_network = false,
+                      .hostname = "mail",
+                      .addresses = {"10.8.2.2"},
+                      .cni_result = R"({"ips": [{"gateway": "10.8.2.1"}]})"};
+  sources.parameters.sysctls["kernel.domainname"] = "example.test";
+  sources.parameters.hosts = {{"host.internal", "host-gateway"}};
+  EXPECT_THAT(HostsFile(sources),
+              HasSubstr("10.8.2.2 mail.example.test mail\n"));
+  EXPECT_THAT(HostsFile(sources), HasSubstr("10.8.2.1 host.internal\n"));
+}
+
 TEST(ResolvConf, ReplacesALoopbackStubOutsideTheHostsNetwork) {
   NameSources sources{
       .resolv_conf = "nameserver 127.0.0.53 # stub\nsearch a b\n",

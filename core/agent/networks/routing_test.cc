@@ -56,6 +56,39 @@ class RoutingTest : public testing::Test {
   std::map<std::string, std::string> inputs_;  // By action.
 };
 
+TEST_F(RoutingTest, OnlyASingleServiceCallsFromItsAddress) {
+  Update update;
+  Membership membership = MembershipOf(std::vector<std::string>{"/shop"});
+  membership.set_service("service a");
+  membership.set_number(7);
+  *(*update.add_changes() = EntryFor(KeyOf(membership))).mutable_membership() =
+      membership;
+  Service& service =
+      *(*update.add_changes() = EntryFor("service a")).mutable_service();
+  service.set_address(0x0a080001);
+  service.add_instances(kFar);
+  service.set_single(true);
+  plan_.Apply(update);
+  Run(1);
+  EXPECT_THAT(inputs_["rules"], HasSubstr(" callers { 7 : 10.8.0.1 }"));
+  service.clear_single();
+  plan_.Apply(update);
+  Run(1);
+  EXPECT_THAT(inputs_["rules"], HasSubstr(" callers { 7 }"));
+  EXPECT_THAT(inputs_["flows"],
+              HasSubstr("--orig-src 10.8.3.2 --reply-dst 10.8.0.1\n"));
+}
+
+TEST(Table, ATaskFallsBackOnTheMembershipOfItsNetworks) {
+  Membership wanted = MembershipOf(std::vector<std::string>{"/shop"});
+  Entry plain = EntryFor(KeyOf(wanted));
+  *plain.mutable_membership() = wanted;
+  Table table;
+  table.Apply(plain);
+  wanted.set_service("service a");
+  EXPECT_EQ(table.Granted(wanted).key(), plain.key());
+}
+
 TEST_F(RoutingTest, ASilentHostIsAvoidedThenResetAndUsedAgain) {
   Publish({kNear, kFar});
   silent_ = {SubnetOf(kFar)};

@@ -107,9 +107,8 @@ std::string ShortCause(std::string message) {
   if (const size_t end = message.find(kEndOfName.data(), name);
       end != message.npos)
     message.erase(name, end + kEndOfName.size() - name);
-  const size_t advice = message.find("; ");
-  return message.ends_with(')') ? message.substr(0, message.find(" (", advice))
-                                : message;
+  const size_t details = message.find(" (");
+  return message.find("; ") < details ? message.substr(0, details) : message;
 }
 
 absl::Status TryDefinition(Session& session, const json::Value& app) {

@@ -205,10 +205,10 @@ class MountTranslator {
   }
 
   static std::string SubpathOf(const Field& field) {
-    const std::string path = AbsolutePath("/volume", field.Text("."));
-    if (!IsWithin(path, "/volume"))
-      field.Refuse("must be a relative path inside the volume");
-    return path.substr(std::min(path.size(), sizeof("/volume")));
+    const std::string path = field.Text(".");
+    if (path.starts_with('/') || absl::StrContains("/" + path + "/", "/../"))
+      field.Refuse("must be a relative path inside the volume, without '..'");
+    return AbsolutePath("/", path).substr(1);
   }
 
   bool Exists(const std::string& volume) const {

@@ -308,6 +308,33 @@ TEST_F(ComposeTest, OpensNoRouteWiderThanTraefik) {
       "entry point");
 }
 
+TEST_F(ComposeTest, TraefikWithoutEntryPointsServesPort80) {
+  const std::string proxy =
+      "  proxy: {image: traefik, volumes: ['/run/docker.sock:/s'], command: "
+      "--providers.docker, ports: ";
+  ASSERT_EQ(Routed("R.a.rule: Host(`a.test`)", proxy + "['80:80']}"), "");
+  EXPECT_EQ(At("web.labels.HAPROXY_0_VHOST"), "a.test");
+  EXPECT_HAS(Routed("R.a.rule: Host(`a.test`)", proxy + "['127.0.0.1:80:80']}"),
+             "entry point");
+}
+
+TEST_F(ComposeTest, AnOlderClusterGetsNoParameterThatItWouldRefuse) {
+  const std::string keys = "stdin_open: true, extra_hosts: ['h:host-gateway']";
+  ASSERT_EQ(Web(keys), "");
+  EXPECT_EQ(
+      warnings_ + At("web.container.docker.parameters"),
+      "[{key:add-host,value:h:host-gateway},{key:interactive,value:true}]");
+  options_.cluster.predates_3_3 = true;
+  ASSERT_EQ(Web(keys), "");
+  EXPECT_EQ(At("web.container.docker.parameters"), "[]");
+  EXPECT_HAS(warnings_, "until the cluster is upgraded");
+}
+
+TEST_F(ComposeTest, AHealthCheckMayLeaveItsInstanceRunning) {
+  ASSERT_EQ(Web("healthcheck: {test: ok, retries: 5, x-restart: false}"), "");
+  EXPECT_EQ(At("web.healthChecks.0.maxConsecutiveFailures"), "0");
+}
+
 TEST_F(ComposeTest, PublishesNoRouteThatTraefikWouldDrop) {
   const std::string rule = "R.a.rule: Host(`a.test`)";
   const std::string proxy =

@@ -106,5 +106,106 @@ TEST_F(ComposeTest, AnUnresolvedServiceThatRunsUnguardedStaysSo) {
   EXPECT_EQ(At("web.labels.QUORATE_IMAGE_VOLUMES"), "null");
 }
 
+TEST_F(ComposeTest, AnUploadKeepsItsOwnerWhereThatMatters) {
+  files_["/shop/key"] = files_["/shop/dir/key"] = "";
+  const auto file = [this](const char* mount) {
+    EXPECT_EQ(Web(absl::StrCat("volumes: ['", mount, "']")), "");
+    return At("web.files.0");
+  };
+  files_.access["/shop/key"] = {{0664, 1000, 50}};
+  EXPECT_EQ(file("./key:/k:ro"), "{containerPath:/k,source:/shop/key}");
+  EXPECT_EQ(
+      file("./key:/k"),
+      "{containerPath:/k,gid:50,source:/shop/key,uid:1000,writable:true}");
+  EXPECT_EQ(warnings_, "");
+  files_.access["/shop/key"] = {{0666, 0, 0}};
+  EXPECT_HAS(file("./key:/k"), "mode:0666");
+  for (const uint32_t mode : {0600, 0640, 0744}) {
+    files_.access["/shop/dir"] = {{0755, 7, 7}, {mode, 1000, 0}};
+    EXPECT_HAS(file("./dir:/d:ro"), "uid:1000");
+    EXPECT_EQ(warnings_, "");
+  }
+  files_.access["/shop/dir"].push_back({0600, 999, 0});
+  file("./dir:/d:ro");
+  EXPECT_HAS(warnings_, "several owners");
+}
+
+TEST_F(ComposeTest, AnImportedFileStaysInItsVolume) {
+  files_["/shop/state"] = "";
+  const std::string mount = "volumes: ['./state:/s']";
+  options_.imported = {"/shop/state"};
+  ASSERT_EQ(Web(mount), "");
+  EXPECT_EQ(result_.imports.at("/shop/local.d/state.file").directory,
+            "/shop/state");
+  EXPECT_EQ(At("web.container.volumes.0.external.options.subpath"), "state");
+  const std::string first = At("web");
+  Deploy();
+  options_.imported.clear();
+  ASSERT_EQ(Web(mount), "");
+  EXPECT_EQ(At("web"), first);
+  EXPECT_TRUE(result_.imports.empty());
+  files_.Remove("/shop/state");
+  ASSERT_EQ(Web(mount), "");
+  EXPECT_EQ(At("web"), first);
+}
+
+TEST_F(ComposeTest, TheFileDecidesWhatAFlagOrAQuestionWould) {
+  const auto mount = [](const char* value, const char* source = "./up") {
+    return absl::StrCat("volumes: [{type: bind, source: ", source,
+                        ", target: /up, x-import: ", value, "}]");
+  };
+  EXPECT_HAS(Web(mount("false")), "does not exist");
+  files_["/shop/up/a"] = "";
+  ASSERT_EQ(Web(mount("false")), "");
+  EXPECT_EQ(warnings_ + At("web.files"),
+            "[{containerPath:/up,source:/shop/up}]");
+  EXPECT_TRUE(result_.writable_uploads.empty());
+  ASSERT_EQ(Web(mount("true"), "  b: {image: i, volumes: ['./up:/u:ro']}"), "");
+  EXPECT_EQ(result_.imports.count("/shop/local.d/up"), 1U);
+  EXPECT_EQ(At("b.container.volumes.0.external.name"), "/shop/local.d/up");
+  Deploy();
+  ASSERT_EQ(Web(mount("true")), "");
+  EXPECT_EQ(warnings_, "");
+  EXPECT_HAS(Web(mount("maybe")), "x-import");
+  EXPECT_HAS(Web(mount("true", "/srv")), "only to a path of the project");
+  options_.imported = {"/shop/up"};
+  EXPECT_HAS(Web(mount("false")), "contradicts");
+  ASSERT_EQ(Web("",
+                "  ui: {image: i, volumes: ['/run/docker.sock:/s']}\n"
+                "x-skip-docker-socket: true"),
+            "");
+  EXPECT_EQ(At("ui"), "no app");
+}
+
+TEST_F(ComposeTest, ASharedPathReleasesAServiceFromItsHost) {
+  const std::string mount = "volumes: ['/mnt/nfs/a:/a']";
+  ASSERT_EQ(Web(mount), "");
+  EXPECT_HAS(At("web.container.volumes"), "host.anchor");
+  Deploy();
+  options_.cluster.shared_paths = {"/mnt/nfs"};
+  ASSERT_EQ(Web(mount), "");
+  EXPECT_EQ(warnings_ + At("web.container.volumes.1"), "null");
+  EXPECT_EQ(At("web.container.docker.parameters"),
+            "[{key:mountpoint,value:/mnt/nfs}]");
+  ASSERT_EQ(Web("volumes: ['/mnt/nfs2:/a']"), "");
+  EXPECT_HAS(At("web.container.volumes"), "host.anchor");
+  EXPECT_HAS(
+      Web("volumes: ['v:/a']", "volumes: {v: {driver_opts: {type: nfs}}}"),
+      "marathon.shared_paths");
+}
+
+TEST_F(ComposeTest, ASubpathStaysInsideItsVolume) {
+  const auto part = [this](const char* path) {
+    return Web(absl::StrCat("volumes: [{type: volume, source: v, target: /a, "
+                            "volume: {subpath: '",
+                            path, "'}}]"),
+               "volumes: {v: {}}");
+  };
+  ASSERT_EQ(part("./a/b/"), "");
+  EXPECT_EQ(At("web.container.volumes.0.external.options.subpath"), "a/b");
+  for (const char* path : {"../a", "/a", "../volume/a"})
+    EXPECT_HAS(part(path), "inside the volume") << path;
+}
+
 }  // namespace
 }  // namespace quorate::cli::compose

@@ -4,7 +4,7 @@
 //
 // * Docker's names lead to the right instances, and end at the networks.
 // * A service with one replica calls from the address of its name.
-// * The UDP port of each host leads to the server.
+// * The UDP port of each host, and a port of its own, lead to the server.
 // * The sidecar runs beside the server, and has its address.
 
 #include <set>
@@ -23,10 +23,10 @@ networks: {back: {}}
 services:
   server:
     <<: *common
-    ports: ["5060:60/udp"]
+    ports: ["5060:60/udp", {target: 61, published: 1883, mode: host, protocol: udp}]
     networks: {default: {}, back: {aliases: [hidden]}}
   meter: {<<: *common, network_mode: "service:server"}
-  client: {<<: *common, scale: 2}
+  client: {<<: *common, scale: 2, deploy: {endpoint_mode: dnsrr}}
 )";
 
 class DockerNames final : public Feature {
@@ -118,6 +118,12 @@ class DockerNames final : public Feature {
                  Ask(server, "voice-client-2")} !=
         std::set{AddressOf(*clients[0]), AddressOf(*clients[1])})
       return "the names of instances do not lead to them";
+    if (const std::string listed = Ask(server, "client");
+        listed != AddressOf(*clients[0]) && listed != AddressOf(*clients[1]))
+      return "with dnsrr, a name does not give an instance's own address";
+    if (const std::string* own = KernelOf(server).Find("ports", "udp . 1883");
+        own == nullptr || *own != address + " . 61")
+      return "a port with 'mode: host' does not lead to its service";
     for (const Instance* client : clients) {
       const KernelNetwork& kernel = KernelOf(*client);
       if (kernel.BackendsOf(Ask(*client, "server.voice_default")) !=
