@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "core/auth/security.h"
@@ -151,6 +152,19 @@ void PutBackupSchedule(Context& context, const http::Request& request,
 }
 
 }  // namespace
+
+bool ClusterBackupsNeed(const registry::RegistryState& state,
+                        const std::string& secret) {
+  const auto stored = ScheduleOfCluster(state);
+  if (!stored) return false;
+  const json::Value settings =
+      json::Parse(stored->settings()).value_or(json::Value());
+  return settings["secret"].AsString() == secret ||
+         std::ranges::any_of(
+             settings["secretEnv"].items(), [&](const json::Value& each) {
+               return absl::EndsWith(each.AsString(), "=" + secret);
+             });
+}
 
 void AddOverdueBackups(Context& context, ProblemList& out) {
   constexpr char kKind[] = "cluster_backup_overdue";

@@ -4,10 +4,16 @@
 #ifndef QUORATE_CORE_MASTER_PROBLEMS_CLUSTER_BACKUPS_H_
 #define QUORATE_CORE_MASTER_PROBLEMS_CLUSTER_BACKUPS_H_
 
+#include <string>
+
 #include "core/master/http/dispatch.h"
 #include "core/master/problems/checks.h"
 
 namespace quorate::master {
+
+// True if the stored schedule names that secret.
+bool ClusterBackupsNeed(const registry::RegistryState& state,
+                        const std::string& secret);
 
 void AddOverdueBackups(Context& context, ProblemList& out);
 void AddBackupScheduleRoutes(Dispatch& dispatch, Context& context);

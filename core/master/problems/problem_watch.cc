@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/master/problems/cluster_backups.h"
 #include "core/problems/report.h"
 #include "core/registry/records.h"
 
@@ -62,7 +63,10 @@ void ProblemWatch::FindUsers(
     std::function<void(const problems::SecretSearch&)> done) {
   secrets_of_next_round_.insert(secret);
   Refresh([this, secret, done = std::move(done)] {
-    done(reports_.UsersOf(secret));
+    problems::SecretSearch found = reports_.UsersOf(secret);
+    if (ClusterBackupsNeed(context_.registry->state(), secret))
+      found.users.insert("the backups of the cluster");
+    done(found);
   });
 }
 
