@@ -90,7 +90,9 @@ WebhookRequest ForNtfy(const std::string& url, const std::string& cluster,
           {{"Content-Type", "text/plain; charset=utf-8"},
            {"Title", "Quorate: " + TitleOf(notice)},
            {"Priority", urgent ? "high" : "default"},
-           {"Tags", notice.began().empty() ? "white_check_mark" : "warning"}},
+           {"Tags", notice.began_size() + notice.more_began() == 0
+                        ? "white_check_mark"
+                        : "warning"}},
           MessageOf(cluster, notice)};
 }
 
