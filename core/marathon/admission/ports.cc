@@ -149,11 +149,11 @@ std::string NameOfRival(const Review& review, const std::string& id) {
 // `rivals` are the other definitions with the port, and `spec` has just got it.
 void CheckHostsForPort(Review& review, const RunSpec& spec, int number,
                        const std::vector<RunSpecPtr>& rivals) {
-  std::set<const Agent*> hosts;
+  std::set<std::string> hosts;
   size_t needed = 0;
   const auto add = [&](const RunSpec& each) {
     const std::vector<const Agent*> agents = AgentsFor(review.state, each);
-    hosts.insert(agents.begin(), agents.end());
+    for (const Agent* agent : agents) hosts.insert(agent->id);
     needed += RunsOnEveryAgent(each) ? agents.size() : each.instances;
   };
   add(spec);

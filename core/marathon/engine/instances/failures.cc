@@ -106,19 +106,23 @@ bool FailsVerification(const Workload& workload, const Instance& instance,
          !may_retry;
 }
 
-// The agent has said that another host may do better.
-bool IsFaultOfHost(const Task& task, const std::string& message) {
-  return !task.started_at && launch_spec::BlamesHost(message);
+// The agent has said that another host may do better. Launches return to it
+// again and again only if none does.
+bool IsFaultOfHost(const Context& context, const Instance& instance,
+                   const Task& task, const std::string& message) {
+  return !task.started_at && launch_spec::BlamesHost(message) &&
+         !context.launch_failures.KeepsFailing(
+             {instance.agent->id, instance.spec->id,
+              instance.spec->last_config_change_at},
+             /*since=*/{}, context.clock.WallNow());
 }
 
 // Spreading sends an instance to every agent, so one that cannot start tasks
 // would fail every verified deployment. A failure on a second agent, or of the
 // replacement, shows that the definition is at fault.
 bool MayBlameAgent(const Workload& workload, const Instance& instance,
-                   const Task& task, Condition condition,
-                   const std::string& message) {
+                   const Task& task, Condition condition, bool is_unfit) {
   if (task.started_at || condition != Condition::kFailed) return false;
-  const bool is_unfit = IsFaultOfHost(task, message);
   if (const TaskFailure* excused = ExcusedFailure(workload)) {
     // A launch returns to the agent that has failed only if no other will do.
     return excused->agent_id == instance.agent->id
@@ -180,7 +184,7 @@ void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
   TaskFailure& failure = *workload.last_failure;
   const int attempts = RestartPolicyOf(*run.spec).max_failures.value_or(1);
   if (failure.condition == Condition::kDropped ||
-      IsFaultOfHost(run.tasks.front(), failure.message) ||
+      IsFaultOfHost(context, run, run.tasks.front(), failure.message) ||
       (ending == Ending::kCrashed && ++workload.failures < attempts)) {
     return Delay(context, workload, run);
   }
@@ -214,11 +218,12 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   if (ending == Ending::kFinished && MayEndForGood(workload, instance))
     return RecordSuccess(context, workload);
   const io::WallTime now = context.clock.WallNow();
+  const bool is_unfit = IsFaultOfHost(context, instance, task, message);
   const bool rejects =
       workload.instances.IsCurrent(instance) &&
       FailsVerification(workload, instance, ending) &&
       !(task.started_at && MayBeLaunchedAgain(context.state, workload, now)) &&
-      !MayBlameAgent(workload, instance, task, condition, message);
+      !MayBlameAgent(workload, instance, task, condition, is_unfit);
   const io::WallTime previous =
       workload.last_failure ? workload.last_failure->time : now;
   if (ending != Ending::kFinished)
@@ -248,7 +253,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
     }
     if (delays) Delay(context, workload, instance);
     if ((ending == Ending::kCrashed || ending == Ending::kUnhealthy) &&
-        !IsFaultOfHost(task, message)) {
+        !is_unfit) {
       CountFailure(context, workload, task);
     }
     if (rejects) {
