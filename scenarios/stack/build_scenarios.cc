@@ -127,7 +127,7 @@ SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
       R"({"state": "failed", "commit": "abc", "log": "no FROM", "request": )",
       first["request"].AsInt(), "}");
   s.Source(failure);
-  for (sim::Node* node : s.stack.product.marathon.nodes()) {
+  for (sim::Node* node : s.stack.product.marathon.instances()) {
     node->Kill();
     node->Restart();
   }

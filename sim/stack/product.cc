@@ -237,7 +237,7 @@ Product::Product(World& world, const Plan& plan)
     master->ChangeFlags(
         [this, ip = master->ip()](master::MasterOptions& flags) {
           flags.webhook_sender = webhook.NewSender();
-          flags.image_retention = 10min;
+          flags.image_retention = std::chrono::minutes(10);
           flags.image_registry = [this, ip](io::Environment& process) {
             return NewImageRegistry(process, ip, remote.built[ip]);
           };

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_CLI_COMMANDS_SHELL_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -76,6 +77,15 @@ class UserFiles : public compose::Files {
   virtual std::string RealPrefix(const std::string& path) const = 0;
 };
 
+// A built image as a registry stores it, with uncompressed layers.
+struct ExportedImage {
+  std::string manifest;
+  // Returns exactly `length` bytes of a blob.
+  std::function<absl::StatusOr<std::string>(const std::string& digest,
+                                            uint64_t offset, size_t length)>
+      read;
+};
+
 class Shell {
  public:
   static constexpr int kStdout = 1;
@@ -113,6 +123,9 @@ class Shell {
   virtual std::string HostName() = 0;
   // Returns "REPOSITORY@sha256:...". An empty `builder` is buildah or docker.
   virtual absl::StatusOr<std::string> BuildAndPush(
+      const std::string& builder, const std::string& repository,
+      const compose::Build& build) = 0;
+  virtual absl::StatusOr<ExportedImage> BuildAndExport(
       const std::string& builder, const std::string& repository,
       const compose::Build& build) = 0;
 

@@ -76,6 +76,9 @@ struct EngineOptions {
   std::function<bool(int port)> is_port_taken = nullptr;
   // The mount points that are the same storage on every host.
   std::vector<std::string> shared_paths = {};
+  // The limits of a project's follower, and of each step of its builds.
+  int build_cpus = 2;
+  int build_mem = 2048;  // In MiB.
 };
 
 }  // namespace quorate::marathon

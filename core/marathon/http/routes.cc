@@ -8,6 +8,7 @@
 #include "core/marathon/http/files.h"
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/projects.h"
+#include "core/marathon/http/sources.h"
 #include "core/marathon/spec/id.h"
 
 namespace quorate::marathon {
@@ -106,6 +107,13 @@ constexpr Route kRoutes[] = {
     {"POST", "/v2/quorate/host-paths{id}", h::LookUpHostPaths, kDeployId,
      Route::kBody},
     {"PUT", "/v2/quorate/projects{id}", h::PutProject, kDeployId, kEdit},
+    {"GET", "/v2/quorate/sources", h::ListSources, kReadSome},
+    {"POST", "/v2/quorate/sources{id}::deploy", h::DeploySource, kDeployId},
+    {"PUT", "/v2/quorate/sources{id}::report", h::ReportOnSource, kDeployId,
+     kBody},
+    {"GET", "/v2/quorate/sources{id}", h::GetSource, kReadId},
+    {"PUT", "/v2/quorate/sources{id}", h::PutSource, kDeployId, kBody},
+    {"DELETE", "/v2/quorate/sources{id}", h::DeleteSource, kDeployId},
     {"POST", "/v2/quorate/leases{id}", h::RenewLease, kDeployId},
     {"GET", "/v2/quorate/rollback{id}", h::GetRollback, kReadId},
     {"POST", "/v2/quorate/rollback{id}", h::PostRollback, kDeployId, kDryRun},

@@ -179,9 +179,12 @@ void WriteSource(const Call& call, const std::string& id,
   out.Put("request", record.request()).Put("hookCalls", source.hook_calls);
   out.PutIfSet("commit", record.commit()).Put("log", record.log());
   out.PutIfSet("fetchError", record.fetch_error());
-  if (const Workload* app =
-          call.state().FindWorkload(id + wire::kFollowerSuffix))
-    out.PutIfSet("waitReason", call.engine.WaitReason(*app));
+  if (const RunSpecPtr app =
+          call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
+    out.Put("followerVersion", app->last_config_change_at);
+    out.PutIfSet("waitReason",
+                 call.engine.WaitReason(*call.state().FindWorkload(app->id)));
+  }
   if (!call.caller.May(rights::Right::kDeploy, id)) return;
   out.PutIfSet("variables", record.variables()).PutIfSet("file", record.file());
   if (record.has_repository())
@@ -197,7 +200,7 @@ http::Response NoSource(const Call& call) {
 // Has the follower begin anew.
 http::Response SaveRequest(const Call& call, SourceRecord source) {
   const Sources::Source* earlier = call.engine.sources().Find(call.id);
-  // A follower that is being replaced must not report on the new request.
+  // The number also exceeds those of a source that was deleted.
   source.set_request(
       std::max<int64_t>(earlier == nullptr ? 0 : earlier->record.request() + 1,
                         io::ToUnixSeconds(call.clock.WallNow())));

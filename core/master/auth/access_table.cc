@@ -79,6 +79,15 @@ constexpr RouteRule kRouteRules[] = {
     // It takes no input, and names only the leader and the hosts of 3.1.
     {"GET", "/join/recovery", kPublic},
 
+    // The secret is in the path, and Marathon checks it.
+    {"POST", "/hooks/*", kPublic},
+    // The handlers also accept the logins of agents' pulls and of masters.
+    {"GET", "/v2", kPublic},
+    {"GET", "/v2/*", kPublic},
+    {"POST", "/images", kBackup},
+    // The handler asks for the right to deploy the project.
+    {"*", "/images/*", kReadWrite},
+
     // Each call is authorized when it has been parsed.
     {"*", "/api/v1", kCalls},
     {"*", "/api/v1/scheduler", kFrameworks},

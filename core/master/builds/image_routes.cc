@@ -127,10 +127,14 @@ auth::Refusal ImageRoutes::AuthorizeRead(http::Request& request,
   return Authorize(request, rights::Right::kRead, project);
 }
 
-void ImageRoutes::OnPing(http::Request, http::Responder responder) {
-  responder.Send(context_.security->config().credentials
-                     ? auth::Unauthorized("Basic", "Images need a login")
-                     : http::Response::Json("{}"));
+// A client sends its login only if this route has asked for one.
+void ImageRoutes::OnPing(http::Request request, http::Responder responder) {
+  if (context_.security->config().credentials &&
+      !request.headers.Has("Authorization"))
+    return responder.Send(auth::Unauthorized("Basic", "Images need a login"));
+  responder.Send(context_.security->guard()
+                     .Authenticate(auth::Realm::kReadOnly, request)
+                     .value_or(http::Response::Json("{}")));
 }
 
 void ImageRoutes::OnRead(http::Request request, http::Responder responder) {

@@ -261,6 +261,14 @@ void MarathonFlags::AddLimitFlags(flags::FlagSet* flags) {
             "their earlier versions. A file counts a third more than its size.")
       .Check(Between(1 << 20, 1'000'000'000));
   flags
+      ->Add(&options_.engine.build_cpus, "build_cpus",
+            "The CPUs that a build for `mesos follow` may use.")
+      .Check(Between(1, 1024));
+  flags
+      ->Add(&options_.engine.build_mem, "build_mem",
+            "The memory that such a build may use, in MiB.")
+      .Check(Between(128, 1 << 20));
+  flags
       ->Add(&options_.engine.max_versions, "zk_max_versions",
             "How many versions of each app, pod and group are kept, in either "
             "store.")

@@ -27,7 +27,7 @@
 namespace quorate::prod {
 namespace {
 
-constexpr io::Duration kFollowerPoll = std::chrono::milliseconds(500);
+constexpr io::Duration kFollowerPoll = std::chrono::seconds(1);
 // A successor gets a new token, and the masters' current addresses and keys.
 constexpr io::Duration kFollowerPatience = std::chrono::minutes(1);
 constexpr io::Duration kGitTimeLimit = std::chrono::minutes(10);
@@ -85,6 +85,8 @@ class Follower {
       source_ = Ask({.target = Path()});
       if (!principal_.empty() && Text("principal") != principal_)
         session_.Fail("the project has another team now");
+      // A successor with another user or other credentials is about to start.
+      if (version_ < Text("followerVersion")) continue;
       const std::string state = Text("state");
       const bool is_due =
           state != "deployed" && state != "failed" && state != "planned";
@@ -281,6 +283,7 @@ class Follower {
   ToolRunner tools_{&session_.loop()};
   const std::string principal_;
   const std::string credentials_;
+  const std::string version_ = TakeVariable("MARATHON_APP_VERSION");
   const std::string home_;
   const std::string tree_ = std::filesystem::weakly_canonical(home_) / "tree";
   std::string key_file_ = "/dev/null";

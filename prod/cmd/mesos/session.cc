@@ -98,6 +98,12 @@ absl::StatusOr<std::string> ProcessShell::BuildAndPush(
   return prod::BuildAndPush(loop_, builder, repository, build);
 }
 
+absl::StatusOr<cli::commands::ExportedImage> ProcessShell::BuildAndExport(
+    const std::string& builder, const std::string& repository,
+    const cli::compose::Build& build) {
+  return prod::BuildAndExport(loop_, builder, repository, build);
+}
+
 absl::Status ProcessShell::FindServers(
     const std::optional<std::string>& profile, Servers& servers) {
   RETURN_IF_ERROR(prod::FindServers(profile, servers));

@@ -37,6 +37,9 @@ class ProcessShell final : public cli::commands::Shell {
   absl::StatusOr<std::string> BuildAndPush(
       const std::string& builder, const std::string& repository,
       const cli::compose::Build& build) override;
+  absl::StatusOr<cli::commands::ExportedImage> BuildAndExport(
+      const std::string& builder, const std::string& repository,
+      const cli::compose::Build& build) override;
   absl::Status FindServers(const std::optional<std::string>& profile,
                            Servers& servers) override;
   absl::Status StoreMasters(const std::string& path,

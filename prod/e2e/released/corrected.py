@@ -60,6 +60,9 @@ WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH, "3.2": _OF_3_2 | _OF_BOTH}
 OWN_PAGES: tuple[str, ...] = (
     "prod.e2e.monitoring.monitoring_test.MonitoringTest."
     "test_the_reference_is_current",
+    # It has an expectation for each route that /help lists, and so none for
+    # those of built images and hooks.
+    "prod.e2e.security.routes_test.RoutesTest.test_routes_of_the_master",
 )
 
 # These fail at random with the release's own programs too.

@@ -19,7 +19,7 @@ FILTERED_ROUTES = {
     "/tasks", "/tasks.json", "/roles", "/quorum", "/why", "/maintenance/drains",
     "GET /weights", "GET /quota", "/tokens", "/tokens/*", "/token-hashes",
     "/tickets/logs", "/tickets/exec",
-    "/hosts", "GET /secrets"}
+    "/hosts", "GET /secrets", "/v2"}
 FILTERED_CALLS = {
     "GET_HEALTH", "GET_VERSION", "GET_MASTER", "GET_AGENT", "GET_LOGGING_LEVEL",
     "GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS",
@@ -86,7 +86,8 @@ class RoutesTest(SecuredClusterTest):
         for route in routes:
             method, path = route["method"], route["path"] or "/"
             name = f"{method} {path}"
-            if path in APIS:
+            # A hook has a secret of its own, and /images is for masters.
+            if path in APIS or path in ("/hooks/*", "/images"):
                 continue
             if f"{path}/".startswith("/join/"):
                 # These take no login, and this cluster was set up by hand.
@@ -138,6 +139,7 @@ class RoutesTest(SecuredClusterTest):
                              "/system/stats.json", "/files/debug"), ""),
             **dict.fromkeys(("/files/browse", "/files/read", "/files/download"),
                             "?" + form(path=file)),
+            "/v2/*": "", "/images/*": "",
             "/logging/toggle": "?level=0&duration=1secs"}
 
     def common_calls(self, file):

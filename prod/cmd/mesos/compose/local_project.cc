@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -96,10 +97,23 @@ class SourceReader {
   size_t bytes_ = 0;
 };
 
+// A follower deploys a team's files on a host that is not the team's.
+absl::Status CheckIsInSource(const std::string& path) {
+  const char* root = std::getenv("QUORATE_SOURCE_ROOT");
+  if (root == nullptr) return absl::OkStatus();
+  std::error_code error;
+  const std::string real =
+      fs::weakly_canonical(fs::absolute(path, error), error);
+  if (!error && (real + "/").starts_with(absl::StrCat(root, "/")))
+    return absl::OkStatus();
+  return absl::PermissionDeniedError("it is outside the repository");
+}
+
 }  // namespace
 
 // What cannot be examined counts as content, so that reading it reports why.
 LocalFiles::Kind LocalFiles::KindOf(const std::string& path) const {
+  if (!CheckIsInSource(path).ok()) return Kind::kMissing;
   std::error_code error;
   if (fs::symlink_status(path, error).type() == fs::file_type::not_found)
     return Kind::kMissing;
@@ -138,6 +152,7 @@ absl::StatusOr<std::string> LocalFiles::Read(const std::string& path) const {
 
 absl::StatusOr<std::string> LocalFiles::ReadUpTo(
     const std::optional<std::string>& path, size_t limit) const {
+  if (path) RETURN_IF_ERROR(CheckIsInSource(*path));
   const auto failure = [] {
     return absl::Status(errno == ENOENT ? absl::StatusCode::kNotFound
                                         : absl::StatusCode::kUnknown,
@@ -182,6 +197,7 @@ absl::StatusOr<std::vector<std::string>> LocalFiles::List(
 
 absl::StatusOr<volumes::Archive> LocalFiles::Pack(
     const std::string& path) const {
+  RETURN_IF_ERROR(CheckIsInSource(path));
   return SourceReader().Read(path);
 }
 
