@@ -16,6 +16,8 @@ from prod.e2e.packages import cache
 KERNEL_PACKAGE = "linux-image-cloud-amd64"
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 TOOLS = ("qemu-system-x86_64", "mkfs.ext4", "busybox", "systemctl")
+KERNEL_FLAGS = ("root=/dev/nvme0n1 rw rootwait console=ttyS0 quiet loglevel=1 "
+                "panic=-1 systemd.show_status=no")
 
 # Replace Debian's targets, which would pull in udev, journald and much more.
 TARGET = "[Unit]\nDefaultDependencies=no\n"
@@ -52,6 +54,26 @@ def kernel() -> pathlib.Path:
         next(scratch.rglob("overlay.ko")).rename(kept / "overlay.ko")
 
     return cache.download("kernels/" + package, package, make)
+
+
+def make_disk(root: pathlib.Path, disk: pathlib.Path, size: str) -> None:
+    _run("mkfs.ext4", "-q", "-d", root, disk, size)
+
+
+def boot_disk(disk: pathlib.Path, seconds: float,
+              *flags: str | pathlib.Path) -> str:
+    """Returns the console's output after the guest, with 1 GB, has ended."""
+    drive = "file=%s,format=raw,if=none,id=d,cache=unsafe" % disk
+    console = disk.with_name("console")
+    try:
+        subprocess.run(
+            ["qemu-system-x86_64", "-accel", "tcg", "-m", "1024", "-display",
+             "none", "-no-reboot", "-serial", "file:%s" % console, "-drive",
+             drive, "-device", "nvme,drive=d,serial=1", *flags],
+            check=True, timeout=seconds, stdin=subprocess.DEVNULL)
+    except subprocess.TimeoutExpired:
+        return console.read_text(errors="replace") + "\n(timed out)"
+    return console.read_text(errors="replace")
 
 
 class VirtualMachine:
@@ -107,21 +129,9 @@ class VirtualMachine:
         self.write("/main.sh", script)
         boot = kernel()
         shutil.copy(boot / "overlay.ko", self._path("/overlay.ko"))
-        _run("mkfs.ext4", "-q", "-d", self._root, self._disk, "1G")
-        drive = "file=%s,format=raw,if=none,id=d,cache=unsafe" % self._disk
-        console = self._disk.with_name("console")
-        try:
-            subprocess.run(
-                ["qemu-system-x86_64", "-accel", "tcg", "-m", "1024",
-                 "-display", "none", "-no-reboot", "-nic", "none",
-                 "-serial", "file:%s" % console, "-kernel", boot / "vmlinuz",
-                 "-drive", drive, "-device", "nvme,drive=d,serial=1",
-                 "-append", "root=/dev/nvme0n1 rw rootwait console=ttyS0 quiet "
-                 "loglevel=1 panic=-1 init=/usr/lib/systemd/systemd "
-                 "devtmpfs.mount=1 systemd.unit=main.service "
-                 "systemd.log_target=console systemd.log_level=warning "
-                 "systemd.show_status=no"],
-                check=True, timeout=seconds, stdin=subprocess.DEVNULL)
-        except subprocess.TimeoutExpired:
-            return console.read_text(errors="replace") + "\n(timed out)"
-        return console.read_text(errors="replace")
+        make_disk(self._root, self._disk, "1G")
+        return boot_disk(
+            self._disk, seconds, "-nic", "none", "-kernel", boot / "vmlinuz",
+            "-append", KERNEL_FLAGS + " init=/usr/lib/systemd/systemd "
+            "devtmpfs.mount=1 systemd.unit=main.service "
+            "systemd.log_target=console systemd.log_level=warning")

@@ -11,6 +11,7 @@ import unittest
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.marathon.fixture import FAILED
 from prod.e2e.marathon.transfer_fixture import NAMED, ToolsTest, writer
+from prod.e2e.outside.faults import FAULTS, SILENCE, Front
 from prod.e2e.packages import debian_trees
 
 BACKUP = "volume", "backup", "db/rows"
@@ -99,6 +100,25 @@ class Debian12Test(ToolsTest):
         pack.write_bytes(whole[:9000] + b"damage" + whole[9006:])
         self.assertIn("is damaged", self.mesos(*BACKUP, status=FAILED))
         self.assertEqual(len(self.backups()["ids"]), 1)
+
+    def test_the_faults_of_outside_services(self):
+        self.start(data=NAMED)
+        _, repository = self.enterContext(self.s3())
+        front = Front(int(repository.rpartition(":")[2].split("/")[0]))
+        self.addCleanup(front.stop)
+        self.mesos(*BACKUP, *self.flags[1:],
+                   f"--repository=s3:http://{front.address}/bucket")
+        # The time limit for silence is too long for a test with real clocks.
+        for fault in (each for each in FAULTS if each.status != SILENCE):
+            with self.subTest(fault.name):
+                if fault.passes:
+                    front.inject(fault, times=2, path="/keys/")
+                    self.mesos(*BACKUP)
+                    self.assertEqual(front.injected, 2)
+                else:
+                    front.inject(fault)
+                    self.assertRegex(self.mesos(*BACKUP, status=FAILED),
+                                     fault.cause)
 
     def test_files_that_vanish_fail_nothing(self):
         self.deploy("PUT", "/v2/apps/db/store",

@@ -18,7 +18,7 @@ WEB = (RUNFILES / "prod/e2e/marathon_haproxy/web.py").resolve()
 NO_CHECK_TIME = 0x200000  # OpenSSL's flag that accepts expired certificates.
 
 
-class AcmeTest(unittest.TestCase):
+class Cluster(unittest.TestCase):
     def setUp(self):
         self.folder = new_folder()
         self.base = free_base_port(6)
@@ -90,6 +90,8 @@ class AcmeTest(unittest.TestCase):
         local.processes.Process(
             "marathon", self.cluster.folder / "marathon").stop(10)
 
+
+class AcmeTest(Cluster):
     def test_one_certificate_reaches_all_balancers_and_lasts(self):
         self.start_pebble()
         self.assertIn("mesos https enable", self.deploy())

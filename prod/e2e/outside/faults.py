@@ -30,9 +30,9 @@ FAULTS = (
     Fault("overload", 503, True, "503|Service Unavailable"),
     Fault("bad gateway", 502, True, "502|Bad Gateway"),
     Fault("rate limit", 429, True, "429|rate limit|[Tt]oo ?[Mm]any"),
-    Fault("cut body", CUT, True, "EOF|closed|remaining"),
-    Fault("reset", RESET, True, "reset|EOF"),
-    Fault("silence", SILENCE, True, "no data|not answer|[Tt]ime"),
+    Fault("cut body", CUT, True, "EOF|partial"),
+    Fault("reset", RESET, True, "reset|EOF|receiving data"),
+    Fault("silence", SILENCE, True, "no data|[Tt]imeout"),
     Fault("bad request", 400, False, "400|Bad Request"),
     Fault("refused login", 401, False, "401|login"),
     Fault("forbidden", 403, False, "403|Forbidden"),
@@ -54,10 +54,11 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.connection.close()
         elif status > 0:
             phrase = http.HTTPStatus(status).phrase
+            # This is both an error of ACME and one of a registry.
+            error = {"status": status, "detail": phrase, "errors": [
+                {"code": phrase.replace(" ", "").upper(), "message": phrase}]}
             self.send(status, [("Content-Type", "application/json")],
-                      json.dumps({"status": status, "detail": phrase, "errors": [
-                          {"code": phrase.replace(" ", "").upper(),
-                           "message": phrase}]}).encode())
+                      json.dumps(error).encode())
         else:
             self.forward(body, cut=status == CUT)
 
@@ -93,25 +94,27 @@ class Front(http.server.ThreadingHTTPServer):
 
     daemon_threads = True
 
-    def __init__(self, port: int, tls: ssl.SSLContext | None = None) -> None:
-        super().__init__((HOST, 0), _Handler)
+    def __init__(self, port: int, tls: ssl.SSLContext | None = None,
+                 ip: str = HOST) -> None:
+        super().__init__((ip, 0), _Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
-        self.address = "%s:%d" % (HOST, self.server_port)
+        self.address = "%s:%d" % (ip, self.server_port)
         self.requests: list[str] = []  # "METHOD PATH"
         self.injected = 0  # The requests that have met the current fault.
         self.released = threading.Event()
         self._port, self._tls = port, tls
         self._lock = threading.Lock()
         self._status, self._times, self._path = 0, 0.0, ""
+        self._skip = 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def inject(self, fault: Fault, times: float = float("inf"),
-               path: str = "") -> None:
-        """Fails the next requests whose path contains `path`."""
+               path: str = "", skip: int = 0) -> None:
+        """Fails the requests whose path contains `path`, after `skip`."""
         with self._lock:
             self._status, self._times, self._path = fault.status, times, path
-            self.injected = 0
+            self.injected, self._skip = 0, skip
 
     def heal(self) -> None:
         with self._lock:
@@ -121,6 +124,9 @@ class Front(http.server.ThreadingHTTPServer):
         with self._lock:
             self.requests.append(f"{method} {path}")
             if self.injected >= self._times or self._path not in path:
+                return 0
+            self._skip -= 1
+            if self._skip >= 0:
                 return 0
             self.injected += 1
             return self._status

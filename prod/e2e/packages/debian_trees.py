@@ -42,6 +42,8 @@ TREES = {
     "without transfers": (DEBIAN_12, f"{_BASE}, {_IMAGES_AND_HTTPS}"),
     "docker": (DEBIAN_13, _DOCKER),
     "ufw": (DEBIAN_13, _DOCKER, "ufw"),
+    "kernel": (DEBIAN_13, f"{_HOST}, apparmor, docker-registry, kmod, "
+               "linux-image-cloud-amd64, udev"),
     "s3": (DEBIAN_13, "python3-flask-cors, python3-moto, restic"),
     "zookeeper": (DEBIAN_12, _DECLARED, "zookeeperd"),
     DEBIAN_12: (DEBIAN_12, _DECLARED),
@@ -49,6 +51,11 @@ TREES = {
 }
 # The packages of an image that can run a whole site.
 SITE_IMAGE = "busybox", "nginx", "postgresql", "python3"
+# The servers of prod/e2e/docker/projects.
+SERVERS_IMAGE = ("apache2", "busybox", "libapache2-mod-php", "mariadb-server",
+                 "mosquitto", "mosquitto-clients", "prometheus",
+                 "rabbitmq-server", "redis-sentinel", "redis-server",
+                 "wordpress", "wordpress-theme-twentytwentythree")
 
 
 @contextlib.contextmanager

@@ -1,0 +1,32 @@
+#!/bin/sh
+# Runs at each boot of first_server_test.py's machine, after checks.sh.
+
+serves() { [ "$(curl -s -m 5 http://203.0.113.10:8000/)" = hello ]; }
+lacks() { ! grep -q "$@"; }
+
+cd /root || exit
+if [ ! -e installed ]; then
+  touch installed
+  check "only cgroup v2 is mounted" test -e /sys/fs/cgroup/cgroup.controllers
+  check "the host confines Unbound" \
+    grep -q '^unbound (enforce)' /sys/kernel/security/apparmor/profiles
+  check "the packages install" dpkg -i packages/*.deb
+  docker-registry serve registry.yml >/dev/null 2>&1 &
+  mesos init --ip=203.0.113.10 >init.log 2>&1
+  cat init.log
+  check "mesos init names the public ports" \
+    grep -q '5050 (mesos-master), behind TLS' init.log
+  check "a project is deployed" mesos deploy shop --timeout=2mins
+  check "it serves" await serves
+  check "the host's profile stays out of the container" \
+    mesos exec --timeout=1mins /shop/web /usr/sbin/unbound
+  journalctl -u mesos-agent >agent.log
+  check "health checks need no runc" lacks 'start through' agent.log
+  check "the host tracks enough connections" \
+    test "$(cat /proc/sys/net/netfilter/nf_conntrack_max)" -ge 131072
+else
+  # The registry does not run.
+  await serves || await serves || await serves
+  check "it serves after a reboot" serves
+fi
+journalctl -b -p warning --no-pager | tail -n 40
