@@ -468,8 +468,8 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
     RETURN_IF_ERROR(WantWithin(call, key, service, wanted));
   }
   if (!wanted.transfers.empty()) return absl::OkStatus();
-  if (!schedules) return NoSuchVolume(call);
-  // There is no backup that could try the settings out.
+  if (wanted.left_out.empty()) return NoSuchVolume(call);
+  // All have their own schedules, so no backup can try these settings out.
   TransferRequest request;
   request.record.set_scope(call.id);
   RETURN_IF_ERROR(ReadTransferRequest(call, request));

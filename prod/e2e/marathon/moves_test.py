@@ -166,6 +166,14 @@ class MovesTest(TransferTest):
                 ("backup db/store", ERROR, "give --repository"),
                 ("backup db/store --repository=here", ERROR, "absolute"),
                 ("backup db/store --keep=0", ERROR, "at least 1"),
+                ("backup db/store --repository=/b", ERROR, "needs a password"),
+                ("backup db/store --at=03:00", USAGE, "needs --every"),
+                ("backup db/store --every=1d --at=3pm", USAGE, "03:30"),
+                ("backup db --every=7h --at=03:00", ERROR, "divide a day"),
+                ("backup db --before=true", ERROR, "name of a service"),
+                ("restore db --backup=latest", ERROR, "give --repository"),
+                ("restore db --lost", USAGE, "takes no VOLUME"),
+                ("restore / --backup=latest", USAGE, "VOLUME is missing"),
                 ("cancel db/store", ERROR, "No transfer")):
             self.assertIn(
                 text, self.mesos("volume", *words.split(), status=status))

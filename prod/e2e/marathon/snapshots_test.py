@@ -283,7 +283,7 @@ class FilesTest(BackupTest):
         self.mesos(*restore, "--copy=" + copy, "--as=db/former")
         self.assertEqual((self.named("/db/former") / "log").read_text(), "+-")
 
-    def test_links_survive_every_kind_of_backup(self):
+    def test_links_and_holes_survive_every_kind_of_backup(self):
         self.start(data=PERSISTENT)
         below = self.directory() / "below"
         below.mkdir()
@@ -291,6 +291,8 @@ class FilesTest(BackupTest):
         for name, target in targets.items():
             os.symlink(target, bytes(below / name))
         os.lchown(below / "latin", 12, 34)
+        with open(below.parent / "sparse", "wb") as sparse:
+            sparse.truncate(8 << 20)
         # Marathon remembers the flags, so the default comes last.
         for mode, flags in (("stop", ["--stop"]),
                             ("live", ["--no-stop", "--live"]),
@@ -304,6 +306,7 @@ class FilesTest(BackupTest):
             self.assertEqual({each.name: os.readlink(bytes(each))
                               for each in copy.iterdir()}, targets)
             self.assertEqual((copy / "latin").lstat().st_uid, 12)
+            self.assertEqual((copy.parent / "sparse").stat().st_blocks, 0)
             self.assertEqual(copy.stat().st_mtime_ns, below.stat().st_mtime_ns)
 
     def test_a_single_backup_leaves_the_schedule_alone(self):
