@@ -18,6 +18,23 @@ services:
         export PATRONI_REPLICATION_PASSWORD="$$password"
         export PATRONI_RESTAPI_USERNAME=postgres
         export PATRONI_RESTAPI_PASSWORD="$$password"
+        # patronictl needs the password in 'mesos exec' too.
+        { cat /etc/patroni.yaml
+          printf 'ctl:\n  auth: |-\n    postgres:%s\n' "$$password"
+        } > $$PATRONICTL_CONFIG_FILE
+        # After 'mesos volume restore', etcd must forget who may be the primary.
+        if [ -e /var/lib/postgresql/.restored ]; then
+          v2="env ETCDCTL_API=2 etcdctl --endpoints"
+          v2="$$v2 http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379"
+          until $$v2 set /service/postgres/restored 1 &&
+            $$v2 rm --recursive /service/postgres; do sleep 1; done
+          rm /var/lib/postgresql/.restored
+        fi
+        # A primary with less than 64 MiB of free disk hands over.
+        while sleep 5; do
+          [ $$(df --output=avail /var/lib/postgresql | tail -n 1) -ge 65536 ] ||
+            patronictl switchover --force --leader $$PATRONI_NAME || sleep 25
+        done &
         python3 /await_peers.py /var/lib/postgresql/data \
           $$PATRONI_NAME:8008 postgres-1:8008 postgres-2:8008 postgres-3:8008
         exec patroni /etc/patroni.yaml
@@ -29,7 +46,7 @@ services:
       PATRONI_NAME: postgres-{{.Task.Slot}}
       PATRONI_POSTGRESQL_CONNECT_ADDRESS: postgres-{{.Task.Slot}}:5432
       PATRONI_RESTAPI_CONNECT_ADDRESS: postgres-{{.Task.Slot}}:8008
-      PATRONICTL_CONFIG_FILE: /etc/patroni.yaml
+      PATRONICTL_CONFIG_FILE: /dev/shm/patronictl.yaml
     volumes:
       - postgres:/var/lib/postgresql
       - ./patroni.yaml:/etc/patroni.yaml:ro

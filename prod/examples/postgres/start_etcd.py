@@ -12,6 +12,7 @@ import http.server
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import threading
@@ -91,8 +92,15 @@ def main() -> None:
     name, members = os.environ["ETCD_NAME"], sys.argv[1:]
     if name not in members:
         sys.exit(f"{name} is not a member; scale etcd to {len(members)}")
+    data = pathlib.Path(os.environ["ETCD_DATA_DIR"])
+    # 'mesos volume restore' has emptied the others, so this member would never
+    # have a quorum. Patroni writes all its keys again.
+    if (mark := data.with_name(".restored")).exists():
+        if data.exists():
+            shutil.rmtree(data)
+        mark.unlink()
     state = "existing"
-    if not pathlib.Path(os.environ["ETCD_DATA_DIR"], "member/wal").exists():
+    if not (data / "member/wal").exists():
         state = enter(name, [each for each in members if each != name])
     cluster = ",".join(f"{each}={peer_url(each)}" for each in members)
     os.execvp("etcd", [

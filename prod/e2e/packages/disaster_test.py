@@ -1,0 +1,167 @@
+"""All hosts are lost, and the commands of docs/operating/backup.md bring back
+the tutorial's PostgreSQL from an S3 server, which is moto's."""
+
+import json
+import pathlib
+import re
+import socket
+import subprocess
+import tempfile
+import textwrap
+import time
+import unittest
+
+from prod.e2e.harness import hosts
+from prod.e2e.packages import debian_trees, founded, postgres, tutorial
+from prod.e2e.packages.support import eventually
+
+S3_PORT = 9000
+VARIABLES = ("export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key "
+             f"REGISTRY={founded.REGISTRY}\n")
+AUTHORITY = "cat /etc/mesos-security/ca.pem"
+VOLUMES = "/var/lib/mesos-agent/volumes"
+
+
+def commands_under(heading):
+    """The blocks of that section of the manual, for the test's names."""
+    page = pathlib.Path("docs/operating/backup.md").read_text()
+    section = page.split(heading + "\n")[1].split("\n#")[0].replace(
+        "s3.example.com", f"http://{hosts.OPERATOR_IP}:{S3_PORT}")
+    return [textwrap.dedent(block).replace("shop", "ledger")
+            for block in re.findall(r"(?:^    .*\n)+", section, re.M)]
+
+
+class DisasterTest(unittest.TestCase):
+    def setUp(self):
+        layers = founded.layers("s3")
+        image = postgres.layer()
+        self.site = self.enterContext(founded.Site())
+        postgres.push(self.site.registry, image)
+        self.hosts = [self.site.boot(number) for number in (1, 2, 3)]
+        self.start_s3(layers)
+
+    def start_s3(self, layers):
+        """It is in the test's own network, like the registry."""
+        tree = self.enterContext(tempfile.TemporaryDirectory())
+        server = self.enterContext(subprocess.Popen(
+            ["unshare", "--mount", "sh", "-ec",
+             'mount -t overlay s3 -o "lowerdir=$1" "$2"; exec /usr/sbin/chroot '
+             '"$2" /usr/bin/python3 -m moto.server -H "$3" -p "$4"', "sh",
+             ":".join(map(str, reversed(layers))), tree, hosts.OPERATOR_IP,
+             str(S3_PORT)], stderr=subprocess.DEVNULL))
+        self.addCleanup(server.kill)
+        eventually(lambda: socket.create_connection(
+            (hosts.OPERATOR_IP, S3_PORT)).close())
+
+    def shell(self, script):
+        return founded.run(self.hosts[0], VARIABLES + script)
+
+    def join(self, output):
+        for host in self.hosts[1:]:
+            host.run(re.findall(r"mesos join \S+", output)[0])
+
+    def replicas(self):
+        return self.hosts[0].mesos.json("replicas /ledger/postgres")["replicas"]
+
+    def primary(self):
+        found = [each for each in self.replicas() if each["primary"]]
+        self.assertEqual(len(found), 1)
+        return found[0]
+
+    def sql(self, query, replica=None):
+        task = (replica or self.primary())["taskId"]
+        return self.hosts[0].mesos.but(output="answer")(
+            f"exec {task} psql -qAtc", query).strip()
+
+    def await_a_write(self):
+        count = "select count(*) from entries"
+        before = int(eventually(lambda: self.sql(count)))
+        eventually(lambda: self.assertGreater(int(self.sql(count)), before))
+
+    def assert_rows(self, count):
+        """Every replica has them, and the writers know their password."""
+        self.await_a_write()
+        replicas = self.replicas()
+        self.assertEqual([each["state"] for each in replicas], ["healthy"] * 3)
+        for each in replicas:
+            self.assertEqual(self.sql("select count(*) from orders", each),
+                             str(count))
+
+    def fill_the_primarys_disk(self):
+        before = self.primary()
+        host, = (each for each in self.hosts
+                 if self.site.ip(each) == before["host"])
+        host.run(f"! cat /dev/zero > {VOLUMES}/filler")
+        began = time.monotonic()
+        eventually(lambda: self.assertNotEqual(self.primary()["name"],
+                                               before["name"]), 60)
+        self.await_a_write()
+        print(f"the primary handed over in {time.monotonic() - began:.0f} s")
+        host.run(f"rm {VOLUMES}/filler")
+        eventually(lambda: self.assert_rows(1000))
+
+    def undo_a_mistake(self):
+        self.sql("delete from orders")
+        self.shell("mesos volume restore ledger/postgres --backup=latest")
+        self.assert_rows(1000)
+
+    def lose_all_hosts(self):
+        password = (self.hosts[0].root / "root/backup-password").read_text()
+        for host in self.hosts:
+            self.site.cut_power(host)
+        self.hosts = [self.site.boot(number) for number in (4, 5, 6)]
+        founded.write(self.hosts[0], {"backup-password": password})
+
+    def take_the_next_backup_of_the_cluster(self):
+        def last():
+            return self.hosts[0].mesos.json("backup --schedule")["lastSuccess"]
+
+        schedule = founded.ask(self.hosts[0], 5050, "/ui/backup-schedule")
+        body = json.dumps({**schedule, "everySeconds": 86400, "lastSuccess": 1})
+        founded.write(self.hosts[0], {"body": body})
+        self.shell("""cd /etc/mesos-security
+            curl -fsS --location-trusted --cacert ca.pem -X PUT -d @/root/body \
+                -u admin:$(jq -r .secret admin/credential.json) \
+                https://10.0.0.4:5050/ui/backup-schedule""")
+        for host in self.hosts:
+            host.run("systemctl is-active mesos-backup.timer; "
+                     "systemctl start mesos-backup")
+        self.assertGreater(last(), schedule["lastSuccess"])
+
+    def test_everything_comes_back(self):
+        for host in self.hosts:
+            host.run(f"mount --mkdir -t tmpfs -o size=640m,mode=755 small "
+                     f"{VOLUMES}")
+        self.join(self.shell("mesos init"))
+        self.shell(next(block.script for block in tutorial.blocks()
+                        if "database" in block.heading))
+        self.shell("mesos user add ada")
+        self.sql("create table orders as select generate_series(1, 1000)")
+        schedule, = commands_under("# Backups")
+        self.assertNotIn("line break", self.shell(schedule))
+        self.assertRegex(self.shell("mesos status || true"), "backups +healthy")
+        authority = self.shell(AUTHORITY)
+        self.fill_the_primarys_disk()
+        self.undo_a_mistake()
+        # This backup is newer than that of the cluster.
+        self.sql("insert into orders select generate_series(1001, 1361)")
+        self.shell("mesos volume backup ledger")
+
+        self.lose_all_hosts()
+        restore, restore_volumes = commands_under("## Restoring the cluster")
+        self.join(self.shell(restore))
+        eventually(lambda: self.assertIn(
+            restore_volumes.strip(), self.shell("mesos status || true")))
+        self.shell(restore_volumes)
+        self.assert_rows(1361)
+        self.assertIn("ada", self.shell("mesos user list"))
+        self.assertEqual(self.shell(AUTHORITY), authority)
+        self.assertIn("at 03:00 UTC", self.shell("mesos volume backups"))
+        self.shell("mesos volume backup ledger")
+        self.take_the_next_backup_of_the_cluster()
+        eventually(lambda: self.assertRegex(self.shell("mesos status"),
+                                            "backups +healthy"))
+
+
+if __name__ == "__main__":
+    unittest.main()
