@@ -62,6 +62,9 @@ constexpr SwarmRun kRuns[] = {
     {kStack,
      "fault-phase-ms=0,master-hosts=3,steps=7,step-build=9,steps-overlap=0,"
      "steps-stranger=0"},
+    {kStack,
+     "fault-phase-ms=0,steps=3,step-restore-all-lost=9,steps-overlap=0,"
+     "steps-stranger=0"},
     {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},

@@ -51,6 +51,7 @@ Docker's verbs rm and inspect stand for delete and show.
   import, export    copy a directory or a tar stream into or out of a named
                     volume; see 'mesos volume import --help'
   restore APP|NAME --backup=ID [--as=NAME] [--host_is_off]
+  restore --lost    restores the backups of all volumes whose hosts are lost
   move, backup, transfers, backups, cancel, unschedule
                     see 'mesos volume move --help'
 

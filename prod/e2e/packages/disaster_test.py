@@ -12,7 +12,7 @@ import time
 import unittest
 
 from prod.e2e.harness import hosts
-from prod.e2e.packages import debian_trees, founded, postgres, tutorial
+from prod.e2e.packages import founded, postgres, tutorial
 from prod.e2e.packages.support import eventually
 
 S3_PORT = 9000
