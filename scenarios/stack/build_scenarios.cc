@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
+#include "sim/stack/stack.h"
 #include "sim/stack/stack_swarm.h"
 
 namespace quorate::scenarios {

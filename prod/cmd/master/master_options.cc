@@ -117,6 +117,10 @@ void AddHostFlags(MasterFlags* values, flags::FlagSet* flags) {
           "Lets hosts join with a token. `mesos init` writes this file, which "
           "has the authority's key and the files that new hosts get.")
       .FileName();
+  flags->Add(&values->image_retention, "image_retention",
+             "How long a built image stays after the last version that names "
+             "it has gone. It must exceed the time from an upload to its "
+             "deployment.");
 }
 
 void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
@@ -224,10 +228,6 @@ void MasterFlags::AddTo(flags::FlagSet* flags) {
              "firewall closes their ports.");
   flags->Add(&cluster, "cluster",
              "A name for the cluster, shown in /state and the web UI.");
-  flags->Add(&image_retention, "image_retention",
-             "How long a built image stays after the last version that names "
-             "it has gone. It must exceed the time from an upload to its "
-             "deployment.");
   AddHostFlags(this, flags);
   AddRegistryTo(flags);
   AddTimingTo(flags);
