@@ -7,6 +7,7 @@ import argparse
 import collections
 import concurrent.futures
 import io
+import pathlib
 import re
 import socket
 import statistics
@@ -28,6 +29,7 @@ Figures = dict[str, float]  # By the name of the row, which ends with the unit.
 PORT = 8001
 ROLL_CALL_PORT = 8002
 REPLICAS = 30
+SITE = "shop.test"
 PATIENCE_SECONDS = 180
 NGINX = b"""daemon off; user root; events { worker_connections 1000; }
 http { access_log off; server { listen 80; return 200 ok; } }"""
@@ -43,6 +45,10 @@ class Bench:
         self._flags = flags
         self._pool = site.enter_context(concurrent.futures.ThreadPoolExecutor())
         self._nginx = self._push_new_image()
+        self._certificate = subprocess.check_output(
+            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+             "ec_paramgen_curve:P-256", "-nodes", "-keyout", "-", "-subj",
+             "/CN=" + SITE], text=True, stderr=subprocess.DEVNULL)
 
     def _push_new_image(self) -> str:
         """Returns an image of nginx whose only layer no host has seen."""
@@ -126,21 +132,43 @@ class Bench:
         system.time(system.commands.remove)
         return {"a first deployment with a cold pull answers, s": answered}
 
-    def _rate(self, system: systems.System, *flags: str) -> float:
+    def _rate(self, url: str, *flags: str) -> float:
         output = subprocess.check_output(
             ["wrk", "--threads=1", "--connections=32", "--duration=5s", *flags,
-             f"http://{system.ip}:{PORT}/"], text=True)
+             url], text=True)
         assert "errors" not in output and "Non-2xx" not in output, output
         return float(re.findall(r"Requests/sec: +(\S+)", output)[0])
 
-    def port(self, system: systems.System) -> Figures:
-        self._start(system, self._web())
+    def _port_rates(self, system: systems.System, service: dict[str, Any],
+                    name: str) -> Figures:
+        self._start(system, service)
+        url = f"http://{system.ip}:{PORT}/"
         figures = {
-            "requests through a published port, 1/s": self._rate(system),
-            "the same with new connections, 1/s":
-            self._rate(system, "--header=Connection: close")}
+            f"requests through {name}, 1/s": self._rate(url),
+            f"new connections through {name}, 1/s":
+            self._rate(url, "--header=Connection: close")}
         system.time(system.commands.remove)
         return figures
+
+    def port(self, system: systems.System) -> Figures:
+        return self._port_rates(system, self._web(), "a published port")
+
+    def host_port(self, system: systems.System) -> Figures:
+        ports = [{"target": 80, "published": PORT, "mode": "host"}]
+        return self._port_rates(system, self._web() | {"ports": ports},
+                                "a port with `mode: host`")
+
+    def route(self, system: systems.System) -> Figures:
+        system.write_route(self._nginx, SITE, self._certificate)
+        system.time(system.commands.deploy)
+        url, header = f"https://{system.ip}/", "--header=Host: " + SITE
+        subprocess.run(
+            ["curl", "--fail", "--insecure", "--silent", "--retry-all-errors",
+             "--retry", "8", "--header", "Host: " + SITE, url],
+            check=True, stdout=subprocess.DEVNULL)
+        rate = self._rate(url, header)
+        system.time(system.commands.remove)
+        return {"requests through an HTTPS route, 1/s": rate}
 
     def _worker(self, script: str, **keys: Any) -> dict[str, Any]:
         return {"image": founded.BUSYBOX, "command": ["sh", "-c", script],
@@ -181,10 +209,12 @@ class Bench:
                 100 * used / seconds}
 
 
-# The first needs hosts that have never run a container.
+# The first needs hosts that have never run a container, and the last leaves a
+# certificate in the load balancer.
 MEASURES: dict[str, Callable[[Bench, systems.System], Figures]] = {
     each.__name__: each for each in (Bench.idle, Bench.deploy, Bench.pull,
-                                     Bench.port, Bench.scale, Bench.checks)}
+                                     Bench.port, Bench.host_port, Bench.scale,
+                                     Bench.checks, Bench.route)}
 
 
 def parse() -> argparse.Namespace:
@@ -219,6 +249,9 @@ def main() -> None:
     flags = parse()
     image = debian_trees.image("nginx-light").read_bytes()
     with founded.Site(founded.layers("docker")) as site:
+        # Behind a proxy the client closes first, and would run out of ports.
+        # This process is in the site's own network namespace.
+        pathlib.Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
         both = [systems.Docker(site, 1),
                 systems.Quorate(site, 2, support.packages())]
         for system in both:

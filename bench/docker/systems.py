@@ -4,6 +4,7 @@ Commands are timed inside the host, by the clock that it shares with the
 clients, so that entering the host is not counted.
 """
 
+import abc
 import dataclasses
 import json
 import pathlib
@@ -20,6 +21,22 @@ cpu() {
   fi
 }
 """
+# As in nginx's image, it has a worker for each core and logs each request. It
+# also keeps its connections to the service open, as HAProxy does.
+_PROXY = """daemon off; user root; worker_processes auto; events {}
+http {
+  access_log /dev/stdout;
+  upstream web { server web; keepalive 64; }
+  server {
+    listen 443 ssl; server_name %s; ssl_protocols TLSv1.2 TLSv1.3;
+    ssl_certificate /proxy/site.pem; ssl_certificate_key /proxy/site.pem;
+    location / {
+      proxy_pass http://web; proxy_http_version 1.1;
+      proxy_set_header Connection ""; proxy_set_header Host $host;
+      proxy_set_header X-Forwarded-For $remote_addr;
+    }
+  }
+}"""
 _CALLS = "run/runtime-calls"
 _TRIALS = 200
 
@@ -41,7 +58,7 @@ class Timing:
     ended: float
 
 
-class System:
+class System(abc.ABC):
     def __init__(self, name: str, site: founded.Site, host: machine.Machine,
                  commands: Commands) -> None:
         self.name = name
@@ -57,9 +74,13 @@ class System:
     def start(self) -> None:
         self.host.run(self.commands.start)
 
-    def write(self, service: dict[str, Any]) -> None:
+    def write(self, service: dict[str, Any], **others: dict[str, Any]) -> None:
         founded.write(self.host, {"shop/compose.yaml": json.dumps(
-            {"services": {"web": service}})})
+            {"services": {"web": service, **others}})})
+
+    @abc.abstractmethod
+    def write_route(self, nginx: str, name: str, certificate: str) -> None:
+        """Serves the image as https://NAME. `certificate` includes its key."""
 
     def time(self, command: str) -> Timing:
         return Timing(*map(float, self.host.run(f"""cd shop
@@ -92,6 +113,14 @@ class Quorate(System):
                      scale="mesos scale web {}",
                      execute="mesos exec web true", remove="mesos down"))
 
+    def write_route(self, nginx: str, name: str, certificate: str) -> None:
+        (self.host.root / "etc/site.pem").write_text(certificate)
+        self.host.run("""
+            echo /etc/site.pem >/etc/marathon-haproxy/conf/ssl_certs
+            systemctl restart marathon-haproxy""")
+        self.write({"image": nginx, "expose": [80],
+                    "labels": {"HAPROXY_0_VHOST": name}})
+
 
 class Docker(System):
     """A test host starts Docker's containers through a script around runc. Its
@@ -114,6 +143,14 @@ class Docker(System):
         bare = self._seconds_of("/bin/true")
         self._with_bundle = self._seconds_of("./trial --bundle .") - bare
         self._without_bundle = self._seconds_of("./trial state") - bare
+
+    def write_route(self, nginx: str, name: str, certificate: str) -> None:
+        founded.write(self.host, {"shop/proxy/site.pem": certificate,
+                                  "shop/proxy/nginx.conf": _PROXY % name})
+        self.write({"image": nginx}, proxy={
+            "image": nginx, "command": "nginx -c /proxy/nginx.conf",
+            "depends_on": ["web"], "ports": ["443:443"],
+            "volumes": ["./proxy:/proxy:ro"]})
 
     def _seconds_of(self, command: str) -> float:
         began, ended = map(float, self.host.run(f"""echo $EPOCHREALTIME

@@ -105,8 +105,9 @@ class ComposeTest(unittest.TestCase):
             self.assertIn("/shop/my-db", self.mesos(verb + " my_db"))
         again = json.loads(self.mesos("deploy --json .").splitlines()[-1])
         self.assertEqual(again["message"], "nothing to change")
-        self.write(".env", "WORD=one\nDIRECT=53")
-        self.assertIn("no agent offers", self.mesos("deploy .", status=1))
+        self.write(".env", "WORD=one\nDIRECT=81")
+        self.mesos("deploy .")
+        await_true("any port is mapped", lambda: self.get(81).body == b"hello")
         self.mesos("stop")
         self.assertIn("one", self.mesos("logs --previous my_db"))
 

@@ -1,6 +1,7 @@
 """A project for each key of the Compose specification, and their combinations.
 
-In every string, "@" stands for the name of the case's main service.
+In every string, "@" stands for the name of the case's main service. A file
+whose name ends in .key is private to the user 4321.
 """
 
 import dataclasses
@@ -114,7 +115,7 @@ CASES = [
           develop={"watch": [{"path": ".", "action": "rebuild"}]},
           labels=_LABELS, platform="linux/amd64", profiles=["on"],
           logging={"driver": "local", "options": {"max-size": "1m"}},
-          pull_policy="always", stdin_open=True, userns_mode="host"),
+          pull_policy="always", userns_mode="host"),
     _case("tuning", cpu_shares=512, cpuset="0", mem_swappiness=10,
           oom_score_adj=500),
     _case("limits", pids_limit=100, shm_size="8m", mem_limit="100m", cpus=0.5,
@@ -125,7 +126,13 @@ CASES = [
           security_opt=["no-new-privileges:true", "seccomp:unconfined"]),
     _case("names", dns_opt=["attempts:1"], dns_search=["example.test"],
           domainname="example.test", extra_hosts=["other.test:192.0.2.1"],
-          hostname="@-host"),
+          hostname="@-host", FULL_NAME="1"),
+    _case("gateway", extra_hosts=["host.test:host-gateway"], PINGS="host.test",
+          use="alone"),
+    _case(stdin_open=True, INPUT="1", use="alone"),
+    _case("one-address", top=_peer(), CALLS="@-peer", use="alone"),
+    _case("dnsrr", COUNTS="@-peer", use="alone",
+          top=_peer(deploy={"replicas": 3, "endpoint_mode": "dnsrr"})),
     *_each(
         "mixes", command="/probe 'a b' $$c", entrypoint=["/probe", "first"],
         environment={"A": "x y", "EMPTY": "", "NUMBER": 1.5, "UNSET": None,
@@ -164,7 +171,10 @@ CASES = [
     _case("network-host", network_mode="host", NAMES="localhost", use="alone"),
     _case("network-service", network_mode="service:@-peer", top=_peer(),
           LISTEN="8001", NAMES="localhost", use="alone"),
-    _case(ports=["7001:8000", "127.0.0.1:7002:8000"], use="alone"),
+    _case(use="alone", ports=[
+        "7001:8000", "127.0.0.1:7002:8000", "8080:8000", "9090:8000",
+        {"target": 8000, "published": 1883, "mode": "host"}]),
+    _case("port-of-cluster", ports=["5050:8000"], use="read"),
     # Debian's Compose accepts hooks, but does not run them.
     *_each("read", post_start=[{"command": "true"}],
            pre_stop=[{"command": "true"}]),
@@ -183,6 +193,17 @@ CASES = [
           FILES="/data /data/a"),
     _case("bind-writable", volumes=["./@:/data"], files={"@/a": "text"},
           KEEP="/data", FILES="/data/a", use="alone"),
+    _case("bind-private", volumes=["./@.key:/key:ro"], files={"@.key": "text"},
+          user="4321", FILES="/key", use="alone"),
+    _case("bind-file", volumes=["./@.key:/key"], files={"@.key": "text"},
+          CHMOD="/key", FILES="/key", use="alone"),
+    _case("bind-import", files={"@/a": "text"}, KEEP="/data", use="alone",
+          FILES="/data/a", volumes=[{"type": "bind", "source": "./@",
+                                     "target": "/data", "x-import": True}]),
+    _case("subpath", depends_on=["@-peer"], FILES="/part", use="alone",
+          volumes=[{"type": "volume", "source": "@", "target": "/part",
+                    "volume": {"subpath": "file"}}],
+          top=_peer(volumes=["@:/seeded"]) | {"volumes": {"@": {}}}),
     _case("replicas-sharing", image=IMAGE + "-volume", scale=2, use="alone",
           volumes=["@:/data", "/more"], top={"volumes": {"@": {}}},
           KEEP="/seeded /more"),

@@ -60,7 +60,8 @@ class DifferentialTest(unittest.TestCase):
         if not self.allowed.covers(case, "refused", "check"):
             return True
         with self.subTest(case.name):
-            self.assertIn("compose.yaml:", self.quorate.refusal([case]))
+            self.assertRegex(self.quorate.refusal([case]),
+                             r"compose.yaml:|port \d+ belongs to")
         return False
 
     def compare(self, phase, chosen):

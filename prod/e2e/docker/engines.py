@@ -25,6 +25,12 @@ for pid in $(ps -eo ppid=,args= | awk '$3 == 100000 { print $1 }'); do
     [[ $each != PROBE=* ]] || echo $pid ${each#*=}
   done </proc/$pid/environ || true
 done"""
+# Says whether the caller has the address of the name in the query.
+_CALLER = b"""#!/bin/sh
+address=${REMOTE_ADDR##*:}
+printf '\\nknown by its name: '
+nslookup -type=a "$QUERY_STRING" | grep -cwF "${address%]}"
+"""
 _QUIET_SECONDS = 5
 _PATIENCE_SECONDS = 180
 
@@ -46,6 +52,7 @@ def push_images(site: founded.Site) -> None:
     script = pathlib.Path(__file__).with_name("probe.sh").read_bytes()
     layers = [registry.busybox_layer(), registry.tar(
         registry.Entry("probe", script, 0o755),
+        registry.Entry("probe-caller", _CALLER, 0o755),
         registry.directory("state", 0o777), registry.directory("seeded", 0o777),
         registry.Entry("seeded/file", b"from the image", uid=1234))]
     config = {"Cmd": ["/probe"], "Env": ["HOST=0.0.0.0", "UNSET=image"]}
@@ -78,6 +85,8 @@ class Engine:
             files |= case.further_files()
         files["compose.yaml"] = json.dumps(project, indent=1)
         founded.write(self._host, {"p/" + n: t for n, t in files.items()})
+        self._run("find . -name '*.key' -exec chown 4321:50 {} + "
+                  "-exec chmod 600 {} +")
 
     def _run(self, command: str) -> None:
         self._host.run("cd p; " + command, seconds=1200)
@@ -168,4 +177,4 @@ class Engine:
             f"client.{side}.{port}": self._host.run(
                 f"curl -sm 20 {ip}:{port} || true").strip()
             for side, ip in (("public", address), ("local", "127.0.0.1"))
-            for port in (7001, 7002)}
+            for port in (7001, 7002, 8080, 9090, 1883)}

@@ -4,8 +4,12 @@
 
 out=/dev/shm/$PROBE
 arguments=$*
-mkdir -p "$out"
+mkdir -p "$out/cgi-bin"
 echo "$PROBE" >"$out/index.html"
+[ -z "$CHMOD" ] || chmod 400 "$CHMOD" || exit
+
+# This is a link, because /dev/shm allows no programs.
+ln -sf /probe-caller "$out/cgi-bin/caller"
 
 note() {
   for place in /state $KEEP; do echo "$1" >>"$place/$PROBE.log"; done
@@ -23,6 +27,7 @@ process() {
   echo "directory $PWD"
   echo "pid $(($$ == 1 ? 1 : 0)) $((PPID == 1 ? 1 : 0))"
   [ ! -t 0 ] || echo "terminal yes"
+  [ -z "$INPUT" ] || echo "input_ends $(timeout 1 cat && echo yes)"
   tr '\0\n' '\n ' </proc/$$/environ | sed 's/^/env./; s/=/ /'
   sed -nE 's/^(Umask|[UG]id|Groups|Cap.*|NoNewPrivs|Seccomp|SigIgn):/\1 /p
     s/^Cpus_allowed_list:/cpuset /p' /proc/$$/status
@@ -59,6 +64,11 @@ network() {
   sed -n 's/^[a-z]/resolver.&/p' /etc/resolv.conf
   awk '/^(::|f[ef]|127|192)/ { for (i = 2; i <= NF; i++) print "hosts." $i, $1 }' \
     /etc/hosts
+  [ -z "$FULL_NAME" ] || echo "full_name $(hostname -f)"
+  [ -z "$PINGS" ] || echo "pings $(ping -c 1 -W 5 "$PINGS" | grep -c ttl=)"
+  [ -z "$COUNTS" ] || echo "addresses $(nslookup -type=a "$COUNTS" | grep -c ^Name)"
+  [ -z "$CALLS" ] ||
+    echo "caller $(timeout 20 wget -qO- "http://$CALLS:8000/cgi-bin/caller?$PROBE")"
   for name in $NAMES; do
     host=$name
     [ "$name" != self ] || read -r host </proc/sys/kernel/hostname

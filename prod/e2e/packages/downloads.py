@@ -20,6 +20,7 @@ def _download(slow_tests: bool) -> None:
         for name in debian_trees.TREES:
             debian_trees.tree(name)
         debian_trees.image(*debian_trees.SITE_IMAGE)
+        debian_trees.image(*debian_trees.SERVERS_IMAGE)
         debian_trees.stack_images()
         postgres.image()
 

@@ -105,10 +105,12 @@ class SettingsTest(unittest.TestCase):
         self.says("mesos settings show agent.gc_delay", "host2 .* 2days")
 
     def marathon_moves(self):
-        command = "mesos settings set marathon.http_port=5080"
-        self.fails("mesos deploy old", 1, command)
-        self.under_load(command + " haproxy.max_connections=9000")
-        run(self.first, "timeout 120 mesos deploy old")
+        run(self.first, "mesos settings set marathon.http_port=8080")
+        self.fails("mesos deploy old", 1, "set marathon.http_port=5080")
+        self.under_load("mesos settings unset marathon.http_port; "
+                        "mesos settings set haproxy.max_connections=9000")
+        self.says("mesos deploy --dry-run old", "Marathon, which moves to 5080")
+        self.under_load("timeout 300 mesos deploy old")
         support.eventually(lambda: self.assertEqual(call(8080).status, 200))
         self.fails("mesos settings unset marathon.http_port", 3, "port 8080")
         for host in self.first, self.second:

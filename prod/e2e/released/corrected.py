@@ -9,9 +9,6 @@ _OF_3_1 = {
     "prod.e2e.marathon.backups_test.ErrorsTest."
     "test_a_wrong_password_or_a_damaged_backup_changes_nothing":
         "A backup stopped its app for as long as the upload took.",
-    "prod.e2e.cluster_network.compose_test.ComposeTest."
-    "test_a_stack_serves_what_its_file_says":
-        "A file was refused if the agents did not offer its UDP port.",
     "prod.e2e.images.gpus_test.Gpus."
     "test_missing_devices_and_bad_files_are_named":
         "Without CDI files, a task with GPUs and an image failed. 3.0 ran it.",
@@ -36,6 +33,8 @@ _OF_3_1 = {
         "The browser asked for a password on each port, without a logout.",
 }
 _OF_3_2 = {
+    "prod.e2e.packages.settings_test.SettingsTest.test_the_manual":
+        "An administrator's file was refused if it published port 8080.",
     "prod.e2e.marathon.snapshots_test.RetentionTest."
     "test_no_lesser_backup_replaces_the_last_whole_one":
         "A backup by hand removed the scheduled ones.",
@@ -48,6 +47,9 @@ _OF_3_2 = {
         "A deployment succeeded although nothing listened on its ports.",
 }
 _OF_BOTH = {
+    "prod.e2e.cluster_network.compose_test.ComposeTest."
+    "test_a_stack_serves_what_its_file_says":
+        "A file was refused if the agents did not offer one of its ports.",
     "prod.e2e.marathon.commands_test.CommandsTest."
     "test_deploy_waits_and_is_idempotent":
         "A deployment printed the values of variables, such as passwords.",

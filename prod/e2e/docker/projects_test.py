@@ -1,0 +1,266 @@
+"""Runs the Compose files of projects/ with Debian's servers, on two hosts.
+
+    --test_env=PROJECTS='sentinel|mosquitto'    only these projects
+
+Each project gets some data, which its clients must still find after a new
+deployment and after a reboot of both hosts.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import unittest
+import urllib.parse
+
+from prod.e2e.harness import client, hosts
+from prod.e2e.packages import debian_trees, founded, support
+from prod.local import http_client
+
+PROJECTS = pathlib.Path(__file__).with_name("projects")
+FIRST, SECOND = "10.0.0.1", "10.0.0.2"
+SHARED = "/mnt/shared"
+eventually = support.eventually
+
+
+def setUpModule():
+    """The second host is no master, and only it has mounted SHARED."""
+    global SITE, HOSTS, mesos
+    SITE = unittest.enterModuleContext(founded.Site())
+    first = SITE.boot(1)
+    SITE.shared[SHARED] = SITE.directory / "shared"
+    SITE.shared[SHARED].mkdir()
+    HOSTS = first, SITE.boot(2)
+    first.run("mesos init")
+    HOSTS[1].run(re.findall(
+        r"mesos join \S+", first.run("mesos hosts token agent"))[0])
+    mesos = client.on_systemd_host(first.argv).but(
+        IMAGE=founded.REGISTRY + "/servers")
+
+
+def get(port, path, **headers):
+    answer = http_client.request((FIRST, port), "GET", path, headers=headers)
+    assert answer.status == 200, (answer.status, answer.body[:500])
+    return answer.body.decode()
+
+
+class Project(unittest.TestCase):
+    """fill() runs after the first deployment, and check() after each event."""
+
+    def __init__(self):
+        super().__init__()
+        self.name = type(self).__name__.lower()
+        self.mesos = mesos.but(cwd=self.name, output="answer")
+
+    def prepare(self):
+        shutil.copytree(PROJECTS / self.name,
+                        HOSTS[0].root / "root" / self.name)
+
+
+class WordPress(Project):
+    def fill(self):
+        form = {"weblog_title": "Kept title", "user_name": "author",
+                "admin_password": "word", "admin_password2": "word",
+                "admin_email": "author@example.test"}
+        eventually(lambda: get(8080, "/wp-admin/install.php"))
+        answer = http_client.request(
+            (FIRST, 8080), "POST", "/wp-admin/install.php?step=2",
+            urllib.parse.urlencode(form).encode(), timeout=120,
+            headers={"Content-Type": "application/x-www-form-urlencoded"})
+        self.assertIn(b"Success", answer.body)
+
+    def check(self, release):
+        self.assertIn("Kept title", get(8080, "/?feed=rss2"))
+
+
+class Sentinel(Project):
+    def ask(self, *words):
+        return self.mesos("exec sentinel-1 redis-cli -p 26379 sentinel", *words)
+
+    def redis(self, address, *words):
+        return self.mesos("exec sentinel-1 redis-cli -h", address, *words)
+
+    def settled_master(self):
+        """Fails unless Sentinel knows the master and one working replica."""
+        master = self.ask("get-master-addr-by-name", "store").split()[0]
+        replicas = self.ask("replicas", "store")
+        self.assertEqual(re.findall(r"^flags\n(.*)", replicas, re.M), ["slave"],
+                         replicas)
+        self.assertIn("master-link-status\nok", replicas)
+        self.assertIn("connected_slaves:1", self.redis(master, "info"))
+        return master
+
+    def fill(self):
+        masters = [eventually(self.settled_master)]
+        self.redis(masters[0], "set", "key", "kept")
+
+        def has_failed_over():
+            self.assertNotEqual(self.settled_master(), masters[-1])
+
+        for _ in range(2):
+            eventually(
+                lambda: self.assertIn("OK", self.ask("failover", "store")))
+            eventually(has_failed_over)
+            masters.append(self.settled_master())
+        self.assertEqual(masters[2], masters[0])
+
+    def check(self, release):
+        master = self.settled_master()
+        self.assertEqual(self.redis(master, "get", "key"), "kept\n")
+        self.assertEqual(self.redis(master, "set", "other", "1"), "OK\n")
+
+
+class RabbitMq(Project):
+    def control(self, node, words):
+        return self.mesos(f"exec -u rabbitmq {node} "
+                          f"/usr/lib/rabbitmq/bin/rabbitmqctl {words}")
+
+    def fill(self):
+        eventually(lambda: self.control("one", "await_online_nodes 2"))
+        self.control("one", "add_vhost kept")
+
+    def check(self, release):
+        self.control("one", "await_online_nodes 2")
+        self.assertIn("kept", self.control("two", "list_vhosts"))
+        self.assertNotIn("/rabbitmq", mesos("status", status=None))
+
+
+class Mosquitto(Project):
+    def prepare(self):
+        super().prepare()
+        HOSTS[0].run("cd mosquitto/config; chown 1000 acl; chmod 600 acl")
+
+    def fill(self):
+        self.mesos("exec client mosquitto_pub -h broker -t kept -r -q 1 -m yes")
+
+    def check(self, release):
+        self.assertEqual(
+            self.mesos("exec client mosquitto_sub -t kept -C 1 -W 9 -h",
+                       SECOND), "yes\n")
+        socket.create_connection((SECOND, 1883), timeout=5).close()
+        self.assertIn(f"from {hosts.OPERATOR_IP}:",
+                      self.mesos.but(output="both")("logs broker"))
+
+
+class Prometheus(Project):
+    def query(self, text):
+        answer = get(9090, "/api/v1/query?query=" + urllib.parse.quote(text))
+        return [each["value"][1]
+                for each in json.loads(answer)["data"]["result"]]
+
+    def fill(self):
+        self.assertIn("haproxy", HOSTS[0].run("curl -f 127.0.0.1:5090/metrics"))
+
+    def check(self, release):
+        self.assertEqual(self.query("count(up == 1)"), ["3"])
+        self.assertEqual(self.query("min(min_over_time(release[1h]))"), ["1"])
+        self.assertEqual(get(80, "/metrics", Host="web.example.test"),
+                         f"release {release}\n")
+
+
+class ServersTest(unittest.TestCase):
+    def check(self, event, projects, release):
+        for project in projects:
+            with self.subTest(event, project=project.name):
+                eventually(lambda: project.check(release), seconds=300)
+
+    def test_data_survives_a_deployment_and_a_reboot(self):
+        projects = [
+            each for each in (WordPress(), Sentinel(), RabbitMq(), Mosquitto(),
+                              Prometheus())
+            if re.fullmatch(os.environ.get("PROJECTS", ".*"), each.name)]
+        self.assertTrue(projects, "PROJECTS matches no project")
+        SITE.registry.push("servers", [
+            debian_trees.image(*debian_trees.SERVERS_IMAGE).read_bytes()])
+        for project in projects:
+            with self.subTest("start", project=project.name):
+                project.prepare()
+                self.assertNotIn("uploaded", project.mesos.but(output="both")(
+                    "deploy .", RELEASE="1"))
+                project.fill()
+        self.check("start", projects, release=1)
+        for project in projects:
+            with self.subTest("deployment", project=project.name):
+                project.mesos("deploy .", RELEASE="2")
+        self.check("deployment", projects, release=2)
+        for act in SITE.shut_down, SITE.power_on:
+            for host in HOSTS:
+                act(host)
+        self.check("reboot", projects, release=2)
+
+
+class HostsTest(unittest.TestCase):
+    """What a file says about the ports and the paths of hosts."""
+
+    def write(self, name, **keys):
+        service = {"image": founded.BUSYBOX, "init": True,
+                   "command": "httpd -f -h /", **keys}
+        founded.write(HOSTS[0], {name + "/compose.yaml": json.dumps(
+            {"services": {"web": service}})})
+        return mesos.but(cwd=name)
+
+    def test_a_dry_run_refuses_the_ports_that_nobody_could_serve(self):
+        def host_port(number):
+            return {"target": 80, "published": number, "mode": "host"}
+
+        for port, cause in (
+                ("53:53/tcp", "belongs to marathon-dns"),
+                ("5050:80", "belongs to mesos-master"),
+                (host_port(5051), "belongs to mesos-agent"),
+                (host_port(443), "the load balancers have port 443"),
+                (SECOND + ":8123:80", "host2, which has no load balancer")):
+            project = self.write("ports", ports=[port])
+            eventually(lambda: self.assertIn(
+                cause, project("deploy --dry-run .", status=1)), seconds=30)
+
+    def test_a_host_port_avoids_a_program_and_another_service(self):
+        ports = [{"target": 80, "published": 7070, "mode": "host"}]
+        HOSTS[0].run("systemd-run --unit=own systemd-socket-activate -a "
+                     "-l 7070 true")
+        one, two = (self.write(name, ports=ports) for name in ("one", "two"))
+        one("deploy .")
+        self.assertIn("a program of the host has port 7070",
+                      two("deploy .", status=3))
+        HOSTS[0].run("systemctl stop own")
+        two("deploy .")
+        for address, name in (FIRST, b"two"), (SECOND, b"one"):
+            self.assertIn(name, http_client.request(
+                (address, 7070), "GET", "/etc/hostname").body)
+        self.assertIn("a host of its own", self.write("three", ports=ports)(
+            "deploy .", status=1))
+        for project in one, two:
+            project("down")
+
+    def test_a_shared_path_is_used_only_where_it_is_mounted(self):
+        mesos("settings set marathon.shared_paths=" + SHARED)
+        project = self.write("shared", volumes=[SHARED + "/files:/files"],
+                             deploy={"replicas": 2})
+        self.assertNotIn("warning", project("deploy ."))
+        project("exec web touch /files/mark")
+        self.assertTrue((SITE.shared[SHARED] / "files/mark").exists())
+        HOSTS[0].run(f"[ ! -e {SHARED} ]")
+        self.assertNotIn("anchor", mesos("volume list"))
+        project("down")
+
+    def test_a_changed_file_is_a_problem_until_it_is_imported(self):
+        project = self.write("notes", volumes=["./state:/state"])
+        founded.write(HOSTS[0], {"notes/state": "first"})
+        project("deploy .")
+        project("exec web sh -c", "echo second > /state")
+        eventually(lambda: self.assertIn(
+            "--import=FILE", mesos("status", status=None)))
+        project("cp /notes/web:/state state")
+        project("deploy --import=state .")
+        project("exec web sh -c", "echo third >> /state")
+        project("down")
+        project("deploy .")
+        self.assertEqual(project("exec web cat /state"), "second\nthird\n")
+        eventually(lambda: self.assertNotIn(
+            "--import", mesos("status", status=None)))
+        project("down")
+
+
+if __name__ == "__main__":
+    unittest.main()
