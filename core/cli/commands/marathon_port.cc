@@ -16,18 +16,12 @@ constexpr io::Duration kMaxWaitForMovedMarathon = std::chrono::minutes(1);
 
 // Marathon knows best whether it is in the way. The deployment itself reports
 // any other error of this request.
-bool IsRefusedForMarathonsPort(Session& session, const json::Value& app) {
-  json::Value::Object ports = {{"id", app["id"]},
-                               {"labels", app["labels"]},
-                               {"networks", app["networks"]}};
-  ports["container"] = json::Value(
-      json::Value::Object{{"type", app["container"]["type"]},
-                          {"docker", app["container"]["docker"]},
-                          {"portMappings", app["container"]["portMappings"]}});
-  const auto trial = session.Marathon(
-      {.method = "PUT",
-       .target = "/v2/apps?partialUpdate=false&dryRun=true",
-       .body = absl::StrCat("[", json::ToText(json::Value(ports)), "]")});
+bool IsRefusedForMarathonsPort(Session& session,
+                               const compose::Translation& draft) {
+  const auto trial =
+      session.Marathon({.method = "PUT",
+                        .target = "/v2/apps?partialUpdate=false&dryRun=true",
+                        .body = json::ToText(json::Value(draft.apps))});
   return absl::StrContains(trial.status().message(),
                            settings::kMarathonPortName);
 }
@@ -47,7 +41,7 @@ bool MustMoveMarathon(Session& session, const compose::Translation& draft) {
   });
   if (app == draft.apps.end() || !session.FindsMarathonAtMasters() ||
       !MayChooseSetting(session, settings::kMarathonPortName) ||
-      !IsRefusedForMarathonsPort(session, *app))
+      !IsRefusedForMarathonsPort(session, draft))
     return false;
   session.Progress(absl::StrCat(
       "warning: ", (*app)["id"].AsString(), " takes port ", usual,

@@ -74,6 +74,17 @@ std::set<int> TcpPortsOnHosts(const RunSpecPtr& spec) {
   return ports;
 }
 
+// For each, whether it is open on every host, or only on the instance's own.
+std::map<int, bool> UdpPortsOf(const RunSpec& spec) {
+  std::map<int, bool> ports;
+  for (const auto& [number, protocol] : UnofferedPortsOf(spec)) {
+    if (protocol == "udp") ports[number] = false;
+  }
+  for (const auto& [number, target] : PublishedUdpPortsOf(spec))
+    ports[number] = true;
+  return ports;
+}
+
 // The TCP ports that the daemons of a cluster from `mesos init` keep, each with
 // its owner and the remedy.
 std::map<int, std::string> DaemonPorts(const EngineOptions& options) {
@@ -300,20 +311,22 @@ void CheckPublishedPorts(Review& review) {
 }
 
 void CheckUdpPorts(Review& review) {
-  std::map<int, std::string> added;  // The id of the app, by port.
+  std::map<int, std::pair<std::string, bool>> added;  // With the app's id.
   for (const auto& [before, after] : review.defined) {
-    const auto held =
-        before ? PublishedUdpPortsOf(*before) : std::map<int, int>();
-    for (const auto& [port, target] : PublishedUdpPortsOf(*after)) {
-      if (!held.contains(port)) added[port] = after->id;
+    const auto held = before ? UdpPortsOf(*before) : std::map<int, bool>();
+    for (const auto& [port, everywhere] : UdpPortsOf(*after)) {
+      if (!held.contains(port) || held.at(port) != everywhere)
+        added[port] = {after->id, everywhere};
     }
   }
   if (added.empty()) return;
   const Overlay changed(review.state.catalog, review.change);
   for (const RunSpecPtr& rival : changed.SpecsBelow(std::string(kRootId))) {
-    for (const auto& [port, target] : PublishedUdpPortsOf(*rival)) {
-      if (!added.contains(port) || added[port] == rival->id) continue;
-      review.Object(added[port],
+    for (const auto& [port, everywhere] : UdpPortsOf(*rival)) {
+      if (!added.contains(port) || added[port].first == rival->id ||
+          !(everywhere || added[port].second))
+        continue;
+      review.Object(added[port].first,
                     absl::StrCat("UDP port ", port, " is already published by ",
                                  NameOfRival(review, rival->id),
                                  "; publish another port, or delete that app"));
