@@ -323,6 +323,8 @@ SCENARIO(Replicas, OnlyAGoodBackupDisplacesAGoodOne) {
   world.RunFor(10min);
   EXPECT_NOW(site.Rows() == ",," && keeps_it());
   EXPECT_NOW(site.Backups("/ledger/db")["lastError"].AsString().empty());
+  EXPECT_NOW(Says(db.Run("volume restore /ledger/db --backup=latest --as=/t"),
+                  "restores its earlier data"));
 }
 
 SCENARIO(Replicas, OneCommandSetsAllBackAndAnotherUndoesThat) {

@@ -466,6 +466,14 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
       continue;
     }
     RETURN_IF_ERROR(WantWithin(call, key, service, wanted));
+    const std::string& former = plan.settings().repository();
+    if (const TransferRecord& added = wanted.transfers.back().first;
+        schedules && !former.empty() &&
+        former != added.settings().repository()) {
+      wanted.left_out.push_back(absl::StrCat(
+          "the earlier backups of ", SubjectOfPlan(key), " stay in ",
+          WithoutPasswords(former, former), ", but are no longer listed"));
+    }
   }
   if (!wanted.transfers.empty()) return absl::OkStatus();
   if (wanted.left_out.empty()) return NoSuchVolume(call);

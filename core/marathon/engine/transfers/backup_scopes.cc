@@ -156,8 +156,12 @@ void BackupPlans::Inherit() {
   std::map<std::string, std::string> nearest;  // A group precedes its members.
   for (const auto& [id, scope] : scopes_) {
     for (const std::string& key :
-         KeysWithin(id, scope.settings().every_replica()))
-      nearest[key] = id;
+         KeysWithin(id, scope.settings().every_replica())) {
+      std::string& chosen = nearest[key];
+      // A volume that two projects use follows the one that it belongs to.
+      if (chosen.empty() || IsWithin(id, chosen) || !IsWithin(key, chosen))
+        chosen = id;
+    }
   }
   for (auto& [key, plan] : plans_) {
     if (!plan.has_scope() || nearest.contains(key)) continue;

@@ -2,6 +2,7 @@
 // or under another name.
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -42,6 +43,20 @@ absl::Status CheckNamesAreFree(const State& state,
     }
   }
   return absl::OkStatus();
+}
+
+// The latest backup may be that of a volume which has lost its data.
+void WarnOfEarlierData(const Repository& repository, const StoredBackup& latest,
+                       records::Transfer& record) {
+  const auto ids = repository.Retain(latest, 0).kept_backups;
+  for (const std::string& id : std::views::reverse(ids)) {
+    const auto other = repository.Find(id, latest.series);
+    if (!other.ok() || other->doubtful || other->origin == latest.origin)
+      continue;
+    return record.add_warnings(
+        absl::StrCat("the volume has begun empty after the backup ", id,
+                     "; --backup=", id, " restores its earlier data"));
+  }
 }
 
 }  // namespace
@@ -92,6 +107,7 @@ Transfer::Done Transfer::FindBackup() {
   RETURN_IF_ERROR(found.status());
   auto backup = found->Find(record_.backup(), BackupSeriesOf(record_));
   RETURN_IF_ERROR(backup.status());
+  if (record_.backup() == "latest") WarnOfEarlierData(*found, *backup, record_);
   backup_ = *std::move(backup);
   record_.set_backup(backup_.id);
   record_.set_origin(backup_.origin);
