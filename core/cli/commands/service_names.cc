@@ -27,6 +27,19 @@ bool HasVolumesAt(Session& session, const std::string& id) {
   return list.ok() && !list->volumes.empty();
 }
 
+// A script of 3.2 may delete a volume that is already gone, or create one by an
+// import or from a repository. That must not hit a project's data instead.
+bool MayMeanAbsentVolume(Session& session) {
+  const auto has = [&](const char* prefix) {
+    return std::ranges::any_of(session.arguments(), [&](const auto& word) {
+      return word.starts_with(prefix);
+    });
+  };
+  return !session.shell().IsInteractive() &&
+         (has("delete") || has("import") ||
+          (has("restore") && has("--repository")));
+}
+
 }  // namespace
 
 bool Replica::Ran(const TaskSummary& task) const {
@@ -118,20 +131,26 @@ std::string ExpandVolumeName(Session& session, const std::string& word) {
     return word;
   const auto project = LocalProject(session.shell());
   if (!project || project->name.empty()) return word;
-  std::vector<std::string> meanings;
+  std::string id;
   if (project->root["volumes"].members.contains(word)) {
     const std::string& name = project->root["volumes"][word]["name"].text;
-    meanings.push_back(compose::ClusterPath(
+    id = compose::ClusterPath(
         project->name,
-        name.empty() ? absl::StrCat(project->name, "_", word) : name));
+        name.empty() ? absl::StrCat(project->name, "_", word) : name);
+  } else if (project->root["services"].members.contains(word)) {
+    id = compose::AppId(project->name, word);
   }
-  if (project->root["services"].members.contains(word))
-    meanings.push_back(compose::AppId(project->name, word));
-  if (meanings.empty() || HasVolumesAt(session, as_written)) return word;
-  for (const std::string& id : meanings) {
-    if (marathon::ValidateId(id).ok() && HasVolumesAt(session, id)) return id;
+  if (id.empty() || !marathon::ValidateId(id).ok() ||
+      HasVolumesAt(session, as_written) || !HasVolumesAt(session, id))
+    return word;
+  if (MayMeanAbsentVolume(session)) {
+    session.Note(Printable(absl::StrCat("in a script, '", word, "' means ",
+                                        as_written, " here; write ", id,
+                                        " for that of this project")));
+    return word;
   }
-  return word;
+  session.Note(Printable(absl::StrCat("'", word, "' is ", id)));
+  return id;
 }
 
 }  // namespace quorate::cli::commands

@@ -248,7 +248,7 @@ void TimeRange::Resolve() {
     session_.FailUsage("--until must be later than --since");
 }
 
-void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
+bool AddPastTasks(Session& session, const std::vector<std::string>& full_names,
                   int64_t since_ms, std::vector<cli::TaskSummary>& tasks) {
   const std::set<std::string> wanted(full_names.begin(), full_names.end());
   // One request covers all services of a project.
@@ -260,15 +260,19 @@ void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
   }
   std::set<std::string> known;
   for (const cli::TaskSummary& task : tasks) known.insert(task.id);
+  bool is_whole = true;
   for (const std::string& group : groups) {
     const MergedHistory all = FetchHistory(
         session, group,
         absl::StrCat("&tasks=true&limit=", kMaxEventLines, "&since=",
                      http::PercentEncode(
                          absl::FormatTime(absl::FromUnixMillis(since_ms)))));
-    if (!all.error.ok()) {
+    if (!all.error.ok() || all.omitted > 0) {
+      is_whole = false;
       session.Note(absl::StrCat("instances that have ended may be missing: ",
-                                all.error.message()));
+                                all.error.ok()
+                                    ? "there are too many; give a later --since"
+                                    : all.error.message()));
     }
     for (const client::PastEvent& end : all.events) {
       if (!wanted.contains(end.name) || !known.insert(end.task_id).second)
@@ -281,6 +285,7 @@ void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
                        .time = time ? io::ToUnixSeconds(*time) : 0});
     }
   }
+  return is_whole;
 }
 
 absl::StatusOr<std::vector<client::PastEvent>> FetchEndedTasks(

@@ -34,8 +34,8 @@ class TimeRange {
 };
 
 // Adds to `tasks` the other tasks of these apps and jobs that have ended since
-// `since_ms`. Says so if the history cannot be read.
-void AddPastTasks(Session& session, const std::vector<std::string>& full_names,
+// `since_ms`. If the history is not whole, says so and returns false.
+bool AddPastTasks(Session& session, const std::vector<std::string>& full_names,
                   int64_t since_ms, std::vector<cli::TaskSummary>& tasks);
 
 // The ended tasks in the history of an app, a pod or a job, which may have been

@@ -199,8 +199,9 @@ class LogsCommand {
     if (filters()) {
       const int64_t since_ms = range_.since_ms.value_or(0);
       if (query_.framework.empty() &&
-          (session_.FindMarathon() || session_.FindChronos()))
-        AddPastTasks(session_, names, since_ms, all);
+          (session_.FindMarathon() || session_.FindChronos()) &&
+          !AddPastTasks(session_, names, since_ms, all))
+        ++failures_;
       std::erase_if(all, [&](const cli::TaskSummary& task) {
         return (task.has_ended() && task.time > 0 &&
                 task.time * 1000 < since_ms) ||

@@ -115,7 +115,8 @@ class StatsCommand {
   void AddServices(const cli::commands::Services& services) {
     std::vector<cli::TaskSummary> tasks = session_.Check(
         cli::commands::TasksAtFrameworks(session_, services.names));
-    if (since_ms_) AddPastTasks(session_, services.names, *since_ms_, tasks);
+    if (since_ms_)
+      is_whole_ = AddPastTasks(session_, services.names, *since_ms_, tasks);
     std::ranges::stable_sort(tasks, {}, &cli::TaskSummary::has_ended);
     for (const std::string& name : services.names)
       services_[name].now["instances"] = 0;
@@ -281,11 +282,12 @@ class StatsCommand {
       session_.Note(cli::Printable(absl::StrCat(
           "the usage on ", name, " is missing: ", error.message())));
     }
-    if (!errors.empty()) session_.Exit(Session::kError);
+    if (!errors.empty() || !is_whole_) session_.Exit(Session::kError);
   }
 
   Session& session_;
   std::optional<int64_t> since_ms_;
+  bool is_whole_ = true;  // No host of an ended instance is unknown.
   int64_t until_ms_ = std::numeric_limits<int64_t>::max();
   std::map<std::string, cli::UsageTotal> services_;
   std::map<std::string, cli::UsageTotal> hosts_;

@@ -79,6 +79,8 @@ class HabitsTest(project_test.ProjectCase):
         self.assertIn("net_rx_bytes_per_sec",
                       self.mesos.json("stats web")["services"][0]["now"])
         self.assertIn("/shop/pages", self.mesos("volume inspect pages"))
+        self.assertIn("write /shop/pages", self.mesos(
+            "volume delete pages --purge --force", status=1))
         self.assertIn("current", self.mesos("history"))
         self.assertIn("version 1", self.mesos("rollback --dry-run"))
 
