@@ -112,6 +112,8 @@ class TunnelServer::Tunnel : public std::enable_shared_from_this<Tunnel> {
 
   void OnVerdict(const Response& verdict) {
     if (verdict.status != 200) return Refuse(verdict);
+    // The body may name the user, who can have any number of tokens.
+    if (!verdict.body.empty()) login_ = verdict.body;
     const size_t of_login = std::ranges::count_if(
         server_.open_,
         [this](const auto& each) { return each.second->login_ == login_; });

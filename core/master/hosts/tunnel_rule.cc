@@ -30,7 +30,8 @@ http::Response JudgeTunnel(http::Request request, auth::HttpGuard& guard,
     return *std::move(refusal);
   if (!request.principal) return guard.Deny(request, "A tunnel needs a login");
   const auto to = io::ParseEndpoint(request.target);
-  if (to.ok() && IsPortOfProgram(*to, authority, state)) return {};
+  if (to.ok() && IsPortOfProgram(*to, authority, state))
+    return http::Response::Text(200, *request.principal);
   return guard.Deny(
       request,
       absl::StrCat("A tunnel leads only to this cluster's masters, agents, "

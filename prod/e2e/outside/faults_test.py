@@ -2,7 +2,6 @@
 
 prod/e2e/marathon/repositories_test.py runs it against a repository.
 """
-import json
 import re
 import ssl
 import time
@@ -92,7 +91,7 @@ class RegistryTest(unittest.TestCase):
         manifest["mediaType"] = v2
         manifest["config"]["mediaType"] = (
             "application/vnd.docker.container.image.v1+json")
-        http_client.request(address, "PUT", path + "v2", json.dumps(manifest),
+        http_client.request(address, "PUT", path + "v2", manifest,
                             {"Content-Type": v2}).check()
         self.assertIn("oci-mediatypes=true", self.agent.refusal(
             "true", container=docker(self.registry.address + "/mixed:v2")))

@@ -1,6 +1,7 @@
 """docs/operating/cloud.md: a laptop reaches only a TCP load balancer."""
 
 import contextlib
+import hashlib
 import itertools
 import json
 import re
@@ -15,6 +16,7 @@ from prod.e2e.harness.client import Client
 from prod.e2e.images import registry
 from prod.e2e.outside.faults import FAULTS, Front
 from prod.e2e.packages import founded, support
+from prod.local import http_client
 
 COMPOSE = """
 services:
@@ -62,6 +64,7 @@ class OneAddressTest(unittest.TestCase):
 
     def use_every_kind_of_command(self):
         self.log_in()
+        self.mesos("team add shop")
         self.mesos("deploy shop")
         self.assertIn("/shop/web", self.mesos("ps"))
         self.assertIn("hello", self.mesos("logs /shop/web"))
@@ -108,6 +111,38 @@ class OneAddressTest(unittest.TestCase):
                 drop; }}; }}'""")
         self.assertEqual(near("exec --profile=near /shop/web echo in"), "in\n")
 
+    def kept_from_metadata(self):
+        """Only reads the rules."""
+        rules = self.hosts[1].run("nft list ruleset")
+        self.assertIn("169.254.0.0/16 ip saddr @no_metadata reject", rules)
+        return "elements" in re.search(r"set no_metadata {[^}]*", rules)[0]
+
+    def grant_the_metadata_service(self):
+        self.assertTrue(self.kept_from_metadata())
+        self.mesos("team set shop privileges+=cloud_metadata")
+        self.mesos("restart /shop/web")
+        support.eventually(lambda: self.assertFalse(self.kept_from_metadata()))
+
+    def refuse_an_index_for_386(self):
+        image = self.site.registry.push(
+            "old:386", [registry.busybox_layer()], architecture="386")
+        address = "127.0.0.1", int(image.split(":")[1].split("/")[0])
+        kind = registry.MEDIA + "manifest.v1+json"
+        found = http_client.request(address, "GET", "/v2/old/manifests/386",
+                                    None, {"Accept": kind}).check()
+        index = {"schemaVersion": 2, "manifests": [{
+            "mediaType": kind, "size": len(found.body),
+            "digest": "sha256:" + hashlib.sha256(found.body).hexdigest(),
+            "platform": {"os": "linux", "architecture": "386"}}]}
+        http_client.request(
+            address, "PUT", "/v2/old/manifests/index", index,
+            {"Content-Type": registry.MEDIA + "index.v1+json"}).check()
+        (self.home / "old").mkdir()
+        (self.home / "old/compose.yaml").write_text(
+            COMPOSE % f"{founded.REGISTRY}/old:index")
+        self.assertIn("--platform=linux/amd64",
+                      self.mesos("deploy old", status=1))
+
     def spare_the_registry(self):
         self.front.requests.clear()
         self.assertIn("nothing to change", self.mesos("deploy --pull shop"))
@@ -151,7 +186,7 @@ class OneAddressTest(unittest.TestCase):
         self.image = self.front.address + "/app"
         self.hosts = [self.site.boot(number) for number in (1, 2, 3)]
         for host in self.hosts:
-            host.run(f"echo {self.front.address} "
+            host.run(f"echo {self.front.address},{founded.REGISTRY} "
                      "> /etc/mesos-agent/insecure_registries")
         founded_text = self.hosts[0].run("mesos init")
         for host in self.hosts[1:]:
@@ -179,6 +214,8 @@ class OneAddressTest(unittest.TestCase):
         self.use_every_kind_of_command()
         self.refuse_logins_with_a_remedy()
         self.use_a_firewall_that_admits_only_the_masters_port()
+        self.grant_the_metadata_service()
+        self.refuse_an_index_for_386()
         self.spare_the_registry()
         self.deploy_from_ci_through_a_failover()
         self.reboot_without_the_registry()
