@@ -156,6 +156,8 @@ class LoginCommand {
         {uses_tunnels ? election::MasterLocation{.masters = members} : masters_,
          session_.timeout(), authorization_});
     const client::NewToken created = CreateToken(leader);
+    if (uses_tunnels || !is_outside)
+      AwaitStandbys(environment.network(), members, created.text);
     const std::string packed =
         cli::PackedLogin{authority, created.text, addresses_}.ToString();
     if (print_) return Print(packed, created.token);
@@ -172,22 +174,41 @@ class LoginCommand {
   }
 
  private:
+  std::vector<cli::StatusReport> Ask(io::Network& network,
+                                     cli::Survey::Options options) {
+    std::optional<cli::Survey> survey;
+    return session_.Await<std::vector<cli::StatusReport>>([&](auto done) {
+      survey.emplace(session_.loop(), network, std::move(options), done);
+    });
+  }
+
   // Returns the addresses that the masters advertise.
   std::vector<io::Endpoint> AskForMembers(io::Network& network) {
-    std::optional<cli::Survey> survey;
-    const auto reports =
-        session_.Await<std::vector<cli::StatusReport>>([&](auto done) {
-          survey.emplace(session_.loop(), network,
-                         cli::Survey::Options{.masters = masters_.masters,
-                                              .timeout = session_.timeout(),
-                                              .authorization = authorization_,
-                                              .until_answer = true},
-                         done);
-        });
+    const auto reports = Ask(network, {.masters = masters_.masters,
+                                       .timeout = session_.timeout(),
+                                       .authorization = authorization_,
+                                       .until_answer = true});
     for (const cli::StatusReport& report : reports) {
       if (report.status.ok()) return cli::MastersNamedBy(report);
     }
     FailWith(cli::NoLeader(reports));
+  }
+
+  // A standby learns of the token a moment after the leader, and the next
+  // command may enter through it.
+  void AwaitStandbys(io::Network& network,
+                     const std::vector<io::Endpoint>& members,
+                     const std::string& token) {
+    constexpr int kAttempts = 20;
+    for (int i = 0; i < kAttempts && members.size() > 1; ++i) {
+      const auto reports =
+          Ask(network, {members, session_.timeout(), /*until_leader=*/true,
+                        "Bearer " + token});
+      if (std::ranges::none_of(reports, client::IsDenied,
+                               &cli::StatusReport::status))
+        return;
+      session_.Sleep(std::chrono::milliseconds(100));
+    }
   }
 
   // Whether the master has tunnels at all; `to` itself may be down.
