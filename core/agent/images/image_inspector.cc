@@ -10,6 +10,7 @@
 #include "core/agent/images/pull_messages.h"
 #include "core/crypto/secret.h"
 #include "core/json/value.h"
+#include "core/wire/built_images.h"
 
 namespace quorate::agent {
 namespace {
@@ -42,11 +43,13 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
     CheckLogin(lookup, image.stored_logins());
     return lookup.facts;
   }
+  const bool has_own_login =
+      image.has_pull_config() && reference->registry != wire::kBuiltRegistry;
   lookup.credentials = StoredOrOwnCredentials(
-      image.has_pull_config() ? image.pull_config() : image.stored_logins(),
+      has_own_login ? image.pull_config() : image.stored_logins(),
       options_.docker_config, reference->registry);
   lookup.rights = RightsOf(image.stored_logins(), reference->registry);
-  lookup.rights.shared_login &= !image.has_pull_config();
+  lookup.rights.shared_login &= !has_own_login;
   lookup.timer = clock_.RunAfter(kTimeout, [this, &lookup] {
     OnError(lookup,
             absl::DeadlineExceededError(

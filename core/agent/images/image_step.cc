@@ -12,6 +12,7 @@
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
 #include "core/metrics/metrics.h"
+#include "core/wire/built_images.h"
 #include "io/status_macros.h"
 
 namespace quorate::agent {
@@ -100,6 +101,9 @@ absl::StatusOr<std::string> CredentialsOf(io::Disk& disk,
                                           const ContainerInfo& container,
                                           const io::SandboxPath& sandbox,
                                           const ImageStore::Request& request) {
+  // That login names the address to pull from, so only the master may give it.
+  if (request.reference.registry == wire::kBuiltRegistry)
+    return request.credentials;
   const Image::Docker& image = container.mesos().image().docker();
   absl::StatusOr<std::string> text;
   if (IsDockerType(container)) {

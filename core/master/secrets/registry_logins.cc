@@ -85,6 +85,7 @@ std::string LoginsFor(const Context& context, const AgentPeer& agent,
     if (logins.emplace(host, secret).first->second == secret)
       shared[host] = json::Value(true);
   }
+  logins.erase(wire::kBuiltRegistry);
   json::Value::Object entries;
   for (const auto& [host, secret] : logins) {
     const auto login = OpenRegistryLogin(*context.keyring, *secret);

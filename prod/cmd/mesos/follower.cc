@@ -1,5 +1,6 @@
 #include "prod/cmd/mesos/follower.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -217,8 +218,13 @@ class Follower {
     const fs::path variables =
         (fs::is_directory(path, error) ? path : path.parent_path()) / ".env";
     fs::remove_all(variables, error);
+    // Neither the sandbox nor an image gets more than a link.
+    if (!error) fs::create_symlink(variables_file_, variables, error);
     if (error) return ErrnoStatus(error.value(), variables.string());
-    RETURN_IF_ERROR(WriteFileWithMode(variables, Text("variables"), 0600));
+    const UniqueFd file(
+        open(variables_file_.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
+    if (!file) return ErrnoStatus(errno, variables_file_);
+    RETURN_IF_ERROR(WriteAll(file.get(), Text("variables")));
     return path.string();
   }
 
@@ -241,6 +247,7 @@ class Follower {
         call.environment.end(),
         {"BUILDAH_RUNTIME=runc", "TMPDIR=" + home_,
          "QUORATE_SOURCE_ROOT=" + tree_,
+         "QUORATE_SOURCE_VARIABLES=" + variables_file_,
          "QUORATE_ORIGIN=" +
              (commit.empty() ? "a pasted file" : Text("repository")),
          absl::StrCat("QUORATE_BUILDAH_STORE=", home_, "/buildah"),
@@ -286,6 +293,7 @@ class Follower {
   const std::string version_ = TakeVariable("MARATHON_APP_VERSION");
   const std::string home_;
   const std::string tree_ = std::filesystem::weakly_canonical(home_) / "tree";
+  const std::string variables_file_ = session_.Check(FileInMemory(""));
   std::string key_file_ = "/dev/null";
   std::vector<std::string> exported_;
   std::string project_;

@@ -102,6 +102,9 @@ absl::Status CheckIsInSource(const std::string& path) {
   const char* root = std::getenv("QUORATE_SOURCE_ROOT");
   if (root == nullptr) return absl::OkStatus();
   std::error_code error;
+  if (const char* variables = std::getenv("QUORATE_SOURCE_VARIABLES");
+      variables != nullptr && fs::equivalent(path, variables, error))
+    return absl::OkStatus();
   const std::string real =
       fs::weakly_canonical(fs::absolute(path, error), error);
   if (!error && (real + "/").starts_with(absl::StrCat(root, "/")))
