@@ -303,11 +303,27 @@ std::string AwaitPublishedPorts(Session& session,
   }
 }
 
+// A deployment that changes no service submits nothing, but its files and its
+// commit may be new. The body has no files if Marathon keeps none.
+void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
+  if (!session.Check(json::Parse(project.body))["files"].is_array()) return;
+  const auto stored =
+      session.Marathon({.method = "PUT",
+                        .target = project.target + "onlyFiles=true",
+                        .body = project.body});
+  if (!stored.ok())
+    session.Note(absl::StrCat("warning: the version keeps its earlier files: ",
+                              stored.status().message()));
+}
+
 [[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
                                 const DeployOptions& options,
                                 const std::vector<std::string>& warnings,
                                 bool has_jobs) {
   DeployResult result = RunDeployment(session, project, options);
+  if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
+      result.deployment_id.empty())
+    StoreUnchangedProject(session, project);
   if (has_jobs && result.kind == DeployResult::Kind::kSucceeded &&
       !options.dry_run && !options.detach) {
     if (const std::string obstacle = AwaitProjectJobs(session, project.ids);

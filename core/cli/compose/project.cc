@@ -213,12 +213,21 @@ class Loader {
     }
   }
 
+  // A file that several projects extend may hold the passwords of the others.
+  void KeepText(const std::string& path, const std::string& text) {
+    std::pair kept(RelativePath(project_.directory, path), text);
+    if (kept.first.starts_with("../") &&
+        std::ranges::count(options_.files, path) == 0)
+      kept.second =
+          "# Not kept, since it is outside the project's directory.\n";
+    if (std::ranges::count(project_.texts, kept) == 0)
+      project_.texts.push_back(std::move(kept));
+  }
+
   std::vector<Node> LoadDocuments(const std::string& path, const Scope& scope,
                                   const Node& user) {
     const Node file = ReadText(path, user);
-    if (std::pair text(RelativePath(project_.directory, path), file.text);
-        std::ranges::count(project_.texts, text) == 0)
-      project_.texts.push_back(std::move(text));
+    KeepText(path, file.text);
     std::vector<Node> documents;
     for (const YamlNode& yaml : Parse(file)) {
       Node node = Interpolate(yaml, file, LookupIn(scope.variables));

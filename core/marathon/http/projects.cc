@@ -281,19 +281,29 @@ http::Response PutProject(const Call& call) {
   intent.verify = call.query.Flag("verify", true);
   intent.client_guards_volumes = false;
   intent.project = request.intent;
+  const RequestEdit edit = [&](const EditContext& context) {
+    Admission admission(context);
+    for (const std::string& id : request.removed)
+      admission.draft().RemoveSpec(id);
+    for (const json::Value& item : call.body["services"].items()) {
+      const std::string id = ResolveId(item["id"].AsString(), call.id);
+      RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
+      admission.Admit(spec, id, item);
+    }
+    return std::move(admission).Finish();
+  };
+  if (call.query.Flag("onlyFiles") && !intent.dry_run) {
+    intent.dry_run = true;
+    intent.force.reset();
+    const absl::StatusOr<Admitted> admitted = Admit(call, edit, intent);
+    if (!admitted.ok()) return ErrorResponse(admitted.status());
+    if (!admitted->change.specs.empty())
+      return MessageResponse(409, "These files change services; deploy them");
+    call.engine.projects().OnSameFiles(call.id, request.source);
+    return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
+  }
   return Deploy(
-      call,
-      [&](const EditContext& context) {
-        Admission admission(context);
-        for (const std::string& id : request.removed)
-          admission.draft().RemoveSpec(id);
-        for (const json::Value& item : call.body["services"].items()) {
-          const std::string id = ResolveId(item["id"].AsString(), call.id);
-          RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
-          admission.Admit(spec, id, item);
-        }
-        return std::move(admission).Finish();
-      },
+      call, edit,
       [&](const Submitted& submitted) {
         call.engine.projects().OnDeploy(call.id, *submitted.change,
                                         call.request.principal.value_or(""),

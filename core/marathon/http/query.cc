@@ -17,9 +17,9 @@ absl::Status CheckParameter(const std::string& name, const std::string& value) {
     return absl::InvalidArgumentError(
         absl::StrCat("Unknown parameter '", name, "'; use dryRun=true"));
   }
-  for (const char* flag :
-       {"force", "dryRun", "keep", "keepInstances", "partialUpdate",
-        "replaceVolumes", "scale", "strict", "verify", "wipe"}) {
+  for (const char* flag : {"force", "dryRun", "keep", "keepInstances",
+                           "onlyFiles", "partialUpdate", "replaceVolumes",
+                           "scale", "strict", "verify", "wipe"}) {
     if (name == flag && !absl::EqualsIgnoreCase(value, "true") &&
         !absl::EqualsIgnoreCase(value, "false")) {
       return absl::InvalidArgumentError(

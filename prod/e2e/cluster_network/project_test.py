@@ -129,7 +129,7 @@ class ProjectTest(ProjectCase):
             self.assertIn("report.x-schedule." + key,
                           self.deploy("one", status=1, more=JOB, **bad))
         self.assertIn("job report@shop runs at", self.deploy("one", more=JOB))
-        self.assertRegex(self.mesos("apps"), "/shop/report +Scheduled")
+        self.assertRegex(self.mesos("apps"), "/shop/report +app +Scheduled")
         self.assert_reports("one")
         self.deploy("two", "--commit=5d1f0c9", more=JOB + "# Two.\n")
         self.deploy("bad", status=3, more=JOB, FIRST="false")
@@ -138,6 +138,10 @@ class ProjectTest(ProjectCase):
         self.assertRegex(self.mesos("history shop"), "5d1f0c9 +current")
         self.assertEqual(self.mesos("files"), FILE + JOB + "# Two.\n")
         self.assertEqual(self.mesos("files shop 1"), FILE + JOB)
+        self.assertIn("nothing to change", self.deploy(
+            "two", "--commit=77e2", more=JOB + "# Same.\n"))
+        self.assertRegex(self.mesos("history shop"), " 2 .* 77e2 +current")
+        self.assertEqual(self.mesos("files"), FILE + JOB + "# Same.\n")
         self.assertIn("no version 9", self.mesos("files shop 9", status=1))
         self.mesos("rollback shop")
         self.assert_reports("one")

@@ -217,12 +217,13 @@ VersionFiles FilesOfNewVersion(const Project& project,
 
 // Files that change no service, such as those of a commit that only edits a
 // comment, make no version. They describe the present one as well as its own.
-void AdoptProposedFiles(const Project& project, ProjectVersion& version) {
-  if (!IsProposed(project, version.services)) return;
-  const VersionFiles& source = project.proposed->source;
-  if (source.files.empty() || (source.differs && !version.source.files.empty()))
+void AdoptFiles(const VersionFiles& source, ProjectVersion& version) {
+  const VersionFiles& own = version.source;
+  if (source.files.empty() || (source.differs && !own.files.empty()) ||
+      (source.files == own.files && !own.differs &&
+       (source.commit.empty() || source.commit == own.commit)))
     return;
-  version.bytes += source.Bytes() - version.source.Bytes();
+  version.bytes += source.Bytes() - own.Bytes();
   version.source = source;
   version.is_saved = false;
 }
@@ -376,6 +377,16 @@ void Projects::OnDeploy(const std::string& id, const Change& change,
   due_.try_emplace(id);
 }
 
+void Projects::OnSameFiles(const std::string& id, VersionFiles source) {
+  if (!Get(id).Find(Get(id).current) ||
+      !DeploymentsOf(context_.state, id).empty())
+    return;
+  Project& project = projects_.at(id);
+  AdoptFiles(source, project.versions.at(project.current));
+  DropVersions(id);
+  Save(id);
+}
+
 void Projects::OnStop(const std::string& id, const Change& change) {
   for (const auto& [service, entry] : change.specs)
     projects_[id].stopped[service] = entry.before->instances;
@@ -448,7 +459,8 @@ void Projects::Settle(const std::string& id, bool interrupted) {
                           known->services)
             .empty()) {
       project.current = number;
-      AdoptProposedFiles(project, project.versions.at(number));
+      if (IsProposed(project, known->services))
+        AdoptFiles(project.proposed->source, project.versions.at(number));
       if (!interrupted && !HasUnfinished(project, known->services))
         ConfirmVersion(context_.state, project.versions.at(number));
       return;

@@ -52,6 +52,9 @@ class Projects {
   void OnRequest(const Change& change, const std::string& user);
   void OnDeploy(const std::string& id, const Change& change,
                 const std::string& user, VersionFiles source);
+  // The files define the services as they are. It does nothing while one of
+  // them is being deployed.
+  void OnSameFiles(const std::string& id, VersionFiles source);
   void OnStop(const std::string& id, const Change& change);
   void OnRollback(const std::string& id, int64_t version);
 
