@@ -33,6 +33,7 @@ TEST(Terminal, LinesFitAndCommandsStayWhole) {
             "  mesos join --token=abc host1\n");
   EXPECT_EQ(FitToColumns("a@sha256:" + std::string(64, 'f') + " b", 32),
             "a@sha256:ffffffffffff b\n");
+  EXPECT_EQ(FitToColumns(R"({"a":1,"b":2})", 8), "{\"a\":1,\n    \"b\":2}\n");
   EXPECT_EQ(ShortImageName("host:5000/shop/web:3@sha256:ff"), "web:3");
 }
 

@@ -11,7 +11,7 @@
 namespace quorate::cli {
 namespace {
 
-constexpr absl::string_view kDigestPrefix = "@sha256:";
+constexpr absl::string_view kDigestPrefix = "sha256:";
 constexpr size_t kDigestDigits = 64;
 constexpr size_t kShownDigits = 12;
 constexpr size_t kMinLastCellColumns = 24;
@@ -19,21 +19,28 @@ constexpr size_t kContinuationIndent = 4;
 
 void ShortenDigests(std::string& line, size_t from) {
   while ((from = line.find(kDigestPrefix.data(), from)) != line.npos) {
+    // A fingerprint has to be compared whole.
+    const bool is_of_image =
+        from > 0 && (line[from - 1] == '@' ||
+                     absl::EndsWith(line.substr(0, from), "digest="));
     from += kDigestPrefix.size();
-    if (std::min(line.find_first_not_of("0123456789abcdef", from),
+    if (is_of_image &&
+        std::min(line.find_first_not_of("0123456789abcdef", from),
                  line.size()) == from + kDigestDigits)
       line.erase(from + kShownDigits, kDigestDigits - kShownDigits);
   }
 }
 
-// The last blank within `room` that is not in quotes, or else the first beyond.
+// The last blank or end of a JSON member within `room` that is not in single
+// quotes, or else the first beyond.
 size_t FindLineBreak(absl::string_view rest, size_t room) {
   size_t found = rest.npos;
   for (size_t i = rest.find_first_not_of(' '); i < rest.size(); ++i) {
     if (rest[i] == '\'' && (i == 0 || rest[i - 1] == ' ') &&
         rest.find('\'', i + 1) != rest.npos)
       i = rest.find('\'', i + 1);
-    if (rest[i] != ' ') continue;
+    const bool follows_member = i > 0 && rest[i - 1] == ',' && rest[i] == '"';
+    if (rest[i] != ' ' && !follows_member) continue;
     if (i <= room || found == rest.npos) found = i;
     if (i >= room) break;
   }

@@ -34,6 +34,15 @@ int64_t WholeUnixSeconds(io::Clock& clock) {
   return static_cast<int64_t>(io::ToUnixSeconds(clock.WallNow()));
 }
 
+// No master allocates the share of an executor that the agent has generated.
+Resources ReservedBy(const Executor& executor) {
+  Resources reserved = executor.Used();
+  if (!executor.generated) return reserved;
+  const auto own = Resources::FromProto(executor.info.resources());
+  if (own.ok()) reserved -= *own;
+  return reserved;
+}
+
 void PutReserved(const Resources& reserved, auto& values) {
   values[Usage::kCpusReserved] = reserved.Scalar("cpus");
   values[Usage::kMemoryReserved] = reserved.Scalar("mem") * kMebibyte;
@@ -81,7 +90,7 @@ UsageMeter::Reading UsageMeter::Read(
     values[Usage::kDisk] = static_cast<double>(statistics.disk_used_bytes());
   if (host_.system != nullptr && executor.pid > 0)
     PutTraffic(host_.system->ContainerTraffic(executor.pid), values);
-  PutReserved(executor.Used(), values);
+  PutReserved(ReservedBy(executor), values);
   return reading;
 }
 
@@ -89,11 +98,14 @@ UsageMeter::Reading UsageMeter::ReadHost() const {
   Reading reading = NewReading();
   auto& values = reading.values;
   values[Usage::kInstances] = 0;
+  Resources reserved;
   for (const auto& [id, framework] : workload_().frameworks()) {
-    for (const auto& [executor_id, executor] : framework->executors)
+    for (const auto& [executor_id, executor] : framework->executors) {
       values[Usage::kInstances] += executor->HasLiveTasks() ? 1 : 0;
+      reserved += ReservedBy(*executor);
+    }
   }
-  PutReserved(workload_().Used(), values);
+  PutReserved(reserved, values);
   if (disk_) values[Usage::kDisk] = static_cast<double>(disk_->used);
   if (const auto used = host_.system ? host_.system->Used() : std::nullopt) {
     values[Usage::kCpus] = used->cpu_seconds;

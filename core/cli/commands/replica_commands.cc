@@ -114,6 +114,15 @@ void RestartReplica(Session& session, const Replica& replica,
     session.Fail(Printable(absl::StrCat(other.name, " is ", other.state,
                                         "; wait for it, or add --force")));
   }
+  // Marathon refuses a restart after which the service could not start again.
+  const auto plan = session.Check(session.AskMarathon<client::DryRun>(
+      {.method = "POST",
+       .target = absl::StrCat("/v2/apps", client::IdPath(replica.service),
+                              "/restart?dryRun=true",
+                              options.force ? "&force=true" : "")}));
+  if (!plan.locked_by.empty() && !options.force)
+    session.Fail(Printable(replica.service) +
+                 " is being deployed; wait for that, or add --force");
   const std::string line = Printable(
       absl::StrCat(replica.name, replica.primary ? ", the primary," : "",
                    options.dry_run ? " would restart" : " restarts"));

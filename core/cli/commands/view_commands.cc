@@ -18,6 +18,7 @@
 #include "core/cli/job_views.h"
 #include "core/cli/table.h"
 #include "core/cli/why/why_view.h"
+#include "core/cli/workloads/event_views.h"
 #include "core/cli/workloads/history.h"
 #include "core/cli/workloads/task_selection.h"
 #include "core/cli/workloads/workload_views.h"
@@ -101,6 +102,26 @@ void ExplainWorkload(Session& session, const Workload& workload) {
       WhyJobLines(workload,
                   client::As<client::Job>(FetchDefinition(session, workload)),
                   runs));
+}
+
+// Replaces the ids in the first column of a table of tasks by their short
+// names.
+std::vector<std::string> WithShortTaskNames(std::vector<std::string> table) {
+  const size_t old_width = table.front().find("HOST");
+  std::vector<std::string> names;
+  size_t width = 0;
+  for (const std::string& row : table) {
+    const std::string id = row.substr(0, row.find(' '));
+    const std::string container = OriginOf(id).container;
+    names.push_back(ShortTaskName(id) + (container.empty() ? "" : "/") +
+                    container);
+    width = std::max(width, names.back().size() + 2);
+  }
+  for (size_t i = 0; i < table.size(); ++i) {
+    names[i].resize(width, ' ');
+    table[i].replace(0, old_width, names[i]);
+  }
+  return table;
 }
 
 // The NAME of a command that takes one, and that only reads.
@@ -205,14 +226,16 @@ void ShowWorkload(Session& session) {
           ? WhyJobLines(workload, client::As<client::Job>(definition), runs)
           : AppStateLines(session, workload);
   AppendBlock(DefinitionLines(definition), lines);
-  AppendBlock(
+  std::vector<std::string> table =
       workload.is_job()
           ? RunLines(runs)
           : InstanceLines(
                 tasks,
                 workload.app().canary.value_or(client::Canary()).task_ids,
-                workload.app().suspected_task_ids),
-      lines);
+                workload.app().suspected_task_ids);
+  if (!workload.is_job() && session.ShowsToPerson())
+    table = WithShortTaskNames(std::move(table));
+  AppendBlock(table, lines);
   if (!workload.is_job() && !session.json()) {
     const std::vector<std::string> volumes =
         VolumeLinesOf(session, workload.id);
