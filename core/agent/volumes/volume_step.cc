@@ -1,11 +1,13 @@
 #include "core/agent/volumes/volume_step.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/launch_steps/annotate.h"
@@ -202,7 +204,6 @@ class MountMaker {
 absl::Status CheckMountPoints(io::Disk& disk,
                               const std::vector<std::string>& paths) {
   constexpr size_t kChunkBytes = 64 << 10;
-  if (paths.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto file,
                    disk.Open("/proc/self/mountinfo", io::Disk::Mode::kRead));
   std::string text;
@@ -245,18 +246,41 @@ VolumeStep::VolumeStep(io::Environment& environment,
                        const std::string& runtime_dir,
                        std::unique_ptr<io::Volumes> volumes,
                        std::string work_dir)
-    : secrets_dir_(runtime_dir + "/secret-volumes"),
+    : clock_(environment.clock()),
+      secrets_dir_(runtime_dir + "/secret-volumes"),
       files_dir_((work_dir.empty() ? runtime_dir : work_dir) +
                  kUploadsDirectory),
       work_dir_(std::move(work_dir)),
       volumes_(std::move(volumes)),
-      queue_(environment, "volumes") {}
+      queue_(environment, "volumes"),
+      shared_paths_queue_(environment, "shared paths") {}
 
 absl::Status VolumeStep::Check(const ContainerConfig& config) const {
   return PlanVolumes(config).status();
 }
 
 void VolumeStep::Prepare(Launch& launch, Done done) {
+  constexpr io::Duration kPatience = std::chrono::seconds(30);
+  const auto parameters = ParseDockerParameters(launch.config.container);
+  if (!parameters.ok() || parameters->mount_points.empty())
+    return MakeMounts(launch, std::move(done));
+  const std::vector<std::string>& paths = parameters->mount_points;
+  const auto finish = [this, &launch, id = launch.config.id,
+                       done = std::move(done)](const absl::Status& status) {
+    const auto deadline = deadlines_.extract(id);  // It may own this callback.
+    if (deadline) status.ok() ? MakeMounts(launch, done) : done(status);
+  };
+  deadlines_[launch.config.id] = clock_.RunAfter(kPatience, [finish, paths] {
+    finish(launch_spec::UnfitHostError(
+        absl::StrCat("the storage at ", absl::StrJoin(paths, " or "),
+                     " does not answer; check its server")));
+  });
+  shared_paths_queue_.Run(
+      [paths](io::Disk& disk) { return CheckMountPoints(disk, paths); },
+      finish);
+}
+
+void VolumeStep::MakeMounts(Launch& launch, Done done) {
   using Mounts = absl::StatusOr<std::vector<io::Mount>>;
   auto plans = PlanVolumes(launch.config);
   if (!plans.ok() || plans->empty()) return done(plans.status());
@@ -273,11 +297,7 @@ void VolumeStep::Prepare(Launch& launch, Done done) {
       .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
       .archives = std::exchange(launch.archives, {})};
   queue_.Run(
-      [this, owner, plans = *std::move(plans),
-       // PlanVolumes has checked the parameters.
-       shared = ParseDockerParameters(launch.config.container)->mount_points](
-          io::Disk& disk) -> Mounts {
-        RETURN_IF_ERROR(CheckMountPoints(disk, shared));
+      [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);
         std::vector<io::Mount> mounts;
         for (const VolumePlan& plan : plans) {

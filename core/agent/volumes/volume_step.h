@@ -4,6 +4,7 @@
 #ifndef QUORATE_CORE_AGENT_VOLUMES_VOLUME_STEP_H_
 #define QUORATE_CORE_AGENT_VOLUMES_VOLUME_STEP_H_
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -31,12 +32,18 @@ class VolumeStep final : public LaunchStep {
   void Recover(const std::vector<Launch*>& live, Done done) override;
 
  private:
+  void MakeMounts(Launch& launch, Done done);
+
+  io::Clock& clock_;
   const std::string secrets_dir_;
   // For uploaded files. The runtime directory may not allow programs.
   const std::string files_dir_;
   const std::string work_dir_;
   const std::unique_ptr<io::Volumes> volumes_;
+  std::map<std::string, io::Timer> deadlines_;  // Of checks, by container.
   DiskQueue queue_;
+  // A file server that is down must not block the launches that do not need it.
+  DiskQueue shared_paths_queue_;
 };
 
 }  // namespace quorate::agent

@@ -1,9 +1,11 @@
 #include "core/cli/compose/local_mounts.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/compose/names.h"
 #include "core/marathon/spec/id.h"
@@ -14,6 +16,16 @@ namespace {
 // Whether its owner may read or run what others may not.
 bool IsPrivateEntry(const Files::Access& entry) {
   return (entry.mode >> 6 & 05 & ~entry.mode) != 0;
+}
+
+// Whether its owner only tells who has checked the project out.
+bool IsOfCheckout(const Context& context, const Files::Access& entry) {
+  const Project& project = context.project;
+  return std::ranges::any_of(project.texts, [&](const auto& file) {
+    const std::vector<Files::Access> own =
+        context.files.AccessOf(AbsolutePath(project.directory, file.first));
+    return !own.empty() && own[0].uid == entry.uid && own[0].gid == entry.gid;
+  });
 }
 
 }  // namespace
@@ -39,15 +51,22 @@ std::map<std::string, bool> DecidedImports(const Context& context) {
   return decided;
 }
 
-Mount::FileAccess AccessOfUpload(const Context& context, const Field& mount,
-                                 bool is_writable_file) {
+Mount::FileAccess AccessOfUpload(const Context& context, const Field& service,
+                                 const Field& mount, bool is_writable_file) {
   const std::vector<Files::Access> entries =
       context.files.AccessOf(mount["source"].Text());
   Mount::FileAccess access;
   std::set<std::pair<uint32_t, uint32_t>> owners;
   for (const Files::Access& entry : entries) {
-    if (is_writable_file || IsPrivateEntry(entry))
+    uint32_t user = 0;
+    if (IsPrivateEntry(entry) ||
+        (is_writable_file && !IsOfCheckout(context, entry))) {
       owners.emplace(entry.uid, entry.gid);
+    } else if (is_writable_file) {
+      const bool is_number =
+          absl::SimpleAtoi(Cut(service["user"].Text(), ":").first, &user);
+      owners.emplace(is_number ? user : 0, 0);
+    }
   }
   if (owners.empty()) return access;
   // Root can read the files of any owner.

@@ -19,8 +19,8 @@ std::map<std::string, bool> DecidedImports(const Context& context);
 // The owner and the mode that let a process use an upload as it could use a
 // bind mount. They are empty where they do not matter, so that the checkouts of
 // all users give the same definition.
-Mount::FileAccess AccessOfUpload(const Context& context, const Field& mount,
-                                 bool is_writable_file);
+Mount::FileAccess AccessOfUpload(const Context& context, const Field& service,
+                                 const Field& mount, bool is_writable_file);
 
 // The shared path of the cluster in which `path` lies, or "".
 std::string SharedPathAround(const Context& context, const std::string& path);

@@ -186,6 +186,10 @@ class MountTranslator {
       return entry["name"].Refuse(
           "cannot have {{.Task.Slot}} with external or driver_opts; remove "
           "those");
+    if (NamesSlot(name) && mount["volume"]["subpath"].present())
+      return mount["volume"]["subpath"].Refuse(
+          "would be missing in the new volume of each replica; mount the whole "
+          "volume");
     if (!options.Members().empty()) {
       if (absl::StrContains(options["o"].Text(), "bind")) {
         read_only_ |=
@@ -472,6 +476,13 @@ class MountTranslator {
     }
   }
 
+  // An empty file was made in order to be filled.
+  bool LooksLikeData(const std::string& file) const {
+    return IsOneOf(file.substr(file.rfind('.') + 1),
+                   {"db", "sqlite", "sqlite3"}) ||
+           context_.files.Read(file).value_or("unread").empty();
+  }
+
   // Writing to a directory fails, rather than succeed and be lost, unless mount
   // points must be made in it. Entry points often change the owner or the mode
   // of a single file, and Marathon reports a change of its content.
@@ -488,6 +499,11 @@ class MountTranslator {
                          IsWithin(next->first, target);
     const bool is_in_doubt = !read_only_ && !is_writable_file &&
                              !imports_.contains(mount["source"].Text());
+    if (is_writable_file && !imports_.contains(mount["source"].Text()) &&
+        LooksLikeData(mount["source"].Text()))
+      mount.Warn(shown +
+                 " is uploaded, and changes to it end with each instance; keep "
+                 "them with 'x-import: true', or add ':ro'");
     if (is_in_doubt) {
       mount.Warn(absl::StrCat(
           shown,
@@ -506,8 +522,9 @@ class MountTranslator {
     }
     app_.mounts.push_back(
         {target, !is_copy && !is_writable_file,
-         Mount::Upload{UploadKind::kLocalPath, mount["source"].Text(),
-                       AccessOfUpload(context_, mount, is_writable_file)}});
+         Mount::Upload{
+             UploadKind::kLocalPath, mount["source"].Text(),
+             AccessOfUpload(context_, service_, mount, is_writable_file)}});
   }
 
   void AddHostPath(const Field& mount, const std::string& path) {

@@ -107,7 +107,7 @@ TEST_F(ComposeTest, AnUnresolvedServiceThatRunsUnguardedStaysSo) {
 }
 
 TEST_F(ComposeTest, AnUploadKeepsItsOwnerWhereThatMatters) {
-  files_["/shop/key"] = files_["/shop/dir/key"] = "";
+  files_["/shop/key"] = files_["/shop/dir/key"] = "text";
   const auto file = [this](const char* mount) {
     EXPECT_EQ(Web(absl::StrCat("volumes: ['", mount, "']")), "");
     return At("web.files.0");
@@ -118,6 +118,14 @@ TEST_F(ComposeTest, AnUploadKeepsItsOwnerWhereThatMatters) {
       file("./key:/k"),
       "{containerPath:/k,gid:50,source:/shop/key,uid:1000,writable:true}");
   EXPECT_EQ(warnings_, "");
+  files_.access["/shop/compose.yaml"] = files_.access["/shop/key"];
+  EXPECT_EQ(file("./key:/k"),
+            "{containerPath:/k,source:/shop/key,writable:true}");
+  ASSERT_EQ(Web("volumes: ['./key:/k'], user: '7:8'"), "");
+  EXPECT_EQ(At("web.files.0.uid"), "7");
+  files_["/shop/app.db"] = "rows";
+  file("./app.db:/d");
+  EXPECT_HAS(warnings_, "x-import: true");
   files_.access["/shop/key"] = {{0666, 0, 0}};
   EXPECT_HAS(file("./key:/k"), "mode:0666");
   for (const uint32_t mode : {0600, 0640, 0744}) {

@@ -22,6 +22,42 @@ from prod.local import http_client
 PROJECTS = pathlib.Path(__file__).with_name("projects")
 FIRST, SECOND = "10.0.0.1", "10.0.0.2"
 SHARED = "/mnt/shared"
+# The service `mail` calls `web` from another host in its first instant.
+ORDINARY = f"""
+x-common: &common {{image: "{founded.BUSYBOX}", init: true}}
+services:
+  web:
+    <<: *common
+    command: httpd -f -v -h /
+    user: "1000"
+    ports: ["8080:80"]
+    volumes: ["./key:/key:ro"]
+    extra_hosts: ["host.test:host-gateway"]
+    deploy: {{placement: {{constraints: [node.hostname == host1]}}}}
+  files:
+    <<: *common
+    command: >
+      sh -ec 'chmod 400 /cookie; echo written > /all/part; httpd -f -h /'
+    ports: ["9090:80"]
+    volumes: ["./cookie:/cookie", "data:/all"]
+    deploy: {{placement: {{constraints: [node.hostname == host2]}}}}
+  mail:
+    <<: *common
+    command: sh -c 'wget web/key; cat'
+    stdin_open: true
+    hostname: mail
+    domainname: example.test
+    depends_on: [files, web]
+    volumes:
+      - {{type: volume, source: data, target: /part, read_only: true,
+         volume: {{subpath: part}}}}
+  many:
+    <<: *common
+    command: sleep 9999
+    deploy: {{replicas: 3, endpoint_mode: dnsrr}}
+volumes:
+  data:
+"""
 eventually = support.eventually
 
 
@@ -232,6 +268,31 @@ class HostsTest(unittest.TestCase):
             "deploy .", status=1))
         for project in one, two:
             project("down")
+
+    def test_an_ordinary_file_needs_no_change(self):
+        founded.write(HOSTS[0], {
+            "plain/compose.yaml": ORDINARY, "plain/key": "private",
+            "plain/cookie": "shared"})
+        HOSTS[0].run("cd plain; chown 1000 key; chmod 600 key")
+        project = mesos.but(cwd="plain")
+        founded.ask(HOSTS[0], 8080, "/v2/apps")
+        self.assertEqual(re.findall("warning.*", project("deploy .")), [
+            "warning: /plain/web takes port 8080 from Marathon, which moves to "
+            "5080; change your own scripts and firewall rules that name its "
+            "port"])
+        self.assertEqual(get(8080, "/key"), "private")
+        self.assertEqual(get(9090, "/cookie"), "shared")
+        self.assertIn("haproxy", HOSTS[0].run("curl -f 127.0.0.1:5090/metrics"))
+        address = re.search(r"Name:.*\s+Address: (\S+)",
+                            project("exec web nslookup -type=a mail"))[1]
+        self.assertIn(f"{address}]:", project("logs web"))
+        self.assertEqual(
+            project("exec mail sh -c", "hostname -f; cat /part; "
+                    "nslookup -type=a many | grep -c ^Name").split(),
+            ["mail.example.test", "written", "3"])
+        self.assertEqual(
+            project("exec web wget -qO- host.test:8080/key"), "private")
+        project("down")
 
     def test_a_shared_path_is_used_only_where_it_is_mounted(self):
         mesos("settings set marathon.shared_paths=" + SHARED)
