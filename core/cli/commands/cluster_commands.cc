@@ -297,11 +297,14 @@ void Reinitialize(Session& session) {
   if (reply.code() != 0) session.Fail(reply.message());
   const uint32_t generation =
       reply.has_status() ? reply.status().generation() : wanted.generation();
-  session.Print(
-      session.json()
-          ? absl::StrCat(R"({"generation":)", generation, "}")
-          : "The cluster has an empty log. The other masters and the agents "
-            "join within seconds; see 'mesos status'.");
+  if (session.json()) {
+    return session.Print(absl::StrCat(R"({"generation":)", generation, "}"));
+  }
+  session.Print(generation == wanted.generation()
+                    ? "The cluster has an empty log. The other masters and the "
+                      "agents join within seconds; see 'mesos status'."
+                    : "The masters had already begun a new log, so nothing was "
+                      "changed; see 'mesos status'.");
 }
 
 }  // namespace quorate::cli::commands
