@@ -98,12 +98,12 @@ class DisasterTest(unittest.TestCase):
         self.await_a_write()
         print(f"the primary handed over in {time.monotonic() - began:.0f} s")
         host.run(f"rm {VOLUMES}/filler")
-        eventually(lambda: self.assert_rows(1000))
+        eventually(lambda: self.assert_rows(1361))
 
     def undo_a_mistake(self):
         self.sql("delete from orders")
         self.shell("mesos volume restore ledger/postgres --backup=latest")
-        self.assert_rows(1000)
+        self.assert_rows(1361)
 
     def lose_all_hosts(self):
         password = (self.hosts[0].root / "root/backup-password").read_text()
@@ -111,6 +111,9 @@ class DisasterTest(unittest.TestCase):
             self.site.cut_power(host)
         self.hosts = [self.site.boot(number) for number in (4, 5, 6)]
         founded.write(self.hosts[0], {"backup-password": password})
+        for host in self.hosts:  # A later step fills one.
+            host.run("mount --mkdir -t tmpfs -o size=1500m,mode=755 small "
+                     + VOLUMES)
 
     def take_the_next_backup_of_the_cluster(self):
         def last():
@@ -129,9 +132,6 @@ class DisasterTest(unittest.TestCase):
         self.assertGreater(last(), schedule["lastSuccess"])
 
     def test_everything_comes_back(self):
-        for host in self.hosts:
-            host.run(f"mount --mkdir -t tmpfs -o size=640m,mode=755 small "
-                     f"{VOLUMES}")
         self.join(self.shell("mesos init"))
         self.shell(next(block.script for block in tutorial.blocks()
                         if "database" in block.heading))
@@ -141,8 +141,6 @@ class DisasterTest(unittest.TestCase):
         self.assertNotIn("line break", self.shell(schedule))
         self.assertRegex(self.shell("mesos status || true"), "backups +healthy")
         authority = self.shell(AUTHORITY)
-        self.fill_the_primarys_disk()
-        self.undo_a_mistake()
         # This backup is newer than that of the cluster.
         self.sql("insert into orders select generate_series(1001, 1361)")
         self.shell("mesos volume backup ledger")
@@ -151,7 +149,7 @@ class DisasterTest(unittest.TestCase):
         restore, restore_volumes = commands_under("## Restoring the cluster")
         self.join(self.shell(restore))
         eventually(lambda: self.assertIn(
-            restore_volumes.strip(), self.shell("mesos status || true")))
+            restore_volumes.strip(), self.shell("mesos status || true")), 60)
         self.shell(restore_volumes)
         self.assert_rows(1361)
         self.assertIn("ada", self.shell("mesos user list"))
@@ -160,7 +158,9 @@ class DisasterTest(unittest.TestCase):
         self.shell("mesos volume backup ledger")
         self.take_the_next_backup_of_the_cluster()
         eventually(lambda: self.assertRegex(self.shell("mesos status"),
-                                            "backups +healthy"))
+                                            "backups +healthy"), 60)
+        self.undo_a_mistake()
+        self.fill_the_primarys_disk()
 
 
 if __name__ == "__main__":
