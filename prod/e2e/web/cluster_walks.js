@@ -177,7 +177,7 @@ export const clusterWalks = {
     await see(/\d\s(KiB|MiB)/, row(/db \w+ on host2/));
     await see("without a limit");
     await see(/[1-9][\d.]*\s(KiB|MiB) used/, card("Memory in use"));
-    await see("320 MiB reserved", card("Memory in use"));
+    await see("480 MiB reserved", card("Memory in use"));
     await press("Week");
     await shoot("project usage");
     await visit("apps/shop/db");
@@ -270,14 +270,15 @@ export const clusterWalks = {
   },
 
   /** Leaves the page at the plan. */
-  async planProject({ name, fields, expected }) {
+  async planProject({ project, fields, expected }) {
     await visit("projects");
     await follow("New project");
     if (fields["Compose file"]) await press("Compose file");
-    for (const [label, text] of Object.entries({ Name: name, ...fields })) await fill(label, text);
+    for (const [label, text] of Object.entries({ Name: project, ...fields }))
+      await fill(label, text);
     await press("Show the plan");
     await see(expected);
-    await shoot(`new project ${name} ${expected}`);
+    await shoot(`new project ${project} ${expected}`);
   },
 
   async deployPlan() {

@@ -116,7 +116,7 @@ def answers(path="/"):
 class ProjectTest(fixture.WalkTest):
     @classmethod
     def setUpClass(cls):
-        cls.site = cls.enterClassContext(founded.Site())
+        cls.site = cls.enterClassContext(founded.Site(founded.layers("builds")))
         for name in "web", "api", "cache", "db":
             cls.site.registry.push("shop-" + name, [registry.busybox_layer()])
         # A repository must not be on the disk of its volume.
@@ -173,10 +173,10 @@ class ProjectTest(fixture.WalkTest):
 
     def paste_a_project(self):
         fields = {"Compose file": "services: [<b>", "Variables": ""}
-        self.walk("planProject", name="pasted", fields=fields,
+        self.walk("planProject", project="pasted", fields=fields,
                   expected="Failed")
         fields = {"Compose file": PASTED, "Variables": "TEXT=hi\nPORT=8004"}
-        self.walk("planProject", name="pasted", fields=fields,
+        self.walk("planProject", project="pasted", fields=fields,
                   expected="Planned")
         self.assertNotEqual(page_at(8004).status, 200)
         self.walk("deployPlan")
@@ -197,7 +197,7 @@ class ProjectTest(fixture.WalkTest):
         self.addCleanup(server.terminate)
         fields = {"Repository": f"git://{hosts.OPERATOR_IP}/site",
                   "Variables": "TEXT=from-git\nPORT=8005"}
-        self.walk("planProject", name="followed", fields=fields,
+        self.walk("planProject", project="followed", fields=fields,
                   expected="Planned")
         self.walk("deployPlan")
         self.walk("stopFollowing")

@@ -28,7 +28,7 @@ export const logLines = () => main.locator(".merged > div > span:last-child").al
 export async function runInTerminal(line, output) {
   await press("Terminal");
   await press("Open");
-  const screen = main.getByRole("group", { name: "Terminal" });
+  const screen = main.getByRole("group", { name: "Terminal" }).locator(".xterm-rows");
   await see(/[#$]/, screen);
   await page.keyboard.type(`${line}\n`);
   await see(output, screen);

@@ -41,9 +41,9 @@ function sum(all: (Measures | undefined)[], key: string): number | undefined {
 }
 
 /** The samples of each time in Unix seconds. A time without samples leaves a gap. */
-function timeline(past: UsageReport[], present: UsageReport[], span: number) {
+function timeline(past: UsageReport[], present: UsageReport[]) {
   const now = Date.now() / 1000;
-  const points = new Map<number, (Measures | undefined)[]>([[now - span, []]]);
+  const points = new Map<number, (Measures | undefined)[]>();
   for (const sample of past.flatMap(({ history }) => history ?? [])) {
     const [time, end] = [sample.time / 1000, sample.time / 1000 + sample.seconds];
     points.set(time, [...(points.get(time) ?? []), sample]);
@@ -61,7 +61,7 @@ export function RealUsage({ sources }: { sources: string[] | undefined }) {
   const present = useEach<UsageReport>(urls("0"), NOW_MS);
   const past = useEach<UsageReport>(urls(span), HISTORY_MS);
   const reports = present.data ?? [];
-  const points = timeline(past.data ?? [], reports, Number(span));
+  const points = timeline(past.data ?? [], reports);
   const { total: totals, load } = reports[0] ?? {};
   const isOld = reports.some(({ now }) => !now);
   const cards = CHARTS.map(([title, key, lineKey, lineName, text]) => {
