@@ -91,7 +91,10 @@ absl::Status Check(const Approver& approver, const Needs& needs) {
         "Not authorized: the ACL '", ActionName(action), "' does not allow ",
         principal ? "principal " + QuotedName(*principal)
                   : "an anonymous caller",
-        object ? " to use " + QuotedName(*object) : ""));
+        object ? " to use " + QuotedName(*object) : "",
+        action == Action::kManageTokens && object == kEveryObject
+            ? "; this needs an administrator of the whole cluster"
+            : ""));
   }
   return absl::OkStatus();
 }

@@ -369,6 +369,7 @@ SCENARIO(Replicas, TheStatusNamesTheCommandThatUndoesTheLossOfAll) {
   EXPECT_NOW(Says(status, "mesos volume restore --lost"));
   EXPECT_NOW(Says(status, site.BackupIds("/ledger/db").at(0).c_str()));
   EXPECT_NOW(!Says(status, "mesos replace"));
+  EXPECT_NOW(!Says(status, "NoCorrespondingReservationFound"));
   EXPECT_NOW(Says(db.Run("replace ledger/db-1"), "volume restore /ledger/db "));
   EXPECT_NOW(Says(db.Run("volume restore --lost"), "--host_is_off"));
   REQUIRE_NOW(db.Restore("--lost --host_is_off").status.ok());

@@ -36,11 +36,15 @@ int64_t WholeSeconds(io::Duration time) {
   return std::chrono::ceil<std::chrono::seconds>(time).count();
 }
 
-std::string OfferReasons(const OfferStatistics& offers) {
+std::string OfferReasons(const OfferStatistics& offers, bool speaks_of_hosts) {
   std::array<int, kRejections> agents = {};
   for (const auto& [agent_id, offer] : offers.last_unused) {
     for (size_t i = 0; i < kRejections; ++i) agents[i] += offer.reasons[i];
   }
+  // VolumeReason says that in the user's terms.
+  if (speaks_of_hosts)
+    agents[static_cast<size_t>(Rejection::kNoCorrespondingReservationFound)] =
+        0;
   std::vector<std::string> parts;
   for (size_t i = 0; i < kRejections; ++i) {
     if (agents[i] == 0) continue;
@@ -65,8 +69,8 @@ std::string QueueReason(const State& state, const Workload& workload,
   }
   std::string lack = MissingPortsText(state, spec);
   if (lack.empty()) lack = workload.queue->lack_of_room;
-  std::string refusals = OfferReasons(workload.queue->offers);
   const bool speaks_of_hosts = PoliciesOf(spec).uses_compose_terms;
+  std::string refusals = OfferReasons(workload.queue->offers, speaks_of_hosts);
   if (refusals.empty() && !speaks_of_hosts) refusals = "none has arrived";
   return StrCat(subject, " waiting for ", speaks_of_hosts ? "a host" : "offers",
                 refusals.empty() ? "" : StrCat(" (", refusals, ")"),
@@ -276,7 +280,9 @@ std::string WaitReason(const State& state, const Workload& workload,
     parts.push_back(StrCat(InstancesAre(count), " stopping"));
   }
   const auto& failure = workload.last_failure;
+  // The removal of a host explains no wait.
   if (!parts.empty() && failure && workload.active &&
+      !failure->message.ends_with("gone by operator") &&
       failure->version >= workload.active->version) {
     parts.push_back(StrCat("last failure: ", TaskStateName(failure->condition),
                            ": ", failure->message));

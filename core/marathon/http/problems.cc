@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/haproxy/problems.h"
@@ -334,8 +335,14 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
          "see 'mesos volume list'"});
   }
   for (const client::VolumeRecord& each : volumes->volumes) {
-    const std::optional<problems::Problem> problem =
-        problems::ProblemOfVolume(each);
+    std::optional<problems::Problem> problem = problems::ProblemOfVolume(each);
+    // The masters no longer know the name of a host that has left.
+    if (const auto copy = call.state().volume_copies.find(each.copy_id);
+        problem && copy != call.state().volume_copies.end()) {
+      absl::StrReplaceAll({{" on " + each.host + ",",
+                            " on " + copy->second.agent->name() + ","}},
+                          &problem->summary);
+    }
     if (problem && problems::NeedsAttention(each)) out.push_back(*problem);
     if (each.host_silent || (!each.used_bytes && tenure < kMeasuringTime))
       findings.silent.insert(problems::DiskReporter(each));

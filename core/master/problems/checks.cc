@@ -119,8 +119,7 @@ void AddConditions(Context& context, const Agent& agent, ProblemList& out) {
                      " is full: ", agent.full_disk->shortage()),
         "make space; 'mesos agents' names the task that uses the most"));
     out.back().severity = kCritical;
-  }
-  if (agent.condition.has_filling_disk()) {
+  } else if (agent.condition.has_filling_disk()) {
     const std::string name = NameOfAgent(context, agent);
     out.push_back(
         AboutHost("disk_filling", name,

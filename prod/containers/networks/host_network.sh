@@ -50,7 +50,9 @@ await() {
     sleep 0.05
   done
   stop "$daemon"
-  fail "$daemon did not start: $(tail -n 3 "$state/$daemon.log")"
+  # The lines of wireguard-go's banner begin with a part of its frame.
+  fail "$daemon did not start:" \
+    "$(LC_ALL=C grep '^[ -~]' "$state/$daemon.log" | tail -n 3)"
 }
 
 has_link() { ip link show dev "$1" >/dev/null 2>&1; }
