@@ -135,7 +135,7 @@ json::Value FollowerApp(const Call& call, const SourceRecord& source) {
         .Put("cpus", options.build_cpus)
         .Put("mem", options.build_mem);
     out.Key("container").Raw(R"({"type": "MESOS"})");
-    out.PutEach("networks", std::vector{id},
+    out.PutEach("networks", std::vector{call.id + "/_follower"},
                 [](const std::string& name, ObjectWriter& network) {
                   network.Put("name", name);
                 });

@@ -23,10 +23,19 @@ COMPOSE = """services:
     deploy:
       labels: {QUORATE_DEPLOY_MIN_UPTIME_SECONDS: 1}
 """
+# A test host's root is an overlay, which cannot hold another.
+BUILDER = "CONTAINERS_STORAGE_CONF=/root/storage.conf BUILDAH_ISOLATION=chroot"
+STORAGE = """[storage]
+driver = "vfs"
+graphroot = "/root/storage"
+runroot = "/run/storage"
+"""
 LIMIT = "cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/*.limit_in_bytes"
 
 
 class BuildsTest(unittest.TestCase):
+    MASTERS = 3
+
     def test_builds(self):
         for step in (self.found,
                      self.build_without_a_registry,
@@ -44,7 +53,8 @@ class BuildsTest(unittest.TestCase):
                   file=sys.stderr)
 
     def run_as(self, team, script):
-        return founded.run(self.host, f"export MESOS_PROFILE={team}\n{script}")
+        return founded.run(
+            self.host, f"export MESOS_PROFILE={team} {BUILDER}\n{script}")
 
     def refused(self, team, script):
         with self.assertRaises(machine.CommandError) as caught:
@@ -72,20 +82,24 @@ class BuildsTest(unittest.TestCase):
 
     def found(self):
         self.site = self.enterContext(founded.Site(founded.layers("builds")))
-        self.hosts = self.site.found(masters=3)
-        self.host = self.hosts[1]
+        self.hosts = self.site.found(masters=self.MASTERS)
+        self.host = self.hosts[-1]
+        self.ip = self.site.ip(self.host)
         for team in "shop", "blog":
             founded.run(self.host, f"""
                 mesos team add {team}
                 echo a-long-password |
-                  mesos user add {team} --team={team} --password_stdin
-                echo a-long-password |
-                  mesos login 10.0.0.2 --user={team} --profile={team} \\
-                    --ca_file=/etc/mesos-security/ca.pem""")
-        self.assertNotIn(":5000 ", self.host.run("ss -ltn"))
+                  mesos user add {team} --team={team} --password_stdin""")
+            eventually(lambda: self.host.run(f"""echo a-long-password |
+                mesos login {self.ip} --user={team} --profile={team} \\
+                  --ca_file=/etc/mesos-security/ca.pem"""))
+        # Debian's own registry was started before our packages were there.
+        self.assertNotIn(":5000 ", self.host.run(
+            "systemctl restart docker-registry; ss -ltn"))
 
     def build_without_a_registry(self):
         founded.write(self.host, {
+            "storage.conf": STORAGE,
             "shop/Dockerfile": DOCKERFILE, "shop/release": "1",
             "shop/compose.yaml":
                 COMPOSE + "      placement: {constraints: "
@@ -116,7 +130,7 @@ class BuildsTest(unittest.TestCase):
     def keep_teams_apart(self):
         image = founded.ask(self.host, 8080, "/v2/apps/shop/web")[
             "app"]["container"]["docker"]["image"]
-        read = "https://10.0.0.2:5050/v2/shop/web/manifests/" + image[-71:]
+        read = f"https://{self.ip}:5050/v2/shop/web/manifests/{image[-71:]}"
         self.kept = read
         self.assertIn("layers", self.curl(f"-u shop:a-long-password {read}"))
         self.assertIn("Not authorized",
@@ -146,7 +160,8 @@ class BuildsTest(unittest.TestCase):
 
     def push(self, files, state):
         commit = self.git.commit(files)
-        self.curl("-d {} https://10.0.0.3:5050" + self.source("blog")["hook"])
+        hook = self.source("blog")["hook"]
+        self.curl(f"-d push https://{self.ip}:5050{hook}")
         return self.await_source("blog", state, commit)
 
     def build_each_commit(self):
@@ -182,7 +197,7 @@ class BuildsTest(unittest.TestCase):
                 "build: .",
                 f"image: {founded.BUSYBOX}\n    command: sleep 100000")})})
         url = ("-u shop:a-long-password "
-               "https://10.0.0.2:8080/v2/quorate/sources/shop-eu")
+               f"https://{self.ip}:8080/v2/quorate/sources/shop-eu")
         self.curl(f"-X PUT -d @pasted.json {url}")
         self.assertIn("/shop-eu/web",
                       self.await_source("shop-eu", "planned")["log"])
