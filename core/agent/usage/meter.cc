@@ -39,7 +39,7 @@ Resources ReservedBy(const Executor& executor) {
   Resources reserved = executor.Used();
   if (!executor.generated) return reserved;
   const auto own = Resources::FromProto(executor.info.resources());
-  if (own.ok()) reserved -= *own;
+  if (own.ok() && reserved.Contains(*own)) reserved -= *own;
   return reserved;
 }
 
