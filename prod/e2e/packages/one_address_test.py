@@ -79,7 +79,7 @@ class OneAddressTest(unittest.TestCase):
         self.mesos("jobs")
         self.mesos("version")
         self.mesos("export cluster.json")
-        support.eventually(lambda: self.mesos("status"))
+        self.assertIn("problems", self.mesos("status", status=None))
 
     def refuse_logins_with_a_remedy(self):
         self.log_in("--profile=short", "--expires=1secs")
@@ -153,7 +153,7 @@ class OneAddressTest(unittest.TestCase):
         line = self.log_in("--print", "--expires=90d").stdout.strip()
         ci = self.mesos.but(HOME="/nonexistent", MESOS_LOGIN=line)
         leader = founded.ask(self.hosts[0], 5050, "/quorum")["leader"]
-        host = self.hosts[int(re.search(r"(\d+):", leader)[1]) - 1]
+        host = self.hosts[int(re.search(r"(\d+):", leader["address"])[1]) - 1]
         (self.home / "shop/compose.yaml").write_text(
             COMPOSE % self.image + "    environment: [RELEASE=2]\n"
             "    healthcheck: {test: sleep 8, interval: 1s}\n")
@@ -170,7 +170,7 @@ class OneAddressTest(unittest.TestCase):
         self.front.inject(next(f for f in FAULTS if f.status == 401))
         self.site.shut_down(self.hosts[1])
         self.site.power_on(self.hosts[1])
-        support.eventually(lambda: self.mesos("exec /shop/web true"), 300)
+        support.eventually(lambda: self.mesos("exec /shop/web true"), 120)
         self.mesos("registry logout", self.front.address)
         self.mesos("scale /shop/web 2")
         self.assertEqual(self.front.injected, 0)
@@ -211,14 +211,16 @@ class OneAddressTest(unittest.TestCase):
             program=Client.program.resolve(), via=laptop.argv, inherit=False,
             cwd=self.home, seconds=300).but(HOME=self.home)
 
-        self.use_every_kind_of_command()
-        self.refuse_logins_with_a_remedy()
-        self.use_a_firewall_that_admits_only_the_masters_port()
-        self.grant_the_metadata_service()
-        self.refuse_an_index_for_386()
-        self.spare_the_registry()
-        self.deploy_from_ci_through_a_failover()
-        self.reboot_without_the_registry()
+        for step in (self.use_every_kind_of_command,
+                     self.refuse_logins_with_a_remedy,
+                     self.use_a_firewall_that_admits_only_the_masters_port,
+                     self.grant_the_metadata_service,
+                     self.refuse_an_index_for_386,
+                     self.spare_the_registry,
+                     self.deploy_from_ci_through_a_failover,
+                     self.reboot_without_the_registry):
+            with self.subTest(step.__name__):
+                step()
 
 
 if __name__ == "__main__":
