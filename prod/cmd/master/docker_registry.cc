@@ -48,10 +48,13 @@ class DockerRegistry final : public master::RegistryProgram {
     const std::string secret = "/" + NewSecret() + "/";
     address_ = {{"127.0.0.1", port}, secret + "v2"};
     ASSIGN_OR_RETURN(
-        const ToolCall call,
+        ToolCall call,
         Call("serve", absl::StrCat("http: {relativeurls: true, addr: '",
                                    address_.endpoint.ToString(), "', prefix: ",
                                    secret, ", secret: s", NewSecret(), "}")));
+    // It logs each blob that it lacks, and a tool's output is kept in memory.
+    call.arguments.insert(call.arguments.begin(),
+                          {"/bin/sh", "-c", R"(exec "$@" 2>/dev/null)", "sh"});
     server_ = tools_.Run(call, [this](const ToolResult& result) {
       last_end_ = absl::UnavailableError(
           absl::StrCat("docker-registry has ended: ", result.status.message()));
@@ -105,7 +108,7 @@ class DockerRegistry final : public master::RegistryProgram {
         .arguments = {*program, verb, "/dev/stdin"},
         .input = absl::StrCat(
             "version: 0.1\n"
-            "log: {level: fatal, accesslog: {disabled: true}}\n"
+            "log: {level: error, accesslog: {disabled: true}}\n"
             "storage:\n"
             "  delete: {enabled: true}\n"
             "  maintenance: {uploadpurging: {enabled: true, age: 12h, "

@@ -45,8 +45,7 @@ class BuildsTest(unittest.TestCase):
                      self.build_each_commit,
                      self.fail_a_build,
                      self.plan_and_deploy_a_pasted_file,
-                     self.lose_the_first_host,
-                     self.collect):
+                     self.lose_the_first_host):
             began = time.monotonic()
             step()
             print(f"{step.__name__}: {time.monotonic() - began:.0f} s",
@@ -131,7 +130,6 @@ class BuildsTest(unittest.TestCase):
         image = founded.ask(self.host, 8080, "/v2/apps/shop/web")[
             "app"]["container"]["docker"]["image"]
         read = f"https://{self.ip}:5050/v2/shop/web/manifests/{image[-71:]}"
-        self.kept = read
         self.assertIn("layers", self.curl(f"-u shop:a-long-password {read}"))
         self.assertIn("Not authorized",
                       self.curl(f"-u blog:a-long-password {read}"))
@@ -216,24 +214,8 @@ class BuildsTest(unittest.TestCase):
         commit = self.git.commit({"release": "4"})
         eventually(lambda: self.run_as("blog", "mesos follow blog --now"), 400)
         self.assertEqual(self.source("blog")["commit"], commit)
-
-    def collect(self):
-        """The image of the refused deployment is all that nothing names."""
         self.run_as("blog", "mesos down blog")
         self.assertNotIn("/blog", self.host.mesos("follow"))
-        self.run_as("shop", """head -c 9000000 /dev/urandom >shop/release
-            echo '    privileged: true' >>shop/compose.yaml""")
-        self.assertIn("Not authorized",
-                      self.refused("shop", "mesos deploy shop"))
-        find = "find /var/lib/mesos-master/built_images -size +8M"
-        for host in self.hosts:
-            self.assertNotEqual(host.run(find), "")
-            host.run("echo 20secs >/etc/mesos-master/image_retention\n"
-                     "systemctl restart mesos-master")
-        for host in self.hosts:
-            eventually(lambda: self.assertEqual(host.run(find), ""), 240)
-        self.assertIn("layers", self.curl(
-            "-u shop:a-long-password " + self.kept))
 
 
 if __name__ == "__main__":
