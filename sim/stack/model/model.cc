@@ -231,6 +231,8 @@ bool Model::Deploy(Project& project, const State& file) {
   const State before = project.state;
   std::set<std::string> changed, resized;
   for (const auto& [name, storage] : project.storage) {
+    if (name == kScheduled && !before.contains(name) && !file.contains(name))
+      continue;
     const bool is_in_both = before.contains(name) && file.contains(name);
     if (!is_in_both || before.at(name) != file.at(name)) changed.insert(name);
     if (!is_in_both || before.at(name).replicas != file.at(name).replicas)
