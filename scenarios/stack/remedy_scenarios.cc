@@ -206,6 +206,8 @@ void FollowAdviceOnServices(AdvisedUser& u) {
   u.Follows(Remedy::kRerunOneShot, u.Sees("why once"));
 }
 
+// A host with volumes is given up only with a further flag, so this comes
+// first.
 void FollowAdviceOnHosts(AdvisedUser& u) {
   u.stack.product.name_servers.front()->LosePower();
   u.stack.product.cluster.agents().back()->LosePower();
@@ -220,8 +222,8 @@ void FollowAdviceOnHosts(AdvisedUser& u) {
 SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
   AdvisedUser user(world);
   for (const auto step :
-       {FollowAdviceOnMounts, FollowAdviceOnVolumes, FollowAdviceOnSecrets,
-        FollowAdviceOnServices, FollowAdviceOnHosts}) {
+       {FollowAdviceOnHosts, FollowAdviceOnMounts, FollowAdviceOnVolumes,
+        FollowAdviceOnSecrets, FollowAdviceOnServices}) {
     if (!world.failure()) step(user);
   }
   if (!world.failure()) user.RequireAllRemedies();
