@@ -137,6 +137,11 @@ SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
   expect(service("a", 1883) + "," + service("b", 1883), "", 409,
          "needs a host of its own for port 1883");
   expect(service("a", 53), "", 409, "belongs to marathon-dns");
+  expect(PlainApp("a",
+                  ", 'labels': {'QUORATE_COMPOSE_SERVICE': 'a', "
+                  "'HAPROXY_GROUP': 'external'}, "
+                  "'portDefinitions': [{'port': 53}]"),
+         "", 409, "belongs to marathon-dns");
   expect(service("a", 5051), "", 409, "belongs to mesos-agent");
   expect(service("a", 8080), "", 409, "marathon.http_port=5080");
   expect(service("a", 8080), "&movesMarathon=true", 200, "/shop/a");

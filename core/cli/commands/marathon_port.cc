@@ -13,6 +13,8 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr io::Duration kMaxWaitForMovedMarathon = std::chrono::minutes(1);
+// A load balancer keeps off the former port until its host's next renewal.
+constexpr io::Duration kTimeToReleasePort = std::chrono::seconds(5);
 
 // Marathon knows best whether it is in the way. The deployment itself reports
 // any other error of this request.
@@ -53,6 +55,7 @@ bool MustMoveMarathon(Session& session, const compose::Translation& draft) {
 void MoveMarathon(Session& session) {
   ApplySetting(session, settings::kMarathonPortName,
                absl::StrCat(settings::kSpareMarathonPort));
+  session.Sleep(kTimeToReleasePort);
   const io::Instant deadline = session.clock().Now() + kMaxWaitForMovedMarathon;
   for (; session.clock().Now() < deadline;
        session.Sleep(std::chrono::seconds(1))) {

@@ -56,7 +56,9 @@ std::set<io::Endpoint> ListenersOf(const RunSpecPtr& spec) {
   if (!spec) return listeners;
   const haproxy::Service service = ServiceOf(*spec);
   for (const auto& port : haproxy::ReadLabels(spec->id, service).ports) {
-    if (!port.groups.empty()) listeners.insert(port.exposure.bind);
+    const io::Endpoint& at = port.exposure.bind;
+    if (!port.groups.empty())
+      listeners.insert({at.ip.empty() ? "0.0.0.0" : at.ip, at.port});
   }
   return listeners;
 }

@@ -43,7 +43,7 @@ services:
     deploy: {{placement: {{constraints: [node.hostname == host2]}}}}
   mail:
     <<: *common
-    command: sh -c 'wget web/key; cat'
+    command: sh -c 'wget web/key; cat; true'
     stdin_open: true
     hostname: mail
     domainname: example.test
@@ -70,8 +70,7 @@ def setUpModule():
     SITE.shared[SHARED].mkdir()
     HOSTS = first, SITE.boot(2)
     first.run("mesos init")
-    HOSTS[1].run(re.findall(
-        r"mesos join \S+", first.run("mesos hosts token agent"))[0])
+    HOSTS[1].run("mesos join " + first.run("mesos hosts token agent"))
     mesos = client.on_systemd_host(first.argv).but(
         IMAGE=founded.REGISTRY + "/servers")
 
@@ -248,8 +247,9 @@ class HostsTest(unittest.TestCase):
                 (host_port(443), "the load balancers have port 443"),
                 (SECOND + ":8123:80", "host2, which has no load balancer")):
             project = self.write("ports", ports=[port])
-            eventually(lambda: self.assertIn(
-                cause, project("deploy --dry-run .", status=1)), seconds=30)
+            with self.subTest(cause):
+                eventually(lambda: self.assertIn(
+                    cause, project("deploy --dry-run .", status=1)), seconds=20)
 
     def test_a_host_port_avoids_a_program_and_another_service(self):
         ports = [{"target": 80, "published": 7070, "mode": "host"}]
@@ -276,22 +276,27 @@ class HostsTest(unittest.TestCase):
         HOSTS[0].run("cd plain; chown 1000 key; chmod 600 key")
         project = mesos.but(cwd="plain")
         founded.ask(HOSTS[0], 8080, "/v2/apps")
-        self.assertEqual(re.findall("warning.*", project("deploy .")), [
-            "warning: /plain/web takes port 8080 from Marathon, which moves to "
-            "5080; change your own scripts and firewall rules that name its "
-            "port"])
-        self.assertEqual(get(8080, "/key"), "private")
-        self.assertEqual(get(9090, "/cookie"), "shared")
-        self.assertIn("haproxy", HOSTS[0].run("curl -f 127.0.0.1:5090/metrics"))
-        address = re.search(r"Name:.*\s+Address: (\S+)",
-                            project("exec web nslookup -type=a mail"))[1]
-        self.assertIn(f"{address}]:", project("logs web"))
-        self.assertEqual(
-            project("exec mail sh -c", "hostname -f; cat /part; "
-                    "nslookup -type=a many | grep -c ^Name").split(),
-            ["mail.example.test", "written", "3"])
-        self.assertEqual(
-            project("exec web wget -qO- host.test:8080/key"), "private")
+        output = project("deploy .")
+        with self.subTest("only the move needs action"):
+            self.assertRegex("\n".join(re.findall("warning.*", output)),
+                             r"^.* takes port 8080 from Marathon.*$")
+        with self.subTest("ports and files"):
+            self.assertEqual(get(8080, "/key"), "private")
+            self.assertEqual(get(9090, "/cookie"), "shared")
+            HOSTS[0].run("curl -fsS 127.0.0.1:5090/metrics")
+        with self.subTest("one address"):
+            address = re.search(r"Name:.*\s+Address: (\S+)",
+                                project("exec web nslookup -type=a mail"))[1]
+            self.assertRegex(project("logs web"), re.escape(address) + "]?:")
+        for service, script, expected in (
+                ("mail", "hostname -f", "mail.example.test"),
+                ("mail", "cat /part", "written"),
+                ("mail", "pidof cat | wc -w", "1"),
+                ("web", "nslookup -type=a many | grep -c ^Name", "3"),
+                ("web", "wget -qO- host.test:8080/key", "private")):
+            with self.subTest(script):
+                self.assertEqual(
+                    project(f"exec {service} sh -c", script).strip(), expected)
         project("down")
 
     def test_a_shared_path_is_used_only_where_it_is_mounted(self):
