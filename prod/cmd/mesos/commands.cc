@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <optional>
@@ -263,7 +264,10 @@ void RunCommand(const std::string& command,
   }
   for (const Subcommand& row : kCommands) {
     if (row.run == nullptr || command != row.name) continue;
-    if (!has("readdress")) NoteLostAddress(session);
+    // A follower sees the host's files, but not its addresses.
+    if (!has("readdress") && command != "follow" &&
+        std::getenv("QUORATE_SOURCE_ROOT") == nullptr)
+      NoteLostAddress(session);
     row.run(session);
     session.Exit(Session::kOk);
   }
