@@ -45,7 +45,8 @@ class BuildsTest(unittest.TestCase):
                      self.build_each_commit,
                      self.fail_a_build,
                      self.plan_and_deploy_a_pasted_file,
-                     self.lose_the_first_host):
+                     self.lose_the_first_host,
+                     self.follow_on_two_hosts):
             began = time.monotonic()
             step()
             print(f"{step.__name__}: {time.monotonic() - began:.0f} s",
@@ -177,7 +178,7 @@ class BuildsTest(unittest.TestCase):
         self.assertIn(str(2 << 30), source["log"])
         eventually(lambda: self.assertIn(
             "/blog is not deployed from commit " + source["commit"][:12],
-            self.host.mesos("status", status=3)))
+            self.host.mesos("status")))
         source = self.push(
             {"Dockerfile": DOCKERFILE, "compose.yaml":
              COMPOSE + "    privileged: true\n"}, "failed")
@@ -202,7 +203,8 @@ class BuildsTest(unittest.TestCase):
         self.assertNotIn("/shop-eu/web", self.host.mesos("apps"))
         self.curl(f"-X POST {url}::deploy")
         self.await_source("shop-eu", "deployed")
-        self.assertNotIn("/shop-eu/source", self.host.mesos("apps"))
+        eventually(lambda: self.assertNotIn("/shop-eu/source",
+                                            self.host.mesos("apps")))
 
     def lose_the_first_host(self):
         """It has the leaders, and has alone run the image of the shop."""
@@ -211,6 +213,8 @@ class BuildsTest(unittest.TestCase):
         eventually(lambda: self.run_as(
             "shop", "mesos deploy shop --no-build --force"))
         eventually(lambda: self.assertEqual(self.release("shop"), "2"))
+
+    def follow_on_two_hosts(self):
         commit = self.git.commit({"release": "4"})
         eventually(lambda: self.run_as("blog", "mesos follow blog --now"), 400)
         self.assertEqual(self.source("blog")["commit"], commit)
