@@ -68,9 +68,8 @@ class HabitsTest(project_test.ProjectCase):
         self.assertFalse([row for row in rows if row.startswith("step")], rows)
         for command in "ps", "events", "show", "show web", "stats", "volume ls":
             rows = self.on_terminal(command)
-            print(*rows, sep="\n")
             self.assertLessEqual(max(map(len, rows)), 100, rows)
-        self.assertIn("@sha256:", self.mesos("ps"))
+        self.assertIn(self.image, self.mesos("ps"))
         for command in "ps web", "why web":
             self.assertNotIn("healthy", self.mesos(command))
         self.assertEqual(self.mesos("ps db-1").count("(healthy)"), 1)

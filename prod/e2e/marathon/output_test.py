@@ -126,7 +126,7 @@ class OutputTest(unittest.TestCase):
         await_true("the history is stored",
                    (self.folder / "agent1/work/usage_history").exists)
         self.mesos("scale busy 0")
-        self.cluster.agents[0].stop(0)
+        self.cluster.agents[0].stop(30)
         self.cluster.start_agent(0)
         await_true("the history is back", lambda: " MiB" in self.mesos(
             "stats busy --since=1h", status=None), seconds=15)
