@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/manifest.h"
 #include "core/agent/images/pull_messages.h"
@@ -104,6 +105,16 @@ void ImagePull::ReadManifest() {
       [layout = spec_.layout_directory, blobs = spec_.blob_directory](
           io::Disk& disk) { return ReadImageLayout(disk, layout, blobs); },
       WhileAlive([this](const absl::StatusOr<StoredImage>& image) {
+        // Another pull of the same manifest rewrites its file in place, so that
+        // is empty for a moment.
+        if (absl::StartsWith(image.status().message(),
+                             "cannot read the manifest: syntax error")) {
+          if (const auto pause = attempts_.After("unexpected EOF")) {
+            retry_ = context_.environment.clock().RunAfter(
+                *pause, [this] { ReadManifest(); });
+            return;
+          }
+        }
         if (!image.ok()) return Finish(image.status());
         const auto removed = [this](const std::string& hex) {
           return removed_layers_.contains(hex);
