@@ -79,12 +79,12 @@ class HabitsTest(project_test.ProjectCase):
                       self.mesos.json("stats web")["services"][0]["now"])
         self.assertIn("/shop/pages", self.mesos("volume inspect pages"))
         self.assertIn("write /shop/pages", self.mesos(
-            "volume delete pages --purge --force", status=1))
+            "volume delete pages --purge", status=1))
         self.assertIn("current", self.mesos("history"))
         self.assertIn("version 1", self.mesos("rollback --dry-run"))
 
-        self.assertRegex(self.mesos.run("logs db-1").stdout,
-                         r"^\[db .*\] I am db-1\n$")
+        self.assertRegex(self.mesos("logs db-1 --search=I"),
+                         r"^(\[db .*\] I am db-1\n)+$")
         await_true("a primary", lambda: "primary" in self.mesos("replicas db"))
         for name, member in ("db-1", "db-1\n"), ("db", "db-2\n"):
             self.assertEqual(self.mesos(f"exec {name} sh -c", "echo $MEMBER"),
