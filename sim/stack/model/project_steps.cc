@@ -383,7 +383,7 @@ std::vector<Step> ProjectSteps() {
           {"step-roll-back", 4, RollBackProject},
           {"step-roll-back-service", 3, RollBackService},
           {"step-roll-back-to", 1, RollBackToNamedVersion},
-          {"step-schedule", 3, DeployScheduled},
+          {"step-project-job", 3, DeployScheduled},
           {"step-files", 2, PrintFiles},
           {"step-build", 3, DeployBuild}};
 }
