@@ -177,7 +177,7 @@ export const clusterWalks = {
     await see(/\d\s(KiB|MiB)/, row(/db \w+ on host2/));
     await see("without a limit");
     await see(/[1-9][\d.]*\s(KiB|MiB) used/, card("Memory in use"));
-    await see("480 MiB reserved", card("Memory in use"));
+    await see("320 MiB reserved", card("Memory in use"));
     await press("Week");
     await shoot("project usage");
     await visit("apps/shop/db");
@@ -386,6 +386,7 @@ export const clusterWalks = {
 
   async drainHostWithVolume() {
     await go("Hosts");
+    await see(/memory \d+% · disk \d+%/, row("host2"));
     await follow("host2");
     await card("Containers").waitFor();
     await see(/^[1-9]\d*%$/, card("Memory in use"));

@@ -412,8 +412,8 @@ const walks = {
     await page.unroute("**/v2/quorate/transfers");
   },
 
-  async logsUsageAndCanary({ marathon }) {
-    await newApp(marathon, "release", "echo version one; echo warming up >&2; exec sleep 600");
+  async logsUsageAndCanary({ master }) {
+    await newApp(master, "release", "echo version one; echo warming up >&2; exec sleep 600");
     const labels = { QUORATE_CANARY_INSTANCES: "1", QUORATE_DEPLOY_MIN_UPTIME_SECONDS: "0" };
     await fill("JSON", JSON.stringify({ ...(await draft()), instances: 2, cpus: 0.1, labels }));
     await press("Create");
@@ -424,6 +424,7 @@ const walks = {
     await seeOutput(/^warming up$/m);
     await press("Usage");
     await see(/\d (B|KiB|MiB) of/, card("Instances"));
+    await see("256 MiB reserved", card("Memory in use"));
     await runInTerminal("echo $MARATHON_APP_ID-$((6*7))", "/release-42");
 
     await follow("Edit");

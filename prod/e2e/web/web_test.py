@@ -56,7 +56,7 @@ class WebTest(fixture.BrowserTest):
         self.walk("volumes", marathon=self.marathon, markup=MARKUP)
 
     def test_an_app_shows_its_logs_and_usage_and_promotes_a_canary(self):
-        self.walk("logsUsageAndCanary", marathon=self.marathon)
+        self.walk("logsUsageAndCanary", master=self.follower())
 
     def test_each_port_has_the_one_menu(self):
         self.walk("oneMenu", master=self.follower(), marathon=self.marathon,

@@ -8,6 +8,7 @@ import { Kind, urls } from "./api";
 interface AppTask {
   id: string;
   host: string;
+  slaveId: string;
   ports: number[];
   state: string;
   stagedAt?: string;
@@ -19,6 +20,7 @@ interface AppTask {
 
 interface PodInstance {
   id: string;
+  agentId: string;
   agentHostname: string;
   statusSince: string;
   specReference: string;
@@ -39,6 +41,7 @@ export interface TaskRow {
   state: string;
   health: string;
   cause?: string;
+  agent: string;
   host: string;
   address: string;
   since?: string;
@@ -59,6 +62,7 @@ function appRow(task: AppTask): TaskRow {
     state: task.state,
     health: healthOf(results.map((result) => result.alive)),
     cause: results.find((result) => !result.alive)?.lastFailureCause,
+    agent: task.slaveId,
     host: task.host,
     address: addressOf(task.host, task.ports),
     since: task.stagedAt,
@@ -73,6 +77,7 @@ function podRows(instance: PodInstance): TaskRow[] {
     name: `${shortId(instance.id)} ${container.name}`,
     state: container.status,
     health: healthOf(container.conditions.map((condition) => condition.value === "true")),
+    agent: instance.agentId,
     host: instance.agentHostname,
     address: addressOf(
       instance.agentHostname,

@@ -23,14 +23,18 @@ interface Measured {
   name: string;
 }
 
-/** One task of each service on each host stands for all of its instances there. */
-function sourcesOf(tasks: { task: string; host?: string }[]): string[] {
-  const pairs = new Map<string, string>();
-  for (const { task, host } of tasks) {
-    const pair = `${appOfTask(task)} ${host}`;
-    if (!pairs.has(pair)) pairs.set(pair, taskUrl(task, "service-usage"));
-  }
-  return [...pairs.values()];
+/**
+ * One task of each service on each agent stands for all of its instances there. An ended task has
+ * only its host, which may have several agents, so it must follow those that run.
+ */
+function sourcesOf(tasks: { task: string; host?: string; agent?: string }[]): string[] {
+  const covered = new Set<string>();
+  return tasks.flatMap(({ task, host, agent = host }) => {
+    const app = appOfTask(task);
+    if (covered.has(`${app} ${agent}`)) return [];
+    covered.add(`${app} ${agent}`).add(`${app} ${host}`);
+    return taskUrl(task, "service-usage");
+  });
 }
 
 export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {

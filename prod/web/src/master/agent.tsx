@@ -59,7 +59,7 @@ function AgentFacts({ agent }: { agent: Agent }) {
           ["Mesos API", agent.version],
           ["Region and zone", domain && `${domain.region.name}, ${domain.zone.name}`],
           ["Labels", tags(Object.entries(agent.attributes).map((pair) => pair.join(":")))],
-          ["Requested", tags(shares)],
+          ["Reserved", tags(shares)],
           ["Other resources", tags(others.map((one) => `${one.name} ${valueText(one)}`))],
           ["Maintenance", maintenance && format.date(maintenance / 1e9)],
           ["ID", <code>{agent.id}</code>],

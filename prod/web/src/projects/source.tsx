@@ -1,6 +1,6 @@
 /** Projects that the cluster deploys itself, from a Git repository or from a pasted file. */
 
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { refresh } from "../lib/events";
 import { get, HttpError, open, send, toError } from "../lib/http";
 import { Loaded, useLive } from "../lib/live";
@@ -39,11 +39,12 @@ export function useSource(id: string | undefined): Loaded<Source> {
   return useLive<Source>(id && urls.source(id), { every: 2000, gap: 500 });
 }
 
-function askToForget({ id, repository }: Source): void {
+function askToForget({ id, repository, hold }: Source): void {
+  const follows = repository && !hold;
   ask({
-    title: repository ? `Stop following ${repository}?` : "Discard the pasted file?",
+    title: follows ? `Stop following ${repository}?` : "Discard this deployment?",
     body: <p>The services of {id} keep running as they are.</p>,
-    verb: repository ? "Stop following" : "Discard",
+    verb: follows ? "Stop following" : "Discard",
     danger: true,
     done: `${id} has no source any more`,
     run: () => send("DELETE", urls.source(id)),
@@ -71,7 +72,7 @@ export function SourceCard({ source }: { source: Source }) {
             </Button>
           )}
           <Button onClick={() => askToForget(source)}>
-            {repository ? "Stop following" : "Discard"}
+            {repository && !hold ? "Stop following" : "Discard"}
           </Button>
         </div>
       )}
@@ -136,6 +137,10 @@ async function plan(form: FormData): Promise<string> {
 
 function Plan({ id }: { id: string }) {
   const { data, error } = useSource(id);
+  // The plan is below the form, where a small window hides it.
+  useEffect(() => {
+    scrollTo(0, document.body.scrollHeight);
+  }, [data?.state]);
   if (error && error.status !== 404) return <Notice tone="warn" title={error.message} />;
   return data ? <SourceCard source={data} /> : null;
 }

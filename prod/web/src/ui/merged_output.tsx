@@ -122,8 +122,14 @@ function useFiles(sources: Source[], query: LogQuery): File[] {
  * The first or the last lines of all files. Each file holds that many of its own, so none is
  * missing between them.
  */
-function merge(files: File[], { since, limit }: LogQuery): { lines: Line[]; partial: boolean } {
-  const all = files.flatMap((file) => (file.log.lines ?? []).map((line) => ({ ...line, file })));
+function merge(
+  files: File[],
+  { since, search, limit }: LogQuery,
+): { lines: Line[]; partial: boolean } {
+  // The files are those of the previous search until the hosts have answered.
+  const all = files
+    .flatMap((file) => (file.log.lines ?? []).map((line) => ({ ...line, file })))
+    .filter(({ text }) => text.toLowerCase().includes(search.toLowerCase()));
   all.sort((a, b) => a.time - b.time);
   return {
     lines: since ? all.slice(0, limit) : all.slice(-limit),
