@@ -72,6 +72,8 @@ void Dispatch(const std::string& name, Session& session) {
       {"show", commands::ShowWorkload},
       {"start", commands::StartProject},
       {"files", commands::ShowProjectFiles},
+      {"history", commands::ShowHistory},
+      {"jobs", commands::ShowJobs},
       {"status", commands::ShowStatus},
       {"alerts", commands::RunAlertsCommand},
       {"balancer", commands::RunBalancerCommand},
