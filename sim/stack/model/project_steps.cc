@@ -131,10 +131,10 @@ bool PrintFiles(Model& m) {
   if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
     return true;
   for (const auto& [name, service] : project.state) {
-    if (m.stack.Breaks(
-            "a version keeps its files", {}, m.now(),
-            !absl::StrContains(exit.output,
-                               absl::StrCat("app:", service.release, "'"))))
+    if (m.stack.Breaks("a version keeps its files", {}, m.now(),
+                       !absl::StrContains(
+                           exit.output,
+                           absl::StrCat("REVISION: '", service.release, "'"))))
       m.Fail("the files of ", ToString(project.state), " are\n", exit.output);
   }
   return true;
