@@ -68,7 +68,7 @@ constexpr SwarmRun kRuns[] = {
     {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},
-    {kStack, "fault-phase-ms=1000,readiness=1"},
+    {kStack, "fault-phase-ms=1000,readiness=1,names=1"},
     {kStack, "fault-phase-ms=1000,import-volume=1"},
     {"Swarm.Hosts",
      "rounds=2,key-rotations=3,setting-changes=3,"
