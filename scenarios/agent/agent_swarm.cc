@@ -63,6 +63,9 @@ class AgentSwarm {
       world_.Fail("tasks or containers are left");
     outcomes_.Verify();
     if (collects) AwaitCollection();
+    // `outcomes_` does not know the tasks that follow.
+    w_.agent_host.containers().on_command = nullptr;
+    w_.agent_host.containers().on_command_ended = nullptr;
     if (!world_.failure()) CheckMergedLogs(w_, *random_);
     if (!world_.failure()) CheckUsageHistory(w_);
   }
