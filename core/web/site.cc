@@ -15,11 +15,9 @@ namespace {
 constexpr size_t kMaxFileBytes = 16 << 20;
 
 // With Trusted Types and no policy, the browser refuses every assignment of a
-// string to innerHTML and its relatives. Only the page's own script can
-// therefore add the inline styles, which xterm.js needs for its colours.
+// string to innerHTML and its relatives.
 constexpr char kPolicy[] =
-    "default-src 'none'; script-src 'self'; "
-    "style-src 'self' 'unsafe-inline'; img-src 'self'; "
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
     "connect-src 'self'; base-uri 'none'; form-action 'none'; "
     "frame-ancestors 'none'; require-trusted-types-for 'script'; "
     "trusted-types 'none'";

@@ -120,6 +120,9 @@ export const clusterWalks = {
     await visit("apps/files/writer");
     await runInTerminal("echo '<b>'$(cat result)", "<b>kept");
     assert.equal(await main.locator("b").count(), 0);
+    await page.keyboard.type("printf '\\033[38;2;1;2;3mtint%s\\033[m\\n' ed\n");
+    const tinted = main.locator(".xterm-rows").getByText("tinted");
+    assert.equal(await tinted.evaluate((span) => getComputedStyle(span).color), "rgb(1, 2, 3)");
     await page.keyboard.type("exit 3\n");
     await see("The command has ended with status 3");
     await fill("Command", "no-such-program");

@@ -6,6 +6,7 @@ import "@xterm/xterm/css/xterm.css";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { toError } from "../lib/http";
 import { useParam } from "../lib/route";
+import { redirectInlineStyles } from "../lib/strict_styles";
 import { bytesOf, TerminalSession } from "../lib/terminal";
 import { splitWords } from "../lib/words";
 import { Button } from "../ui/actions";
@@ -27,6 +28,7 @@ function Screen({ launch }: { launch: Launch }) {
     const parent = element.current;
     if (!parent) return;
     const { fontFamily, backgroundColor: background, color: foreground } = getComputedStyle(parent);
+    const restoreStyles = redirectInlineStyles();
     const xterm = new Xterm({ fontFamily, fontSize: 13, theme: { background, foreground } });
     const fit = new FitAddon();
     xterm.loadAddon(fit);
@@ -50,6 +52,7 @@ function Screen({ launch }: { launch: Launch }) {
       observer.disconnect();
       session.close();
       xterm.dispose();
+      restoreStyles();
     };
   }, [launch]);
   return (
