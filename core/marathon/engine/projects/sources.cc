@@ -41,6 +41,8 @@ void Sources::Set(const std::string& id, const records::Source& record) {
   source.expiry.Cancel();
   if (record.has_repository() && !record.hold()) return;
   source.expiry = context_.clock.RunAfter(kAbandonedAfter, [this, id] {
+    // Remove destroys this function, and so its `id`.
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
     const std::string expired = id;
     const absl::Status removed = Remove(expired);
     LOG(INFO) << "forgetting the source of " << expired << ": " << removed;
