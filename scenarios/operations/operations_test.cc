@@ -65,6 +65,9 @@ constexpr SwarmRun kRuns[] = {
     {kStack,
      "fault-phase-ms=0,steps=3,step-restore-all-lost=9,steps-overlap=0,"
      "steps-stranger=0"},
+    {kStack,
+     "fault-phase-ms=0,steps=1,step-project-job=9,steps-overlap=0,"
+     "steps-stranger=0"},
     {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},
@@ -87,10 +90,10 @@ constexpr uint64_t kMaxSeeds = 6;
 
 // All other commands count as changing.
 const Names kReadingCommands = {
-    "agents", "apps",   "events", "export",   "frameworks", "history",
-    "jobs",   "log",    "logs",   "masters",  "names",      "projects",
-    "ps",     "quorum", "roles",  "replicas", "show",       "simulate",
-    "status", "tasks",  "why",    "version"};
+    "agents",   "apps",   "events", "export", "files",    "frameworks",
+    "history",  "jobs",   "log",    "logs",   "masters",  "names",
+    "projects", "ps",     "quorum", "roles",  "replicas", "show",
+    "simulate", "status", "tasks",  "why",    "version"};
 
 std::vector<std::string> LinesOf(const std::string& path) {
   std::ifstream file(path);

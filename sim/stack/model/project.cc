@@ -23,7 +23,8 @@ std::string YamlOfService(const Project& project, const State& file,
     return absl::Substitute(
         "\n  $0: {image: 'registry.test/app:$1', environment: {REVISION: "
         "'$1'}, "
-        "command: [/bin/sh, -c, sleep 3], x-schedule: '* * * * *', scale: $2}",
+        "command: [/bin/sh, -c, sleep 3], scale: $2, "
+        "x-schedule: {cron: '* * * * *', timezone: UTC}}",
         name, service.release, service.replicas);
   }
   const Release& release = project.releases.at(service.release);
