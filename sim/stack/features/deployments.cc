@@ -62,9 +62,11 @@ class Deployments final : public Feature {
 
   void OnSettled(const Apps& apps) override {
     for (const auto& [id, app] : apps) {
+      Path path = stack_.HostsOf(id);
+      // `drain --now` ends instances before their successors have started.
+      if (stack_.shop.is_drained_at_once) path.Drains();
       if (app.defect == App::Defect::kNone &&
-          Breaks("a settled app runs", stack_.HostsOf(id), now(),
-                 !stack_.Runs(id, app)))
+          Breaks("a settled app runs", path, now(), !stack_.Runs(id, app)))
         Fail("no deployment is listed, but ", Difference(id, app));
     }
   }
