@@ -90,10 +90,10 @@ constexpr uint64_t kMaxSeeds = 6;
 
 // All other commands count as changing.
 const Names kReadingCommands = {
-    "agents",   "apps",   "events", "export", "files",    "frameworks",
-    "history",  "jobs",   "log",    "logs",   "masters",  "names",
-    "projects", "ps",     "quorum", "roles",  "replicas", "show",
-    "simulate", "status", "tasks",  "why",    "version"};
+    "agents",   "apps",  "events", "export", "files",    "frameworks",
+    "history",  "jobs",  "log",    "logs",   "masters",  "names",
+    "projects", "ps",    "quorum", "roles",  "replicas", "show",
+    "simulate", "stats", "status", "tasks",  "why",      "version"};
 
 std::vector<std::string> LinesOf(const std::string& path) {
   std::ifstream file(path);
