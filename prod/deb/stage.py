@@ -38,7 +38,7 @@ _SETTINGS = {
 }
 # The files of prod/deb/etc, for other programs of the host.
 _FOR_OTHERS = {
-    "quorate-container.apparmor": "etc/apparmor.d/quorate-container",
+    "quorate-container.apparmor": "usr/share/quorate/quorate-container",
     "docker-registry.conf":
         "lib/systemd/system/docker-registry.service.d/50-quorate.conf",
     "quorate.needrestart": "etc/needrestart/conf.d/quorate.conf",

@@ -11,6 +11,8 @@ if [ ! -e installed ]; then
   check "the host confines Unbound" \
     grep -q '^unbound (enforce)' /sys/kernel/security/apparmor/profiles
   check "the packages install" dpkg -i packages/*.deb
+  ln -s /usr/share/quorate/quorate-container /etc/apparmor.d/
+  apparmor_parser --replace /etc/apparmor.d/quorate-container
   docker-registry serve registry.yml >/dev/null 2>&1 &
   mesos init --ip=203.0.113.10 >init.log 2>&1
   cat init.log
