@@ -349,7 +349,7 @@ SCENARIO(Plan, AnOutageIsAnnouncedUnlessTheVolumeIsShared) {
   s.Expect(s.Run("environment: [KEY=sesame]", {80},
                  " --dry-run --json --replace-volumes"),
            true, "hunter2");
-  s.Expect(s.stack.mesos.Run("history --json stall/web"), true, "hunter2");
+  s.Expect(s.stack.mesos.Run("show --json stall/web"), true, "hunter2");
   const StallInstance& old = s.stack.instances.history().back();
   s.Require(!absl::StrContains(deploy("third", "true").output, "outage:"),
             "no outage is announced");

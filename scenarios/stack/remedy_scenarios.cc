@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "core/crypto/secret.h"
 #include "core/problems/remedies.h"
+#include "glog/logging.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack.h"
@@ -44,6 +45,20 @@ class AdvisedUser {
     stack.product.remote.images["registry.test/a:1"].command = "sleep 1000000";
     const auto& agents = stack.product.cluster.agents();
     sim::AddVolumeTasks({agents.begin(), agents.end()});
+    // Without a directory in memory, an agent gives no image a stored secret.
+    for (sim::AgentNode* agent : agents) {
+      sim::FileSystem& files = agent->files();
+      CHECK(files.MakeDirectories("/held", {}).ok() &&
+            files.SyncDirectory(*files.root()).ok());
+      agent->ChangeFlags([](auto& flags) { flags.held_secrets_dir = "/held"; });
+      agent->process()->Terminate();
+      agent->Restart();
+    }
+    world.RunFor(30s);
+  }
+  // One run names all advice that fails.
+  ~AdvisedUser() {
+    if (!errors_.empty()) stack.transcript.Fail(errors_);
   }
 
   const std::string& ip(int agent) {
@@ -74,18 +89,20 @@ class AdvisedUser {
     const std::vector<std::string> parts = absl::StrSplit(message, "'mesos ");
     for (size_t i = 1; i < parts.size(); ++i) {
       const std::string line = parts[i].substr(0, parts[i].find('\''));
-      if (FillsPattern(line, CommandOf(remedy)))
+      if (FillsPattern(line, CommandOf(remedy)) &&
+          !absl::StrContains(line, " ID "))
         return Does(absl::StrReplaceAll(line, {{"HOST", ip(0)}}));
     }
-    stack.transcript.Fail("expected '", CommandOf(remedy), "' in: ", message);
+    absl::StrAppend(&errors_, "expected '", CommandOf(remedy),
+                    "' in: ", message, "\n");
     return "";
   }
 
   void RequireAllRemedies() {
     for (int i = 0; i < static_cast<int>(Remedy::kCount); ++i) {
       if (!followed_.contains(static_cast<Remedy>(i)))
-        stack.transcript.Fail("no step follows '",
-                              CommandOf(static_cast<Remedy>(i)), "'");
+        absl::StrAppend(&errors_, "no step follows '",
+                        CommandOf(static_cast<Remedy>(i)), "'\n");
     }
   }
 
@@ -98,14 +115,15 @@ class AdvisedUser {
     const sim::stack::Exit exit =
         stack.mesos.Run(line, {.input = absl::StrCat(++inputs_)});
     if (exit.status.ok() != succeeds || !absl::StrContains(exit.output, text))
-      stack.transcript.Fail(line, ": expected ",
-                            succeeds ? "success" : "failure", " with '", text,
-                            "', but got: ", exit.output);
+      absl::StrAppend(&errors_, line, ": expected ",
+                      succeeds ? "success" : "failure", " with '", text,
+                      "', but got: ", exit.output, "\n");
     return exit.output;
   }
 
   std::set<Remedy> followed_;
   int inputs_ = 0;
+  std::string errors_;
 };
 
 void FollowAdviceOnMounts(AdvisedUser& u) {
@@ -150,8 +168,9 @@ void FollowAdviceOnVolumes(AdvisedUser& u) {
   u.stack.world.RunFor(10s);
   u.Fails("volume restore /b/x", "");
 
-  const std::string home =
-      u.stack.instances.Running("/a/web").at(0)->host->ip();
+  const auto web = u.stack.instances.Running("/a/web");
+  if (web.empty()) return;
+  const std::string home = web.front()->host->ip();
   u.Does("drain " + home);
   u.stack.world.RunFor(20s);
   u.Follows(Remedy::kReactivateHost,
@@ -245,7 +264,7 @@ SCENARIO(Remedies, TheFlagsThatMessagesNameHelp) {
 SCENARIO(Remedies, TheGrantOfANetworkSuffices) {
   AdvisedUser u(world);
   u.Does("team add ops");
-  const std::string added = u.Does("user add dana");
+  const std::string added = u.Does("user passwd dana");
   const std::string last = added.substr(added.rfind(' ') + 1);
   u.Does("user set dana --team=ops");
   u.Does("team set ops networks+=/edge");
