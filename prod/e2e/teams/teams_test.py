@@ -144,8 +144,10 @@ class TeamsTest(SharedClusterTest):
                 self.assertEqual(self.ask("eve", *request).status, 403)
                 of_cluster = re.search("/bundle|/drains|/balancers", name)
                 reads = name.startswith("GET") and not of_cluster
+                # The team follows no repository.
+                found = 404 if name.endswith("/sources{id}") else 200
                 self.assertEqual(self.ask("rita", *request).status,
-                                 200 if reads else 403)
+                                 found if reads else 403)
                 if request[0] != self.marathon:
                     continue
                 response = self.ask("marathon-haproxy", *request)
