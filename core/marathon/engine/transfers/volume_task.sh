@@ -524,15 +524,15 @@ upload() {
 # its sparse files. restic compares only backups of the same paths, so these are
 # the same in every task. restic reports what find and tar cannot read.
 upload_in_place() {
-  local notes=()
+  local noted=()
   odd_links "${directories[$2]}" >links || true
   if [[ -s links ]]; then
     archive "${directories[$2]}" --ignore-failed-read <links >links.tar
-    notes=("/$WORK_BY_DESCRIPTOR/links.tar")
+    noted=("/$WORK_BY_DESCRIPTOR/links.tar")
   fi
   sparse_files "${directories[$2]}" >sparse
-  [[ ! -s sparse ]] || notes+=("/$WORK_BY_DESCRIPTOR/sparse")
-  upload "$1" "$2" "${directories[$2]}" "${notes[@]}" 7<"$VOLUME_WORK"
+  [[ ! -s sparse ]] || noted+=("/$WORK_BY_DESCRIPTOR/sparse")
+  upload "$1" "$2" "${directories[$2]}" "${noted[@]}" 7<"$VOLUME_WORK"
 }
 
 report_upload() {
