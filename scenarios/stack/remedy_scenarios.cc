@@ -34,6 +34,11 @@ bool FillsPattern(absl::string_view line, absl::string_view pattern) {
       });
 }
 
+// A summary of several objects has a placeholder, and the problems have names.
+bool IsGeneral(absl::string_view line) {
+  return absl::StrContains(line, " ID ") || absl::EndsWith(line, " NAME");
+}
+
 // An administrator who does what the messages say.
 class AdvisedUser {
   const sim::Plan plan_ = sim::stack::CalmStackPlan(3);
@@ -89,8 +94,7 @@ class AdvisedUser {
     const std::vector<std::string> parts = absl::StrSplit(message, "'mesos ");
     for (size_t i = 1; i < parts.size(); ++i) {
       const std::string line = parts[i].substr(0, parts[i].find('\''));
-      if (FillsPattern(line, CommandOf(remedy)) &&
-          !absl::StrContains(line, " ID "))
+      if (FillsPattern(line, CommandOf(remedy)) && !IsGeneral(line))
         return Does(absl::StrReplaceAll(line, {{"HOST", ip(0)}}));
     }
     absl::StrAppend(&errors_, "expected '", CommandOf(remedy),
@@ -219,6 +223,17 @@ void FollowAdviceOnServices(AdvisedUser& u) {
       R"("labels":{"QUORATE_MODE":"once","QUORATE_MAX_FAILURES":"1"}})";
   u.Does("deploy /once.json --detach");
   u.stack.world.RunFor(10s);
+  // Its deployment would delete the app after the failure.
+  const auto running = u.stack.mesos.Marathon({.target = "/v2/deployments"});
+  for (const json::Value& each : running.value().items()) {
+    // The answer has no body, and the next step shows whether it has worked.
+    u.stack.mesos
+        .Marathon(
+            {.method = "DELETE",
+             .target = absl::StrCat("/v2/deployments/", each["id"].AsString(),
+                                    "?force=true")})
+        .IgnoreError();
+  }
   for (const auto* run : u.stack.instances.Running("/once"))
     sim::stack::Kiosk::Crash(*run);
   u.stack.world.RunFor(10s);
