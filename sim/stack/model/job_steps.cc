@@ -1,5 +1,6 @@
 // The user deploys, runs and deletes scheduled jobs.
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "sim/stack/model/steps.h"
@@ -43,7 +44,15 @@ bool RunJobByHand(Model& m) {
   const Job& job = m.jobs[name];
   if (job.releases.contains(0)) return false;
   const io::Instant began = m.now();
-  if (m.Completes("run " + name, nullptr) &&
+  const Exit exit = m.Run("run " + name + (m.overlaps() ? " --detach" : ""));
+  // A job does not run twice at once. The refusal must be true, though.
+  bool has_met_run = false;
+  if (absl::StrContains(exit.output, "an earlier run was still running")) {
+    m.stack.world.RunFor(5s);
+    has_met_run = job.last_run >= began - 5s;
+  }
+  if (m.Judge(exit, has_met_run ? "another run is under way" : nullptr) &&
+      !m.overlaps() &&
       m.stack.Breaks("after exit status 0, a job has run", {}, began,
                      job.last_run < began - 5s))
     m.Fail("a run by hand exits with 0, but the job has not run");

@@ -97,6 +97,8 @@ class Model {
   // failure. Returns whether it has.
   bool Succeeds(const std::string& line, const char* excuse = nullptr,
                 const std::string& input = "");
+  // The same, for a command that Run has already run.
+  bool Judge(const Exit& exit, const char* excuse);
   // Like Succeeds, for a command that waits for a server. If the step overlaps
   // the next one, the user does not wait, and the result is false.
   bool Completes(const std::string& line, const char* excuse);
@@ -150,7 +152,6 @@ class Model {
   void SetUp(Project& project);
   Exit RunAs(const std::string& user, const std::string& line,
              const std::string& input);
-  bool Judge(const Exit& exit, const char* excuse);
 
   // These are in promises.cc.
   void Tick();
