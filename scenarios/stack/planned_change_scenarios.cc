@@ -252,7 +252,7 @@ SCENARIO(Routes, AFirstDeploymentFailsUnlessAPublishedPortIsOpen) {
   const std::string fault =
       "it listens on port 81, but not on the published port 80";
   const sim::stack::Exit failed = s.Run(keys, {81});
-  s.Expect(failed, false, "healthy; " + fault);
+  s.Expect(failed, false, "1 of 1 running; " + fault);
   s.Expect(failed, false, "correct that port");
   s.Expect(s.stack.mesos.Run("status"), false, fault);
   s.Expect(s.Run(keys, {81}), false, "is not in effect");
