@@ -106,7 +106,7 @@ absl::StatusOr<SourceRecord> ReadSource(const Call& call) {
   return source;
 }
 
-// A follower acts for the project's team, whoever has started it.
+// The task that deploys a source has the team's rights, not its creator's.
 absl::Status CheckTeamHas(const Call& call, const std::string& id,
                           rights::Privilege privilege) {
   rights::Demands demands;

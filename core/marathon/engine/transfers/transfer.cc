@@ -37,7 +37,7 @@ constexpr io::Duration kUploadStallWhileStopped = std::chrono::minutes(2);
 constexpr io::Duration kWaitForFormerHost = std::chrono::seconds(15);
 constexpr io::Duration kWaitForHostThatIsOff = std::chrono::seconds(3);
 constexpr size_t kMaxUnfitHosts = 5;
-// A transfer that makes each leader fail must not do so for ever.
+// Bounds the restarts of a transfer that crashes each new leader.
 constexpr int kMaxTransferRestarts = 20;
 
 std::string CurrentCopyOf(const TransferRecord& record) {
