@@ -6,7 +6,7 @@ import signal
 import subprocess
 import unittest
 
-from prod.e2e.harness.harness import HOST, RUNFILES, free_base_port
+from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.web import fixture
 from prod.local import cluster as local
 from prod.local import http_client
@@ -83,8 +83,15 @@ class WebTest(fixture.BrowserTest):
                                     layout, with_frameworks=("marathon",))
         self.addCleanup(closed.down)
         closed.up()
-        answer = http_client.request((HOST, base), "GET",
-                                     "/ui/marathon/v2/apps")
+
+        def ask():
+            return http_client.request((HOST, base), "GET",
+                                       "/ui/marathon/v2/apps")
+
+        # Marathon serves its API before it has registered with the master.
+        await_true("Marathon to register",
+                   lambda: "is registered" not in ask().text)
+        answer = ask()
         self.assertEqual(answer.status, 501)
         self.assertIn("--relay_without_logins", answer.text)
 
