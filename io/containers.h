@@ -140,7 +140,7 @@ class Containers {
 
   // The bytes that the files below `path` occupy on its file system.
   virtual void MeasureDirectory(const std::string& path, OnMeasured done);
-  // Likewise for the number of inodes.
+  // Counts the inodes below `path`.
   virtual void CountInodes(const std::string& path, OnMeasured done);
 
   // Pipes and terminals for Isolation::stdio. Null if there are none.

@@ -45,7 +45,7 @@ struct Capabilities {
 
 // The limits of a rotated log.
 struct LogRotation {
-  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  uint64_t max_bytes = 0;  // The size of one file; 0 turns rotation off.
   int max_files = 1;       // Including the current one.
 };
 
@@ -53,7 +53,7 @@ struct Isolation {
   enum class Namespace {
     kHost,
     kPrivate,
-    kParent,  // That of ContainerSpec::parent.
+    kParent,  // The namespace of ContainerSpec::parent.
   };
 
   ContainerLimits limits;

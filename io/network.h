@@ -58,7 +58,7 @@ class Connection {
     virtual ~Listener() = default;
     // Bytes from the peer; valid only during the call. Never empty.
     virtual void OnData(absl::string_view bytes) = 0;
-    // The peer has closed its direction. Ours stays open for writing.
+    // The peer has finished sending. This side can still write.
     virtual void OnEnd() {}
     // The queue has drained below the low-water mark after Write returned
     // false.

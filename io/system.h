@@ -26,7 +26,8 @@ struct Traffic {
 };
 
 struct SystemUsage {
-  double cpu_seconds = 0;     // Of all CPUs, since the machine has started.
+  // The time that all CPUs have used since the machine started.
+  double cpu_seconds = 0;
   uint64_t memory_bytes = 0;  // Without the caches that the kernel can drop.
   std::optional<Traffic> traffic;
 };
@@ -40,7 +41,8 @@ class System {
 
   // These do not block either, and return nothing if it cannot be measured.
   virtual std::optional<SystemUsage> Used() const { return std::nullopt; }
-  // Of the container whose first process is `pid`, if it has its own network.
+  // The traffic of the container whose first process is `pid`, if it has its
+  // own network.
   virtual std::optional<Traffic> ContainerTraffic(int64_t /*pid*/) const {
     return std::nullopt;
   }

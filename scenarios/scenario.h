@@ -52,7 +52,7 @@ struct Scenario {
   std::function<void(sim::World&)> story;
   std::function<sim::Plan(uint64_t seed)> draw;
   std::function<void(sim::World&, const sim::Plan&)> swarm;
-  // The place of its definition. The comment above that describes it.
+  // Where the scenario is defined. The comment above that line describes it.
   const char* file = __builtin_FILE();
   int line = __builtin_LINE();
 };

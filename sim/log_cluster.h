@@ -189,11 +189,12 @@ class LogCluster {
     Process* process = nullptr;
     int quorum = 0;
     bool auto_initialize = true;
-    // Overrides that of the log's options.
+    // Overrides the join token in the log's options.
     std::optional<std::string> join_token;
     log::LogOptions options;
     bool other_options = false;
-    std::optional<wire::Versions> last_protocol;  // of its latest start
+    // The protocol versions with which the replica last started.
+    std::optional<wire::Versions> last_protocol;
     bool retired = false;
     bool foreign = false;
     std::string id;

@@ -160,7 +160,8 @@ class Allocator {
     std::string framework_id;
     std::string role;
     Demand demand;  // The demand from the last run that had one.
-    // True if it has had a demand or a filter and was not forgotten since.
+    // True if the taker has had a demand or a filter since it was last
+    // forgotten.
     bool is_known = false;
     size_t held_agents = 0;
     ShareTree::Node node;

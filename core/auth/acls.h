@@ -79,7 +79,7 @@ inline constexpr size_t kActions =
 
 // The action's key in the file: "run_tasks".
 absl::string_view ActionName(Action action);
-// The key of its objects: "users".
+// The key of the action's objects in the file, such as "users".
 absl::string_view ObjectsName(Action action);
 
 // A principal or an object. An anonymous caller has no name, and neither has

@@ -64,7 +64,8 @@ class CredentialStore {
   size_t principals() const { return secrets_.size(); }
   // For challenge-response. Empty for an unknown principal.
   std::vector<Verifier> Verifiers(absl::string_view principal);
-  // The same, with `salt` for the secrets that are stored in clear.
+  // Like the overload above, but uses `salt` for the secrets that are stored in
+  // clear.
   std::vector<Verifier> Verifiers(absl::string_view principal,
                                   absl::string_view salt);
   // For CRAM-MD5: the principal's secrets that are not stored as hashes.

@@ -53,7 +53,7 @@ class Security {
 
   // Parses the settings and begins to watch their files.
   absl::Status Start();
-  // `on_reload` runs after one of those files has changed the settings.
+  // `on_reload` runs after a change to a watched file has changed the settings.
   void WatchSettings(std::function<void()> on_reload) {
     on_reload_ = std::move(on_reload);
   }

@@ -62,7 +62,8 @@ class ViewFilter {
   bool Container(const mesos::v1::ExecutorInfo& executor,
                  const mesos::v1::FrameworkInfo& framework) const;
 
-  // The same by the effective user. The caller checks the framework as well.
+  // Whether the caller may see a framework or a task that runs as `user`. The
+  // caller checks the framework as well.
   bool FrameworkOfUser(absl::string_view user) const;
   bool TaskOfUser(absl::string_view user) const;
   bool ExecutorOfUser(absl::string_view user) const;
@@ -70,7 +71,7 @@ class ViewFilter {
   // result of OwnerOfTask.
   bool TaskOfOwner(absl::string_view owner) const;
 
-  // A role, with its weight and its reservations.
+  // Whether the caller may see the role, with its weight and its reservations.
   bool Role(absl::string_view role) const;
   // False for a resource that is reserved for a hidden role.
   bool Resource(const mesos::v1::Resource& resource) const;

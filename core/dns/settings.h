@@ -26,7 +26,8 @@ struct Settings {
   std::vector<std::string> allowed_networks;  // Besides the loopback.
   // With none, names outside the domain are refused.
   std::vector<io::Endpoint> forwarders;
-  bool allows_agents = false;  // Also those outside `allowed_networks`.
+  // Agents may query even from outside `allowed_networks`.
+  bool allows_agents = false;
 };
 
 // Unbound must run in the directory that has this file, and so must

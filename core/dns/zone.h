@@ -49,7 +49,8 @@ std::string RenderZone(const Zone& zone, absl::string_view domain,
 // other characters or a '-' at either end, and of at most 63 bytes.
 std::string ToLabel(absl::string_view text);
 
-// The same for each part between dots. Empty parts are dropped.
+// Applies the rule for a label to each part between dots. Empty parts are
+// dropped.
 std::string ToName(absl::string_view text);
 
 }  // namespace quorate::dns

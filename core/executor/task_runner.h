@@ -104,7 +104,7 @@ class TaskRunner final : private TaskContainer::Listener,
   TaskChecks checks_;
 
   Phase phase_ = Phase::kLaunching;
-  bool invalid_ = false;  // It is about to fail without a launch.
+  bool invalid_ = false;  // The task is about to fail without a launch.
   TaskProgress progress_;
   // The newest result of a check, held back until the agent has acknowledged
   // the earlier updates. Results do not pile up while the agent is away.

@@ -264,8 +264,9 @@ class FlagSet {
   // A flag or alias of the same name that is added with Add, before or after,
   // takes its place. Of two entries with one name the first counts.
   void AddUnsupported(Unsupported flag);
-  // The same for a variable without the program's prefix. A name that ends in
-  // '*' matches every variable that begins like it; the first match counts.
+  // Like AddUnsupported, for an environment variable without the program's
+  // prefix. A name that ends in '*' matches every variable that begins like it;
+  // the first match counts.
   void AddUnsupportedVariable(Unsupported variable);
 
   // Whether Add has added a flag of that name or alias.

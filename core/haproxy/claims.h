@@ -27,7 +27,7 @@ using Holders = std::map<std::string, std::set<std::string>>;
 struct Grant {
   // The oldest app comes first, and its labels apply. None is refused.
   std::vector<const PortRequest*> members;
-  Exposure exposure;  // Without the claims that it has lost.
+  Exposure exposure;  // The exposure without the claims that the app has lost.
 };
 
 // A claim stays with its holder for as long as that app asks for it, even while

@@ -93,8 +93,9 @@ bool HaveSameProxies(const Config& a, const Config& b);
 // with templates gets new servers only from a reload.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running);
 
-// The same for all proxies but those named in `skipped`. One of these gets the
-// servers of a proxy that replaces it under another name, with the same rules.
+// Updates the servers of all proxies except those named in `skipped`. A skipped
+// proxy still gets the servers of a proxy that replaces it under another name
+// and has the same rules.
 std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
                                        const std::set<std::string>& skipped);
 

@@ -14,7 +14,7 @@
 
 namespace quorate::haproxy {
 
-// Of virtual hosts, paths or networks in one label.
+// The limit on the virtual hosts, paths or networks in one label.
 inline constexpr size_t kMaxListItems = 50;
 
 struct Exposure {

@@ -47,7 +47,7 @@ struct PortRequest {
 
 struct AppRequest {
   std::vector<PortRequest> ports;  // The TCP ports that are not disabled.
-  std::set<std::string> problems;  // Those that concern no single port.
+  std::set<std::string> problems;  // The problems that concern no single port.
 };
 
 // The result points to `service`.

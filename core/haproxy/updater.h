@@ -76,7 +76,7 @@ class Updater {
     return problems_ ? problems_->size() : 0;
   }
 
-  // Set it before the first call of Update.
+  // Must be set before the first call of Update.
   ClientSettings clients;
 
  private:

@@ -53,8 +53,8 @@ struct ServerOptions {
   size_t max_connections = 20000;
   // Limits the time from a request's first byte to the end of its headers.
   io::Duration header_timeout = std::chrono::seconds(10);
-  // While a body arrives, each such period must bring at least 1 KiB of it per
-  // second, or its end.
+  // In each period of this length, a request's body must either end or arrive
+  // at 1 KiB per second or more.
   io::Duration body_timeout = std::chrono::seconds(30);
   // Closes a connection whose peer does not read the responses for this long.
   io::Duration idle_timeout = std::chrono::minutes(5);

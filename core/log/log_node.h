@@ -172,10 +172,11 @@ struct LogStatus {
     // "damaged", "learner", or "dropped" for a learner that lost its vote to a
     // smaller --quorum than its own. On other replicas: "up" or "silent".
     std::string state;
-    io::Duration silent{};  // since its last message
+    io::Duration silent{};  // The time since the member's last message.
     uint64_t learned_upto = 0;
     int declared_quorum = 0;
-    uint32_t protocol_version = 0;  // of the link to it; 0: there is none
+    // The protocol version of the link to the member, or 0 without a link.
+    uint32_t protocol_version = 0;
   };
   std::vector<Peer> peers;
   // A peer address at which something other than a replica of this log answers:
@@ -306,7 +307,8 @@ class LogNode {
   void Resign();
   // As Resign, but first asks the most up-to-date member to campaign at once.
   void TransferLeadership();
-  // The same, but prefers the member at `address` if it is available.
+  // Like TransferLeadership, but prefers the member at `address` if it is
+  // available.
   void TransferLeadershipTo(const std::string& address);
 
   // `done` receives the position of the committed entry. It fails with

@@ -30,7 +30,7 @@ struct MarathonOptions {
 
 framework_host::FrameworkFactory NewFactory(MarathonOptions options);
 
-// The engine of a Leader that such a framework has made.
+// Returns the engine of `leader`, which must be a Marathon leader.
 Engine& EngineOf(framework_host::Leader& leader);
 
 }  // namespace quorate::marathon

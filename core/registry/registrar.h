@@ -92,7 +92,7 @@ class RegistryState {
       const {
     return reservation_limits_;
   }
-  // By name, including those that were removed.
+  // The hosts by name, including removed ones.
   const std::map<std::string, Registry::Host>& hosts() const { return hosts_; }
   // By id.
   const std::map<std::string, Registry::JoinToken>& join_tokens() const {
@@ -330,7 +330,7 @@ class Registrar final : public log::LogNode::Listener {
   // The id of the leader last passed to on_leader_; empty for no leader.
   std::optional<std::string> reported_leader_;
   bool leading_ = false;  // True while this replica leads the log.
-  // True while it leads and its introduction is committed.
+  // True while this registrar leads and its introduction is committed.
   bool acting_ = false;
   std::deque<Pending> queue_;
   size_t queued_bytes_ = 0;

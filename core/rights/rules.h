@@ -40,7 +40,8 @@ struct Team {
 struct Grants {
   Right overall = Right::kNone;
   std::map<size_t, Right> by_team;  // By index in Rules::teams.
-  bool fetches_keys = false;  // It may have the public certificates' keys.
+  // The principal may fetch the keys of the public certificates.
+  bool fetches_keys = false;
 };
 
 struct Rules {
@@ -51,7 +52,7 @@ struct Rules {
   // What is valid, but lets one team reach the tasks of another.
   std::vector<std::string> Warnings() const;
 
-  std::vector<Team> teams;  // At most one of them owns an id.
+  std::vector<Team> teams;  // At most one team owns an id.
   std::map<std::string, Grants> by_principal;
 };
 

@@ -41,8 +41,8 @@ class CallQueue {
   // or if that ends first; the caller repeats what it needs in the next one.
   // `on_answer` is as for the driver.
   void Send(Call call, Driver::OnAnswer on_answer = nullptr);
-  // The same for a call that depends on no stored state. It overtakes the calls
-  // that wait for the store.
+  // Sends a call that depends on no stored state. It overtakes the calls that
+  // wait for the store.
   void SendNow(Call call);
 
   // Sends the acknowledgement, if the update needs one.
@@ -51,7 +51,7 @@ class CallQueue {
   // Runs `effect` after the calls so far have stopped waiting for the store.
   void After(std::function<void()> effect) { when_durable_(std::move(effect)); }
 
-  // Of the calls that have been queued, and of the operations in them.
+  // Counts the calls that have been queued, and the operations in them.
   struct Counters {
     int64_t revives = 0;
     int64_t suppresses = 0;

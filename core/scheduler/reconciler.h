@@ -28,7 +28,7 @@ class Reconciler {
     io::Duration interval{};
     // The tasks that have not ended.
     Tasks all;
-    // Those of them that this subscription has not reported yet.
+    // The tasks that this subscription has not reported yet.
     Tasks unconfirmed;
   };
 

@@ -81,9 +81,9 @@ class Driver {
   // driver subscribes again, which rescinds the offers that the call may have
   // used; the scheduler should then reconcile its tasks.
   absl::Status Send(mesos::v1::scheduler::Call call);
-  // The same, but the master's answer goes to `on_answer`: OK, or a reason as
-  // for Scheduler::OnCallRefused. It is not called if Send fails or the
-  // subscription ends first.
+  // Sends the call, and passes the master's answer to `on_answer`: OK, or a
+  // reason as for Scheduler::OnCallRefused. It is not called if Send fails or
+  // the subscription ends first.
   using OnAnswer = std::function<void(const absl::Status&)>;
   absl::Status Send(mesos::v1::scheduler::Call call, OnAnswer on_answer);
 
@@ -102,7 +102,7 @@ class Driver {
   // connection. Both are empty while the driver is not subscribed.
   std::optional<io::Endpoint> endpoint() const;
   const std::string& stream_id() const;
-  // The Authorization header for such calls, or empty.
+  // The Authorization header for calls on a separate connection, or empty.
   std::string authorization() const;
 
  private:

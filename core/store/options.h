@@ -20,7 +20,8 @@ struct StoreOptions {
   std::optional<election::ZooKeeperUrl> zookeeper;
   io::Duration zk_session_timeout = std::chrono::seconds(10);
 
-  // Otherwise they are in a replicated log in this directory.
+  // Without ZooKeeper, the state and the election use a replicated log in this
+  // directory.
   std::string work_dir;
   // The HTTP endpoints of all instances, this one included. Empty for a single
   // instance.

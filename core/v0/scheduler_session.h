@@ -111,7 +111,8 @@ class SchedulerSession {
   bool tears_down_ = false;
   // From an ERROR event or, while idle, the error that was sent.
   std::string error_;
-  std::set<std::string> offers_;  // The ids of those that the driver holds.
+  // The ids of the offers that the driver holds.
+  std::set<std::string> offers_;
 
   std::unique_ptr<Link> link_;                  // Set while active.
   std::unique_ptr<Subscription> subscription_;  // Refers to `link_`.

@@ -43,7 +43,7 @@ class ChangeStream {
  private:
   struct Subscriber {
     std::unique_ptr<http::Stream> stream;
-    bool stale = false;  // It has not been sent the latest change.
+    bool stale = false;  // The client has not been sent the latest change.
   };
 
   void Tick();

@@ -14,7 +14,7 @@ namespace quorate::prod {
 // absolute. Stays on its file system, follows no symlink, and counts a file
 // with several links once.
 absl::StatusOr<uint64_t> DiskUsage(const std::string& path);
-// Likewise for the number of inodes.
+// Returns the number of inodes below `path`.
 absl::StatusOr<uint64_t> InodeUsage(const std::string& path);
 
 }  // namespace quorate::prod

@@ -83,7 +83,7 @@ absl::StatusOr<std::vector<io::Endpoint>> ResolveAll(
 std::vector<election::NamedMaster> ResolveEach(
     const std::vector<election::HostAndPort>& hosts);
 
-// Whether any of them was given by name.
+// Whether any of `masters` was given by name.
 bool HasNames(const std::vector<election::NamedMaster>& masters);
 
 // Parses and resolves --master. Names that do not resolve are left to the

@@ -29,7 +29,7 @@ class SecurityFlags {
 
   // What the program's other flags say.
   struct Facts {
-    bool has_peers = false;      // Its replicated log has other members.
+    bool has_peers = false;  // The program's replicated log has other members.
     std::string principal = {};  // --mesos_authentication_principal
     // An agent without --jwt_secret_key keeps a key of its own here.
     std::string work_dir = {};

@@ -40,8 +40,8 @@ absl::StatusOr<std::string> ReadOrCreateKey(const std::string& path);
 // the file that MESOS_CREDENTIAL names. Nothing if neither is set.
 absl::StatusOr<std::optional<auth::Credential>> ClientCredential(
     const std::optional<std::string>& flag);
-// The same as the value of an Authorization header, or an empty string. The
-// file may hold a token, and MESOS_TOKEN takes precedence over
+// The client's credential as the value of an Authorization header, or an empty
+// string. The file may hold a token, and MESOS_TOKEN takes precedence over
 // MESOS_CREDENTIAL.
 absl::StatusOr<std::string> ClientAuthorization(
     const std::optional<std::string>& flag);

@@ -24,7 +24,7 @@ struct TlsOptions {
   std::string key_file;
   // In place of both: one file, in PEM or PKCS #12.
   std::string keystore;
-  // Of an encrypted key or keystore.
+  // The password of an encrypted key or keystore.
   std::string password;
 
   // The authorities to trust. If both are empty, servers are verified against

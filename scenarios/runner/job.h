@@ -50,7 +50,8 @@ struct Result {
   io::Duration simulated{};
   sim::FaultCounts faults;
   std::map<std::string, uint64_t> tolerated;  // Tolerated failures, by reason.
-  std::set<std::string> marks;  // Those new to the process that ran the job.
+  // The marks that the process which ran the job had not reached before.
+  std::set<std::string> marks;
 };
 
 // Encode and decode a result as one line, for the pipe from a worker.

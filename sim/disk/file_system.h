@@ -67,7 +67,7 @@ class FileSystem {
     };
     std::vector<Naming> unsynced_names;
     io::WallTime modified;
-    // Whether it is under DiskFaults::under.
+    // Whether the node is below DiskFaults::under, and so subject to faults.
     bool exposed = true;
     // The link count, which is 0 once the node is removed.
     int names = 0;

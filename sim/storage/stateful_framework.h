@@ -36,15 +36,17 @@ class StatefulNode final : public Node {
     bool wanted = true;      // Once false, it stays false.
     // A script that runs with the volume at "data" until it has finished.
     std::string job;
-    std::optional<io::Duration> grace_period;  // Of the job's kill policy.
+    // The grace period of the job's kill policy.
+    std::optional<io::Duration> grace_period;
     bool greedy = false;  // Launches each job twice in one ACCEPT.
 
     // What the framework has learned.
     // From the OPERATION_FINISHED of its CREATE.
     std::optional<mesos::v1::Resource> created;
     int finished_jobs = 0;
-    std::vector<mesos::v1::TaskStatus> updates;  // Of its tasks.
-    std::optional<io::Instant> last_attempt;     // To create it.
+    // The updates of the job's tasks.
+    std::vector<mesos::v1::TaskStatus> updates;
+    std::optional<io::Instant> last_attempt;  // To create it.
 
     // The latest update with that state, or null.
     const mesos::v1::TaskStatus* Find(mesos::v1::TaskState state) const;
@@ -87,7 +89,7 @@ class StatefulNode final : public Node {
   std::map<std::string, Volume> volumes_;
   // The agent of each operation without an outcome, by the operation's id.
   std::map<std::string, std::string> open_;
-  uint64_t next_id_ = 0;  // Of tasks and operations.
+  uint64_t next_id_ = 0;  // The next id for a task or an operation.
 };
 
 }  // namespace quorate::sim

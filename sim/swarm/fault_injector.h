@@ -189,7 +189,7 @@ class FaultInjector {
   void UndoAll(const std::function<bool(const ActiveFault&)>& which);
   // Whether this link must be left in its current state.
   bool Settled(size_t from, size_t to) const;
-  // Cuts those of `links` that are not settled, for `time`.
+  // Cuts each of `links` that is not settled, for `time`.
   void Cut(const Links& links, io::Duration time);
   void Partition(io::Random& random);
   void Flap(size_t a, size_t b, int times, io::Duration period);

@@ -44,7 +44,7 @@ class Operator {
   struct RunningDrain {
     SimulatedCluster::Agent& agent;
     std::unique_ptr<cli::LeaderClient> master;
-    std::string id = {};  // Of the masters' stored operation.
+    std::string id = {};  // The id of the masters' stored operation.
     std::string obstacle = "it has not begun";  // Empty when it is done.
     io::Timer retry = {};
   };

@@ -135,7 +135,7 @@ class Process final : public io::Environment {
   struct Ended {
     int code = 0;
     std::string message;
-    bool killed = false;  // From outside, not by its own Exit.
+    bool killed = false;  // The process did not call Exit itself.
   };
 
   Process(Host& host, std::string name, uint64_t number);
@@ -238,7 +238,7 @@ class Process final : public io::Environment {
   uint64_t turns_ = 0;
   bool paused_ = false;
   std::optional<Ended> ending_;  // When the running callback returns.
-  bool ending_host_ = false;     // With it, the host loses power.
+  bool ending_host_ = false;     // The host loses power when the process ends.
   std::optional<Ended> ended_;
   io::Instant stopped_at_;
   std::list<std::function<void()>> deferred_;

@@ -12,8 +12,9 @@
 
 namespace quorate::sim {
 
-// The one change that applies all `operations` to `tree` for a session with
-// these `credentials`, or the error of the first operation that fails.
+// Returns the single change that applies all `operations` to `tree` for a
+// session with these `credentials`, or the error of the first operation that
+// fails.
 absl::StatusOr<ZnodeTree::Change> PrepareMulti(
     const ZnodeTree& tree, const std::string& credentials,
     const std::vector<io::CoordinationSession::Operation>& operations);

@@ -83,7 +83,8 @@ class Paths {
 // The following structs hold the state that a previous agent process left.
 struct RecoveredFramework {
   mesos::v1::FrameworkInfo info;
-  std::vector<RecoveredExecutor> executors;  // Those whose run has not ended.
+  // The executors whose run has not ended.
+  std::vector<RecoveredExecutor> executors;
 };
 struct RecoveredAgent {
   // The machine's boot id at that time, or empty if it is unknown.

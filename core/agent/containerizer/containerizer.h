@@ -95,7 +95,7 @@ class Containerizer {
   // processes have ended. Before the process has started, both abort the
   // launch. NotFound for an unknown id; OK for a container that has ended.
   absl::Status Kill(const std::string& id, int signal);
-  // Also destroys its children. Does nothing for an unknown id.
+  // Destroys the container and its children. Does nothing for an unknown id.
   void Destroy(const std::string& id);
   // Forgets a nested container. FailedPrecondition if it has not ended.
   absl::Status Remove(const std::string& id);

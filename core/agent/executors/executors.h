@@ -60,7 +60,8 @@ class Executors final {
         screen;
     // Edits each new status of a task before it is recorded. May be null.
     std::function<void(const Framework&, mesos::v1::TaskStatus*)> amend;
-    Consoles* consoles = nullptr;  // Those of the stdio step, if there is one.
+    // The consoles of the stdio step, if there is one.
+    Consoles* consoles = nullptr;
   };
 
   explicit Executors(Context context);

@@ -25,7 +25,7 @@ class ImagePull {
  public:
   using Done = std::function<void(absl::StatusOr<StoredImage>)>;
 
-  // All of it outlives the pull.
+  // Everything that the context refers to outlives the pull.
   struct Context {
     io::Environment& environment;
     io::Images& backend;

@@ -43,7 +43,7 @@ struct RuntimeOptions {
 
 // One entry of --default_container_dns.
 struct DefaultDns {
-  bool docker = false;  // It is for type DOCKER, otherwise for type MESOS.
+  bool docker = false;  // The entry is for type DOCKER, not MESOS.
   std::string network;  // Empty for all named networks.
   std::vector<std::string> servers;
   std::vector<std::string> search;

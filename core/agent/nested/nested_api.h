@@ -36,7 +36,7 @@ class NestedApi {
   // answered 503 to make room.
   static constexpr size_t kMaxWaiters = 64;
 
-  // All of it outlives the API.
+  // Everything that the context refers to outlives the API.
   struct Context {
     io::Environment& environment;
     Containerizer& containerizer;
@@ -66,11 +66,11 @@ class NestedApi {
   struct Waiter {
     http::Responder responder;
     api::MediaType media = api::MediaType::kJson;
-    bool deprecated = false;  // It sent WAIT_NESTED_CONTAINER.
+    bool deprecated = false;  // The client sent WAIT_NESTED_CONTAINER.
   };
   using Waiters = std::map<std::string, std::vector<Waiter>>;
 
-  // True if it is the first for `id`.
+  // Returns true if `waiter` is the first for `id`.
   static bool AddWaiter(Waiters& waiters, const std::string& id, Waiter waiter);
 
   void Launch(const NestedRequest& nested, const http::Request& request,

@@ -16,18 +16,21 @@ struct NameSources {
   bool host_network = true;
   std::string hostname;                // May be empty.
   std::vector<std::string> addresses;  // The container's.
-  std::string cni_result;       // Its "dns" replaces the host's settings.
+  // The result of the CNI plugin. Its "dns" replaces the host's settings.
+  std::string cni_result;
   DockerParameters parameters;  // These replace both.
 
   // The host's files.
   std::string hosts;
   std::string resolv_conf;
-  // That of systemd-resolved, which names the servers behind its loopback stub.
+  // The resolv.conf of systemd-resolved, which names the servers behind its
+  // loopback stub.
   std::string upstream_resolv_conf;
 
   DefaultDns default_dns;  // Ranks between the host's and `cni_result`.
   std::string aliases;     // Results of AliasLine.
-  std::vector<std::string> cluster_domains = {};  // They are searched first.
+  // These domains are searched first.
+  std::vector<std::string> cluster_domains = {};
   // If set, these replace all other servers, and the first knows short names.
   std::vector<std::string> cluster_servers = {};
 };

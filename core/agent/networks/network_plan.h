@@ -24,7 +24,8 @@ struct NetworkPlan {
   std::vector<mesos::v1::NetworkInfo> networks;
   std::string hostname;  // Empty if none was requested.
   DockerParameters parameters;
-  // They share one interface, which is the only item of `networks`.
+  // The cluster networks share one interface, which is the only item of
+  // `networks`.
   std::vector<std::string> cluster_networks = {};
   // The CNI configuration of that interface, once the agent has a subnet.
   std::string cluster_configuration = {};

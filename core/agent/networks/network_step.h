@@ -54,7 +54,8 @@ class NetworkStep final : public LaunchStep {
     std::vector<mesos::v1::NetworkInfo> networks;  // With their addresses.
     std::vector<std::string> addresses;
     std::string first_result;
-    std::string aliases;  // Its lines for /etc/hosts on its first network.
+    // The container's lines for /etc/hosts on its first network.
+    std::string aliases;
     std::vector<std::string> cluster_networks;
     std::string sandbox;          // Of the container that has created it.
     DockerParameters parameters;  // Likewise.

@@ -21,10 +21,10 @@ namespace quorate::agent {
 absl::StatusOr<std::string> ConvertSeccompProfile(
     absl::string_view profile, absl::string_view architecture,
     uint64_t capabilities, bool restrict_as_docker = false);
-// The same for the architecture of `host`. With `restrict_as_docker`, the
-// result has no rules for x32 if the kernel lacks that ABI, so such a call
-// kills its thread instead of failing. Compiling them takes a fifth of runc's
-// time.
+// Converts the profile for the architecture of `host`. With
+// `restrict_as_docker`, the result has no rules for x32 if the kernel lacks
+// that ABI, so such a call kills its thread instead of failing. Compiling them
+// takes a fifth of runc's time.
 absl::StatusOr<std::string> ConvertSeccompProfileFor(
     absl::string_view profile, const io::RuntimeHost& host,
     uint64_t capabilities, bool restrict_as_docker);

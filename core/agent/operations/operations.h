@@ -31,7 +31,7 @@ namespace quorate::agent {
 
 class Operations {
  public:
-  // All of it outlives the object.
+  // Everything that the context refers to outlives the object.
   struct Context {
     io::Environment& environment;
     Store& store;

@@ -59,7 +59,7 @@ class Registration final : private wire::Dialer::Listener {
   Registration(io::Environment& environment, const AgentOptions& options,
                Store& store, Listener* listener);
 
-  // Call it before Start. `authenticator` outlives the object.
+  // Must be called before Start. `authenticator` outlives the object.
   void SetAuthenticator(wire::Authenticator* authenticator) {
     authenticator_ = authenticator;
   }

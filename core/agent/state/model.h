@@ -66,7 +66,8 @@ struct Task {
   std::optional<io::Instant> kill_started;
   io::Timer kill_deadline;
   bool kill_overdue = false;
-  // Its persistent volumes are in the sandbox of its custom executor.
+  // The executor's persistent volumes are attached to its sandbox. Only a
+  // custom executor has this set.
   bool has_volumes_attached = false;
 
   const std::string& id() const { return info.task_id().value(); }
@@ -96,8 +97,8 @@ struct Executor {
   mesos::v1::ExecutorInfo info;
   // True for the executor that the agent makes for a task with a command.
   bool generated = false;
-  // True if it is generated and has no process: its container runs the task,
-  // and `command_task` takes the place of `stream`.
+  // True for a generated executor that has no process: its container runs the
+  // task, and `command_task` takes the place of `stream`.
   bool in_agent = false;
   bool checkpointed = false;  // True if its framework checkpoints.
   bool recorded = false;      // True once its run has a log.

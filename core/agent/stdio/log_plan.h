@@ -14,9 +14,9 @@
 namespace quorate::agent {
 
 struct LogPlan {
-  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
-  int max_files = 1;       // Of one stream, including the current file.
-  bool discard = false;    // The output is not kept.
+  uint64_t max_bytes = 0;  // The size of one file; 0 turns rotation off.
+  int max_files = 1;     // The files of one stream, including the current one.
+  bool discard = false;  // The output is not kept.
   // The last arguments of `mesos-executor relay`, which name the log driver.
   std::vector<std::string> driver;
   // The address that gets the output unless the container names a log daemon or

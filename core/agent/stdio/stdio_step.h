@@ -31,9 +31,9 @@ namespace quorate::agent {
 
 struct StdioOptions {
   std::string launcher_dir;
-  uint64_t max_log_bytes = 0;  // Of one file; 0 turns rotation off.
-  int max_log_files = 1;       // Of one stream, including the current file.
-  std::string syslog = {};     // See LogPlan::syslog.
+  uint64_t max_log_bytes = 0;  // The size of one file; 0 turns rotation off.
+  int max_log_files = 1;  // The files of one stream, including the current one.
+  std::string syslog = {};  // See LogPlan::syslog.
 };
 
 // The step adds the terminals of containers to `consoles`, which outlives it.

@@ -40,7 +40,8 @@ class VolumeStep final : public LaunchStep {
   const std::string files_dir_;
   const std::string work_dir_;
   const std::unique_ptr<io::Volumes> volumes_;
-  std::map<std::string, io::Timer> deadlines_;  // Of checks, by container.
+  // The deadlines of checks, by container.
+  std::map<std::string, io::Timer> deadlines_;
   DiskQueue queue_;
   // A file server that is down must not block the launches that do not need it.
   DiskQueue shared_paths_queue_;

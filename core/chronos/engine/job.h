@@ -30,11 +30,13 @@ struct Job {
 
   absl::Status Compile();
 
-  // The role of its next run; JobTable::agenda sets it. Empty for any role.
+  // The role of the job's next run; JobTable::agenda sets it. Empty for any
+  // role.
   std::string role;
-  // Why its next run has waited for long. May be empty, and is not stored.
+  // Why the job's next run has waited for long. May be empty, and is not
+  // stored.
   std::string wait_reason;
-  // Where its named volumes are. Not stored.
+  // Says where the job's named volumes are. Not stored.
   std::string volume_note;
 
   const std::string& name() const { return definition.name(); }

@@ -17,7 +17,8 @@ class OfferPool {
   explicit OfferPool(const mesos::v1::Offer& offer);
 
   bool HasRoomFor(const JobDefinition& job) const;
-  // The same, but an agent with free GPUs is kept for the jobs that need some.
+  // Whether the job fits an offer. An agent with free GPUs is kept for the jobs
+  // that need some.
   bool Fits(const JobDefinition& job) const {
     return HasRoomFor(job) && (job.gpus() > 0 || !OffersGpus());
   }

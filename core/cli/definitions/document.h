@@ -18,8 +18,11 @@ namespace quorate::cli {
 
 // The two trees have the same shape, and differ only in the open scalars.
 struct Document {
-  json::Value typed;    // They are numbers, booleans or null if they look so.
-  json::Value literal;  // They are the text that was written.
+  // The document, with scalars read as numbers, booleans or null where they
+  // look like them.
+  json::Value typed;
+  // The document, with each scalar as the text that was written.
+  json::Value literal;
 };
 
 // The boolean or the decimal number that `text` spells, or else the text.

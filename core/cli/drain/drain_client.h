@@ -69,7 +69,8 @@ class DrainClient {
 
 // The request for the report on one agent, given by its id or host name.
 http::Request ReportRequest(const std::string& agent);
-// The one element of "agents" in the answer to it. An error is passed on.
+// Returns the one element of "agents" in the answer to ReportRequest. An error
+// is passed on.
 absl::StatusOr<client::AgentDrain> DecodeAgentReport(
     const absl::StatusOr<std::string>& body);
 [[deprecated]] absl::StatusOr<json::Value> AgentOfReport(

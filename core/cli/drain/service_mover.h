@@ -91,7 +91,7 @@ class ServiceMover {
   Options options_;
   const Callbacks callbacks_;
   const io::Instant start_;
-  client::AgentDrain agent_;  // Its element in the last report.
+  client::AgentDrain agent_;  // The agent's element in the last report.
   bool deactivated_ = false;  // A report has shown that.
   bool without_marathon_ = false;
   std::optional<io::Instant> master_answered_;

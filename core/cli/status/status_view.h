@@ -29,7 +29,7 @@ struct Part {
 Part UnavailablePart(std::string name, const absl::Status& error);
 
 Part MastersPart(const std::vector<StatusReport>& reports);
-// `silent` names those of the servers that grant no session.
+// `silent` names the servers that grant no session.
 Part ZooKeeperPart(size_t servers, const std::vector<std::string>& silent);
 // Says so if the metrics could not be read.
 Part AgentsPart(const State& state, const client::MasterMetrics& metrics,

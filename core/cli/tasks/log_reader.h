@@ -64,7 +64,8 @@ class LogReader {
   struct Piece {
     uint64_t offset = 0;
     std::string data;
-    uint64_t begin = 0;  // Of the oldest output that the agent has kept.
+    // The offset of the oldest output that the agent has kept.
+    uint64_t begin = 0;
     uint64_t end = 0;
   };
   // Both get null for a 404.

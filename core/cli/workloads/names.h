@@ -22,7 +22,7 @@ struct Workload {
   enum class Kind { kApp, kPod, kJob };
   Kind kind = Kind::kApp;
   std::string id;       // "/shop/web", or the name of a job.
-  json::Value summary;  // Its item in the list of apps or jobs.
+  json::Value summary;  // The app's or job's item in the list of apps or jobs.
 
   client::AppSummary app() const {
     return client::As<client::AppSummary>(summary);

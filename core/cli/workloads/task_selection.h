@@ -30,8 +30,9 @@ struct TaskSummary {
   std::string host;
   std::string agent_id;
   mesos::v1::TaskState state = mesos::v1::TASK_STAGING;
-  std::string message;  // Of its last update.
-  double time = 0;      // Of its last update, in seconds since 1970.
+  std::string message;  // The message of the task's last update.
+  // The time of the task's last update, in seconds since 1970.
+  double time = 0;
   // Absent if the list is a framework's, or the agent is not registered.
   std::optional<FoundTask> location = {};
 
@@ -43,7 +44,7 @@ struct TaskSummary {
 };
 
 struct Selection {
-  std::string owner;  // Empty if the name is that of one task.
+  std::string owner;  // Empty if the name selects a single task.
   std::vector<TaskSummary> tasks;
 };
 

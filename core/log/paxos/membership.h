@@ -100,7 +100,7 @@ class Membership {
   void Recall(const MemberId& id, std::string address, io::Instant first,
               io::Instant last);
   void OnPeer(io::Instant now, const PeerReport& report);
-  // That replica has promised the leader's ballot.
+  // The replica `id` has promised the leader's ballot.
   void OnPromised(const MemberId& id);
   // The leader has learned every position below `learned_upto`.
   void OnLearned(uint64_t learned_upto) { learned_upto_ = learned_upto; }

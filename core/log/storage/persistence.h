@@ -101,7 +101,8 @@ class Persistence {
   const Storage::Options options_;
   Listener* const listener_;
 
-  // Once it is open, only the work queues use it, each its own half.
+  // Once the storage is open, only the work queues use it, and each uses its
+  // own half.
   std::unique_ptr<Storage> storage_;
   SuperblockProto identity_;
   Storage::JournalRoom room_;

@@ -113,8 +113,8 @@ struct Forced {
   std::string member_id;
   std::string cluster_id;
   uint32_t generation = 0;
-  // The positions below this one are as the replica or backup learned them.
-  // Entries that it had only accepted follow.
+  // The positions below `vouched` hold the entries that the replica or backup
+  // had learned. Entries that it had only accepted follow them.
   uint64_t vouched = 0;
   uint64_t end = 0;
 };

@@ -27,7 +27,7 @@ struct GroupSpec {
 
 struct SpecChange {
   RunSpecPtr before;  // Null if the app or pod is created.
-  RunSpecPtr after;   // Null if it is removed.
+  RunSpecPtr after;   // Null if the change removes the definition.
 
   // True if running instances must be replaced. If this is false and both
   // sides are present, the change scales, or the instances adopt it.

@@ -15,7 +15,7 @@ namespace quorate::discovery {
 struct Service;
 }
 namespace quorate::haproxy {
-using discovery::Service;  // Its name in 3.0.
+using discovery::Service;  // Release 3.0 had the type in this namespace.
 }
 
 namespace quorate::marathon {
@@ -28,15 +28,17 @@ discovery::Service ServiceOf(const RunSpec& spec);
 // this takes is linear in the labels' size; that of ClaimsOf is not.
 size_t CountRoutes(const RunSpec& spec);
 
-// Its service ports, and those that its HAPROXY_n_PORT labels name.
+// The service ports of `spec`, and the ports that its HAPROXY_n_PORT labels
+// name.
 std::set<int> ClaimedPorts(const RunSpec& spec);
 
-// Its ports, its routes and its HAPROXY_DEPLOYMENT_GROUP. Definitions that have
-// none of these in common do not affect each other at a load balancer.
+// The ports, the routes and the HAPROXY_DEPLOYMENT_GROUP of `spec`. Definitions
+// that have none of these in common do not affect each other at a load
+// balancer.
 std::set<std::string> ClaimsOf(const RunSpec& spec);
 
-// The same without the usual HTTP and HTTPS ports where it has virtual hosts,
-// because any number of definitions are served there.
+// Like ClaimsOf, but without the usual HTTP and HTTPS ports if `spec` has
+// virtual hosts, because any number of definitions can share those ports.
 std::set<std::string> ExclusiveClaimsOf(const RunSpec& spec);
 
 // The claim to the label that marathon-dns makes of `id`. /shop/db and /db-shop

@@ -24,8 +24,8 @@ namespace quorate::marathon {
 std::map<std::string, int> DependencyLevels(const Catalog& catalog,
                                             const Change& change);
 
-// Those of the definitions `ids` that wait for `needed` in a deployment,
-// directly or through others.
+// The definitions among `ids` that wait for `needed` in a deployment, directly
+// or through others.
 std::vector<std::string> DependantsAmong(const Catalog& catalog,
                                          std::vector<std::string> ids,
                                          const std::string& needed);

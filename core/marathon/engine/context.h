@@ -29,7 +29,7 @@ struct Context {
   // Delivers `event` to the observer, if there is one, when this turn is
   // durable.
   void Emit(Event event);
-  // The same, with the definition and a copy of `instance` filled in.
+  // Emits `event` with a copy of `instance` and its definition filled in.
   void Emit(Event event, const Instance& instance);
 
   // Adds an event of a history::kind to the history of the instance's workload.

@@ -84,7 +84,7 @@ class Engine {
   const EngineOptions& options() const;
   // The address of the master ("host:port"). Empty while not subscribed.
   const std::string& master() const;
-  // The same as a URL.
+  // The master's address as a URL.
   std::string master_url() const;
   // The master of the latest subscription. Its `ip` is empty before the first.
   const io::Endpoint& master_endpoint() const;
@@ -173,7 +173,7 @@ class Engine {
   void OnBalancerReport(const std::string& name,
                         std::set<std::string> dropped_task_ids);
 
-  // The name servers report their progress to this.
+  // Receives the name servers' reports of their progress.
   NameServers& name_servers();
   RouteWatch& routes();
   const RouteWatch& routes() const;
@@ -212,7 +212,7 @@ class Engine {
   // Returns Internal, with the first broken rule, if the state contradicts
   // itself. It takes linear time, and checks nothing while a write is pending.
   absl::Status CheckInvariants() const;
-  // The same, but so rarely that the time for each turn is constant.
+  // Calls CheckInvariants so rarely that the average time per turn is constant.
   absl::Status SampleInvariants();
 
  private:

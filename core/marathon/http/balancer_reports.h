@@ -28,9 +28,12 @@ class BalancerReports {
   static constexpr size_t kMaxNameBytes = 260;
   static constexpr size_t kMaxProblems = 10'000;    // In one report.
   static constexpr size_t kMaxMessageBytes = 2000;  // A longer one is cut.
-  static constexpr size_t kMaxBalancers = 256;      // That report any problem.
-  static constexpr size_t kMaxTotalBytes = 32 << 20;  // Of ids and messages.
-  static constexpr size_t kMaxNotes = 40;  // That are shown for one app.
+  // The limit on the number of balancers that report a problem.
+  static constexpr size_t kMaxBalancers = 256;
+  // The limit on the total size of ids and messages.
+  static constexpr size_t kMaxTotalBytes = 32 << 20;
+  // The limit on the notes that are shown for one app.
+  static constexpr size_t kMaxNotes = 40;
 
   // A name server's name is this, followed by its address.
   static constexpr char kNameServerPrefix[] = "dns@";
@@ -62,18 +65,19 @@ class BalancerReports {
 
   struct Balancer {
     std::string name;
-    io::Duration silence;      // Since its last report.
-    size_t problems = 0;       // The apps that it does not serve as written.
+    io::Duration silence;  // The time since the balancer's last report.
+    // The number of apps that the balancer does not serve as they are defined.
+    size_t problems = 0;
     std::string address = {};  // See client::Balancer for these two.
     std::string floating = {};
   };
   // All that are not retired or awaited, by name.
   std::vector<Balancer> List() const;
-  // Those that have reported only to an earlier leader, and may still be about
-  // to report to this one.
+  // The balancers that have reported only to an earlier leader, and may still
+  // report to this one.
   std::vector<std::string> Awaited() const;
 
-  // The addresses of those that can take the floating address.
+  // The addresses of the balancers that can take the floating address.
   std::vector<std::string> Addresses() const;
 
   bool empty() const { return reports_.empty(); }

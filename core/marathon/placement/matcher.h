@@ -75,9 +75,9 @@ class Matcher {
   bool SharesWithOutdated(const OpenOffer& offer,
                           const InstanceSet& instances) const;
 
-  // The same for a launch on what `offer` has reserved for `instance_id`. The
-  // agent is fixed, so constraints do not count the other instances. `adopted`
-  // is as in VolumeId.
+  // Returns the reasons against a launch on what `offer` has reserved for
+  // `instance_id`. The agent is fixed, so constraints do not count the other
+  // instances. `adopted` is as in VolumeId.
   Rejections CheckReserved(const OpenOffer& offer,
                            const std::string& instance_id,
                            const MatchContext& context,
@@ -110,7 +110,7 @@ class Matcher {
   AcceptedRoles roles_;
   Constraints constraints_;
   VolumeMatcher volumes_;
-  std::vector<DeclaredPort> ports_;  // Only those that need a host port.
+  std::vector<DeclaredPort> ports_;  // The ports that need a host port.
   HostPorts unoffered_ports_;
   std::vector<Scalars> tasks_;
   Scalars executor_;

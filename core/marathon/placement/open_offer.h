@@ -82,7 +82,7 @@ class OpenOffer {
   bool HasRole(const AcceptedRoles& roles) const;
   // What is left of a scalar, in thousandths.
   int64_t Millis(absl::string_view name, const AcceptedRoles& roles) const;
-  // The same in all roles, and in whole units.
+  // What is left of a scalar in all roles, in whole units.
   double Left(absl::string_view name) const;
   bool HasPort(int port, const AcceptedRoles& roles) const;
   int64_t PortCount(const AcceptedRoles& roles) const;

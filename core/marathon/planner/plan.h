@@ -30,8 +30,8 @@ using Step = std::vector<Action>;
 // When a deployment stops the apps and pods that it removes.
 enum class Stops {
   kFirst,
-  // They serve until all else has succeeded, unless a new definition needs one
-  // of their fixed host ports or writable host paths.
+  // Removed definitions serve until all else has succeeded, unless a new
+  // definition needs one of their fixed host ports or writable host paths.
   kLast,
 };
 
@@ -46,7 +46,7 @@ enum class Stops {
 // and the actions of a step are sorted by id.
 std::vector<Step> Plan(const Catalog& catalog, const Change& change,
                        Stops order);
-// The same with Stops::kLast.
+// Plans the change with Stops::kLast.
 std::vector<Step> Plan(const Catalog& catalog, const Change& change);
 
 }  // namespace quorate::marathon

@@ -40,7 +40,7 @@ struct EditNotes {
 struct EditContext {
   const Catalog& catalog;
   const SpecRules& rules;
-  Version version;  // Of the change that is being made.
+  Version version;  // The version of the change that is being made.
 
   // An earlier definition of an app or pod. Null if it is not kept.
   std::function<RunSpecPtr(const std::string& id, Version)> find_version;
@@ -53,7 +53,7 @@ struct EditContext {
 
   EditNotes* notes = nullptr;  // May be null.
 
-  // Its rules give a team's definitions their role. May be null.
+  // The caller, whose rules give a team's definitions their role. May be null.
   const rights::Caller* caller = nullptr;
 };
 

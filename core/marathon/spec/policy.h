@@ -44,7 +44,7 @@ struct CanaryPolicy {
   // An upgrade is held at this many new instances; at most spec.instances. 0
   // means that it is not held.
   int instances = 0;
-  // It continues when they have been available for this long.
+  // The upgrade continues when the canaries have been available for this long.
   std::optional<io::Duration> promote_after;
 };
 

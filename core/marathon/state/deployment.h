@@ -20,8 +20,8 @@ using ChangePtr = std::shared_ptr<const Change>;
 
 struct DeploymentPlan {
   std::string id;
-  // Its version is the deployment's version and start time. The deployment
-  // locks the ids in change->specs.
+  // The change's version is the deployment's version and start time. The
+  // deployment locks the ids in change->specs.
   ChangePtr change;
   std::vector<Step> steps;
   // The deployment that this one rolls back, if any. A rollback has no

@@ -41,7 +41,7 @@ enum class Condition : uint8_t {
 inline bool IsTerminal(Condition condition) {
   return condition >= Condition::kFinished;
 }
-// "Running", as events spell it.
+// The name that events use, such as "Running".
 absl::string_view ConditionName(Condition condition);
 // "TASK_RUNNING".
 absl::string_view TaskStateName(Condition condition);
@@ -62,7 +62,7 @@ struct Agent {
   // For people: the name in `mesos hosts`, or else `hostname`. Only the latter
   // can be dialed.
   const std::string& name() const;
-  // Whether `word` is its id, its host name or its name.
+  // Whether `word` is the agent's id, host name or name.
   bool IsCalled(const std::string& word) const;
   bool operator==(const Agent&) const = default;
 };
@@ -104,7 +104,7 @@ struct ReadinessResult {
 
 // The process of a task that its agent restarts in place.
 struct TaskProcess {
-  // The numbers are stored, and are those of launch_spec::ProcessReport.
+  // The numbers are stored, and match launch_spec::ProcessReport.
   enum class State : uint8_t {
     kUp = 0,
     kDown = 1,
@@ -113,11 +113,11 @@ struct TaskProcess {
   };
   State state = State::kUp;
   int restarts = 0;
-  int failures = 0;  // Those in a row that led to a restart.
+  int failures = 0;  // The consecutive failures that led to a restart.
   std::optional<io::WallTime> restarted_at;
   std::string message;  // Describes the latest exit or failed hook.
   std::string rule;  // The agent's RestartRule. Empty if it does not restart.
-  bool lacks_check = false;  // Its image has no HEALTHCHECK, so probes pass.
+  bool lacks_check = false;  // The image has no HEALTHCHECK, so probes pass.
 
   bool is_up() const { return state == State::kUp; }
   bool is_failing() const { return !is_up() && state != State::kInHook; }
@@ -167,7 +167,8 @@ enum class Suspicion : uint8_t {
 
 struct Instance {
   std::string id;  // "shop_db.instance-<uuid>"
-  // The definition that it was launched with, or a later one that it adopted.
+  // The definition that the instance was launched with, or a later one that it
+  // adopted.
   RunSpecPtr spec;
   AgentPtr agent;
   io::WallTime staged_at;
@@ -177,7 +178,8 @@ struct Instance {
   // Marathon has decided to kill it: its goal is "Decommissioned".
   bool decommissioned = false;
   std::optional<io::WallTime> unreachable_since;
-  // It is unreachable or suspected, and a replacement may be launched.
+  // The instance is unreachable or suspected, and a replacement may be
+  // launched.
   bool inactive = false;
   // A deployment or a move launched it, and it has yet to pass its readiness
   // check, or to serve for its minimum uptime.
@@ -186,8 +188,8 @@ struct Instance {
 
   // A drain or a rebalancing has asked to replace it on another agent.
   bool move_requested = false;
-  // That is so, or its agent is due for maintenance. The latter is not stored:
-  // the master repeats it.
+  // A move is requested, or the instance's agent is due for maintenance.
+  // Maintenance is not stored, because the master repeats its notice.
   bool evacuating = false;
 
   // False until the master has reported on it during this subscription.
@@ -195,28 +197,31 @@ struct Instance {
   // False until each of Marathon's own checks has run under this leader.
   bool probed = true;
 
-  // Those of its Reservation, which stores them.
+  // The ids of the instance's volumes. Its Reservation stores them.
   std::shared_ptr<const VolumeIds> volume_ids;
 
   // The next four fields are not stored.
   Suspicion suspicion = Suspicion::kNone;
   // The number of consecutive probes for which its whole host was silent.
   int unanswered_probes = 0;
-  // It is inactive, and is given up as soon as it has been replaced.
+  // The instance is inactive, and is given up as soon as it has been replaced.
   bool expired = false;
-  // It is unreachable, and an agent with another id has its agent's address.
+  // The instance is unreachable, and an agent with another id now has the
+  // address of its agent.
   bool address_reused = false;
 
   // Counts from 1, and passes to its replacement. 0 unless `spec` IsIndexed.
   int index = 0;
-  // It ran before `spec` took effect. Not stored.
+  // The instance ran before `spec` took effect. Not stored.
   bool predates_spec = false;
-  // A backup has frozen it, or is about to. Not stored.
+  // A backup has frozen the instance, or is about to. Not stored.
   bool paused = false;
-  // It has no health check, and has yet to listen where its predecessor did.
+  // The instance has no health check, and does not yet listen on the ports on
+  // which its predecessor listened.
   bool awaits_ports = false;
-  int closed_port = 0;  // One of those ports, if it is known. Not stored.
-  int slot = 0;         // See slots.h.
+  // An awaited port that is still closed, if one is known. Not stored.
+  int closed_port = 0;
+  int slot = 0;  // See slots.h.
 
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is

@@ -67,7 +67,7 @@ class InstanceSet {
   // Covers the current instances that are neither inactive nor evacuating, and
   // the fields of the current constraints.
   const Spread& spread() const { return spread_; }
-  // The same for the outdated instances.
+  // Where the outdated instances run.
   const Spread& outdated_spread() const { return outdated_spread_; }
   // By agent id.
   const std::map<std::string, AgentShare>& shares() const { return shares_; }

@@ -18,7 +18,7 @@ namespace quorate::marathon {
 struct Reservation {
   // The numbers are stored.
   enum class Goal : uint8_t {
-    kRun = 0,      // It is one of the app's `instances`.
+    kRun = 0,      // Counts toward the app's `instances`.
     kKeep = 1,     // The app was scaled down, or deleted; see `expires_at`.
     kRelease = 2,  // Its volumes are to be destroyed. This goal is final.
   };
@@ -40,8 +40,8 @@ struct Reservation {
 
   // Null unless the reservation was adopted from another cluster.
   std::shared_ptr<const VolumeIds> volume_ids;
-  // It was not in use in that cluster, so its data may be stale, and it is the
-  // last to run. A launch clears this.
+  // The reservation was not in use in that cluster, so its data may be stale,
+  // and it is the last to run. A launch clears this.
   bool spare = false;
 
   // Set while its app is deleted: the time at which it will be released.

@@ -51,7 +51,7 @@ struct VolumeRecords {
   std::vector<const Reservation*> RetainedOf(absl::string_view id) const;
   // The current copy of a named volume, or null.
   const VolumeCopy* FindVolume(absl::string_view name) const;
-  // Its current and spare copies.
+  // The current and spare copies of the named volume.
   std::vector<const VolumeCopy*> CopiesOf(absl::string_view name) const;
 
   // By id. One that is retained or being released may outlive its workload.
@@ -83,7 +83,8 @@ class State : public DeploymentRecords, public VolumeRecords {
   // The roles that the master refuses Marathon, with its reasons. Not stored.
   std::map<std::string, std::string> refused_roles;
   AgentTable agents;
-  // The names of the masters' secrets, if they have told them. Not stored.
+  // The names of the masters' secrets, once the masters have sent them. Not
+  // stored.
   std::optional<std::set<std::string>> stored_secrets;
 
  private:

@@ -58,13 +58,13 @@ struct Canary {
 
 // The images that a configuration ran with when an upgrade began to replace it.
 struct PinnedImages {
-  Version config;                    // Its `last_config_change_at`.
+  Version config;  // The configuration's `last_config_change_at`.
   std::vector<std::string> digests;  // Task::image_digest of each task.
 };
 
 // The connected agents, by id, as an app that runs on every agent sees them.
 struct AgentSelection {
-  // The host names of those that should have an instance.
+  // The host names of the agents that should have an instance.
   std::map<std::string, std::string> open;
   // These take no tasks, because of a drain or of maintenance.
   std::set<std::string> closed;
@@ -84,7 +84,8 @@ struct Workload {
   }
   // The number of instances that should run now.
   int Wanted() const;
-  // The same for the catalog's definition, which may not be active yet.
+  // The number of instances that the catalog's definition asks for. That
+  // definition may not be active yet.
   int Wanted(const RunSpec& spec) const {
     return active && active->version == spec.version ? Wanted()
                                                      : spec.instances;
@@ -115,7 +116,8 @@ struct Workload {
   // True from the start of that action to the end of the deployment, if the
   // failure of a new instance fails the deployment.
   bool verifying = false;
-  // Describes such a failure, until the deployment ends in the same turn.
+  // Describes the failure of a new instance that fails the deployment, which
+  // ends in the same turn.
   std::string rejection;
   // The task whose output may explain why the deployment fails in this turn.
   std::optional<TaskFailure> culprit;
@@ -163,8 +165,8 @@ struct Workload {
   // The instances of the active configuration that have exited with 0, and are
   // not replaced.
   int finished_runs = 0;
-  // The latest replaced configuration that had such instances, and their
-  // number. A rollback to it does not run them again.
+  // The latest replaced configuration that had finished runs, and their number.
+  // A rollback to that configuration does not run them again.
   Version finished_config;
   int finished_config_runs = 0;
   // True if the active configuration may end, and found working instances.

@@ -17,7 +17,7 @@ inline constexpr int kMaxInstances = 1'000'000;
 // Adds the problems of `spec`, whose position in the request is `path`.
 void Validate(const RunSpec& spec, const SpecRules& rules,
               absl::string_view path, Problems& problems);
-// The same for one of several definitions that share the budget of a request.
+// Validates one of several definitions that share the budget of a request.
 void Validate(const RunSpec& spec, const SpecRules& rules,
               absl::string_view path, Problems& problems,
               PatternBudget& patterns);

@@ -21,7 +21,7 @@ void WriteDeployment(const State& state, const Deployment& deployment,
 
 // What `change`, which has not been applied, would do.
 void WriteDryRun(const State& state, const Change& change, ObjectWriter& out);
-// The same, for a caller that has the change's warnings already.
+// Writes the dry run for a caller that has the change's warnings already.
 void WriteDryRun(const State& state, const Change& change,
                  const WarningsById& warnings, ObjectWriter& out);
 

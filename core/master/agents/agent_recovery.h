@@ -48,7 +48,7 @@ class AgentRecovery {
   std::set<std::pair<std::string, std::string>> recovered_at_;
   // The number of agents in the registry when this master was elected.
   size_t inherited_ = 0;
-  // Those of the inherited agents that have not tried to reregister yet.
+  // The inherited agents that have not tried to reregister yet.
   std::set<std::string> expected_;
   // How many of `expected_` the removal limit keeps from becoming unreachable.
   size_t withheld_ = 0;

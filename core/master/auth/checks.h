@@ -24,7 +24,7 @@ absl::Status AuthorizeTask(Context& context,
                            const mesos::v1::FrameworkInfo& framework,
                            const mesos::v1::TaskInfo& task);
 
-// The same for any operation other than LAUNCH and LAUNCH_GROUP.
+// Authorizes any operation other than LAUNCH and LAUNCH_GROUP.
 absl::Status AuthorizeOperation(Context& context,
                                 const mesos::v1::FrameworkInfo& framework,
                                 const Agent& agent,

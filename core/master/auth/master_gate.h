@@ -28,7 +28,7 @@ class MasterGate final : public Gate {
   Refusal CheckOperatorCall(const http::Request& request,
                             const mesos::v1::master::Call& call,
                             http::Responder& responder) override;
-  // Gives a FrameworkInfo without a principal that of the caller.
+  // If a FrameworkInfo has no principal, it gets the caller's.
   Refusal CheckSchedulerCall(const http::Request& request,
                              mesos::v1::scheduler::Call& call,
                              const Framework* framework,

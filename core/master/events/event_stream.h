@@ -58,7 +58,7 @@ class EventStream final : public ClusterObserver {
 
   struct Entry {
     Event::Type type = Event::UNKNOWN;
-    // Of an agent or framework that has yet to be described: its id.
+    // The id of an agent or framework that has yet to be described.
     std::string subject;
     std::string protobuf;
     std::string json;  // Made when a subscriber first needs it.
@@ -73,7 +73,7 @@ class EventStream final : public ClusterObserver {
     api::MediaType type = api::MediaType::kJson;
     auth::ViewFilter filter;
     uint64_t read_id = 0;
-    // Of the next event. Unset until the snapshot is taken.
+    // The position of the next event. Unset until the snapshot is taken.
     std::optional<uint64_t> position;
     // Null until the snapshot is written.
     std::unique_ptr<http::Stream> stream;

@@ -21,7 +21,8 @@ class Keyring {
  public:
   using Secret = registry::Registry::Secret;
 
-  // Create it before Settings::Load. The settings keep a reference to it.
+  // Create the keyring before calling Settings::Load. The settings keep a
+  // reference to it.
   explicit Keyring(auth::Settings& settings);
 
   bool empty() const { return keys_.empty(); }

@@ -38,7 +38,8 @@ class TaskEncoder {
               std::string* out);
 
  private:
-  // Of the previous task: most tasks in a row have the same.
+  // The resources of the previous task. Consecutive tasks mostly have the same
+  // resources.
   std::optional<Resources> resources_;
   std::string resources_text_;
 };

@@ -43,7 +43,7 @@ struct Elements {
   struct Element {
     size_t end = 0;    // Offset in `text`.
     std::string user;  // Empty: the framework's user.
-    // Of tasks.
+    // Set only for a task.
     mesos::v1::TaskState state = mesos::v1::TASK_STAGING;
     double start_time = 0;
     std::string owner = {};  // See auth::OwnerOfTask.
@@ -98,7 +98,8 @@ struct AgentRecord {
   // A list element. The classic one lacks its closing brace.
   std::string text;
   std::vector<Offered> offers;
-  std::unique_ptr<const Reservations> reservations;  // Null if it has none.
+  // Null if the agent has no reservations.
+  std::unique_ptr<const Reservations> reservations;
   Charge charge;
 };
 

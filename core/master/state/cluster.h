@@ -390,7 +390,7 @@ class Cluster {
   void Detach(Framework& framework, const Task& task);
 
   std::map<std::string, std::unique_ptr<Agent>> agents_;
-  // The same, for lookups. The keys point into `agents_`.
+  // An index of `agents_` for fast lookups. The keys point into `agents_`.
   absl::flat_hash_map<absl::string_view, Agent*> agent_index_;
   std::map<io::Endpoint, Agent*> agents_by_address_;
   std::map<std::string, RecoveredAgent> recovered_;

@@ -93,9 +93,9 @@ struct Context {
   auth::Security* security = nullptr;
   // The keys of the stored secrets; may be null.
   const Keyring* keyring = nullptr;
-  // Set by its constructor; may be null.
+  // The TokenPublisher sets this when it is constructed; may be null.
   TokenPublisher* tokens = nullptr;
-  // ClusterNetwork receives its messages through these two; they may be null.
+  // These two callbacks pass messages to ClusterNetwork. Either may be null.
   std::function<void(const Agent&, const std::string&)> on_network_report;
   std::function<void(const Framework&, const std::string&)> on_network_services;
   // The scheme of the URLs of masters and agents: "http" or "https".

@@ -17,7 +17,8 @@ inline constexpr io::Duration kHeartbeatInterval = std::chrono::seconds(15);
 // subscriber may be sent the states of 500,000 tasks, or offers of 100,000
 // agents, at once.
 inline constexpr size_t kMaxSubscriberQueueBytes = 256 << 20;
-// The same limit for a subscriber that reads nothing between two heartbeats.
+// The limit on the queue of a subscriber that reads nothing between two
+// heartbeats.
 inline constexpr size_t kMaxIdleQueueBytes = 32 << 20;
 
 inline constexpr size_t kMaxFrameworks = 20000;

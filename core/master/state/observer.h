@@ -35,16 +35,16 @@ class ClusterObserver {
   virtual void OnRecoveredAgentChanged(const std::string& /*id*/) {}
 
   virtual void OnFrameworkAdded(const Framework&) {}
-  // Its FrameworkInfo, connection, times or offer constraints.
+  // The framework's info, connection, times or offer constraints have changed.
   virtual void OnFrameworkChanged(const Framework&) {}
-  // Its completed or unreachable tasks.
+  // The framework's completed or unreachable tasks have changed.
   virtual void OnTaskHistoryChanged(const Framework&) {}
   // Called before the framework moves to the completed frameworks.
   virtual void OnFrameworkRemoved(const Framework&) {}
 
   // These two are called after the change, once the task is complete.
   virtual void OnTaskAdded(const Task&) {}
-  // Its state or its statuses.
+  // The task's state or statuses have changed.
   virtual void OnTaskUpdated(const Task&) {}
   // A task has reached a terminal state, or its launch has failed validation.
   // Called once for each increment of a counter master/tasks_<state>.

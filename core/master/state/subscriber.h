@@ -83,7 +83,7 @@ class Subscriber {
   bool blocked_ = false;    // The stream is above its high-water mark.
   bool producing_ = false;  // A slice is being sent, or is scheduled.
   std::deque<Series> series_;
-  size_t expected_bytes_ = 0;  // Of `series_`.
+  size_t expected_bytes_ = 0;  // The expected size of `series_`.
   std::shared_ptr<Counts> counts_;
   io::Timer slice_timer_;
   io::Timer loss_timer_;

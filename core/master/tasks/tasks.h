@@ -28,7 +28,8 @@ class Tasks {
   void Launch(Framework& framework, Agent& agent,
               const mesos::v1::TaskInfo& task, TaskDemand demand,
               const std::string& role);
-  // The same for the tasks of a group, which the agent starts together.
+  // Launches the tasks of a group, which the agent starts together. The
+  // requirements are as for Launch.
   void LaunchGroup(Framework& framework, Agent& agent,
                    const mesos::v1::TaskGroupInfo& group,
                    std::vector<TaskDemand> demands, const std::string& role);

@@ -40,7 +40,7 @@ class TokenPublisher {
   http::Responder WithHeadStart(http::Responder responder);
 
   void Subscribe(const Agent& agent);
-  // The other end of a stream.
+  // The client that reads a stream of tokens.
   struct Reader {
     std::string principal;
     std::string ip;
@@ -61,7 +61,7 @@ class TokenPublisher {
   // The tokens of the registry that are not in `known`, and the reverse.
   wire::AgentMessage UpdateFrom(const std::set<std::string>& known) const;
   wire::AgentMessage CompleteList(const std::string& accounts) const;
-  // Returns whether they have changed.
+  // Returns whether the accounts have changed.
   bool TakeAccounts();
   const std::string& AccountsFor(const std::string& principal) const;
   void AddStream(const Reader& reader, http::Responder& responder);

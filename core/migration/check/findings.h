@@ -12,8 +12,9 @@ namespace quorate::migration {
 
 // The texts are clauses without a final period. They may quote any bytes.
 struct Finding {
-  bool blocks = false;  // Otherwise it is a warning.
-  std::string object;   // "app /shop/db"
+  // A finding that does not block the migration is a warning.
+  bool blocks = false;
+  std::string object;  // "app /shop/db"
   std::string reason;
   std::string remedy;
 };

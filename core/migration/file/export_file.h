@@ -64,8 +64,9 @@ struct Export {
   Records pod_instances;  // [podId] From the pods' status.
   Records deployments;    // [id]
 
-  json::Value chronos;  // Its `address`, or null without a Chronos.
-  Records jobs;         // [name]
+  // An object with Chronos' `address`, or null without a Chronos.
+  json::Value chronos;
+  Records jobs;  // [name]
 
   // [object] A part of the cluster that could not be read, and the `error`.
   Records omissions;
@@ -82,8 +83,8 @@ absl::StatusOr<std::string> EncodeExport(const Export& cluster);
 // FailedPrecondition for a later version. The ids of agents, groups, apps, pods
 // and jobs are unique in the result.
 absl::StatusOr<Export> ParseExport(absl::string_view bytes);
-// The same in a process that may use `memory_bytes`. The file and its records
-// may take two thirds of that, which leaves room for the work on them.
+// Parses an export in a process that may use `memory_bytes`. The file and its
+// records may take two thirds of that, which leaves room for the work on them.
 absl::StatusOr<Export> ParseExport(absl::string_view bytes,
                                    size_t memory_bytes);
 

@@ -33,7 +33,8 @@ class JobSwitch {
   };
 
   struct Options {
-    std::set<std::string> jobs;  // Selects their graphs. Empty selects all.
+    // Selects the dependency graphs of these jobs. Empty selects all.
+    std::set<std::string> jobs;
     SwitchRules rules;
     // How long to wait for quiet graphs, and for servers that do not answer.
     io::Duration wait = std::chrono::minutes(10);

@@ -33,7 +33,7 @@ struct IndexedApp {
   bool deploying = false;
   int64_t count = 0;  // As defined.
   int64_t healthy = 0;
-  std::vector<Instance> instances;       // Those with a task.
+  std::vector<Instance> instances;       // The instances that have a task.
   std::vector<const json::Value*> idle;  // Reservations without a task.
 
   int64_t health_checks = 0;

@@ -23,8 +23,8 @@ std::string ShellWord(absl::string_view text);
 // How `mesos migrate status` was called. The commands repeat it.
 struct CommandLine {
   std::string file;
-  std::vector<std::string> flags;      // Those that find the new cluster.
-  std::vector<std::string> old_flags;  // Those that begin with --from_.
+  std::vector<std::string> flags;      // The flags that find the new cluster.
+  std::vector<std::string> old_flags;  // The flags that begin with --from_.
 };
 
 class Commands {

@@ -20,9 +20,11 @@ namespace quorate::migration {
 
 struct NextStep {
   std::string description;  // Holds users' text.
-  // Each needs the success of the one before. None means "wait".
+  // Each command needs the success of the one before. An empty list means
+  // "wait".
   std::vector<std::string> commands = {};
-  std::string host = {};  // Where they run. Empty for the operator's machine.
+  // The host on which the commands run. Empty for the operator's machine.
+  std::string host = {};
   bool done = false;
   // These come first, and change neither cluster. They fail if a later step
   // would be refused on `check_host`, where they run.

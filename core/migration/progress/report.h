@@ -19,8 +19,8 @@ namespace quorate::migration {
 //  "next": {"description": "...", "host": "", "commands": [], "done": false}}
 json::Value ProgressReport(const Migration& migration, const NextStep& next);
 
-// The same for a terminal. Every line but a command is a comment of the shell,
-// so pasting too much does no harm.
+// Formats the report for a terminal. Every line but a command is a comment of
+// the shell, so pasting too much does no harm.
 std::vector<std::string> ProgressLines(const json::Value& report);
 
 }  // namespace quorate::migration

@@ -61,11 +61,12 @@ class Writer final : public Store {
   struct Writing {
     std::vector<std::string> records;
     size_t written = 0;
-    size_t bytes = 0;  // Of its transactions.
+    size_t bytes = 0;  // The size of the batch's transactions.
     std::vector<std::function<void()>> callbacks;
   };
   struct Snapshot {
-    std::optional<uint64_t> position;  // Of its first record, once durable.
+    // The position of the batch's first record, once that is durable.
+    std::optional<uint64_t> position;
     std::string next_key;
     bool complete = false;
   };

@@ -19,7 +19,8 @@
 
 namespace quorate::prod {
 
-// Destroying it leaves the process running. `on_exit` may destroy it.
+// Destroying this object leaves the process running. `on_exit` may destroy the
+// object.
 class MasterProcess {
  public:
   // Starts `arguments` in a new session, with this process's standard error,

@@ -51,7 +51,8 @@ class Cgroup {
   // container lacks if it was started under other flags.
   absl::Status UpdateLimits(const io::ContainerLimits& limits) const;
 
-  // Without those of child containers, unless `with_children`.
+  // The cgroup's processes. Those of child containers are included only if
+  // `with_children` is set.
   std::vector<pid_t> Processes(bool with_children) const;
   // Whether the kernel killed a process of this container, not of a child.
   bool HadOomKill() const;

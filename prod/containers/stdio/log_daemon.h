@@ -13,7 +13,7 @@
 namespace quorate::prod {
 
 struct LogDaemon {
-  bool journal = false;  // Otherwise it is syslog.
+  bool journal = false;  // True for journald, false for syslog.
   // "unixgram", "unix", "udp" or "tcp".
   std::string transport = "unixgram";
   std::string location = "/run/systemd/journal/socket";  // A path or a host.

@@ -17,7 +17,7 @@
 namespace quorate::prod {
 
 struct Rotation {
-  uint64_t max_bytes = 0;  // Of one file; 0 turns rotation off.
+  uint64_t max_bytes = 0;  // The size of one file; 0 turns rotation off.
   int max_files = 1;       // Including the current one.
 };
 

@@ -29,7 +29,7 @@ class AcknowledgedChanges {
   void OnAcknowledged(const std::string& app, marathon::Version version,
                       const std::optional<Definition>& definition);
 
-  // `state` is that of the newest leader.
+  // `state` is the newest leader's state.
   void Check(const marathon::State& state);
 
  private:

@@ -53,7 +53,8 @@ class ResidentVolumes {
     Host* host = nullptr;
     std::string path;
     FileSystem::NodePtr directory;
-    std::string container;  // Of the task that uses it now, or empty.
+    // The container of the task that uses the volume now, or empty.
+    std::string container;
     bool adopted = false;
   };
 

@@ -25,7 +25,8 @@ class RunningTasks {
     std::string app;
     std::string command;
     std::string host;
-    io::Endpoint address;  // Of its first port; port 0 for a pod.
+    // The address of the task's first port; port 0 for a pod.
+    io::Endpoint address;
     std::string sandbox;
   };
 

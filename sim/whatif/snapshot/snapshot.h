@@ -56,9 +56,9 @@ struct AgentSeed {
 
 // What the exported instances of one app took.
 struct Timings {
-  std::vector<io::Duration> start;      // From the launch until it ran.
-  std::vector<io::Duration> health;     // From then until it was healthy.
-  std::vector<io::Duration> readiness;  // From then until it was ready.
+  std::vector<io::Duration> start;   // From the launch until the instance ran.
+  std::vector<io::Duration> health;  // From running until healthy.
+  std::vector<io::Duration> readiness;  // From healthy until ready.
 };
 
 struct Snapshot {

@@ -25,7 +25,7 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec);
 
 // Fails the deployment that verifies `workload`, at the end of this turn.
 void RejectDefinition(Context& context, Workload& workload, std::string reason);
-// The same for a fault that the output of `task` may explain.
+// Fails the deployment for a fault that the output of `task` may explain.
 void RejectDefinition(Context& context, const Instance& instance,
                       const Task& task, std::string reason);
 

@@ -51,7 +51,8 @@ class Deployer {
       std::function<void(const DeploymentPlan&, DeploymentOutcome::Result)>;
   void set_on_end(OnEnd on_end) { on_end_ = std::move(on_end); }
 
-  // Without it, no deployment checks its routes. It outlives the deployer.
+  // Deployments check their routes only once this is set. `routes` outlives the
+  // deployer.
   void set_routes(RouteWatch* routes) { routes_ = routes; }
 
   NameServers& name_servers() { return name_servers_; }
@@ -123,8 +124,8 @@ class Deployer {
   Canaries canaries_;
   NameServers name_servers_;
   std::map<std::string, Progress> progress_;  // By deployment id.
-  // That of the latest deployment. The catalog's is older if it changed
-  // nothing.
+  // The version of the latest deployment. The catalog's version is older if
+  // that deployment changed nothing.
   Version last_version_;
   Counters counters_;
   OnEnd on_end_;

@@ -14,7 +14,8 @@ namespace quorate::marathon {
 Condition ConditionOf(mesos::v1::TaskState state);
 
 struct StatusEffect {
-  bool task_changed = false;  // Its condition, addresses or check result.
+  // The task's condition, addresses or check result changed.
+  bool task_changed = false;
   // The executor's health checks whose `alive` has changed.
   std::vector<int> changed_checks;
   // The executor's health checks that have reported one more failure.

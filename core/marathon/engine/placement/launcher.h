@@ -43,7 +43,7 @@ class Launcher {
 
   // Required before an app with a named volume is launched.
   void set_named_volumes(NamedVolumes* volumes) { named_volumes_ = volumes; }
-  // They see each offer before the queue does.
+  // The transfers see each offer before the launch queue does.
   void set_transfers(Transfers* transfers) { transfers_ = transfers; }
   void SetHomeRegion(const std::string& region) { home_region_ = region; }
   void OnOffers(const mesos::v1::scheduler::Event::Offers& offers);
@@ -70,14 +70,15 @@ class Launcher {
   struct Candidate {
     Workload* workload = nullptr;
     Matcher matcher;
-    uint64_t turn = 0;  // Its key in line_.
+    uint64_t turn = 0;  // The entry's key in line_.
     // The numbers of current and outdated instances when a constraint or a
     // missing reservation first refused an offer.
     std::optional<std::pair<int, int>> refused_at;
     // An offer of this event was unfit only as a second choice.
     bool could_share = false;
     io::Timer revive_to_share;
-    // Since when it has declined fit offers in order to get better ones.
+    // Since when the launcher has declined offers that fit, in order to get
+    // better ones.
     std::optional<io::Instant> holds_since;
     bool hold_is_over = false;
     io::Timer revive_after_hold;
