@@ -25,7 +25,7 @@ namespace quorate::api {
 enum class MediaType {
   kJson,      // application/json
   kProtobuf,  // application/x-protobuf
-  kRecordIo,  // application/recordio: a stream of such messages
+  kRecordIo,  // application/recordio: a stream of records
 };
 
 // Returns a name like "application/json".

@@ -24,7 +24,7 @@ struct Settings {
   std::vector<std::string> bind_addresses;
   uint16_t port = 53;
   std::vector<std::string> allowed_networks;  // Besides the loopback.
-  // With none, names outside the domain are refused.
+  // Without forwarders, names outside the domain are refused.
   std::vector<io::Endpoint> forwarders;
   // Agents may query even from outside `allowed_networks`.
   bool allows_agents = false;

@@ -59,7 +59,8 @@ class TaskChecks {
   TaskContainer& container_;
   Listener* const listener_;
   std::optional<Health> health_;
-  std::optional<StartPhase> start_phase_;  // Absent unless it lasts.
+  // Absent once the start phase is over.
+  std::optional<StartPhase> start_phase_;
   mesos::v1::CheckStatusInfo check_status_;
   std::unique_ptr<CheckLoop> health_loop_;
   std::unique_ptr<CheckLoop> check_loop_;

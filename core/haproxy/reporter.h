@@ -58,7 +58,7 @@ class Reporter {
   std::string address_;
   std::string floating_;
   std::set<std::string> dropped_;  // Task ids.
-  bool changed_ = false;           // Since the last report.
+  bool changed_ = false;  // True if anything has changed since the last report.
   int last_status_ = 200;
   io::Timer next_;
   bool down_ = false;

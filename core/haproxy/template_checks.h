@@ -51,7 +51,8 @@ class TemplateChecks {
   std::map<std::string, Result> results_;  // By the proxy's name.
   std::set<std::string> restored_;
   bool checking_ = false;
-  bool rival_changed_in_check_ = false;  // Its result is then discarded.
+  // If set, the result of the running check is discarded.
+  bool rival_changed_in_check_ = false;
 };
 
 }  // namespace quorate::haproxy

@@ -92,7 +92,8 @@ class Updater {
   Haproxy& haproxy_;
   Settings settings_;
   HttpsPort https_;
-  bool certificates_changed_ = false;  // Since the last successful reload.
+  // True if the certificates have changed since the last successful reload.
+  bool certificates_changed_ = false;
   const Services* services_ = nullptr;
   std::optional<Config> running_;  // No value while it is not known.
   TemplateChecks templates_;

@@ -149,8 +149,9 @@ struct MasterOptions {
 
   struct ClusterNetwork {
     std::string range;  // "10.200.0.0/14". Empty: there is no such network.
-    int port = 4799;    // For VXLAN. WireGuard has the next one.
-    int mtu = 0;        // Between hosts. 0: that of each host's interface.
+    int port = 4799;    // The port for VXLAN. WireGuard uses the next port.
+    // The MTU between hosts. 0 selects the MTU of each host's interface.
+    int mtu = 0;
     bool encrypted = false;
   };
   ClusterNetwork network;
@@ -161,7 +162,7 @@ struct MasterOptions {
   // Stores the images of projects with a `build`. Without it, none are stored.
   std::function<std::shared_ptr<RegistryProgram>(io::Environment&)>
       image_registry;
-  // How long such an image stays after Marathon has last named it.
+  // How long a built image stays after Marathon has last named it.
   io::Duration image_retention = std::chrono::hours(1);
 };
 

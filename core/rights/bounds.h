@@ -116,7 +116,8 @@ class Bounds {
 // for the root "/".
 bool IsAtOrBelow(absl::string_view path, absl::string_view parent);
 
-// The same for a team's entry, where "/shop-*" also includes /shop-blog.
+// Whether a team's entry includes `path`. The entry "/shop-*" also includes
+// /shop-blog.
 bool EntryIncludes(absl::string_view entry, absl::string_view path);
 
 // Users' text in single quotes, printable and of a bounded length.

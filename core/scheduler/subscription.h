@@ -40,7 +40,8 @@ class Subscription {
   Subscription(io::Environment& environment, const io::Endpoint& server,
                absl::string_view path, api::MediaType media, std::string body,
                Callbacks callbacks, absl::string_view authorization = "");
-  // The same for a result of ApiRequest, to which headers may have been added.
+  // Subscribes with a result of ApiRequest, to which headers may have been
+  // added.
   Subscription(io::Environment& environment, const io::Endpoint& server,
                http::Request request, Callbacks callbacks);
 

@@ -21,7 +21,7 @@ namespace quorate::v0 {
 
 class Messenger {
  public:
-  // For what all peers together have left unread.
+  // The limit on what all peers together have left unread.
   static constexpr size_t kMaxUnreadBytes = 256 << 20;
 
   // `self` is the server's actor. `environment` outlives the object.

@@ -99,7 +99,8 @@ class SchedulerSession {
 
   State state_ = State::kIdle;
   std::optional<std::string> principal_;
-  // Of the last message since the driver authenticated.
+  // Whether the connection of the last message since the driver authenticated
+  // is still open.
   std::shared_ptr<const bool> connection_open_;
   // The connection of the last registration, until a call shows that the driver
   // has its answer. Another registration on it is only a repeat.

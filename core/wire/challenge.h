@@ -29,7 +29,7 @@ namespace quorate::wire {
 
 // Returns the frame that gives a dialer the reason for its rejection.
 std::string EncodeRefusal(absl::string_view reason);
-// Unauthenticated if `payload` is such a frame.
+// Unauthenticated if `payload` is a frame from EncodeRefusal.
 absl::Status CheckNotRefused(absl::string_view payload);
 
 // One side of the exchange. Every error is Unauthenticated and final.

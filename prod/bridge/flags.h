@@ -39,7 +39,7 @@ class Flags {
   }
 
   std::vector<MarathonUrl> marathons() const;
-  // The file that lists them, or empty if the flag itself does.
+  // The file that lists the Marathons, or empty if the flag itself lists them.
   std::string marathons_file() const;
   // Its `credential` is --marathon_credentials.
   absl::StatusOr<auth::Config> security() const;

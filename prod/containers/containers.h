@@ -139,7 +139,7 @@ class ProcessContainers final : public io::Containers {
   std::vector<ProcessStat> scan_;
   std::optional<io::Instant> scanned_at_;
   std::unique_ptr<io::WorkQueue> du_queue_;      // Null until it is needed.
-  std::unique_ptr<io::WorkQueue> socket_queue_;  // Likewise.
+  std::unique_ptr<io::WorkQueue> socket_queue_;  // Null until it is needed.
   uint64_t next_deferred_ = 0;
   std::map<uint64_t, io::Timer> deferred_;
 };

@@ -18,7 +18,7 @@ std::string EscapeForLog(absl::string_view text);
 // InitGoogleLogging. It turns off glog's own output to standard error, except
 // for failed CHECKs.
 void EscapeLogOutput(bool to_files);
-// Then also writes every message to standard error.
+// After EscapeLogOutput, also writes every message to standard error.
 void LogToStderr();
 
 }  // namespace quorate::prod

@@ -22,7 +22,7 @@ struct TlsOptions {
   // This process's certificate chain and key, in PEM. A server needs them.
   std::string cert_file;
   std::string key_file;
-  // In place of both: one file, in PEM or PKCS #12.
+  // One file, in PEM or PKCS #12, that has both the certificate and the key.
   std::string keystore;
   // The password of an encrypted key or keystore.
   std::string password;

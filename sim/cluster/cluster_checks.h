@@ -87,7 +87,8 @@ class ClusterChecks {
     uint64_t changes = 0;
     // The epoch that a master leads or an agent has accepted.
     uint64_t epoch = 0;
-    io::Instant next_check;  // Of the whole state, in a large cluster.
+    // When the whole state of a large cluster is next checked.
+    io::Instant next_check;
     // The number of offers that a master has made, now and at the last fairness
     // check.
     uint64_t offers = 0;

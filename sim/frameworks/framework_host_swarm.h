@@ -49,7 +49,7 @@ class FrameworkHostSwarm {
   void InjectFaults();
   // Ends all faults and work, and waits until every request has an outcome.
   void EndFaults();
-  // The same, unless it has been done. Then waits until the agents are
+  // Calls EndFaults, unless that has been done. Then waits until the agents are
   // registered and the framework has a leader.
   void Heal();
 

@@ -22,7 +22,7 @@ struct OldInstance {
   std::string label;        // The value of marathon_task_id.
   std::string volume_id;    // "<app>#<name>#<uuid>"; the volume has 8 MB.
   std::string source = "";  // The JSON of a PATH or MOUNT disk's source.
-  int first_port = 31000;   // It has two.
+  int first_port = 31000;   // The first of the instance's two ports.
   std::string framework_id = kOldFrameworkId;
 
   // What the original Marathon reserves for it, in the role "db".

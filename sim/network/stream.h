@@ -103,7 +103,7 @@ class Stream final : public Runner,
     Process* process = nullptr;
     io::Endpoint address;
     SimConnection* connection = nullptr;  // Null once destroyed.
-    bool owned = false;                   // by its process, not by the kernel
+    bool owned = false;  // The process owns this end, not the kernel.
     io::Connection::Listener* listener = nullptr;
     Queue queue;  // Written, not sent.
     bool write_closed = false;

@@ -26,7 +26,8 @@ namespace quorate::whatif {
 
 inline constexpr size_t kMaxEventsFileBytes = 1 << 20;
 inline constexpr size_t kMaxEvents = 1000;
-inline constexpr int kMaxAddedAgents = 10'000;  // For each event.
+// The limit on the agents that one event adds.
+inline constexpr int kMaxAddedAgents = 10'000;
 inline constexpr io::Duration kMaxWait = std::chrono::hours(31 * 24);
 
 // "rack:3", "@zone:eu-1" or "node7".
@@ -53,7 +54,8 @@ struct Event {
   struct Add {
     Selector like;
     int count = 0;
-    std::vector<Selector> changes;  // Of attributes, the zone or the region.
+    // Changes of attributes, the zone or the region.
+    std::vector<Selector> changes;
   };
   struct Deploy {
     cli::DeployPlan plan;

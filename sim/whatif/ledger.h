@@ -42,7 +42,8 @@ class Ledger final : public StandInAgent::Observer {
   void Reset();
   // Records the instance counts of `catalog`.
   void OnCatalog(const marathon::Catalog& catalog);
-  // The same, and also for the apps that run on every agent.
+  // Records the instance counts of the catalog, and of the apps that run on
+  // every agent.
   void OnState(const marathon::State& state);
 
   TaskTimer& timer() { return timer_; }

@@ -48,7 +48,8 @@ class V0SchedulerDriver {
   V0Actor actor_;
   std::unique_ptr<election::Detector> detector_;
   std::optional<v0::Upid> master_;
-  std::shared_ptr<const bool> master_connection_open_;  // Of its last message.
+  // Whether the connection of the master's last message is still open.
+  std::shared_ptr<const bool> master_connection_open_;
   bool force_;  // From a start with an id until the first answer.
   bool registered_ = false;
   bool aborted_ = false;

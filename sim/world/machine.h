@@ -237,8 +237,9 @@ class Process final : public io::Environment {
   bool running_ = false;  // Inside a callback.
   uint64_t turns_ = 0;
   bool paused_ = false;
-  std::optional<Ended> ending_;  // When the running callback returns.
-  bool ending_host_ = false;     // The host loses power when the process ends.
+  // The process ends when the running callback returns.
+  std::optional<Ended> ending_;
+  bool ending_host_ = false;  // The host loses power when the process ends.
   std::optional<Ended> ended_;
   io::Instant stopped_at_;
   std::list<std::function<void()>> deferred_;

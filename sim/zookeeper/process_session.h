@@ -58,7 +58,7 @@ class ProcessSession final : public io::CoordinationSession {
     std::string path;
     ZnodeTree::Watched what;
     OnChange callback;
-    bool fired = false;  // On its way over this connection.
+    bool fired = false;  // The notification is on its way over this connection.
   };
 
   // Runs `at_server` when the request arrives at the server. Runs `reply` with

@@ -37,7 +37,8 @@ class Runner {
 
   // Makes the sandbox, then starts the container.
   void Launch(std::shared_ptr<const Run> run);
-  // The same, but `takes_last_space` launches it on a disk that counts as full.
+  // With `takes_last_space`, the run is launched even on a disk that counts as
+  // full.
   void Launch(std::shared_ptr<const Run> run, bool takes_last_space);
   // Watches a container that the containerizer has recovered.
   void Watch(std::shared_ptr<const Run> run);

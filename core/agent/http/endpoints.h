@@ -52,7 +52,7 @@ class Endpoints {
   void HandleApi(const http::Request& request, http::Responder responder);
   // False for a call that is not implemented.
   bool Answer(const Call& call, Response* response) const;
-  // The same for calls whose answer depends on the caller.
+  // Answers a call whose answer depends on the caller.
   bool AnswerView(const Call& call, const auth::ViewFilter& filter,
                   Response* response) const;
   void ListFiles(const std::string& path, api::MediaType media,

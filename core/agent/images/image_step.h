@@ -76,7 +76,8 @@ class ImageStep final : public LaunchStep {
   io::Clock& clock_;
   const ProvisioningOptions options_;
   const std::unique_ptr<io::Images> backend_;
-  std::set<std::string> survivors_;  // Of the restart, with an image.
+  // The containers with an image that survived the agent's restart.
+  std::set<std::string> survivors_;
   std::map<std::string, Acquisition>
       acquiring_;  // Launches that can be cancelled.
   std::map<std::string, EarlyPull> early_pulls_;

@@ -72,7 +72,8 @@ class ImageStore {
 
   // The latest image under `reference` that any task may use, or null.
   const StoredImage* FindCopy(const ImageReference& reference) const;
-  // The same for a task with the Docker configuration `all`.
+  // The latest image under `reference` that a task with the Docker
+  // configuration `all` may use, or null.
   const StoredImage* FindCopy(const ImageReference& reference,
                               const std::string& all,
                               const ImageRights& rights = {}) const;

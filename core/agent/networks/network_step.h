@@ -57,8 +57,9 @@ class NetworkStep final : public LaunchStep {
     // The container's lines for /etc/hosts on its first network.
     std::string aliases;
     std::vector<std::string> cluster_networks;
-    std::string sandbox;          // Of the container that has created it.
-    DockerParameters parameters;  // Likewise.
+    // The sandbox of the container that created this namespace.
+    std::string sandbox;
+    DockerParameters parameters;  // The parameters of that container.
   };
   // A container whose /etc/hosts lists the aliases on its networks.
   struct HostsReader {

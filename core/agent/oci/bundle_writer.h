@@ -33,7 +33,7 @@ class BundleWriter {
 
   // After WriteConfig, the value for io::Isolation::stop_signal.
   int stop_signal() const { return stop_signal_; }
-  // Likewise, the value for Launch::unmounted_volumes.
+  // After WriteConfig, the value for Launch::unmounted_volumes.
   const std::string& unmounted_volumes() const { return unmounted_volumes_; }
 
   // Writes the description of a further process. If `user` is empty, it runs as

@@ -62,8 +62,9 @@ absl::Status ApplyImage(const StoredImage& image, const RuntimeOptions& options,
                         ContainerPlan* plan);
 
 struct UserChoice {
-  std::string name;      // "USER[:GROUP]"; empty for root.
-  bool on_host = false;  // Look for it on the host before the image.
+  std::string name;  // "USER[:GROUP]"; empty for root.
+  // The user is looked up on the host first, and then in the image.
+  bool on_host = false;
 };
 UserChoice ChooseUser(const ContainerPlan& plan, const StoredImage& image);
 

@@ -31,7 +31,7 @@ struct OciContainer {
   io::UserIds user;
   bool terminal = false;
   io::Capabilities capabilities;
-  // Also a process that is not root keeps the effective capabilities.
+  // The process keeps its effective capabilities even if it is not root.
   bool ambient_capabilities = false;
   std::vector<io::Rlimit> rlimits;
   bool no_new_privileges = false;
@@ -53,8 +53,9 @@ struct OciContainer {
 
   std::string cgroup;
   std::optional<uint64_t> memory_bytes;
-  std::optional<int64_t> memory_swap_bytes;  // With the memory; -1: no limit.
-  std::optional<double> cpu_weight;          // Both are in cpus.
+  // The limit on memory and swap together; -1 means no limit.
+  std::optional<int64_t> memory_swap_bytes;
+  std::optional<double> cpu_weight;  // Both are in cpus.
   std::optional<double> cpu_quota;
   std::optional<int64_t> pids_limit;
   std::map<std::string, std::string> annotations;

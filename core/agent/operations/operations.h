@@ -97,7 +97,7 @@ class Operations {
   Resources configured_;
   Resources total_;
   std::string agent_id_;
-  std::optional<ResourcesRecord> restored_;  // Until OnRecovered.
+  std::optional<ResourcesRecord> restored_;  // Has a value until OnRecovered.
   Step step_ = Step::kIdle;
   bool write_scheduled_ = false;
   io::Timer write_timer_;

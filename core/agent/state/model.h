@@ -117,7 +117,8 @@ struct Executor {
   std::unique_ptr<http::Stream> stream;
   std::shared_ptr<CommandTask> command_task;  // From launch to completion.
   api::MediaType media = api::MediaType::kJson;
-  bool attaching_volumes = false;  // For the first task of `queue`.
+  // True while the volumes for the first task of `queue` are being attached.
+  bool attaching_volumes = false;
   // Kills the executor if it does not subscribe, or exit, in time.
   io::Timer deadline;
   io::Timer heartbeat;

@@ -20,7 +20,7 @@ struct VolumePlan {
     kHost,           // Must exist.
     kHostOrCreate,   // A missing one becomes a directory, as with Docker.
     kSandbox,        // A missing one becomes a directory.
-    kParentSandbox,  // Likewise.
+    kParentSandbox,  // A missing one becomes a directory.
     kSecret,
     kNamed,  // The source is the id of a copy.
     kFiles,  // The source is a key of Launch::archives.

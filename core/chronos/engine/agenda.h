@@ -30,7 +30,7 @@ class Agenda {
   std::vector<Job*> Due(Millis now) const;
   // The jobs that have a run to launch.
   const Queue& queue() const { return queue_; }
-  // The number of those jobs in each role that has any.
+  // The number of queued jobs in each role that has any.
   const std::map<std::string, int>& roles() const { return roles_; }
   // How often a job has entered the queue or changed while in it.
   uint64_t arrivals() const { return arrivals_; }

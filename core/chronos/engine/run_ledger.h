@@ -22,7 +22,8 @@ namespace quorate::chronos {
 // the run for it, and a run leaves `open_runs` only with a final state.
 class RunLedger {
  public:
-  static constexpr size_t kMaxOpenRuns = 1000;  // For each job.
+  // The limit on the open runs of each job.
+  static constexpr size_t kMaxOpenRuns = 1000;
   static constexpr int kMaxDurations = 100;
 
   // All arguments outlive the ledger.

@@ -15,8 +15,8 @@ namespace quorate::chronos {
 // `offer`. The tasks may be sent once the engine's changes are durable.
 mesos::v1::Offer::Operation::Launch MatchOffer(const mesos::v1::Offer& offer,
                                                Millis now, Engine& engine);
-// The same for the jobs that `accepts` the offer. It is asked only about a job
-// whose next run would otherwise be launched.
+// Like the overload above, but only for the jobs for which `accepts` returns
+// true. It is called only for a job whose next run would otherwise be launched.
 mesos::v1::Offer::Operation::Launch MatchOffer(
     const mesos::v1::Offer& offer, Millis now, Engine& engine,
     const std::function<bool(const Job&)>& accepts);

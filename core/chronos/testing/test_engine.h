@@ -45,7 +45,8 @@ class TestEngine {
   std::vector<mesos::v1::TaskInfo> Offer(
       absl::string_view resources = "cpus:99;mem:99999;disk:99999",
       absl::string_view attributes = "");
-  // The same, but returns the names of the jobs, separated by spaces.
+  // Makes an offer, and returns the names of the launched jobs, separated by
+  // spaces.
   std::string Launch();
   // Reports a state of the job's most recent task.
   void Report(const std::string& job, mesos::v1::TaskState state,

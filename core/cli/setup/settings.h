@@ -42,10 +42,11 @@ std::string NormalizeMasters(absl::string_view text);
 // GET_FRAMEWORKS. Empty unless there is exactly one such framework.
 std::string FrameworkUrl(const json::Value& answer, absl::string_view name);
 
-// The same for the framework whose principal is `name` too, since any framework
-// may take any name. Failing that, another one does if the caller has no login
-// to send, or if it has no principal: the masters then authenticate none.
-// PermissionDenied otherwise.
+// The webui_url of the framework whose name and principal are both `name`,
+// since any framework may take any name. A framework with only that name is
+// accepted if the caller has no login to send, or if the framework has no
+// principal, which means that the masters authenticate none. PermissionDenied
+// otherwise.
 absl::StatusOr<std::string> TrustedFrameworkUrl(const json::Value& answer,
                                                 absl::string_view name,
                                                 bool sends_login);

@@ -50,7 +50,8 @@ class TaskContainer {
   // True if the health check should not wait for its whole interval while the
   // task is starting.
   virtual bool ProbesOftenAtStart() const { return false; }
-  // The pause between those probes. Zero leaves it to StartPhase.
+  // The pause between the probes of a starting task. Zero leaves it to
+  // StartPhase.
   virtual io::Duration StartInterval() const { return {}; }
   // True while a backup may freeze the task, which makes its checks time out.
   virtual bool IsPaused() const { return false; }

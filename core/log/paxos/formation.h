@@ -142,7 +142,7 @@ std::string ClusterIdOf(const Config& members);
 // an only member begins an empty log by itself. Scripts wait for that advice.
 inline constexpr io::Duration kSuccessionDelay = std::chrono::seconds(10);
 
-// The reason in the genesis configuration of such a log.
+// The reason in the genesis configuration of a log that a successor has begun.
 std::string SuccessionReason(uint32_t generation);
 
 }  // namespace quorate::log

@@ -82,7 +82,7 @@ std::vector<std::pair<absl::string_view, absl::string_view>> ApiRoutes();
 // and /metrics/prometheus. `current` returns null unless this instance leads.
 void AddLocalRoutes(framework_host::FrameworkHost& host,
                     std::function<const Api*()> current);
-// The same, with the uptime from now on among the metrics.
+// Adds the same routes, and a metric for the uptime from now on.
 void AddLocalRoutes(framework_host::FrameworkHost& host, io::Clock& clock,
                     std::function<const Api*()> current);
 

@@ -26,7 +26,8 @@ class BalancerReports {
   static constexpr io::Duration kAddressLifetime = std::chrono::hours(1);
   static constexpr size_t kMaxListed = 1024;
   static constexpr size_t kMaxNameBytes = 260;
-  static constexpr size_t kMaxProblems = 10'000;    // In one report.
+  // The limit on the problems in one report.
+  static constexpr size_t kMaxProblems = 10'000;
   static constexpr size_t kMaxMessageBytes = 2000;  // A longer one is cut.
   // The limit on the number of balancers that report a problem.
   static constexpr size_t kMaxBalancers = 256;
@@ -108,7 +109,8 @@ class BalancerReports {
   io::Clock& clock_;
   store::Store* const store_;
   const std::string key_prefix_;
-  std::map<std::string, Report> reports_;  // By name. None is empty.
+  // The reports by name. No report is empty.
+  std::map<std::string, Report> reports_;
   std::map<std::string, Sighting> last_report_;
   std::map<std::string, io::Timer> retired_;  // Each timer erases its entry.
 };

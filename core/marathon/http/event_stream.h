@@ -35,7 +35,8 @@ class EventStream {
   // One turn of the event loop can publish thousands of events, so a subscriber
   // counts as behind only while more than this is queued for it.
   static constexpr size_t kBurstBytes = 8 << 20;
-  static constexpr size_t kMaxQueuedBytes = 64 << 20;  // For one subscriber.
+  // The limit on the queue of one subscriber.
+  static constexpr size_t kMaxQueuedBytes = 64 << 20;
   // For the log and all connections together. Beyond it, the subscribers that
   // are furthest behind are dropped.
   static constexpr size_t kMaxTotalBytes = 128 << 20;

@@ -31,7 +31,7 @@ struct Destination {
 
 struct PlannedMove {
   const Instance* instance = nullptr;
-  const Agent* to = nullptr;  // Of one of the destinations.
+  const Agent* to = nullptr;  // The agent of one of the destinations.
 };
 
 inline constexpr size_t kMaxPlannedMoves = 500;

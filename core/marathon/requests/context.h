@@ -30,7 +30,7 @@ struct EditNotes {
   // Whether unknown keys get warnings. Many clients send some with every
   // request.
   bool names_unknown_keys = false;
-  // The values that it has discarded, and the labels that have no effect.
+  // The values that the edit has discarded, and the labels that have no effect.
   SentencesById warnings;
   // If definitions are readable but not valid, the change that they ask for.
   // It serves to find further problems, and must never be applied.

@@ -19,7 +19,7 @@ absl::StatusOr<Change> CreateApp(const EditContext& context,
 
 enum class UpdateMode {
   kPatch,    // Changes the given fields. NotFound for an unknown app.
-  kMerge,    // The same, but creates an unknown app.
+  kMerge,    // Like kPatch, but creates an unknown app.
   kReplace,  // Absent fields return to their defaults. Creates an unknown app.
 };
 

@@ -176,9 +176,10 @@ struct HealthCheckSpec {
   // Apps only. If neither is present, the check uses the app's only port.
   std::optional<int> port;
   std::optional<int> port_index;
-  std::string endpoint;           // Pods only: a PodEndpoint's name.
-  std::string command;            // For kCommand: a shell command, or
-  std::vector<std::string> argv;  // a program with its arguments.
+  std::string endpoint;  // Pods only: a PodEndpoint's name.
+  std::string command;   // For kCommand: a shell command.
+  // For kCommand without a shell: a program with its arguments.
+  std::vector<std::string> argv;
   int grace_period_seconds = 300;
   int interval_seconds = 60;
   int timeout_seconds = 20;

@@ -93,7 +93,8 @@ struct RunSpec {
   std::string user;
   Env env;
   Labels labels;
-  std::map<std::string, std::string> secrets;  // From name to source.
+  // Maps each secret's name to its source.
+  std::map<std::string, std::string> secrets;
   std::vector<Constraint> constraints;
   // Empty means --default_accepted_resource_roles.
   std::vector<std::string> accepted_resource_roles;

@@ -58,7 +58,7 @@ struct Reservation {
   std::string origin;  // The first reservation of its data, if that is another.
   std::string hold;    // Why no task may start on it now. Not stored.
   int index = 0;       // The Instance::index of all launches on it.
-  // As in VolumeCopy. It stays beyond `expires_at`.
+  // As in VolumeCopy. If set, the reservation stays beyond `expires_at`.
   bool has_later_writes = false;
 
   const std::string& series() const { return origin.empty() ? id : origin; }

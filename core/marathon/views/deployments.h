@@ -27,7 +27,8 @@ void WriteDryRun(const State& state, const Change& change,
 
 struct QueueEmbeds {
   bool offers = false;
-  bool constraints = false;  // In each offer, those that its agent fails.
+  // Each offer lists the constraints that its agent fails.
+  bool constraints = false;
 };
 
 // An item of GET /v2/queue. `workload` has a queue entry.

@@ -104,7 +104,7 @@ class Operations {
 
   Context& context_;
   Offers& offers_;
-  std::map<Key, Place> places_;            // Of operations with an id.
+  std::map<Key, Place> places_;  // Where each operation with an id is.
   std::map<std::string, Waiter> waiters_;  // By UUID.
   // By type and state: how many are pending, and how many have ended so.
   std::array<std::array<int64_t, mesos::v1::OperationState_ARRAYSIZE>,

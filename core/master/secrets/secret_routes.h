@@ -79,7 +79,7 @@ class SecretRoutes {
   SecretWatchers watchers_{context_};
   // The names and sizes of the values that wait for the registry.
   std::list<std::pair<std::string, size_t>> pending_;
-  // The last of those values for each name, unless it is a kept one.
+  // The last pending value for each name, unless it is a kept one.
   std::map<std::string, registry::Registry::Secret> latest_pending_;
   io::Timer prune_;
 };

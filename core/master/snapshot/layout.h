@@ -49,7 +49,7 @@ class Layout {
   void Spend(size_t units) { extra_work_ += units; }
 
   bool Shows(const FrameworkView& framework) const;
-  // Of a framework that is shown.
+  // Whether the client may see `task`. The caller has checked Shows(framework).
   bool ShowsTask(const FrameworkView& framework, const Elements::Element& task);
   // These append the elements that the client may see.
   void AddTasks(const FrameworkView& framework);

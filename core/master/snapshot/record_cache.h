@@ -114,7 +114,7 @@ class RecordCache final : public ClusterObserver {
   std::vector<Completed> completed_;
   std::shared_ptr<Snapshot> latest_;  // Null during a refresh.
 
-  // Of the refresh under way.
+  // These describe the refresh that is under way.
   size_t budget_factor_ = 1;
   size_t slices_ = 0;
   size_t backlog_at_check_ = 0;

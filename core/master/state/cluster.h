@@ -52,7 +52,7 @@ class AgentPeer {
   AgentPeer() = default;
   AgentPeer(const AgentPeer&) = delete;
   AgentPeer& operator=(const AgentPeer&) = delete;
-  // By now this must not be the peer of any agent.
+  // No agent may have this peer any more when it is destroyed.
   virtual ~AgentPeer();
 
   // A message that cannot be queued breaks the connection, so that the agent's

@@ -30,7 +30,8 @@ struct Layout {
   enum class Phase { kOld, kSwitching, kAdopted };
   Phase phase = Phase::kOld;
   std::string old_meta;  // Where the old agent's `meta` is now.
-  std::string new_meta;  // The same for Quorate's; empty if there is none.
+  // Where Quorate's `meta` is now; empty if there is none.
+  std::string new_meta;
   bool was_returned = false;
 };
 

@@ -77,7 +77,8 @@ class JobSwitch {
   JobSnapshot snapshot_;
   io::Instant snapshot_expires_;
   bool has_read_ = false;
-  bool has_written_ = false;      // Since the snapshot.
+  // True if anything has been written since the snapshot.
+  bool has_written_ = false;
   std::vector<JobGraph> graphs_;  // Still to do. The last is the current one.
   SwitchPlan plan_;
   size_t written_ = 0;

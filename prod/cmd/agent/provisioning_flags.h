@@ -27,7 +27,8 @@ class ProvisioningFlags {
 
   // Appends the launch steps, with their production backends.
   void AddSteps(prod::EventLoop* loop, agent::AgentOptions* agent) const;
-  // The same, with crun if that can run inside the cgroups of `containers`.
+  // Appends the same steps, but uses crun if it can run inside the cgroups of
+  // `containers`.
   void AddSteps(prod::EventLoop* loop, prod::ProcessContainers* containers,
                 agent::AgentOptions* agent) const;
 

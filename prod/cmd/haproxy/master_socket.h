@@ -24,7 +24,8 @@ std::unique_ptr<io::Job> CallMasterCli(EventLoop* loop, const std::string& path,
 
 struct ReloadCounts {
   int total = 0;
-  int failed = 0;  // Since the last reload that succeeded.
+  // The reloads that have failed since the last successful one.
+  int failed = 0;
 };
 
 // Reads the output of "show proc".

@@ -19,7 +19,7 @@ class MarathonFlags {
 
   // Call after the flags are loaded. Leaves EngineOptions::tls_network null.
   marathon::MarathonOptions Options() const;
-  // The same for a Marathon with --rights.
+  // The options for a Marathon with --rights.
   marathon::MarathonOptions OptionsWithTeams() const;
 
  private:

@@ -14,7 +14,8 @@ namespace quorate::prod {
 absl::Status MountOverlay(const std::vector<std::string>& layers,
                           const std::string& bundle);
 
-// Likewise, but continues from the changes in `bundle`, and honours fsync.
+// Like MountOverlay, but continues from the changes in `bundle`, and honours
+// fsync.
 absl::Status MountLastingOverlay(const std::vector<std::string>& layers,
                                  const std::string& bundle);
 

@@ -14,7 +14,8 @@ namespace quorate::prod {
 // `launcher_dir` holds mesos-unpack.
 std::unique_ptr<io::Images> NewSkopeoImages(EventLoop* loop,
                                             const std::string& launcher_dir);
-// The same, with the authority of the masters that serve built images.
+// Also trusts the certificate authority of the masters, which serve built
+// images.
 std::unique_ptr<io::Images> NewSkopeoImages(EventLoop* loop,
                                             const std::string& launcher_dir,
                                             const std::string& ca_file);

@@ -79,7 +79,7 @@ class LogFile {
   const Rotation rotation_;
   LogLocker locker_;
   LogTimesWriter times_;
-  uint64_t lost_bytes_ = 0;  // Since the last successful write.
+  uint64_t lost_bytes_ = 0;  // The bytes lost since the last successful write.
   std::string error_;
 };
 

@@ -131,8 +131,9 @@ class RegistryLinearizability {
   struct Written {
     std::string operation;
     absl::StatusCode outcome = absl::StatusCode::kOk;
-    bool claimed = false;         // by an answer
-    std::string ended_framework;  // what it ends, if anything
+    bool claimed = false;  // by an answer
+    // The framework that the operation ends, if any.
+    std::string ended_framework;
   };
   struct Asked {
     std::string operation;

@@ -110,7 +110,7 @@ class TaskTruth {
   std::set<std::string> gone_hosts_;
   // When each host's disk was replaced.
   std::map<std::string, io::Instant> replaced_;
-  std::optional<io::Instant> last_replaced_;  // The latest of those times.
+  std::optional<io::Instant> last_replaced_;  // The latest time in `replaced_`.
   int started_ = 0;
 };
 

@@ -61,7 +61,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
 
   // Whether a probe of this agent's host, or of one of its tasks, passes.
   bool Serves(const io::Endpoint& target) const;
-  // The same for a health check alone.
+  // Whether a health check of `target` passes.
   bool IsHealthy(const io::Endpoint& target) const;
 
   bool registered() const { return registered_; }
@@ -117,7 +117,7 @@ class StandInAgent final : public sim::Program, private wire::Dialer::Listener {
   Resources total_;
   std::map<Key, Task> tasks_;
   std::map<Key, wire::ReregisterAgent::Executor> executors_;
-  uint64_t serial_;  // Of the latest task.
+  uint64_t serial_;  // The number of the latest task.
   StandInVolumes volumes_;
 
   io::Instant first_registration_ = io::Instant::min();

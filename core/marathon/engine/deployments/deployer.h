@@ -72,7 +72,8 @@ class Deployer {
   // The part of a deployment that is derived again after a failover.
   struct Progress {
     std::set<std::string> unfinished;  // The ids in the running step.
-    std::map<std::string, http::Timeout> deadlines;  // By the id that has one.
+    // The deadlines, by the id of the app or pod.
+    std::map<std::string, http::Timeout> deadlines;
     bool started = false;  // Whether `unfinished` has been filled in.
     // Set while the next step waits for the name servers.
     std::optional<NameServers::Barrier> barrier;

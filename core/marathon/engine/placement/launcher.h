@@ -52,7 +52,7 @@ class Launcher {
   bool HasWaiting() const { return !line_.empty(); }
   // The workloads that wait for offers, in the order of service.
   std::vector<const Workload*> Waiting() const;
-  // Whether a new instance of one of them would fit `offer`.
+  // Whether a new instance of the waiting workload `id` would fit `offer`.
   bool CouldUse(const std::string& id, const OpenOffer& offer) const {
     return CheckNew(candidates_.at(id), offer).none();
   }
@@ -105,7 +105,8 @@ class Launcher {
   MatchContext ContextFor(const Candidate& candidate) const;
   // The reasons why an instance without a reservation does not fit `offer`.
   Rejections CheckNew(const Candidate& candidate, const OpenOffer& offer) const;
-  // The same for the instance `id`, for which `offer` has resources.
+  // The reasons why the instance `id` does not fit what `offer` has reserved
+  // for it.
   Rejections CheckReserved(const Candidate& candidate, const OpenOffer& offer,
                            const std::string& id) const;
   void Launch(Candidate& candidate, OfferSlot& slot, std::string id,

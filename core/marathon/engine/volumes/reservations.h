@@ -45,8 +45,9 @@ class Reservations {
   // reservation is therefore forgotten only when its agent's offers have lacked
   // it for this long.
   static constexpr io::Duration kForgetAfter = std::chrono::minutes(5);
-  // The same for a reservation whose first task has vanished unreported, so
-  // that its volumes may never have been created. It is then released.
+  // A reservation whose first task has vanished unreported may never have had
+  // its volumes created. It is released when its agent's offers have lacked it
+  // for this long.
   static constexpr io::Duration kGiveUpAfter = std::chrono::seconds(15);
 
   Reservations(Context& context, OfferDemand& demand);
