@@ -78,7 +78,8 @@ struct Outcome {
   io::Duration simulated{};
   // Failures that checkers accepted, by reason.
   std::map<std::string, uint64_t> tolerated;
-  uint64_t safety_checks = 0;  // EXPECT_SAFE conditions that held
+  // The number of EXPECT_SAFE conditions that held.
+  uint64_t safety_checks = 0;
 };
 
 struct RunOptions {

@@ -37,8 +37,8 @@ namespace quorate::sim {
 
 struct ClusterOptions {
   int masters = 3;
-  // Masters that AddMaster may add later. Agents and frameworks that use a list
-  // of masters know their addresses from the start.
+  // The number of masters that AddMaster may add later. Agents and frameworks
+  // that use a list of masters know their addresses from the start.
   int spares = 0;
   int quorum = 2;
   int agents = 2;

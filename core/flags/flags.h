@@ -285,8 +285,8 @@ class FlagSet {
   bool check_requested() const { return check_config_; }
   // For the log: deprecated names, and settings that have no effect.
   const std::vector<std::string>& warnings() const { return warnings_; }
-  // Where a flag was given: "--zk", "MESOS_zk" or "/etc/mesos/zk". Empty if it
-  // has its default. A flag's Check may call this.
+  // Says where a flag was given: "--zk", "MESOS_zk" or "/etc/mesos/zk". Empty
+  // if it has its default. A flag's Check may call this.
   std::string OriginOf(const std::string& name) const;
 
   // The manual, 80 columns wide.

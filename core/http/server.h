@@ -88,8 +88,8 @@ class Stream {
   // Write returned false. Not after Close, or after destruction of the stream
   // or the server.
   virtual void OnWritable(std::function<void()> callback) = 0;
-  // Ends the message properly; cuts the connection when less than the length
-  // was written.
+  // Ends the message. Cuts the connection if fewer bytes were written than the
+  // declared length.
   virtual void Close() = 0;
   // Called once, from the event loop, when the peer has left (or only ended
   // its side) or the connection broke. Not after Close, or after destruction of
@@ -119,8 +119,8 @@ class Responder {
   Responder& operator=(Responder&&) noexcept;
   ~Responder();
 
-  // Adds Date, Content-Length and what concerns the connection; a header field
-  // "Connection: close" ends it afterwards. HEAD requests get no body.
+  // Adds Date, Content-Length and the connection's header fields. A response
+  // with "Connection: close" ends the connection. HEAD requests get no body.
   void Send(Response response);
   // Adds Date and Transfer-Encoding: chunked; or Content-Length.
   std::unique_ptr<Stream> StartStream(
@@ -149,7 +149,8 @@ class RequestBody {
 
   virtual ~RequestBody() = default;
 
-  // Call this before the handler returns: earlier bytes are dropped.
+  // Must be called before the handler returns. Bytes that arrive before the
+  // call are dropped.
   virtual void Read(Callbacks callbacks) = 0;
   // Back-pressure. Bytes that have already arrived are still delivered.
   virtual void SetPaused(bool paused) = 0;

@@ -31,7 +31,7 @@ class Value {
   using Array = std::vector<Value>;
   using Object = std::map<std::string, Value, std::less<>>;
 
-  // uint64_t only above the greatest int64_t.
+  // A number is a uint64_t only if it is too large for int64_t.
   using Data = std::variant<std::monostate, bool, int64_t, uint64_t, double,
                             std::string, Array, Object>;
 
@@ -50,8 +50,8 @@ class Value {
   bool is_array() const { return Is<Array>(); }
   bool is_object() const { return Is<Object>(); }
 
-  // The fallback stands for a value of another type, or for a number that does
-  // not fit or has a fraction.
+  // These return the fallback for a value of another type, and for a number
+  // that does not fit or has a fraction.
   bool AsBool(bool fallback = false) const;
   int64_t AsInt(int64_t fallback = 0) const;
   uint64_t AsUint(uint64_t fallback = 0) const;

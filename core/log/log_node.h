@@ -96,11 +96,12 @@ struct LogOptions {
   // Whether the leader changes the members by itself when all of them declare
   // another --quorum.
   bool automatic_membership = true;
-  // An automatic change drops a member only after that long a silence.
+  // An automatic change drops a member only after it has been silent for this
+  // long.
   io::Duration member_gone_after = std::chrono::minutes(10);
 
   io::Duration heartbeat_interval = std::chrono::milliseconds(200);
-  // A leader that a quorum has not answered for that long steps down.
+  // A leader steps down if no quorum has answered it for this long.
   io::Duration check_quorum_timeout = std::chrono::seconds(2);
   io::Duration retry_interval = std::chrono::milliseconds(200);
   // With builtin_election, a member campaigns after it has received no
@@ -112,7 +113,8 @@ struct LogOptions {
   io::Duration formation_delay = std::chrono::seconds(1);
   // A change of the members is abandoned after this time.
   io::Duration membership_timeout = std::chrono::seconds(60);
-  // Every record is read, and repaired from a peer if damaged, that often.
+  // The interval at which every record is read, and repaired from a peer if it
+  // is damaged.
   io::Duration scrub_interval = std::chrono::hours(24);
 
   // These are the sizes of each of the two journal segments, and of the disk
@@ -137,7 +139,7 @@ inline constexpr size_t kMaxQueuedAppends = 100000;
 struct LogStatus {
   std::string member_id;    // 16 bytes
   std::string cluster_id;   // 16 bytes, empty before genesis
-  uint32_t generation = 0;  // `mesos-log force` and `restore` count it up
+  uint32_t generation = 0;  // Raised by `mesos-log force` and `restore`.
   enum class State {
     kOpening,
     kForming,
@@ -150,18 +152,19 @@ struct LogStatus {
   State state = State::kOpening;
   uint64_t promised_round = 0;
   std::string promised_member;
-  uint64_t epoch = 0;  // of the leader that this node knows or is; 0: none
+  // The epoch of the leader, which may be this node; 0 if none is known.
+  uint64_t epoch = 0;
   std::string leader_address;        // empty if unknown
   std::string leader_id;             // empty if unknown
   uint64_t base = 0;                 // positions below are truncated
   uint64_t learned_upto = 0;         // every position below is learned
   std::vector<std::string> members;  // ids, sorted
   uint64_t config_position = 0;
-  bool voting = false;  // The start handshake is over and it votes.
-  // This says why the log makes no progress ("waiting for 1 more member: ...").
-  // It is empty if the log does.
+  bool voting = false;  // The startup handshake is over, and the replica votes.
+  // Why the log makes no progress ("waiting for 1 more member: ..."). Empty
+  // while it makes progress.
   std::string explanation;
-  // This says what an operator can do about it, and may be empty.
+  // What an operator can do about `explanation`. May be empty.
   std::string remedy;
 
   struct Peer {
@@ -229,12 +232,12 @@ class LogNode {
     virtual void OnLostLeadership(const absl::Status& reason) = 0;
     // builtin_election only: this node leads, with that epoch.
     virtual void OnLeading(uint64_t /*epoch*/) {}
-    // LogStatus::leader_address and LogStatus::epoch have changed to these. The
-    // epoch may be an earlier leader's until this node has learned the entry
-    // that begins the new one.
+    // Called with the new values of LogStatus::leader_address and
+    // LogStatus::epoch. The epoch may be an earlier leader's until this node
+    // has learned the entry that begins the new epoch.
     virtual void OnLeaderChanged(const std::string& /*address*/,
                                  uint64_t /*epoch*/) {}
-    // LogStatus::voting has changed to this; false before the first call.
+    // Called with the new value of LogStatus::voting, which is false at first.
     virtual void OnVoting(bool /*voting*/) {}
   };
 

@@ -275,7 +275,7 @@ class Registrar final : public log::LogNode::Listener {
     Operation operation;
     OnApplied done;
     absl::Status outcome;
-    // Where the operation lies in the log, once it does.
+    // The operation's position in the log, once it has one.
     uint64_t position = 0;
     size_t index = 0;
     uint64_t ticket = 0;  // The observer's ticket.

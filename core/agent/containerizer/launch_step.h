@@ -52,7 +52,8 @@ struct ContainerConfig {
   std::string sandbox;  // On the host. Created before the first step.
   std::string user;     // Empty: the agent's own.
   mesos::v1::CommandInfo command;
-  mesos::v1::ContainerInfo container;  // Without a type if there is none.
+  // Has no type if the request has no ContainerInfo.
+  mesos::v1::ContainerInfo container;
   // Variables from the agent. Those of `command` take precedence.
   std::map<std::string, std::string> environment;
   std::vector<mesos::v1::Resource> resources;
@@ -131,8 +132,9 @@ struct Launch {
   // The registry logins that the masters store for the task, as a Docker
   // configuration. It is not restored after an agent restart.
   std::string stored_logins;
-  // An earlier step that sets this waits for the network step, which calls it
-  // with the path of the container's network namespace once that is connected.
+  // An earlier step sets this to wait for the network. The network step calls
+  // it with the path of the container's network namespace, once the namespace
+  // is connected.
   std::function<void(const std::string&)> on_connected;
 };
 
@@ -169,7 +171,8 @@ class LaunchStep {
 
   virtual Stage stage() const = 0;
   virtual std::set<Feature> features() const { return {}; }
-  // The agent passes the master's messages about the cluster network to this.
+  // Receives the master's messages about the cluster network from the agent.
+  // May be null.
   virtual OverlayMember* overlay_member() { return nullptr; }
   virtual ImageInspector* image_inspector() { return nullptr; }
 

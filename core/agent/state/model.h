@@ -126,7 +126,8 @@ struct Executor {
   io::Timer comparison;
   // What the master has sent with its tasks, until the secrets step takes it.
   std::vector<wire::StoredSecret> secrets;
-  bool recovered = false;  // True if an earlier agent process admitted it.
+  // True if an earlier agent process admitted the framework.
+  bool recovered = false;
 
   const std::string& id() const { return run->executor_id; }
   bool HasLiveTasks() const;

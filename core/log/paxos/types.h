@@ -99,7 +99,8 @@ struct Seen {
   uint64_t incarnation = 0;
   uint64_t boot_nonce = 0;
   Ballot promised;
-  uint64_t end = 0;  // One past the highest position that it voted for.
+  // One past the highest position that the other replica voted for.
+  uint64_t end = 0;
 };
 
 // A replica's state as recovered from its disk.

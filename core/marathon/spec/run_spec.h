@@ -115,7 +115,7 @@ struct RunSpec {
   // to date if its definition has the same value here as the current one.
   Version last_config_change_at;
   // The latest time in `contested_claims`, or the epoch. In the records of
-  // earlier releases, which lack that map, it stands for all claims.
+  // earlier releases, which lack that map, this time applies to all claims.
   Version claims_since;
   // For each port, route or DNS name that another definition had first, the
   // change that asked for it. The earlier time wins such a conflict.

@@ -54,7 +54,8 @@ struct VolumeRecords {
   // The current and spare copies of the named volume.
   std::vector<const VolumeCopy*> CopiesOf(absl::string_view name) const;
 
-  // By id. One that is retained or being released may outlive its workload.
+  // By id. A reservation that is retained or being released may outlive its
+  // workload.
   std::map<std::string, Reservation, std::less<>> reservations;
   std::map<std::string, VolumeCopy, std::less<>> volume_copies;  // By id.
   UnrecordedVolumes unrecorded;
@@ -78,7 +79,7 @@ class State : public DeploymentRecords, public VolumeRecords {
   size_t task_count() const { return by_task_.size(); }
 
   std::string framework_id;  // Empty before the first subscription.
-  // Every id of catalog.specs() has one.
+  // Has an entry for every id of catalog.specs().
   std::map<std::string, Workload, std::less<>> workloads;
   // The roles that the master refuses Marathon, with its reasons. Not stored.
   std::map<std::string, std::string> refused_roles;

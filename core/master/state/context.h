@@ -82,7 +82,7 @@ struct Context {
   mesos::v1::MasterInfo info;
   io::WallTime start_time;
   std::optional<io::WallTime> elected_time;
-  // Both are set by the time that this master leads.
+  // These two are set before this master leads.
   wire::LeaderTerm term;
   RegistryWriter* registry = nullptr;
 
