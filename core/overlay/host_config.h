@@ -1,5 +1,24 @@
 // The part of a host's configuration that does not change with peers, services
 // or tasks: its devices, its nftables chains and its resolver's settings. Pure.
+//
+// A packet from one task to another takes this path:
+//
+//  1. CNI's ptp plugin gives each task one interface and a route of its own.
+//  2. The caller's host translates an app's address to that of an instance.
+//  Apps
+//     are only elements of two maps, so the cost of a change does not grow with
+//     their number.
+//  3. The packet is marked with the number of the caller's membership, which is
+//     its combination of networks. VXLAN's group policy extension carries the
+//     mark.
+//  4. The receiving host accepts the memberships that share a network with the
+//     destination. That filter names no caller's address, so a new task is
+//     accepted at once.
+//  5. Each Compose service has a membership of its own. While the service has
+//     one replica, the receiving host translates the source of its packets to
+//     the service's address. A table of instances' addresses would arrive only
+//     after a task's first connection. The price is that a host whose agent is
+//     down refuses a service that has never run before.
 
 #ifndef QUORATE_CORE_OVERLAY_HOST_CONFIG_H_
 #define QUORATE_CORE_OVERLAY_HOST_CONFIG_H_

@@ -7,6 +7,10 @@
 //
 // Load must not look like a failure. Kernels therefore answer the probes, and
 // silence is counted in rounds, which do not pass while this process stalls.
+//
+// The host of a withdrawn or ended instance writes that state into the sequence
+// number of its answer. ICMP errors cannot carry the state, because the kernel
+// limits their rate.
 
 #ifndef QUORATE_CORE_OVERLAY_REACHABILITY_H_
 #define QUORATE_CORE_OVERLAY_REACHABILITY_H_

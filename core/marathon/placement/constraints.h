@@ -1,4 +1,9 @@
 // Marathon's placement constraints.
+//
+// Constraints count only the instances of the current configuration. Otherwise
+// "hostname UNIQUE" would block the upgrade of an app that runs on every agent.
+// GROUP_BY may fill one group to its even share ahead of the others, since an
+// upgrade may have freed room only there.
 
 #ifndef QUORATE_CORE_MARATHON_PLACEMENT_CONSTRAINTS_H_
 #define QUORATE_CORE_MARATHON_PLACEMENT_CONSTRAINTS_H_

@@ -1,6 +1,10 @@
 // The counterpart of rollout.h for an app with one instance on every agent.
 // An agent gets its new instance only after the old one has ended. Nothing is
 // launched or killed while Workload::agents has no value.
+//
+// The workload stores the agents that an upgrade has vacated. Otherwise a
+// version that fits nowhere would make each agent look merely full, and the
+// upgrade would stop all instances.
 
 #ifndef QUORATE_CORE_MARATHON_PLANNER_EVERY_AGENT_H_
 #define QUORATE_CORE_MARATHON_PLANNER_EVERY_AGENT_H_

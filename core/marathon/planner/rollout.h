@@ -3,6 +3,22 @@
 // These are pure functions of the instances that exist now. They keep no record
 // of an upgrade's progress, so an upgrade resumes after a failover simply by
 // being evaluated again.
+//
+// An upgrade follows four rules, with the minimum and the maximum of Capacity:
+//
+//  1. It launches while the instances, including stopping ones, are fewer than
+//     the maximum.
+//  2. It kills an available old instance only if the minimum remains available.
+//  3. It kills a failing or pending old instance only if the available new
+//     instances and the remaining old ones still reach the minimum.
+//  4. It kills an unconfirmed instance only if the minimum is available without
+//     that instance.
+//
+// Outside an upgrade, old instances count toward spec.instances, and the excess
+// is killed in the order failing, pending, unconfirmed, available. A cancelled
+// deployment thus keeps its working instances of either version. Drains,
+// maintenance and rebalancing only mark instances as leaving, and a leaving
+// instance is killed once the minimum is available without it.
 
 #ifndef QUORATE_CORE_MARATHON_PLANNER_ROLLOUT_H_
 #define QUORATE_CORE_MARATHON_PLANNER_ROLLOUT_H_

@@ -1,5 +1,8 @@
 // The primary among the instances of an app, and the budget of stops that
 // upgrades, drains, moves and backups share.
+//
+// Each of them takes a replica in the turn in which it has counted the
+// available ones, so two of them cannot take the same spare replica.
 
 #ifndef QUORATE_CORE_MARATHON_STATE_REPLICAS_H_
 #define QUORATE_CORE_MARATHON_STATE_REPLICAS_H_

@@ -1,6 +1,11 @@
 // The resources and persistent volumes that are reserved for one instance of a
 // resident app or pod. A reservation outlives its tasks: each launch on it
 // makes an Instance with the same id and the next incarnation.
+//
+// The record is stored before one ACCEPT reserves, creates and launches.
+// Marathon asks for no feedback on these operations. It compares each later
+// offer with the record and sends what is missing, which both resizes a
+// reservation and repairs a lost operation.
 
 #ifndef QUORATE_CORE_MARATHON_STATE_RESERVATION_H_
 #define QUORATE_CORE_MARATHON_STATE_RESERVATION_H_

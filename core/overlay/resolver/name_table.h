@@ -18,6 +18,9 @@
 //
 // The master does not give out the names of instances, so several services may
 // have one. '#' keeps their keys apart, and the lowest key answers.
+//
+// The lines arrive in a pipe that the resolver empties before each query, so a
+// change needs no acknowledgement.
 
 #ifndef QUORATE_CORE_OVERLAY_RESOLVER_NAME_TABLE_H_
 #define QUORATE_CORE_OVERLAY_RESOLVER_NAME_TABLE_H_

@@ -3,6 +3,14 @@
 //
 // A step only activates definitions. The Supervisor launches and kills the
 // instances, and reports back through OnEvaluated.
+//
+// The catalog changes when a request is accepted, but each workload keeps its
+// active definition until the deployment reaches its step. Locks are derived
+// from the stored plans, so a lock cannot outlive its deployment.
+//
+// No definition takes effect before the one-shot apps that it depends on have
+// succeeded. If the deployment ends early, the same transaction withdraws the
+// definition from the catalog, so a new leader has nothing to remember.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEPLOYER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_DEPLOYER_H_

@@ -1,5 +1,8 @@
 // How a forced change divides a running deployment. It takes over the apps and
 // pods that it changes, and a new deployment continues with the others.
+//
+// A change that is forced during a canary's hold starts from the old
+// definition, so that its rollback skips the version that was never promoted.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_TAKEOVER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_DEPLOYMENTS_TAKEOVER_H_

@@ -1,5 +1,8 @@
 // The uploaded files of apps. Their content is only in the store, so a backup
 // has it. An upload is kept for as long as a kept definition names it.
+//
+// A task carries only the upload's digest, and its agent asks Marathon for the
+// content. Neither the master nor a checkpoint thus holds a copy for each task.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_FILE_STORE_H_
