@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
 
@@ -32,6 +33,12 @@ struct SystemUsage {
   std::optional<Traffic> traffic;
 };
 
+// As df counts: blocks that only root may take are in neither number.
+struct DiskUsage {
+  uint64_t used_bytes = 0;
+  uint64_t available_bytes = 0;
+};
+
 class System {
  public:
   virtual ~System() = default;
@@ -44,6 +51,12 @@ class System {
   // The traffic of the container whose first process is `pid`, if it has its
   // own network.
   virtual std::optional<Traffic> ContainerTraffic(int64_t /*pid*/) const {
+    return std::nullopt;
+  }
+
+  // Of the file system that holds `path`. It blocks, so call it on a work
+  // queue.
+  virtual std::optional<DiskUsage> DiskUsed(const std::string& /*path*/) const {
     return std::nullopt;
   }
 };

@@ -223,7 +223,8 @@ void TaskProxy::AskAgent(uint64_t id) {
   }
   if (exchange.resource == "service-usage") {
     return Get(id,
-               absl::StrCat("/ui/agent/containers", agent,
+               absl::StrCat("/ui/agent/containers", agent, "&framework_id=",
+                            PercentEncode(exchange.location.framework_id),
                             "&service=", PercentEncode(exchange.location.owner),
                             exchange.range),
                kNoSamples, &TaskProxy::OnServiceUsage);

@@ -1,6 +1,7 @@
 #include "prod/system/linux_system.h"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
@@ -134,6 +135,15 @@ class SysinfoSystem final : public io::System {
   std::optional<io::Traffic> ContainerTraffic(int64_t pid) const override {
     return TrafficBelow(absl::StrCat(pid), NetworkNamespaceOf("/proc/self"),
                         /*depth=*/2);
+  }
+
+  std::optional<io::DiskUsage> DiskUsed(
+      const std::string& path) const override {
+    struct statvfs info{};
+    if (statvfs(path.c_str(), &info) != 0) return std::nullopt;
+    return io::DiskUsage{
+        .used_bytes = (info.f_blocks - info.f_bfree) * info.f_frsize,
+        .available_bytes = info.f_bavail * info.f_frsize};
   }
 };
 

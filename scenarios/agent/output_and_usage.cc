@@ -74,10 +74,10 @@ void SelectLines(TimedLines lines, const cli::LogMerger::Options& options,
   all.insert(lines.begin(), lines.end());
 }
 
-json::Value AskForUsage(sim::AgentWorld& w) {
-  return json::Parse(
-             w.Exchange({.target = "/containers?usage=86400&service=/shop/web"})
-                 .body)
+json::Value AskForUsage(sim::AgentWorld& w, const std::string& framework_id) {
+  const std::string target =
+      "/containers?usage=86400&service=/shop/web&framework_id=" + framework_id;
+  return json::Parse(w.Exchange({.target = target}).body)
       .value_or(json::Value());
 }
 
@@ -148,12 +148,17 @@ void CheckUsageHistory(sim::AgentWorld& w) {
       "shop_web.instance-00000000-0000-4000-8000-000000000000._app.1";
   w.Launch(id, "sleep 660");
   w.world.RunFor(10min + 30s);
-  const json::Value running = AskForUsage(w);
+  const std::string framework_id = w.Framework().id().value();
+  const json::Value running = AskForUsage(w, framework_id);
+  const json::Value foreign = AskForUsage(w, "another");
+  if (foreign["now"]["instances"].AsDouble(-1) != 0 ||
+      !foreign["history"].items().empty())
+    return w.world.Fail("a service has the usage of another framework's task");
   if (running["now"]["instances"].AsDouble() != 1)
     return w.world.Fail("the usage lacks a running instance");
   w.world.RunFor(6min);
   crash();
-  const json::Value later = AskForUsage(w);
+  const json::Value later = AskForUsage(w, framework_id);
   // One whole period lies within the task's life.
   const auto is_whole = [&](const json::Value& period) {
     return std::abs(period["cpus_reserved"].AsDouble() -

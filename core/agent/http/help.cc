@@ -9,7 +9,7 @@ constexpr const char* kRoutes[][3] = {
     {"GET", "/containers",
      "Running containers with their status and usage. Parameter: "
      "container_id. With usage=SECONDS, the usage of the host or of one "
-     "service=NAME, now and in that many seconds before."},
+     "service=NAME of framework_id=ID, now and in that many seconds before."},
     {"GET", "/files/browse",
      "Lists a directory of a sandbox. Parameter: path."},
     {"GET", "/files/debug", "The paths that /files serves."},

@@ -2,12 +2,12 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/tasks.h"
 
 namespace quorate::agent {
 namespace {
@@ -17,11 +17,19 @@ constexpr char kLedgerFile[] = "/usage_history";
 constexpr io::Duration kMinRateTime = std::chrono::milliseconds(900);
 constexpr double kMebibyte = 1 << 20;
 
-// Empty for an executor of another framework than Marathon and Chronos.
+// Any framework may choose any task id, so a name alone is no key. A
+// framework's id has no slash.
+std::string ServiceKey(absl::string_view framework_id, absl::string_view name) {
+  return absl::StrCat(framework_id, "/", name);
+}
+
+// Empty unless the executor's task has an id like those of Marathon or Chronos.
 std::string ServiceOfExecutor(const Executor& executor) {
-  return executor.tasks.empty()
-             ? ""
-             : auth::OwnerOfTask(executor.tasks.begin()->first);
+  if (executor.tasks.empty()) return "";
+  const client::TaskId id = client::ParseTaskId(executor.tasks.begin()->first);
+  if (!id.is_run() && !id.may_be_service()) return "";
+  return ServiceKey(executor.run->framework_id,
+                    id.is_run() ? std::string(id.name) : id.AppId());
 }
 
 bool MayViewUsageOf(const std::string& user, const auth::ViewFilter& filter) {
@@ -106,7 +114,7 @@ UsageMeter::Reading UsageMeter::ReadHost() const {
     }
   }
   PutReserved(reserved, values);
-  if (disk_) values[Usage::kDisk] = static_cast<double>(disk_->used);
+  if (disk_) values[Usage::kDisk] = static_cast<double>(disk_->used_bytes);
   if (const auto used = host_.system ? host_.system->Used() : std::nullopt) {
     values[Usage::kCpus] = used->cpu_seconds;
     values[Usage::kMemory] = static_cast<double>(used->memory_bytes);
@@ -179,13 +187,13 @@ void UsageMeter::EndRound() {
   Store();
 }
 
-Usage UsageMeter::MeasureService(const std::string& name,
+Usage UsageMeter::MeasureService(const std::string& key,
                                  const auth::ViewFilter& filter) {
   Usage sum;
   sum.values[Usage::kInstances] = 0;
   for (const auto& [framework_id, framework] : workload_().frameworks()) {
     for (const auto& [id, executor] : framework->executors) {
-      if (ServiceOfExecutor(*executor) != name ||
+      if (ServiceOfExecutor(*executor) != key ||
           !MayViewUsageOf(executor->user, filter))
         continue;
       const std::string& container = executor->run->container_id;
@@ -207,7 +215,8 @@ void UsageMeter::WriteCapacity(json::JsonWriter& out) const {
     out.Key("cpus").Int(stats->cpus);
     out.Key("mem_bytes").Uint(stats->memory_total_bytes);
   }
-  if (disk_) out.Key("disk_bytes").Uint(disk_->total);
+  if (disk_)
+    out.Key("disk_bytes").Uint(disk_->used_bytes + disk_->available_bytes);
   out.EndObject();
 }
 
@@ -222,10 +231,15 @@ http::Response UsageMeter::Answer(const http::Request& request) {
                           UsageLedger::kSpan, "."));
   }
   const auth::ViewFilter filter(request);
-  const std::string name = request.query.contains("service")
-                               ? request.query.at("service")
-                               : UsageLedger::kHost;
-  const bool is_host = name == UsageLedger::kHost;
+  const bool is_host = !request.query.contains("service");
+  if (is_host == request.query.contains("framework_id")) {
+    return http::Response::Text(
+        400, "Expecting both 'service' and 'framework_id', or neither.");
+  }
+  const std::string name = is_host
+                               ? UsageLedger::kHost
+                               : ServiceKey(request.query.at("framework_id"),
+                                            request.query.at("service"));
   std::string text;
   json::JsonWriter out(&text);
   out.StartObject().Key("now").StartObject();
@@ -265,18 +279,13 @@ void UsageMeter::Load() {
       });
 }
 
-// Space that only root may use counts as used.
 void UsageMeter::MeasureDisk() {
-  if (!work_queue_ || std::exchange(is_measuring_disk_, true)) return;
-  const auto result = std::make_shared<std::optional<DiskUse>>();
+  if (!work_queue_ || host_.system == nullptr ||
+      std::exchange(is_measuring_disk_, true))
+    return;
+  const auto result = std::make_shared<std::optional<io::DiskUsage>>();
   work_queue_->Run(
-      [this, result] {
-        const auto total =
-            host_.environment->disk().TotalBytes(host_.directory);
-        const auto free = host_.environment->disk().FreeBytes(host_.directory);
-        if (total.ok() && free.ok())
-          *result = DiskUse{*total - std::min(*free, *total), *total};
-      },
+      [this, result] { *result = host_.system->DiskUsed(host_.directory); },
       [this, result] {
         is_measuring_disk_ = false;
         disk_ = *result;

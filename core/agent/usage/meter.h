@@ -43,7 +43,7 @@ class UsageMeter {
            const mesos::v1::ResourceStatistics& statistics);
   void EndRound();
 
-  // GET /containers?usage=SECONDS[&service=NAME].
+  // GET /containers?usage=SECONDS[&framework_id=ID&service=NAME].
   http::Response Answer(const http::Request& request);
 
  private:
@@ -69,7 +69,7 @@ class UsageMeter {
                const mesos::v1::ResourceStatistics& statistics) const;
   Reading ReadHost() const;
   Usage WithRates(const std::string& id, const Reading& reading, bool is_round);
-  Usage MeasureService(const std::string& name, const auth::ViewFilter& filter);
+  Usage MeasureService(const std::string& key, const auth::ViewFilter& filter);
   void WriteCapacity(json::JsonWriter& out) const;
   void Load();
   void MeasureDisk();
@@ -84,11 +84,7 @@ class UsageMeter {
   std::map<std::string, Service> round_;
   io::Instant round_start_;
   io::Instant next_store_;
-  struct DiskUse {
-    uint64_t used = 0;
-    uint64_t total = 0;
-  };
-  std::optional<DiskUse> disk_;
+  std::optional<io::DiskUsage> disk_;
   bool is_loading_ = false;
   bool is_storing_ = false;
   bool is_measuring_disk_ = false;

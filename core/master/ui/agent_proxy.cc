@@ -22,7 +22,8 @@ http::Request RequestToAgent(absl::string_view path,
   const char* separator = "?";
   for (const char* key :
        {"path", "offset", "length", "rotated", "base64", "history", "lines",
-        "since", "until", "search", "tail", "whole", "usage", "service"}) {
+        "since", "until", "search", "tail", "whole", "usage", "service",
+        "framework_id"}) {
     const auto it = request.query.find(key);
     if (it == request.query.end()) continue;
     absl::StrAppend(&passed.target, std::exchange(separator, "&"), key, "=",
