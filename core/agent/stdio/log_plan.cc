@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/agent/docker/docker_parameters.h"
 #include "core/agent/docker/log_parameters.h"
 #include "core/client/tasks.h"
@@ -16,7 +18,6 @@ namespace {
 
 using Driver = LogParameters::Driver;
 
-// Smaller files would keep the relay busy with renaming them.
 // Docker's defaults.
 constexpr uint64_t kLocalDriverBytes = 20'000'000;
 constexpr int kLocalDriverFiles = 5;
@@ -71,15 +72,17 @@ std::vector<std::string> DaemonArguments(const ContainerConfig& config,
   return words;
 }
 
-// The task's id, or else the container's.
-std::string NameInSyslog(const ContainerConfig& config) {
-  for (const auto& variable : config.command.environment().variables()) {
-    if (variable.name() == "MESOS_TASK_ID" ||
-        variable.name() == "mesos_task_id")
-      return variable.value();
-  }
-  const auto executor = config.environment.find("MESOS_EXECUTOR_ID");
-  return executor != config.environment.end() ? executor->second : config.id;
+// The id of the executor, which is that of a command task. It is read from the
+// sandbox's path, because a definition can replace every variable.
+absl::string_view ExecutorOfSandbox(absl::string_view sandbox) {
+  constexpr absl::string_view kExecutors = "/executors/";
+  const size_t start = sandbox.rfind(kExecutors);
+  if (start == sandbox.npos) return "task";
+  sandbox.remove_prefix(start + kExecutors.size());
+  // Marathon gives this prefix to the executor of a pod.
+  if (absl::StrContains(sandbox, "/containers/"))
+    absl::ConsumePrefix(&sandbox, "instance-");
+  return sandbox.substr(0, sandbox.find('/'));
 }
 
 // Messages are tagged like "shop_web.1a2b3c4d", or with the name of a job.
@@ -91,10 +94,10 @@ absl::StatusOr<std::vector<std::string>> AgentSyslogArguments(
     return absl::InvalidArgumentError(
         "the agent's --container_log_syslog is not an address");
   }
-  std::string tag = NameInSyslog(config);
+  std::string tag(ExecutorOfSandbox(config.sandbox));
   if (const client::TaskId id = client::ParseTaskId(tag); id.is_run()) {
     tag = std::string(id.name);
-  } else if (id.is_service()) {
+  } else if (id.may_be_service()) {
     tag = absl::StrCat(id.name, ".", id.instance.substr(0, 8));
   }
   std::ranges::replace_if(
