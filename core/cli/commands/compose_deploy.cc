@@ -13,6 +13,7 @@
 #include "core/cli/commands/marathon_port.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
+#include "core/cli/commands/project_commands.h"
 #include "core/cli/compose/long_syntax.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
@@ -41,6 +42,27 @@ void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
   if (!paths.empty() && !dry_run &&
       !session.shell().Confirm("Go on without those files?").value_or(true))
     session.Fail("nothing was changed");
+}
+
+// `mesos deploy $EMPTY` must not put compose.yaml in the place of prod.yaml.
+void RequireSameFiles(Session& session, const compose::Project& project) {
+  const auto found = FindProject(session, project.name, "?embed=files");
+  if (absl::IsNotFound(found.status())) return;
+  const client::Project deployed = session.Check(found);
+  const auto current = std::ranges::find(deployed.versions, deployed.version,
+                                         &client::ProjectVersion::number);
+  if (current == deployed.versions.end()) return;
+  std::set<std::string> before, now;
+  for (const client::ProjectFile& file : current->files)
+    before.insert(file.path);
+  for (const auto& [path, text] : project.texts) now.insert(path);
+  if (before == now) return;
+  const std::string change = Printable(absl::StrCat(
+      deployed.id, " was deployed from ",
+      before.empty() ? "unknown files" : absl::StrJoin(before, ", "),
+      ", and this directory has ", absl::StrJoin(now, ", ")));
+  if (session.shell().Confirm(change + ". Deploy that?") != true)
+    session.FailUsage(change + "; name the files, or write 'mesos deploy .'");
 }
 
 void WriteComposeFiles(Session& session, const compose::Project& project,
@@ -280,6 +302,8 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
     report_.Warn(project_.root,
                  compose::BaseName(usual[1]) +
                      " is not read; name it too, or deploy the directory");
+  if (guesses_files_ && !print_ && !dry_run)
+    RequireSameFiles(session_, project_);
   CheckImportsAreMounted();
   options_.origin = Printable(
       absl::StrCat(session_.shell().HostName(), ":", project_.directory));

@@ -28,6 +28,9 @@ class ComposeDeploy {
   // Instead: whether the working directory has this service, which is then the
   // only one that is translated.
   bool TakesService(const std::string& name);
+  // The user has named no file. Translate then fails or asks before other files
+  // replace those of the deployed project.
+  void GuessesFiles() { guesses_files_ = true; }
   bool with_dependencies() const { return load_.with_dependencies; }
   const compose::Project& project() const { return project_; }
 
@@ -69,6 +72,7 @@ class ComposeDeploy {
   std::string commit_;
   bool remove_orphans_ = false;
   bool print_ = false;
+  bool guesses_files_ = false;
   bool dry_run_ = false;
   bool has_asked_for_imports_ = false;
   bool moves_marathon_ = false;

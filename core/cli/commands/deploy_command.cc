@@ -139,7 +139,8 @@ std::vector<Definition> LoadDefinitions(Session& session,
   return all;
 }
 
-std::vector<std::string> ParseDeployPaths(Session& session) {
+std::vector<std::string> ParseDeployPaths(Session& session,
+                                          ComposeDeploy& compose) {
   std::vector<std::string> paths;
   session.AddListFlag(&paths, "file");
   session.AddLetter('f', "file");
@@ -147,12 +148,15 @@ std::vector<std::string> ParseDeployPaths(Session& session) {
   const std::vector<std::string> words = session.Parse(
       {(ChangeFlags::Usage(kDeployUsage) + ComposeDeploy::kUsage).c_str(), 0,
        SIZE_MAX});
-  if (paths.empty() && words.empty() && RequiredNames(session) > 0)
-    session.FailUsage(
-        "an argument is missing: this directory has no compose.yaml, so name "
-        "a FILE");
-  if (paths.empty())
-    return words.empty() ? std::vector<std::string>{"."} : words;
+  if (paths.empty() && words.empty()) {
+    if (RequiredNames(session) > 0)
+      session.FailUsage(
+          "an argument is missing: this directory has no compose.yaml, so name "
+          "a FILE");
+    compose.GuessesFiles();
+    return {"."};
+  }
+  if (paths.empty()) return words;
   if (!words.empty() || std::ranges::count(paths, "") > 0)
     session.FailUsage(
         "write -f before each file or before none; --service=NAME deploys one "
@@ -400,7 +404,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
   session.AddFlag(&strict, "strict");
   session.AddFlag(&keep_instances, "keep_instances");
   session.AddFlag(&replace_root, "replace_root");
-  const std::vector<std::string> paths = ParseDeployPaths(session);
+  const std::vector<std::string> paths = ParseDeployPaths(session, compose);
   DeployOptions options = flags.options();
   options.replace_root = replace_root;
   options.strict = strict;
