@@ -38,6 +38,9 @@ struct Operation {
 // The step of a drain in which all kills have begun.
 inline constexpr char kStoppingStep[] = "waiting for the tasks to stop";
 
+// A note of a drain has these words if a service has found no room at all.
+inline constexpr char kLeftDown[] = ", which leaves it down";
+
 // The masters' /maintenance/drains, and Marathon's /v2/quorate/operations.
 struct OperationList {
   static constexpr char kSubject[] = "the list of operations";

@@ -28,6 +28,7 @@ using UsersBySecret = std::map<std::string, std::set<std::string>>;
 struct SecretSearch {
   std::set<std::string> users;
   std::set<std::string> programs;  // Those that have answered.
+  std::set<std::string> silent;    // Those that may have users, but have not.
 };
 
 struct Findings {

@@ -426,6 +426,63 @@ SCENARIO(Plan, ARestartFollowsTheFile) {
   }
 }
 
+SCENARIO(Plan, ARestartSaysThatAMovedTagCostsTheFiles) {
+  Stall s(world);
+  s.Expect(s.Run("pull_policy: always", {}), true, "succeeded");
+  s.stack.product.remote.images["registry.test/a:1"].layers.emplace_back("new");
+  const std::string loss = "data: /stall/web: Its tag has moved";
+  for (const std::string restart : {"restart stall/web", "restart stall"}) {
+    const sim::stack::Exit kept = s.stack.mesos.Run(restart + " --no-pull");
+    s.Expect(kept, true, "succeeded");
+    s.Require(!absl::StrContains(kept.output, "QUORATE_IMAGE"),
+              "the image stays");
+    s.Expect(s.stack.mesos.Run(restart + " --dry-run"), true, loss);
+  }
+  s.Expect(s.stack.mesos.Run("restart stall"), true, loss);
+}
+
+SCENARIO(Plan, ADrainThatLeavesAServiceDownFails) {
+  Stall s(world);
+  const std::string ip = s.stack.product.cluster.agents()[0]->ip();
+  s.Expect(s.Run(absl::StrCat("deploy: {update_config: {order: stop-first}, "
+                              "placement: {constraints: [node.hostname == ",
+                              ip, "]}}"),
+                 {}),
+           true, "succeeded");
+  s.Expect(s.stack.mesos.Run("drain " + ip), false,
+           "is drained, but a service is down");
+  s.Expect(s.stack.mesos.Run("operations follow drain-1"), false,
+           "/stall/web: 0 of 1");
+  s.Expect(s.stack.mesos.Run("drain --reactivate " + ip), true, "");
+  world.RunFor(20s);
+  s.Require(s.stack.instances.Running("/stall/web").size() == 1,
+            "the service returns");
+}
+
+SCENARIO(Plan, ADrainNamesAReplacementThatLacksItsPort) {
+  Stall s(world);
+  s.Expect(s.Run("ports: ['8001:80']", {80}), true, "succeeded");
+  const StallInstance& old = s.stack.instances.history().back();
+  s.stack.instances.on_started = [](const StallInstance& instance) {
+    Stall::Sockets(instance).listening = {81};
+  };
+  const std::string drain = "drain " + old.host->ip();
+  s.Expect(s.stack.mesos.Run(drain + " --wait=330secs"), false,
+           "warning: /stall/web: its replacement does not listen on port 80");
+  s.Require(!old.ended, "the old instance keeps serving");
+  s.Expect(s.stack.mesos.Run(drain + " --now"), true, "is drained");
+}
+
+SCENARIO(Plan, TheHostsNetworkHasPortsThatTheClusterKeeps) {
+  Stall s(world);
+  const std::string text = "is stopped if it takes one of the cluster's ports";
+  s.Expect(s.Run("network_mode: host", {}), true, text);
+  s.Require(
+      !absl::StrContains(
+          s.Run("network_mode: host, environment: [N=2]", {}).output, text),
+      "the plan says that only once");
+}
+
 SCENARIO(Plan, ADrainStopsAServiceThatKeepsCrashing) {
   Stall s(world);
   s.stack.product.remote.images["registry.test/a:1"].command =

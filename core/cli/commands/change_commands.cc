@@ -46,8 +46,10 @@ For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
 An instance of a service stops before it starts again, and keeps its files,
 unless it has the label QUORATE_RESTART_ORDER=start-first. With 'pull_policy:
-always', a service whose tag has moved is upgraded instead.
+always', a service whose tag has moved is upgraded instead, and so gets new
+containers. The command says so first, and asks on a terminal.
 
+  --no-pull         keeps the image, and so the files, although a tag has moved
 )";
 
 constexpr char kStopUsage[] = R"(usage: mesos stop [flags] [NAME]
@@ -76,7 +78,8 @@ none, deploys the previous version, or the VERSION that 'mesos history' shows.
 The number of instances stays, unless a project's file has changed it. The
 rollback goes on without this command; see 'mesos operations'. If Marathon keeps
 no volumes of deleted apps, undoing the creation of one that has some needs
---force.
+--force. Without NAME, the command asks whether to take the project of this
+directory, so a script must give it.
 
   --replace-volumes lets a service leave the volume that has its data, or start
                     on one that was deleted since
@@ -123,6 +126,14 @@ std::vector<std::string> UpgradeMovedTags(Session& session,
   const MovedTags moved =
       FindMovedTags(session, std::string(marathon::ParentId(ids.front())), ids);
   if (moved.apps.empty()) return {};
+  for (const std::string& id : moved.losing_files) {
+    session.Progress(Printable(absl::StrCat(
+        "data: ", id,
+        ": Its tag has moved, so it starts without the files that it has "
+        "written outside volumes; --no-pull keeps the image and the files.")));
+  }
+  if (!moved.losing_files.empty() && !options.dry_run)
+    RequireConsent(session, "Those files will be lost.");
   DefinitionFile file{.target = "/v2/apps?partialUpdate=true&",
                       .body = json::ToText(json::Value(moved.apps))};
   for (const json::Value& app : moved.apps)
@@ -135,17 +146,31 @@ std::vector<std::string> UpgradeMovedTags(Session& session,
 }
 
 [[noreturn]] void RestartServices(Session& session,
-                                  const client::Project& project,
+                                  const client::Project& project, bool pull,
                                   const DeployOptions& options) {
   std::string target =
       absl::StrCat(client::ProjectList::kPath, client::IdPath(project.id),
                    "::restart", QueryOfVerifiedRoute(options));
-  for (const std::string& id :
-       UpgradeMovedTags(session, project.services, options))
-    absl::StrAppend(&target, "except=", http::PercentEncode(id), "&");
+  if (pull) {
+    for (const std::string& id :
+         UpgradeMovedTags(session, project.services, options))
+      absl::StrAppend(&target, "except=", http::PercentEncode(id), "&");
+  }
   ExitWith(
       session,
       RunDeployment(session, {target, "", project.services, "POST"}, options));
+}
+
+// `mesos rollback $EMPTY` in a script must not change this directory's project.
+std::string LocalProjectToRollBack(Session& session,
+                                   const DeployOptions& options) {
+  std::string id = NameOrLocalProject(session, {});
+  if (!options.dry_run &&
+      session.shell().Confirm(Printable("Roll back " + id + "?")) != true)
+    session.FailUsage(Printable(
+        "nothing was changed; name what to roll back, as in 'mesos rollback " +
+        id + "'"));
+  return id;
 }
 
 [[noreturn]] void DeleteAtChronos(Session& session, const std::string& target,
@@ -233,13 +258,15 @@ void Scale(Session& session) {
 
 void Restart(Session& session) {
   ChangeFlags flags(session);
+  bool pull = true;
+  session.AddFlag(&pull, "pull");
   const std::string name = NameOrLocalProject(
       session, session.Parse({ChangeFlags::Usage(kRestartUsage).c_str(),
                               RequiredNames(session), 1}));
   const auto project = FindProject(session, name);
   if (!absl::IsNotFound(project.status()) &&
       ExpandServiceName(session, name) == name)
-    RestartServices(session, session.Check(project), flags.options());
+    RestartServices(session, session.Check(project), pull, flags.options());
   if (const auto replica = FindReplica(session, name))
     return RestartReplica(session, *replica, flags.options());
   const Workload app = FindApp(session, name);
@@ -247,7 +274,7 @@ void Restart(Session& session) {
     // Only a service follows its tag, and its user may read its whole project.
     const json::Value stored =
         session.Check(session.Marathon({.target = app.Path()}));
-    if (!stored["app"]["labels"][marathon::kPullLabel].is_null())
+    if (pull && !stored["app"]["labels"][marathon::kPullLabel].is_null())
       UpgradeMovedTags(session, {app.id}, flags.options());
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
@@ -320,7 +347,7 @@ void Rollback(Session& session) {
   session.AddFlag(&replace_volumes, "replace_volumes");
   std::vector<std::string> words = session.Parse(
       {ChangeFlags::Usage(kRollbackUsage).c_str(), RequiredNames(session), 2});
-  if (words.empty()) words = {NameOrLocalProject(session, words)};
+  if (words.empty()) words = {LocalProjectToRollBack(session, flags.options())};
   const std::string version = words.size() > 1 ? words[1] : "";
   const auto project = FindProject(session, words[0]);
   if (!absl::IsNotFound(project.status())) session.Check(project);

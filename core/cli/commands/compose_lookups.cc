@@ -23,6 +23,7 @@
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/networking.h"
+#include "core/marathon/spec/service_policies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -264,6 +265,8 @@ MovedTags FindMovedTags(Session& session, const std::string& group,
                                  " keeps its image, because the new one must "
                                  "first run a migration; use 'mesos deploy'")));
     } else if (image) {
+      if (marathon::PoliciesOf(spec).keeps_files_in_restart)
+        moved.losing_files.push_back(spec.id);
       moved.apps.emplace_back(json::Value::Object{
           {"id", json::Value(spec.id)},
           {"labels",

@@ -22,7 +22,8 @@ constexpr char kDrainUsage[] = R"(usage: mesos drain [flags] [AGENT]
 Empties AGENT. It gives the agent no new tasks, has Marathon replace the agent's
 instances within their upgradeStrategy, waits for its Chronos runs, and then
 kills what is left, such as instances with volumes. The masters do the work, so
-it goes on if the command is interrupted; see 'mesos operations'.
+it goes on if the command is interrupted; see 'mesos operations'. It exits with
+3 if it has stopped a service for which no other agent has room.
 AGENT is an id or a host name. Without AGENT, lists the agents that are not
 active and the machines of the maintenance schedule.
 
@@ -132,6 +133,7 @@ std::string DrainAgent(Session& session, DrainFlags flags) {
   RequireNoFailure(session, drain);
   report = ReportAgain(session, id);
   session.Progress(ProgressLine(report.agent));
+  RequireNoneLeftDown(session, drain);
   return report.text;
 }
 

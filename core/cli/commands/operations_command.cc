@@ -4,11 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -198,6 +200,19 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
   return FollowOperation(session, session.Check(started).id, how);
 }
 
+void RequireNoneLeftDown(Session& session, const client::Operation& operation) {
+  for (const std::string& note : operation.notes) {
+    if (!absl::StrContains(note, client::kLeftDown)) continue;
+    session.Fail(Printable(absl::StrCat(
+                     operation.subject,
+                     " is drained, but a service is down for lack of room; add "
+                     "a host, or run ",
+                     problems::Advice(problems::Remedy::kReactivateHost,
+                                      operation.subject))),
+                 Session::kFailed);
+  }
+}
+
 void RequireNoFailure(Session& session, const client::Operation& operation) {
   if (!operation.ended() || operation.state == "succeeded") return;
   session.Fail(
@@ -247,6 +262,7 @@ void ManageOperations(Session& session) {
     operation = FollowOperation(session, words[1],
                                 {.wait = wait, .waits_for_moves = false});
     RequireNoFailure(session, operation);
+    RequireNoneLeftDown(session, operation);
   } else {
     operation = ReadOperation(session, words[1]);
     if (!operation.id.empty())

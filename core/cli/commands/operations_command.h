@@ -47,6 +47,8 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
                               const Following& how);
 // Fails with the error of one that has ended without success.
 void RequireNoFailure(Session& session, const client::Operation& operation);
+// Exits with kFailed after a drain that has left a service without an instance.
+void RequireNoneLeftDown(Session& session, const client::Operation& operation);
 // Returns when the cancellation is complete, or has had to wait for `wait`.
 client::Operation CancelOperation(Session& session,
                                   const client::Operation& operation,

@@ -160,15 +160,16 @@ void ListSecrets(Session& session, absl::string_view scope, bool deleted) {
 }
 
 // The absence of a secret shows only at a launch. Returns a warning if it is in
-// use, and fails if its value would then be lost. The master checks that again,
-// but knows only of the frameworks that answer it at that moment.
+// use, and fails if its value could then be lost. The master checks that again.
 std::string CheckUseOfSecret(Session& session, const std::string& name,
                              bool purge) {
   // The master refuses that deletion, and knows the cause.
   if (std::ranges::count(*FetchSecrets(session, /*deleted=*/false), name,
                          &client::Secret::name) == 0)
     return "";
-  const std::set<std::string> users = FindUsersOfSecret(session, name);
+  const auto [users, is_complete] = FindUsersOfSecret(session, name);
+  if (purge && users.empty() && !is_complete)
+    session.Fail(name + " may be in use; try again, or add --force");
   if (users.empty()) return "";
   const std::string use =
       absl::StrCat(name, " is used by ", Printable(absl::StrJoin(users, ", ")),

@@ -32,7 +32,7 @@ class SecretUserSearch {
   SecretUserSearch(Session& session, const std::string& name)
       : session_(session), name_(name) {}
 
-  std::set<std::string> Run() && {
+  SecretUsers Run() && {
     AskMaster();
     if (!IsSearched("marathon") && session_.FindMarathon() != nullptr)
       SearchMarathon();
@@ -43,7 +43,7 @@ class SecretUserSearch {
       session_.Note(absl::StrCat("not all apps and jobs were searched for ",
                                  name_, ": ", doubt_.message()));
     }
-    return std::move(users_);
+    return {std::move(users_), doubt_.ok()};
   }
 
  private:
@@ -164,8 +164,7 @@ class SecretUserSearch {
 
 }  // namespace
 
-std::set<std::string> FindUsersOfSecret(Session& session,
-                                        const std::string& name) {
+SecretUsers FindUsersOfSecret(Session& session, const std::string& name) {
   return SecretUserSearch(session, name).Run();
 }
 

@@ -8,11 +8,15 @@
 
 namespace quorate::cli::commands {
 
+struct SecretUsers {
+  std::set<std::string> names;
+  bool is_complete = false;  // Every framework has answered.
+};
+
 // Asks the leading master what needs the stored secret. The command itself
 // searches a framework that has not told the master, as one of 3.2, or that a
 // flag names. It warns if such a framework exists and fails to answer.
-std::set<std::string> FindUsersOfSecret(Session& session,
-                                        const std::string& name);
+SecretUsers FindUsersOfSecret(Session& session, const std::string& name);
 
 }  // namespace quorate::cli::commands
 

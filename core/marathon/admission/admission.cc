@@ -158,6 +158,7 @@ constexpr AdmissionCheck kAnnouncements[] = {
     AnnounceNewVolumes,          // or starts on a volume without data,
     AnnounceFilesOnClosedHosts,  // or on another host than its files.
     AnnounceTakenUdpPorts,       // It takes a port from the hosts,
+    AnnounceKeptPorts,           // may collide with the cluster's,
     AnnouncePlainText,           // or serves a site without TLS at first.
 };
 

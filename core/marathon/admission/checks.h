@@ -41,6 +41,7 @@ void CheckPublishedPorts(Review& review);
 void CheckUdpPorts(Review& review);
 void CheckRedirections(Review& review);
 void CheckSidecars(Review& review);
+void AnnounceKeptPorts(Review& review);
 
 // shares.cc
 void CheckMemoryShare(Review& review);

@@ -209,6 +209,23 @@ void CheckDaemonPorts(Review& review) {
   }
 }
 
+// Only the ports that it declares can be refused.
+void AnnounceKeptPorts(Review& review) {
+  const int own = review.engine.options().port_beside_balancers;
+  const auto is_on_host = [](const RunSpecPtr& spec) {
+    return spec && PoliciesOf(*spec).takes_unoffered_ports &&
+           spec->network_mode() == NetworkSpec::Mode::kHost;
+  };
+  for (const auto& [before, after] : review.defined) {
+    if (own == 0 || !is_on_host(after) || is_on_host(before)) continue;
+    review.Announce(
+        Consequence::Kind::kExposure, after->id,
+        absl::StrCat("It uses the host's network, and is stopped if it takes "
+                     "one of the cluster's ports, such as ",
+                     own));
+  }
+}
+
 void CheckBindAddresses(Review& review) {
   const std::set<std::string> hosts = BalancerHosts(review);
   if (hosts.empty()) return;

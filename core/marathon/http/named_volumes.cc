@@ -261,6 +261,13 @@ http::Response DeleteNamedVolume(const Call& call) {
                   WriteVolumeCopy(call, *copy, item);
                   item.Put("restorable", keeps && named.IsKeptByDelete(*copy));
                 });
+    if (!call.query.Last("keep") &&
+        std::ranges::any_of(*doomed, [](const VolumeCopy* copy) {
+          return copy->goal == VolumeCopy::Goal::kCurrent;
+        }))
+      out.Put("warning",
+              "This request destroys the data for good; with keep=true, the "
+              "volume can be restored");
   });
   if (call.query.Flag("dryRun")) return response;
   if (keeps) {

@@ -125,7 +125,12 @@ problems::SecretSearch FrameworkReports::UsersOf(
     const std::string& secret) const {
   problems::SecretSearch search;
   for (const auto& [id, source] : sources_) {
-    if (source.report.question() != question_) continue;
+    if (source.report.question() != question_) {
+      if (const Framework* framework = context_.cluster.FindFramework(id))
+        search.silent.insert(
+            text::Escaped(framework->info.name().substr(0, 100)));
+      continue;
+    }
     for (const problems::SecretUse& use : source.report.secrets()) {
       if (use.name() != secret) continue;
       search.programs.insert(text::Escaped(source.report.program()));
@@ -133,6 +138,12 @@ problems::SecretSearch FrameworkReports::UsersOf(
         search.users.insert(text::Escaped(user));
     }
   }
+  // Joined hosts have a Marathon, also before it has found a new leader.
+  if (search.silent.empty() && !context_.registry->state().hosts().empty() &&
+      std::ranges::none_of(sources_, [](const auto& each) {
+        return each.second.report.program() == "marathon";
+      }))
+    search.silent.insert("marathon");
   return search;
 }
 

@@ -111,7 +111,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
       "`purge=true` is given. `purge=kept` destroys only its earlier values. "
-      "`unless_used=true` refuses if something needs it.",
+      "`unless_used=true` refuses if something needs it, or if a framework "
+      "does not answer.",
       &SecretRoutes::Delete);
   context_.metrics.AddGauge(
       "master/secrets_unreadable",
@@ -225,6 +226,12 @@ void SecretRoutes::Delete(const Request& request, Responder responder) {
   const auto shared = std::make_shared<Responder>(std::move(responder));
   find_users(name, [this, name, request,
                     shared](const problems::SecretSearch& search) {
+    if (search.users.empty() && !search.silent.empty()) {
+      return shared->Send(Response::Text(
+          409, absl::StrCat(name, " may be in use, because ",
+                            absl::StrJoin(search.silent, " or "),
+                            " does not answer; try again, or add --force")));
+    }
     if (search.users.empty()) return DeleteNow(request, std::move(*shared));
     shared->Send(Response::Text(
         409,

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/client/operations.h"
 #include "core/marathon/engine/agents/maintenance.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/placement/sidecars.h"
@@ -31,6 +32,7 @@ constexpr io::Duration kVolumeMovesMemory = std::chrono::hours(1);
 // A replacement that no offer has fitted for so long has no room.
 constexpr io::Duration kRoomPatience = std::chrono::seconds(15);
 constexpr io::Duration kRecentFailure = std::chrono::minutes(1);
+constexpr io::Duration kSlowStart = std::chrono::minutes(5);
 constexpr int kCrashesOfLoop = 3;
 constexpr io::Duration kRunOfLoop = std::chrono::seconds(10);
 
@@ -216,17 +218,32 @@ void ReportApps(const Context& context, const wire::EvacuationRequest& request,
   }
 }
 
+// Such a replacement never takes over, so only the user can end the wait.
+void WarnOfClosedPort(const Workload& workload, io::WallTime now,
+                      wire::EvacuationReport& report) {
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (!instance.awaits_ports || instance.closed_port == 0 ||
+        now - instance.staged_at < kSlowStart)
+      continue;
+    return report.add_notes(absl::StrCat(
+        "warning: ", workload.id, ": its replacement does not listen on port ",
+        instance.closed_port,
+        ", so the drain waits; repair the service, or repeat the drain with "
+        "--now"));
+  }
+}
+
 // An upgradeStrategy may stop an instance before its replacement starts. One
-// that lacks room can start when the agent is back, and so gets only a warning.
+// that lacks room can start when the agent is back, so the drain goes on.
 void AwaitReplacements(const Context& context,
                        const wire::EvacuationRequest& request,
                        wire::EvacuationReport& report) {
   const io::Instant now = context.clock.Now();
   for (const std::string& id : request.apps()) {
     const Workload* workload = context.state.FindWorkload(id);
-    if (workload == nullptr || !IsMovable(context.state, *workload) ||
-        HasInstanceOn(*workload, request))
-      continue;
+    if (workload == nullptr || !IsMovable(context.state, *workload)) continue;
+    WarnOfClosedPort(*workload, context.clock.WallNow(), report);
+    if (HasInstanceOn(*workload, request)) continue;
     const int64_t proven = CountProven(*workload, context.clock.WallNow());
     if (proven >= workload->Wanted()) continue;
     const std::string line = absl::StrCat(
@@ -238,8 +255,9 @@ void AwaitReplacements(const Context& context,
         workload->backoff.TimeLeft(now - kRoomPatience) == io::Duration::zero();
     if (lacks_room && (proven > 0 || !request.retires())) {
       report.add_notes(absl::StrCat(
-          "warning: ", line,
-          ", and no other agent can take the rest; see 'mesos why ", id, "'"));
+          "warning: ", line, ", and no other agent can take the rest",
+          proven == 0 ? client::kLeftDown : "", "; see ",
+          problems::Advice(problems::Remedy::kExplainApp, id)));
     } else if (report.waiting_size() < wire::kMaxEvacuationLines) {
       const std::string reason = WaitReason(context.state, *workload, now);
       report.add_waiting(

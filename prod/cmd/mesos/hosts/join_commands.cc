@@ -306,6 +306,9 @@ void ShowJoined(Session& session, const std::string& name,
                                                {"ip", json::Value(plan.ip)},
                                                {"role", json::Value(role)}}),
                lines);
+  // The hosts probe their tunnels, which exist only from now on.
+  session.Note(
+      "Only TCP was tested; 'mesos status' reports a blocked UDP port.");
 }
 
 }  // namespace
