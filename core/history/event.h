@@ -12,7 +12,7 @@ namespace quorate::history {
 inline constexpr char kJobPrefix[] = "job:";
 inline constexpr char kHostPrefix[] = "host:";
 
-// The names are stored, and docs/using/events.md explains them.
+// The names are stored, and docs/using/troubleshooting.md lists them.
 namespace kind {
 inline constexpr char kCreated[] = "created";
 inline constexpr char kChanged[] = "changed";

@@ -12,7 +12,7 @@ namespace quorate::history {
 inline constexpr char kPath[] = "/quorate/history";
 
 // Answers with the entries that `caller` may read, oldest first.
-// docs/using/events.md has the parameters.
+// docs/reference/marathon-api.md has the parameters.
 http::Response Answer(const History& history, const http::Request& request,
                       const rights::Caller& caller);
 

@@ -1,4 +1,4 @@
-// The file of --rights, which docs/operating/teams.md describes.
+// The file of --rights, which docs/mesos/secure.md describes.
 //
 //   {"administer": ["admin"],
 //    "teams": {"shop": {"groups": ["/shop"], "jobs": ["shop-"],
