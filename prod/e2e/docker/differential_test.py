@@ -25,6 +25,8 @@ def setUpModule():
 
 
 class DifferentialTest(unittest.TestCase):
+    maxDiff = None
+
     def test_each_key_of_the_specification_has_a_case(self):
         # Compose carries the specification's JSON schema.
         program = (LAYERS[-1] / PLUGIN).read_bytes().decode("latin-1")

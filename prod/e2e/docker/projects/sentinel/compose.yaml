@@ -21,7 +21,7 @@ services:
     command: [redis-sentinel]
     depends_on: [replica]
     volumes: ["sentinel:/data", "./sentinel.conf:/first.conf:ro"]
-    deploy: {replicas: 3}
+    deploy: {replicas: 3, placement: {max_replicas_per_node: 2}}
 volumes:
   master:
   replica:
