@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/crc32c.h"
 #include "core/base/mutation.h"
 #include "core/log/storage/journal.h"
 #include "core/log/storage/records.h"
@@ -152,6 +153,23 @@ absl::Status DiskStorage::OnFailedOpen(const absl::Status& failed) {
   return OpenFiles();
 }
 
+// A replica that has only changed its port is no copy, since it holds the lock
+// of the same directory. So nothing needs to look for an original at the former
+// port, which another program may have now.
+void RecordAddress(const Storage::Options& options, SuperblockProto& content) {
+  if (options.address.empty()) return;
+  const auto host_of = [](const std::string& address) {
+    return address.substr(0, address.rfind(':'));
+  };
+  const uint32_t directory = Crc32c(options.directory);
+  if (content.has_address() && content.address() != options.address &&
+      (host_of(content.address()) != host_of(options.address) ||
+       content.directory_checksum() != directory))
+    content.set_former_address(content.address());
+  content.set_address(options.address);
+  content.set_directory_checksum(directory);
+}
+
 absl::Status DiskStorage::OpenSuperblock() {
   auto opened = Superblock::Open(disk_, PathOf(kSuperblockName));
   if (opened.ok()) {
@@ -159,10 +177,7 @@ absl::Status DiskStorage::OpenSuperblock() {
     if (options_.inspect) return absl::OkStatus();
     SuperblockProto content = superblock_->content();
     content.set_incarnation(content.incarnation() + 1);
-    if (!options_.address.empty() && options_.address != content.address()) {
-      if (content.has_address()) content.set_former_address(content.address());
-      content.set_address(options_.address);
-    }
+    RecordAddress(options_, content);
     return Update(content);
   }
   return absl::IsNotFound(opened.status()) ? Format() : opened.status();
@@ -197,7 +212,7 @@ absl::Status DiskStorage::Format() {
   content.set_member_id(options_.fresh_id);
   content.set_incarnation(1);
   content.set_status(FORMATTED);
-  if (!options_.address.empty()) content.set_address(options_.address);
+  RecordAddress(options_, content);
   ASSIGN_OR_RETURN(superblock_,
                    Superblock::Create(disk_, PathOf(kSuperblockName), content));
   return absl::OkStatus();

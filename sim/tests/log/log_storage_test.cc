@@ -289,6 +289,25 @@ TEST(Storage, ServesOneProcessAtATime) {
       Storage::Open(disk.disk(), SmallOptions()).status()));
 }
 
+TEST(Storage, OnlyACopyRemembersItsFormerAddress) {
+  FileSystem files;
+  WatchedDisk disk(files);
+  Storage::Options options = SmallOptions();
+  const auto former_at = [&](const std::string& address) -> std::string {
+    options.address = address;
+    const auto storage = Storage::Open(disk.disk(), options);
+    return storage.ok() ? (*storage)->identity().former_address()
+                        : storage.status().ToString();
+  };
+  EXPECT_EQ(former_at("10.0.0.1:8080"), "");
+  EXPECT_EQ(former_at("10.0.0.1:5080"), "");
+  EXPECT_EQ(former_at("10.0.0.2:5080"), "10.0.0.1:5080");
+  ASSERT_TRUE(
+      disk.disk().Rename(options.directory, options.directory + "2").ok());
+  options.directory += "2";
+  EXPECT_EQ(former_at("10.0.0.2:5081"), "10.0.0.2:5080");
+}
+
 TEST(Storage, InspectionCreatesNothing) {
   FileSystem files;
   WatchedDisk disk(files);
