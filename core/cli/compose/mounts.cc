@@ -205,7 +205,26 @@ class MountTranslator {
       return AddTmpfs(mount, ",exec," + options["o"].Text());
     }
     if (IsExternal(entry)) context_.result.external_volumes.insert(name);
-    AddNamed(mount, name, SubpathOf(mount["volume"]["subpath"]));
+    const std::string subpath = SubpathOf(mount["volume"]["subpath"]);
+    if (!subpath.empty() && context_.options.cluster.volumes && !Exists(name) &&
+        !entry["name"].present() && !IsExternal(entry) &&
+        !IsMountedWholeByAnother(mount["source"].Text()))
+      mount["volume"]["subpath"].Refuse(
+          "is missing, because the volume is new; create it in another service "
+          "that mounts the whole volume, and name that in depends_on");
+    AddNamed(mount, name, subpath);
+  }
+
+  bool IsMountedWholeByAnother(const std::string& volume) const {
+    for (const auto& [name, other] :
+         context_.project.root["services"].members) {
+      for (const Node& mount : other["volumes"].items) {
+        if (name != service_.key() && mount["source"].text == volume &&
+            AbsolutePath("/", mount["volume"]["subpath"].text) == "/")
+          return true;
+      }
+    }
+    return false;
   }
 
   static std::string SubpathOf(const Field& field) {
@@ -499,11 +518,13 @@ class MountTranslator {
                          IsWithin(next->first, target);
     const bool is_in_doubt = !read_only_ && !is_writable_file &&
                              !imports_.contains(mount["source"].Text());
+    // Nothing keeps or reports what a service that runs once has written.
     if (is_writable_file && !imports_.contains(mount["source"].Text()) &&
-        LooksLikeData(mount["source"].Text()))
+        (app_.mode == ServiceMode::kOnce ||
+         LooksLikeData(mount["source"].Text())))
       mount.Warn(shown +
-                 " is uploaded, and changes to it end with each instance; keep "
-                 "them with 'x-import: true', or add ':ro'");
+                 " is uploaded, so changes to it do not last; keep them "
+                 "with 'x-import: true', or add ':ro'");
     if (is_in_doubt) {
       mount.Warn(absl::StrCat(
           shown,

@@ -123,6 +123,8 @@ TEST_F(ComposeTest, AnUploadKeepsItsOwnerWhereThatMatters) {
             "{containerPath:/k,source:/shop/key,writable:true}");
   ASSERT_EQ(Web("volumes: ['./key:/k'], user: '7:8'"), "");
   EXPECT_EQ(At("web.files.0.uid"), "7");
+  ASSERT_EQ(Web("volumes: ['./key:/k'], deploy: {mode: replicated-job}"), "");
+  EXPECT_HAS(warnings_, "x-import: true");
   files_["/shop/app.db"] = "rows";
   file("./app.db:/d");
   EXPECT_HAS(warnings_, "x-import: true");
@@ -213,6 +215,14 @@ TEST_F(ComposeTest, ASubpathStaysInsideItsVolume) {
   EXPECT_EQ(At("web.container.volumes.0.external.options.subpath"), "a/b");
   for (const char* path : {"../a", "/a", "../volume/a"})
     EXPECT_HAS(part(path), "inside the volume") << path;
+  options_.cluster.volumes.emplace();
+  EXPECT_HAS(part("a"), "the volume is new");
+  EXPECT_EQ(Web("volumes: [{type: volume, source: v, target: /a, "
+                "volume: {subpath: a}}]",
+                "  b: {image: i, volumes: ['v:/all']}\nvolumes: {v: {}}"),
+            "");
+  options_.cluster.volumes->insert("/shop/v");
+  EXPECT_EQ(part("a"), "");
 }
 
 }  // namespace
