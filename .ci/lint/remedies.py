@@ -1,5 +1,7 @@
 """Checks the `mesos` commands that messages name, with their verbs and flags.
 
+A command that the program completes must come from core/problems/remedies.h.
+
 usage: remedies.py FLAGS_PAGE SOURCE...
 
 FLAGS_PAGE is docs/reference/flags.md, which holds the help of every command.
@@ -14,10 +16,16 @@ _SECTION = re.compile(r"^#+ (\S+) ?(\S*)", re.MULTILINE)
 _COMMENT = re.compile(r"^\s*(//|/?\*).*", re.MULTILINE)
 _BETWEEN_LITERALS = re.compile(r'"\s*"')
 _MENTION = re.compile(r"(?:['`]|<code>)mesos ([^'`\"<]+)")
+# The literal ends before the command's closing quote.
+_UNFINISHED = re.compile(r"['`]mesos ([a-z][^'`\"\n]*)\"")
 _WORD = re.compile(r"[a-z][a-z-]*")
 _FLAG = re.compile(r"--(?:no-)?([a-z][a-z_-]*)")
 _COMMON_FLAGS = ("help", "json", "master", "profile")
 _ARGUMENTS = ("chronos", "marathon")
+
+
+def _text_of(source: str) -> str:
+    return _BETWEEN_LITERALS.sub("", _COMMENT.sub("", source))
 
 
 def help_by_command(page: str) -> dict[str, str]:
@@ -33,8 +41,7 @@ def help_by_command(page: str) -> dict[str, str]:
 def unknown_words(source: str,
                   helps: dict[str, str]) -> Iterator[tuple[str, str]]:
     """Yields each word that the help lacks, after the command that has it."""
-    text = _BETWEEN_LITERALS.sub("", _COMMENT.sub("", source))
-    for mention in _MENTION.findall(text):
+    for mention in _MENTION.findall(_text_of(source)):
         command, *words = mention.removeprefix("help ").split() or [""]
         if not _WORD.fullmatch(command):
             continue
@@ -53,6 +60,11 @@ def unknown_words(source: str,
                 yield mention, word
 
 
+def built_commands(source: str) -> list[str]:
+    """The beginnings of the commands that the source puts together itself."""
+    return _UNFINISHED.findall(_text_of(source))
+
+
 def main(page: str, *names: str) -> int:
     helps = help_by_command(pathlib.Path(page).read_text("utf-8"))
     messages = [
@@ -61,6 +73,11 @@ def main(page: str, *names: str) -> int:
         for name in names
         for mention, word in unknown_words(
             pathlib.Path(name).read_text("utf-8"), helps)
+    ] + [
+        f"{name}: a message builds 'mesos {start}...' itself; use Advice() of "
+        "core/problems/remedies.h, whose commands are tested"
+        for name in names if not name.endswith(".tsx")
+        for start in built_commands(pathlib.Path(name).read_text("utf-8"))
     ]
     for message in messages:
         print(message)

@@ -22,3 +22,9 @@ class RemediesTest(unittest.TestCase):
             "'mesos volume move NAME --to=HOST --dry_run', 'mesos help volume'"
             """
         self.assertEqual(list(remedies.unknown_words(source, HELPS)), [])
+
+    def test_it_finds_a_command_that_a_message_puts_together(self):
+        source = """ "see 'mesos " "volume show ", name, "', or 'mesos status'"
+            "`mesos leave " + name + "`", "Try 'mesos ", command, " --help'" """
+        self.assertEqual(remedies.built_commands(source),
+                         ["volume show ", "leave "])

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::chronos {
 namespace {
@@ -14,13 +15,15 @@ void AddProblemsOfJob(const Job& job, Millis now,
                       std::vector<problems::Problem>& out) {
   const auto add = [&](const char* kind, const std::string& text,
                        const std::string& remedy = "") {
-    out.push_back({.kind = kind,
-                   .subject = "job:" + job.name(),
-                   .summary = absl::StrCat("the job ", job.name(), " ", text),
-                   .remedy = remedy.empty()
-                                 ? "see 'mesos why " + job.name() + "'"
-                                 : remedy,
-                   .owner = job.name()});
+    out.push_back(
+        {.kind = kind,
+         .subject = "job:" + job.name(),
+         .summary = absl::StrCat("the job ", job.name(), " ", text),
+         .remedy = remedy.empty()
+                       ? "see " + problems::Advice(
+                                      problems::Remedy::kExplainApp, job.name())
+                       : remedy,
+         .owner = job.name()});
   };
   const Run& last = job.history.empty() ? Run::default_instance()
                                         : job.history.rbegin()->second;

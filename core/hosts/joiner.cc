@@ -104,12 +104,12 @@ absl::Status Joiner::Accept(const absl::StatusOr<std::string>& answer) {
   ASSIGN_OR_RETURN(const auto authority,
                    client::DecodeText<client::ClusterAuthority>(answer));
   if (HexHash(authority.certificate) != token_.authority_hash) {
-    return absl::UnauthenticatedError(
-        absl::StrCat("the token is for another cluster than the one at ",
-                     channel_->origin().Address(),
-                     ", whose authority has another hash; make a new one with "
-                     "`mesos hosts token ",
-                     RoleName(token_.role), "`"));
+    return absl::UnauthenticatedError(absl::StrCat(
+        "the token is for another cluster than the one at ",
+        channel_->origin().Address(),
+        ", whose authority has another hash; make a new one with ",
+        token_.role == Role::kMaster ? "`mesos hosts token master`"
+                                     : "`mesos hosts token agent`"));
   }
   const std::chrono::duration<double> error =
       clock_.WallNow().time_since_epoch() -

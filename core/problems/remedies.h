@@ -3,12 +3,17 @@
 //   StrCat(id, " has failed; run ", Advice(Remedy::kRerunOneShot, id))
 //   // "/shop/migrate has failed; run 'mesos restart /shop/migrate'"
 //
-// The scenario Remedies.EachEndsTheStateThatAdvisesIt brings about each state,
-// runs the command as the message has it, and fails for a remedy that it lacks.
+// Each table has a test that brings about the states, runs the commands as the
+// messages have them, and fails for a row that it lacks: the scenario
+// Remedies.EachEndsTheStateThatAdvisesIt, and
+// //prod/e2e/packages:remedies_test. The lint refuses a message that builds a
+// command itself.
 
 #ifndef QUORATE_CORE_PROBLEMS_REMEDIES_H_
 #define QUORATE_CORE_PROBLEMS_REMEDIES_H_
 
+#include <cstddef>
+#include <iterator>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -37,56 +42,121 @@ enum class Remedy {
   kExplainApp,
   kForgetBalancer,
   kGiveUpAgent,
+  kUndeleteApp,
+  kUndeleteInstance,
+  kDestroyKeptData,
+  kDestroyInstanceData,
+  kShowVolume,
+  kCancelTransfer,
+  kEndSchedule,
+  kRestoreLostVolume,
+  kSalvageCopy,
+  kDestroyCopy,
+  kShowReplicas,
+  kReplaceReplica,
+  kReplaceLastReplica,
+  kListVersions,
+  kFinishRollback,
+  kRebalance,
+  kFollowOperation,
+  kCancelOperation,
+  kShowBuildLog,
+  kSetMember,
+  kGrantToTeam,
+  kShowOutput,
+  kListEndedTasks,
+  kRunService,
+  kImportFirst,
+  kRollBack,
+  kSaveFiles,
+  kSaveWrittenFile,
+  kChangeSetting,
+  kUseProfile,
+  kRevokeToken,
+  kRemoveHost,
+  kRemoveDeadHost,
   kCount,
 };
 
-// What follows the word `mesos`. The message fills in $0 and $1, and the user a
-// word in capitals.
+struct RemedyCommand {
+  Remedy remedy;
+  // What follows the word `mesos`. The message fills in $0 and $1, and the user
+  // a word in capitals.
+  const char* pattern;
+};
+
+inline constexpr RemedyCommand kSimulatedRemedies[] = {
+    {Remedy::kCreateExternalVolume, "volume create $0 --host=HOST"},
+    {Remedy::kCreateOtherVolume, "volume create $0 --host=$1"},
+    {Remedy::kGatherVolumes, "volume move $0 --to=$1"},
+    {Remedy::kUndeleteVolume, "volume restore $0"},
+    {Remedy::kPurgeDeletedVolume, "volume delete $0 --purge --copy=$1"},
+    {Remedy::kReturnToCopy, "volume restore $0 --copy=$1"},
+    {Remedy::kStopOtherWriter, "stop $0"},
+    {Remedy::kSetMissingSecret, "secret set $0"},
+    {Remedy::kUndeleteSecret, "secret restore $0"},
+    {Remedy::kReturnToEarlierSecret, "secret restore $0 $1"},
+    {Remedy::kStartProject, "start $0"},
+    {Remedy::kScaleStoppedService, "scale $0 1"},
+    {Remedy::kDeleteGroup, "delete --group $0"},
+    {Remedy::kRerunOneShot, "restart $0"},
+    {Remedy::kPromoteCanaries, "promote $0"},
+    {Remedy::kReactivateHost, "drain $0 --reactivate"},
+    {Remedy::kExplainApp, "why $0"},
+    {Remedy::kForgetBalancer, "balancer --forget=$0"},
+    {Remedy::kGiveUpAgent, "drain $0 --mark_gone --now"},
+    {Remedy::kUndeleteApp, "volume restore $0"},
+    {Remedy::kUndeleteInstance, "volume restore $0 --instance=$1"},
+    {Remedy::kDestroyKeptData, "volume delete $0"},
+    {Remedy::kDestroyInstanceData, "volume delete $0 --instance=$1"},
+    {Remedy::kShowVolume, "volume show $0"},
+    {Remedy::kCancelTransfer, "volume cancel $0"},
+    {Remedy::kEndSchedule, "volume unschedule $0"},
+    {Remedy::kRestoreLostVolume,
+     "volume restore $0 --backup=latest --host_is_off"},
+    {Remedy::kSalvageCopy, "volume restore $0 --copy=$1 --as=NAME"},
+    {Remedy::kDestroyCopy, "volume delete $0 --copy=$1"},
+    {Remedy::kShowReplicas, "replicas $0"},
+    {Remedy::kReplaceReplica, "replace $0"},
+    {Remedy::kReplaceLastReplica, "replace $0 --force"},
+    {Remedy::kListVersions, "history $0"},
+    {Remedy::kFinishRollback, "restart $0"},
+    {Remedy::kRebalance, "rebalance $0"},
+    {Remedy::kFollowOperation, "operations follow $0"},
+    {Remedy::kCancelOperation, "operations cancel $0"},
+    {Remedy::kShowBuildLog, "follow $0"},
+    {Remedy::kSetMember, "user set USER --team=$0:$1"},
+    {Remedy::kGrantToTeam, "team set $0 KEY+=ENTRY"},
+};
+
+// The simulator lacks these commands.
+inline constexpr RemedyCommand kRemediesOnHosts[] = {
+    {Remedy::kShowOutput, "logs $0"},
+    {Remedy::kListEndedTasks, "events --tasks $0"},
+    {Remedy::kRunService, "run --rm $0"},
+    {Remedy::kImportFirst, "deploy . --service=$0"},
+    {Remedy::kRollBack, "rollback $0"},
+    {Remedy::kSaveFiles, "cp $0 DIRECTORY"},
+    {Remedy::kSaveWrittenFile, "cp $0 FILE"},
+    {Remedy::kChangeSetting, "settings set $0=$1"},
+    {Remedy::kUseProfile, "status --profile=$0"},
+    {Remedy::kRevokeToken, "security token revoke $0"},
+    {Remedy::kRemoveHost, "leave $0"},
+    {Remedy::kRemoveDeadHost, "leave $0 --dead"},
+};
+
 constexpr const char* CommandOf(Remedy remedy) {
-  switch (remedy) {
-    case Remedy::kCreateExternalVolume:
-      return "volume create $0 --host=HOST";
-    case Remedy::kCreateOtherVolume:
-      return "volume create $0 --host=$1";
-    case Remedy::kGatherVolumes:
-      return "volume move $0 --to=$1";
-    case Remedy::kUndeleteVolume:
-      return "volume restore $0";
-    case Remedy::kPurgeDeletedVolume:
-      return "volume delete $0 --purge --copy=$1";
-    case Remedy::kReturnToCopy:
-      return "volume restore $0 --copy=$1";
-    case Remedy::kStopOtherWriter:
-      return "stop $0";
-    case Remedy::kSetMissingSecret:
-      return "secret set $0";
-    case Remedy::kUndeleteSecret:
-      return "secret restore $0";
-    case Remedy::kReturnToEarlierSecret:
-      return "secret restore $0 $1";
-    case Remedy::kStartProject:
-      return "start $0";
-    case Remedy::kScaleStoppedService:
-      return "scale $0 1";
-    case Remedy::kDeleteGroup:
-      return "delete --group $0";
-    case Remedy::kRerunOneShot:
-      return "restart $0";
-    case Remedy::kPromoteCanaries:
-      return "promote $0";
-    case Remedy::kReactivateHost:
-      return "drain $0 --reactivate";
-    case Remedy::kExplainApp:
-      return "why $0";
-    case Remedy::kForgetBalancer:
-      return "balancer --forget=$0";
-    case Remedy::kGiveUpAgent:
-      return "drain $0 --mark_gone --now";
-    case Remedy::kCount:
-      break;
+  for (const RemedyCommand& each : kSimulatedRemedies) {
+    if (each.remedy == remedy) return each.pattern;
+  }
+  for (const RemedyCommand& each : kRemediesOnHosts) {
+    if (each.remedy == remedy) return each.pattern;
   }
   return "help";
 }
+
+static_assert(std::size(kSimulatedRemedies) + std::size(kRemediesOnHosts) ==
+              static_cast<size_t>(Remedy::kCount));
 
 // The whole command, in single quotes.
 inline std::string Advice(Remedy remedy, absl::string_view first,

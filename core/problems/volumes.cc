@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::problems {
 namespace {
@@ -21,20 +22,20 @@ std::string DiskShare(const client::VolumeRecord& volume,
 }
 
 std::string WayBack(const client::VolumeRecord& volume, const std::string& id) {
-  const std::string backup =
-      absl::StrCat("'mesos volume restore --lost', which finds the backup ",
-                   volume.last_backup, " or a later one");
+  const std::string backup = absl::StrCat(
+      "'mesos volume restore --lost --host_is_off', which finds the backup ",
+      volume.last_backup, " or a later one");
   if (volume.replica.empty()) {
-    return absl::StrCat("'mesos volume restore ", id, " --backup=latest'",
+    return absl::StrCat(Advice(Remedy::kRestoreLostVolume, id),
                         volume.last_backup.empty()
                             ? ""
                             : ", or for all lost volumes " + backup);
   }
   if (!volume.all_replicas_lost)
-    return "'mesos replace " + volume.replica + "'";
+    return Advice(Remedy::kReplaceReplica, volume.replica);
   if (!volume.last_backup.empty()) return backup;
-  return absl::StrCat("'mesos replace ", volume.replica,
-                      " --force' to begin empty; no replica is left, and no "
+  return absl::StrCat(Advice(Remedy::kReplaceLastReplica, volume.replica),
+                      " to begin empty; no replica is left, and no "
                       "backup is known");
 }
 
@@ -66,29 +67,34 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
         "volume_diverged",
         absl::StrCat("a copy of ", id, " on ", volume.host,
                      " may have writes that the volume lacks"),
-        absl::StrCat("'mesos volume restore ", id, " --copy=", copy,
-                     " --as=NAME' gets them, and 'mesos volume delete ", id,
-                     named ? " --copy=" : " --instance=", copy,
-                     "' gives them up"));
+        absl::StrCat(
+            Advice(Remedy::kSalvageCopy, id, copy), " gets them, and ",
+            Advice(named ? Remedy::kDestroyCopy : Remedy::kDestroyInstanceData,
+                   id, copy),
+            " gives them up"));
   }
   if (volume.state == "deleted") {
     if (volume.fills_disk_percent == 0 || volume.host_silent)
       return std::nullopt;
     // Without --copy, a new volume of that name would be destroyed too.
-    return filling("the deleted volume ",
-                   absl::StrCat("'mesos volume delete ", id, " --copy=", copy,
-                                " --purge' frees that"));
+    return filling(
+        "the deleted volume ",
+        Advice(Remedy::kPurgeDeletedVolume, id, copy) + " frees that");
   }
   const bool is_needed = named
                              ? !volume.apps.empty()
                              : volume.state != "kept" && volume.state != "idle";
   if (volume.host_silent && is_needed && !IsFormer(volume)) {
+    const bool is_gone = volume.host_removed || volume.agent_gone;
     return problem(
         "volume_unreachable",
         absl::StrCat("the volume ", volume.name, " of ",
                      named ? absl::StrJoin(volume.apps, ", ") : id, " is on ",
-                     volume.host, ", which does not answer"),
-        "start it, or run " + WayBack(volume, id));
+                     volume.host,
+                     is_gone ? ", which is not in the cluster"
+                             : ", which does not answer"),
+        (is_gone ? "run " : "start it or, if it is off for good, run ") +
+            WayBack(volume, id));
   }
   if (volume.fills_disk_percent == 0) return std::nullopt;
   return filling(IsFormer(volume) ? "a kept copy of " : "",
@@ -100,7 +106,8 @@ std::string DiskReporter(const client::VolumeRecord& volume) {
 }
 
 bool NeedsAttention(const client::VolumeRecord& volume) {
-  return !volume.host_silent || !IsFormer(volume);
+  return !volume.host_silent ||
+         !(IsFormer(volume) || volume.state == "deleted");
 }
 
 std::vector<Problem> ProblemsOfBackups(const client::VolumeBackups& backups) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/json/writer.h"
+#include "core/problems/remedies.h"
 #include "core/rights/confinement.h"
 #include "core/rights/rules.h"
 #include "core/wire/followers.h"
@@ -38,8 +39,8 @@ std::string RemedyFor(const Team& team, const Demands& demands) {
       is_confined
           ? "; change the definition"
           : "; run it unprivileged, in an image and on a network of the team",
-      ", or ask an administrator for 'mesos team set ", team.name,
-      " KEY+=ENTRY'");
+      ", or ask an administrator for ",
+      problems::Advice(problems::Remedy::kGrantToTeam, team.name));
 }
 
 void WriteList(absl::string_view key, const std::set<std::string>& entries,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::settings {
 namespace {
@@ -57,9 +58,8 @@ std::string RestartObstacle(const Survey& survey, const HostState& host,
       return absl::StrCat(
           "a restart of ", FindProgram(program)->unit,
           " would cost its quorum, because it does not report from ",
-          down.front(),
-          "; start it and mesos-renew there, or run 'mesos leave ",
-          down.front(), " --dead'");
+          down.front(), "; start it and mesos-renew there, or run ",
+          problems::Advice(problems::Remedy::kRemoveDeadHost, down.front()));
     }
   }
   return "";

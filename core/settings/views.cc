@@ -10,6 +10,7 @@
 #include "core/flags/flags.h"
 #include "core/json/copy.h"
 #include "core/json/writer.h"
+#include "core/problems/remedies.h"
 #include "core/settings/catalog.h"
 
 namespace quorate::settings {
@@ -70,10 +71,12 @@ void AddUnshared(const Survey& survey, const std::string& setting,
     if (flag != host.flags.end() && (flag->second.source() != "default" ||
                                      flag->second.value() == own.value()))
       continue;
-    out.push_back({name, absl::StrCat(name, " lacks the ", setting, " that ",
-                                      owner->first, " has in ", own.source(),
-                                      "; 'mesos settings set ", setting,
-                                      "=VALUE' gives it to all hosts")});
+    out.push_back(
+        {name, absl::StrCat(name, " lacks the ", setting, " that ",
+                            owner->first, " has in ", own.source(), "; ",
+                            problems::Advice(problems::Remedy::kChangeSetting,
+                                             setting, "VALUE"),
+                            " gives it to all hosts")});
     return;
   }
 }

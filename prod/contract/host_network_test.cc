@@ -93,6 +93,20 @@ std::unique_ptr<ContractHost> NewLinuxHost() {
   return std::make_unique<LinuxHost>();
 }
 
+TEST(LinuxHostNetwork, NamesAMissingResolver) {
+  if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
+  prod::EventLoop loop;
+  const std::string directory = NewDirectory();
+  WordsFrom(absl::Substitute("echo >$0/settings", directory));
+  const auto network = prod::NewLinuxHostNetwork(&loop, directory, directory);
+  std::optional<absl::Status> status;
+  const auto job = network->Run(
+      {"resolver"}, [&](const auto& output) { status = output.status(); });
+  while (!status) loop.RunOnce();
+  EXPECT_EQ(status->message(),
+            directory + "/mesos-resolver is missing; copy it from the release");
+}
+
 TEST(LinuxHostNetwork, AnnouncesOnlyLaterChangesOfTheRules) {
   if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "this needs root";
   prod::EventLoop loop;

@@ -1,9 +1,10 @@
-// Runs each command of core/problems/remedies.h as a message has it, in the
-// state that printed the message.
+// Runs each command of kSimulatedRemedies as a message has it, in the state
+// that printed the message.
 
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -41,10 +42,11 @@ bool IsGeneral(absl::string_view line) {
 
 // An administrator who does what the messages say.
 class AdvisedUser {
-  const sim::Plan plan_ = sim::stack::CalmStackPlan(3);
+  const sim::Plan plan_;
 
  public:
-  explicit AdvisedUser(sim::World& world) : stack(world, plan_) {
+  explicit AdvisedUser(sim::World& world, int hosts = 3)
+      : plan_(sim::stack::CalmStackPlan(hosts)), stack(world, plan_) {
     stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
     stack.mesos.login = sim::stack::LoginOf("admin");
     stack.product.remote.images["registry.test/a:1"].command = "sleep 1000000";
@@ -95,7 +97,11 @@ class AdvisedUser {
     for (size_t i = 1; i < parts.size(); ++i) {
       const std::string line = parts[i].substr(0, parts[i].find('\''));
       if (FillsPattern(line, CommandOf(remedy)) && !IsGeneral(line))
-        return Does(absl::StrReplaceAll(line, {{"HOST", ip(0)}}));
+        return Does(
+            absl::StrReplaceAll(line, {{"HOST", ip(0)},
+                                       {"NAME", "/saved"},
+                                       {"USER", "dana"},
+                                       {"KEY+=ENTRY", "networks+=/edge"}}));
     }
     absl::StrAppend(&errors_, "expected '", CommandOf(remedy),
                     "' in: ", message, "\n");
@@ -103,11 +109,27 @@ class AdvisedUser {
   }
 
   void RequireAllRemedies() {
-    for (int i = 0; i < static_cast<int>(Remedy::kCount); ++i) {
-      if (!followed_.contains(static_cast<Remedy>(i)))
-        absl::StrAppend(&errors_, "no step follows '",
-                        CommandOf(static_cast<Remedy>(i)), "'\n");
+    for (const auto& [remedy, pattern] : problems::kSimulatedRemedies) {
+      if (!followed_.contains(remedy))
+        absl::StrAppend(&errors_, "no step follows '", pattern, "'\n");
     }
+  }
+
+  // The host of an instance of `app`, or any host if none runs.
+  sim::AgentNode& HostOf(const std::string& app) {
+    const auto running = stack.instances.Running(app);
+    if (!running.empty())
+      return static_cast<sim::AgentNode&>(*running.front()->host);
+    absl::StrAppend(&errors_, app, " does not run\n");
+    return *stack.product.cluster.agents().front();
+  }
+
+  // Returns the command that deploys the app, which has `keys` and sleeps.
+  std::string WritesApp(const std::string& id, const std::string& keys) {
+    stack.mesos.files["/app.json"] = absl::StrCat(
+        R"({"id":")", id, R"(","cpus":0.1,"mem":32,"cmd":"sleep 1000000",)",
+        keys, "}");
+    return "deploy /app.json";
   }
 
   sim::stack::Stack stack;
@@ -153,12 +175,12 @@ void FollowAdviceOnMounts(AdvisedUser& u) {
   u.Does("down b");
 
   const auto app = [&](const char* volume) {
-    u.stack.mesos.files["/db.json"] = absl::StrCat(
-        R"({"id":"/db","cpus":0.1,"mem":32,"cmd":"sleep 1000000","container":)"
-        R"({"type":"MESOS","volumes":[{"containerPath":"data","mode":"RW",)"
-        R"("external":{"name":")",
-        volume, R"("}}]}})");
-    return "deploy /db.json";
+    return u.WritesApp(
+        "/db",
+        absl::StrCat(
+            R"("container":{"type":"MESOS","volumes":[{"containerPath":"data",)"
+            R"("mode":"RW","external":{"name":")",
+            volume, R"("}}]})"));
   };
   u.Does(app("rows"));
   u.Follows(Remedy::kCreateOtherVolume, u.Fails(app("other"), "new, empty"));
@@ -240,6 +262,148 @@ void FollowAdviceOnServices(AdvisedUser& u) {
   u.Follows(Remedy::kRerunOneShot, u.Sees("why once"));
 }
 
+void FollowAdviceOnOperations(AdvisedUser& u) {
+  const auto release = [&](const char* number) {
+    return u.WritesApp(
+        "/api",
+        absl::StrCat(
+            R"("instances":3,"constraints":[["hostname","GROUP_BY"]],)"
+            R"("upgradeStrategy":{"maximumOverCapacity":0},"env":{"N":")",
+            number, R"("})"));
+  };
+  const auto& agents = u.stack.product.cluster.agents();
+  const auto switch_others = [&](const std::string& flag) {
+    for (size_t i = 1; i + 1 < agents.size(); ++i)
+      u.Does(absl::StrCat("drain ", flag, " ", agents[i]->ip()));
+  };
+  switch_others("--deactivate");
+  u.Does(release("1"));
+  u.Follows(Remedy::kListVersions, u.Fails("rollback api", ""));
+  u.Does(release("2"));
+  u.Does("rollback api --detach");
+  u.Does("operations cancel rollback-1");
+  u.Follows(Remedy::kFinishRollback, u.Fails("rollback api", "did not finish"));
+  switch_others("--reactivate");
+  u.Does("scale api 4");
+  u.Follows(Remedy::kRebalance, u.Sees("show api"));
+
+  for (const Remedy remedy :
+       {Remedy::kCancelOperation, Remedy::kFollowOperation}) {
+    const std::string host = u.HostOf("/api").ip();
+    u.Follows(remedy, u.Fails("drain --wait=0secs " + host, "goes on"));
+    u.Does("drain --reactivate " + host);
+  }
+  u.Does("delete api");
+}
+
+void FollowAdviceOnTeams(AdvisedUser& u) {
+  u.Does("team add ops");
+  const std::string added = u.Does("user passwd dana");
+  const std::string last = added.substr(added.rfind(' ') + 1);
+  u.Follows(Remedy::kSetMember, u.Fails("team set ops deploy=dana", ""));
+  u.stack.world.RunFor(30s);
+  const auto as_dana = [&](const std::string& line, bool succeeds,
+                           const std::string& text) {
+    u.stack.mesos.login =
+        auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
+    std::string output = succeeds ? u.Does(line, text) : u.Fails(line, text);
+    u.stack.mesos.login = sim::stack::LoginOf("admin");
+    return output;
+  };
+  const std::string deploy =
+      u.Writes("ops",
+               "{services: {a: {$I, networks: [edge]}}, networks: {edge: "
+               "{external: true, name: /edge}}}");
+  u.Follows(Remedy::kGrantToTeam, as_dana(deploy, false, "networks"));
+  u.stack.world.RunFor(30s);
+  as_dana(deploy, true, "knows the service only as a.ops");
+  u.Does("down ops");
+}
+
+// The scenario plays the follower, whose program runs only on real hosts.
+void FollowAdviceOnSources(AdvisedUser& u) {
+  const std::string path = "/v2/quorate/sources/blog";
+  u.Does("follow blog https://git.test/blog --detach");
+  const json::Value source =
+      u.stack.mesos.Marathon({.target = path}).value_or(json::Value());
+  // The next step shows whether this has worked.
+  u.stack.mesos
+      .Marathon(
+          {.method = "PUT",
+           .target = path + "::report",
+           .body = absl::StrCat(
+               R"({"state":"failed","commit":"abc","log":"no FROM","request":)",
+               source["request"].AsInt(), "}")})
+      .IgnoreError();
+  u.stack.world.RunFor(30s);
+  u.Follows(Remedy::kShowBuildLog, u.Sees("status"));
+  u.Does("down blog");
+}
+
+void FollowAdviceOnKeptData(AdvisedUser& u) {
+  const auto app = [&](const char* path) {
+    return u.WritesApp(
+        "/kept",
+        absl::StrCat(R"("container":{"type":"MESOS","volumes":[{"mode":"RW",)"
+                     R"("persistent":{"size":8},"containerPath":")",
+                     path, R"("}]})"));
+  };
+  u.Does(app("data"));
+  u.Follows(Remedy::kShowVolume, u.Fails("volume move /kept --instance=x", ""));
+  u.Follows(Remedy::kUndeleteApp, u.Does("delete kept"));
+  u.Does("delete kept");
+  for (const auto& [path, remedy] :
+       {std::pair("other", Remedy::kUndeleteInstance),
+        std::pair("data", Remedy::kDestroyKeptData)}) {
+    const std::string warning = u.Does(app(path));
+    u.Does("delete kept");
+    u.Follows(remedy, warning);
+    if (remedy == Remedy::kUndeleteInstance) u.Does("delete kept");
+  }
+  u.Does(app("data"));
+  u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/kept").ip());
+  u.stack.world.RunFor(20s);
+  u.Follows(Remedy::kDestroyInstanceData, u.Sees("volume show /kept"));
+  u.stack.world.RunFor(30s);
+  u.HostOf("/kept");
+  u.Does("delete kept");
+}
+
+void FollowAdviceOnBackups(AdvisedUser& u) {
+  u.Does(u.Writes(
+      "e", "{services: {db: {$I, volumes: ['x:/x']}}, volumes: {x: {}}}"));
+  u.Does("volume move /e/x --detach");
+  u.Follows(Remedy::kCancelTransfer, u.Fails("volume move /e/x", "not ended"));
+  u.stack.world.RunFor(1min);
+  u.Does(
+      "volume backup /e --repository=s3:b --password_file=/key --every=1days");
+  u.Follows(Remedy::kEndSchedule, u.Fails("volume unschedule /e/x", ""));
+
+  u.stack.faults.PowerOff(u.HostOf("/e/db"), 6min);
+  u.stack.world.RunFor(2min);
+  u.Follows(Remedy::kRestoreLostVolume, u.Sees("status"));
+  u.stack.world.RunFor(6min);
+  const std::string status = u.Sees("status");
+  u.Follows(Remedy::kSalvageCopy, status);
+  u.Follows(Remedy::kDestroyCopy, status);
+  u.Does("down e");
+}
+
+void FollowAdviceOnReplicas(AdvisedUser& u) {
+  u.Does(u.Writes("f",
+                  "{services: {db: {$I, scale: 2, volumes: ['x:/x']}}, "
+                  "volumes: {x: {name: 'f_x-{{.Task.Slot}}'}}}"));
+  u.Follows(Remedy::kShowReplicas, u.Fails("replace f/db-3", "has 2"));
+  u.HostOf("/f/db").LosePower();
+  u.stack.world.RunFor(2min);
+  u.Follows(Remedy::kReplaceReplica, u.Sees("status"));
+  for (int replica = 0; replica < 2; ++replica) {
+    u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/f/db").ip());
+    u.stack.world.RunFor(30s);
+  }
+  u.Follows(Remedy::kReplaceLastReplica, u.Sees("status"));
+}
+
 // A host with volumes is given up only with a further flag, so this comes
 // first.
 void FollowAdviceOnHosts(AdvisedUser& u) {
@@ -254,10 +418,12 @@ void FollowAdviceOnHosts(AdvisedUser& u) {
 }
 
 SCENARIO(Remedies, EachEndsTheStateThatAdvisesIt) {
-  AdvisedUser user(world);
+  AdvisedUser user(world, /*hosts=*/7);  // The steps give up five.
   for (const auto step :
        {FollowAdviceOnHosts, FollowAdviceOnMounts, FollowAdviceOnVolumes,
-        FollowAdviceOnSecrets, FollowAdviceOnServices}) {
+        FollowAdviceOnSecrets, FollowAdviceOnServices, FollowAdviceOnOperations,
+        FollowAdviceOnTeams, FollowAdviceOnSources, FollowAdviceOnKeptData,
+        FollowAdviceOnBackups, FollowAdviceOnReplicas}) {
     if (!world.failure()) step(user);
   }
   if (!world.failure()) user.RequireAllRemedies();
@@ -276,20 +442,35 @@ SCENARIO(Remedies, TheFlagsThatMessagesNameHelp) {
   u.Does("status --ignore_apps");
 }
 
-SCENARIO(Remedies, TheGrantOfANetworkSuffices) {
+SCENARIO(Remedies, APurgeOfASecretNeedsEveryFramework) {
   AdvisedUser u(world);
-  u.Does("team add ops");
-  const std::string added = u.Does("user passwd dana");
-  const std::string last = added.substr(added.rfind(' ') + 1);
-  u.Does("user set dana --team=ops");
-  u.Does("team set ops networks+=/edge");
-  world.RunFor(30s);
-  u.stack.mesos.login =
-      auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
-  u.Does(u.Writes("ops",
-                  "{services: {a: {$I, networks: [edge]}}, networks: {edge: "
-                  "{external: true, name: /edge}}}"),
-         "knows the service only as a.ops");
+  u.Does("secret set key");
+  u.Does("secret set leaked");
+  for (auto* marathon : u.stack.product.marathon.instances()) marathon->Kill();
+  u.Fails("secret delete --purge key", "may be in use");
+  EXPECT_NOW(absl::StrContains(
+      u.stack.mesos
+          .Master({.method = "DELETE",
+                   .target = "/secrets/key?purge=true&unless_used=true"})
+          .status()
+          .message(),
+      "marathon does not answer"));
+  u.Does("secret delete key");
+  u.Does("secret restore key");
+  u.Does("secret delete --purge --force leaked");
+}
+
+SCENARIO(Remedies, TheApiWarnsThatItDestroysAVolume) {
+  AdvisedUser u(world);
+  u.Does("volume create /rows --host=" + u.ip(0));
+  const auto warns = [&](const std::string& query) {
+    const auto answer = u.stack.mesos.Marathon(
+        {.method = "DELETE",
+         .target = "/v2/quorate/named-volumes/rows?" + query});
+    return answer.ok() && !(*answer)["warning"].is_null();
+  };
+  EXPECT_NOW(!warns("dryRun=true&keep=true"));
+  EXPECT_NOW(warns("dryRun=true"));
 }
 
 SCENARIO(Remedies, TheMasterKeepsASecretThatIsInUse) {

@@ -48,13 +48,13 @@ absl::StatusOr<bool> IsMesosMeta(io::Disk& disk, const std::string& meta) {
 
 absl::Status CheckWorkDir(io::Disk& disk, const std::string& work_dir) {
   for (const auto& [marker, step] :
-       {std::pair(kIncomingMeta, "adopt-agent"),
-        std::pair(kOutgoingMeta, "return-agent")}) {
+       {std::pair(kIncomingMeta, "'mesos migrate adopt-agent'"),
+        std::pair(kOutgoingMeta, "'mesos migrate return-agent'")}) {
     ASSIGN_OR_RETURN(const bool unfinished, Exists(disk, work_dir + marker));
     if (!unfinished) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("the migration of --work_dir=", work_dir,
-                     " is unfinished; run 'mesos migrate ", step, "' again"));
+                     " is unfinished; run ", step, " again"));
   }
   const std::string marker = work_dir + "/meta/retired";
   ASSIGN_OR_RETURN(const bool retired, Exists(disk, marker));

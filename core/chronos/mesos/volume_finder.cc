@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/channel.h"
 #include "core/volume_protocol/name.h"
 
@@ -73,9 +74,8 @@ std::string VolumeFinder::Explain(const Job& job) const {
     const auto it = places_.find(name);
     if (it == places_.end()) {
       absl::StrAppend(&text,
-                      " does not exist, or its host is down or full; see "
-                      "'mesos volume show ",
-                      name, "'");
+                      " does not exist, or its host is down or full; see ",
+                      problems::Advice(problems::Remedy::kShowVolume, name));
     } else if (!it->second.open) {
       absl::StrAppend(&text, " on ", it->second.hostname,
                       " is closed for a move or a backup");

@@ -167,9 +167,9 @@ std::string LocalProjectToRollBack(Session& session,
   std::string id = NameOrLocalProject(session, {});
   if (!options.dry_run &&
       session.shell().Confirm(Printable("Roll back " + id + "?")) != true)
-    session.FailUsage(Printable(
-        "nothing was changed; name what to roll back, as in 'mesos rollback " +
-        id + "'"));
+    session.FailUsage(
+        Printable("nothing was changed; name what to roll back, as in " +
+                  problems::Advice(problems::Remedy::kRollBack, id)));
   return id;
 }
 
@@ -391,8 +391,10 @@ void RunJob(Session& session) {
   if (const auto project = LocalProject(session.shell());
       project && project->root["services"].members.contains(name) &&
       project->root["services"][name]["x-schedule"].is_null())
-    session.Note(Printable("looking for a job; 'mesos run --rm " + name +
-                           "' runs the service"));
+    session.Note(
+        Printable("looking for a job; " +
+                  problems::Advice(problems::Remedy::kRunService, name) +
+                  " runs the service"));
   const Workload job = FindJob(session, name);
   const auto before = session.Check(FetchRuns(session, job));
   const uint64_t previous =
@@ -410,8 +412,8 @@ void RunJob(Session& session) {
   const client::Run run = AwaitRun(session, job, previous);
   session.Show(run.source, {});
   if (run.outcome == "succeeded") return;
-  session.Note(
-      absl::StrCat("'mesos logs ", job.FullName(), "' shows its output"));
+  session.Note(problems::Advice(problems::Remedy::kShowOutput, job.FullName()) +
+               " shows its output");
   session.Exit(Session::kFailed);
 }
 

@@ -24,6 +24,7 @@
 #include "core/client/volumes.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/object.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/import.h"
 
 namespace quorate::cli::commands {
@@ -36,8 +37,8 @@ void ConfirmEmptiedPaths(Session& session, const std::set<std::string>& paths,
     session.Progress(Printable(
         absl::StrCat("warning: ", path,
                      " becomes a volume, without the files that the running "
-                     "instance has there; save them first with 'mesos cp ",
-                     path, " DIRECTORY'")));
+                     "instance has there; save them first with ",
+                     problems::Advice(problems::Remedy::kSaveFiles, path))));
   }
   if (!paths.empty() && !dry_run &&
       !session.shell().Confirm("Go on without those files?").value_or(true))

@@ -14,6 +14,7 @@
 #include "core/client/deployments.h"
 #include "core/client/instances.h"
 #include "core/client/refusal.h"
+#include "core/problems/remedies.h"
 #include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 
@@ -263,9 +264,10 @@ absl::StatusOr<Selection> SelectAtMasters(Session& session, const State& state,
                      workload.status().message()));
   }
   if (!workload.ok()) return selection;
-  return absl::NotFoundError(absl::StrCat(workload->FullName(),
-                                          " has no task yet; 'mesos why ",
-                                          workload->FullName(), "' tells why"));
+  return absl::NotFoundError(absl::StrCat(
+      workload->FullName(), " has no task yet; ",
+      problems::Advice(problems::Remedy::kExplainApp, workload->FullName()),
+      " tells why"));
 }
 
 absl::StatusOr<Selection> SelectAtFrameworks(Session& session,

@@ -18,6 +18,7 @@
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/one_off.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -48,9 +49,8 @@ marathon::Service OneOff::FromFiles(const std::string& name) {
   std::vector<Definition> apps = compose_.Build(/*dry_run=*/false);
   if (compose_.has_imports())
     session_.Fail(
-        "a directory of this service must first become a volume; run 'mesos "
-        "deploy . --service=" +
-        name + "'");
+        "a directory of this service must first become a volume; run " +
+        problems::Advice(problems::Remedy::kImportFirst, name));
   // The others are the steps of its `pre_start`, whose ids are longer.
   apps = {std::ranges::min(apps, {}, &Definition::name)};
   uploads_ = PackLocalFiles(session_, apps);

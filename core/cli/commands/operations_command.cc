@@ -87,9 +87,13 @@ client::Operation ReadOperation(Session& session, const std::string& id,
       absl::StrCat(operation.id, " goes on, and is still ", operation.step));
   for (const std::string& line : operation.waiting)
     absl::StrAppend(&text, "\n  ", Printable(line));
-  absl::StrAppend(&text, "\nUse 'mesos operations follow",
-                  operation.cancellable ? "|cancel " : " ",
-                  Printable(operation.id), "'.");
+  const std::string id = Printable(operation.id);
+  absl::StrAppend(
+      &text, "\nUse ", problems::Advice(problems::Remedy::kFollowOperation, id),
+      operation.cancellable
+          ? ", or " + problems::Advice(problems::Remedy::kCancelOperation, id)
+          : "",
+      ".");
   session.Fail(text, Session::kFailed);
 }
 

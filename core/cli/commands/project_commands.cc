@@ -13,6 +13,7 @@
 #include "core/cli/workloads/names.h"
 #include "core/client/refusal.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -72,8 +73,10 @@ void ShowProjectFiles(Session& session) {
     session.Fail(
         project.version == 0
             ? "the project's first deployment has not ended; wait for it"
-            : absl::StrCat("there is no ", subject, "; 'mesos history ",
-                           project.id, "' lists the versions"));
+            : absl::StrCat(
+                  "there is no ", subject, "; ",
+                  problems::Advice(problems::Remedy::kListVersions, project.id),
+                  " lists the versions"));
   }
   std::vector<client::ProjectFile> files = version->files;
   if (files.empty())

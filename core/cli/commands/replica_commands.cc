@@ -13,6 +13,7 @@
 #include "core/cli/table.h"
 #include "core/client/framework_client.h"
 #include "core/client/replicas.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -103,9 +104,10 @@ void ShowReplicas(Session& session) {
 void RestartReplica(Session& session, const Replica& replica,
                     const DeployOptions& options) {
   if (replica.task_id.empty())
-    session.Fail(
-        Printable(absl::StrCat(replica.name, " has no task; 'mesos why ",
-                               replica.service, "' tells why")));
+    session.Fail(Printable(absl::StrCat(
+        replica.name, " has no task; ",
+        problems::Advice(problems::Remedy::kExplainApp, replica.service),
+        " tells why")));
   const auto list = session.Check(FetchReplicas(session, replica.service));
   for (const client::AppReplica& other : list.replicas) {
     if (options.force || other.name == replica.name ||

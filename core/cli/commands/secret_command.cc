@@ -86,7 +86,7 @@ void NoteReplacement(Session& session, const std::string& name,
                    problems::Advice(problems::Remedy::kReturnToEarlierSecret,
                                     name, absl::StrCat(*stored.replaced)),
                    " brings that back"));
-  const std::set<std::string> users = FindUsersOfSecret(session, name);
+  const std::set<std::string> users = FindUsersOfSecret(session, name).names;
   if (users.empty()) return;
   session.Note(absl::StrCat(name, " is used by ",
                             Printable(absl::StrJoin(users, ", ")),

@@ -19,6 +19,7 @@
 #include "core/client/transfers.h"
 #include "core/marathon/json/object.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 #include "core/problems/volumes.h"
 #include "io/status_macros.h"
 
@@ -239,9 +240,9 @@ std::string TransferOutcome(Session& session, client::Transfer t) {
         &text, t.backup.empty() ? "" : ", from the backup " + t.backup + ",",
         " is now on ", t.to, t.error.empty() ? "" : ", but ", t.error,
         ". Its former data stays on ", t.from,
-        t.kept_for_good ? " until you delete it" : " for a time",
-        "; 'mesos volume restore ", t.volume, " --copy=", t.source,
-        "' returns to it");
+        t.kept_for_good ? " until you delete it" : " for a time", "; ",
+        problems::Advice(problems::Remedy::kReturnToCopy, t.volume, t.source),
+        " returns to it");
   } else if (t.error.empty()) {
     absl::StrAppend(&text, " has the new backup ",
                     t.backup.empty() ? t.id : t.backup);
@@ -438,24 +439,24 @@ void FinishTransfers(Session& session, const std::string& verb,
     session.Exit(Session::kFailed);
 }
 
-// Returns false, and explains why, unless the cluster has a recent backup. Only
-// a cluster from 'mesos init' has a schedule, which not every user may see.
-bool CheckClusterBackups(Session& session, std::string& summary,
-                         std::vector<std::string>& details) {
-  if (!session.HasMaster()) return true;
+// Only a cluster from 'mesos init' has a schedule, which not every user may
+// see.
+void AddClusterBackups(Session& session, Part& part) {
+  if (!session.HasMaster()) return;
   const auto answer = session.MasterJson({.target = "/ui/backup-schedule"});
-  if (!answer.ok() || !(*answer)["possible"].AsBool()) return true;
+  if (!answer.ok() || !(*answer)["possible"].AsBool()) return;
   if (!(*answer)["scheduled"].AsBool()) {
-    summary += "; none of the cluster itself";
-    details.emplace_back(
+    part.is_partial = true;
+    part.summary += "; none of the cluster itself";
+    part.details.emplace_back(
         "a restore also needs the cluster's projects, secrets and keys; run "
         "'mesos backup' with --every on a master host");
-    return false;
+  } else if ((*answer)["recent"].AsBool()) {
+    part.summary += "; the cluster's is recent";
+  } else {
+    part.health = Health::kDegraded;
+    part.summary += "; the cluster's is overdue";
   }
-  const bool is_recent = (*answer)["recent"].AsBool();
-  summary +=
-      is_recent ? "; the cluster's is recent" : "; the cluster's is overdue";
-  return is_recent;
 }
 
 }  // namespace
@@ -610,10 +611,10 @@ void AddBackupsPart(Session& session, Session::Client& marathon,
       absl::StrCat(scheduled, " scheduled, ", overdue, " overdue");
   if (awaited > 0)
     absl::StrAppend(&summary, ", ", awaited, " without a good backup");
-  const bool is_healthy = CheckClusterBackups(session, summary, details) &&
-                          overdue + unsafe + awaited == 0;
+  const bool is_healthy = overdue + unsafe + awaited == 0;
   parts.push_back({"backups", is_healthy ? Health::kHealthy : Health::kDegraded,
                    summary, details});
+  AddClusterBackups(session, parts.back());
 }
 
 }  // namespace quorate::cli::commands

@@ -173,20 +173,21 @@ std::string VolumeAdvice(const client::VolumeRecord& volume) {
                ? "its users wait until an agent runs with that work directory"
                : volume.reason;
   if (volume.state == "kept") {
-    return absl::StrCat("'mesos volume restore ", volume.app_id,
-                        "' brings the app back");
+    return problems::Advice(problems::Remedy::kUndeleteApp, volume.app_id) +
+           " brings the app back";
   }
   if (volume.agent_gone) {
     return absl::StrCat(
         "start an agent with the old work directory; only if that is lost for "
-        "good, 'mesos volume delete ",
-        volume.app_id, " --instance=", volume.instance_id,
-        "' starts with empty volumes");
+        "good, ",
+        problems::Advice(problems::Remedy::kDestroyInstanceData, volume.app_id,
+                         volume.instance_id),
+        " starts with empty volumes");
   }
   if (volume.state == "in-use") return "";
   if (volume.state == "idle") return "scaling the app up uses it again";
-  return absl::StrCat("'mesos why ", volume.app_id,
-                      "' says what its instance waits for");
+  return problems::Advice(problems::Remedy::kExplainApp, volume.app_id) +
+         " says what its instance waits for";
 }
 
 void ShowVolumes(Session& session, const std::string& id) {

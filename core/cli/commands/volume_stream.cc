@@ -8,6 +8,7 @@
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/marathon/json/object.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 
@@ -79,9 +80,10 @@ client::Transfer VolumeStream::AwaitEnd() {
   if (transfer_.switched)
     absl::StrAppend(&text, " on ", session_.HostName(transfer_.to));
   if (transfer_.switched && !transfer_.source.empty())
-    absl::StrAppend(&text, "; 'mesos volume restore ", transfer_.volume,
-                    " --copy=", transfer_.source,
-                    "' returns to its former data");
+    absl::StrAppend(&text, "; ",
+                    problems::Advice(problems::Remedy::kReturnToCopy,
+                                     transfer_.volume, transfer_.source),
+                    " returns to its former data");
   session_.Progress(Printable(text));
   return transfer_;
 }

@@ -8,6 +8,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/text.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -84,7 +85,8 @@ std::vector<std::string> WarningLines(const client::Change& change) {
         "warning: ", id, ": its persistent volumes are kept for ",
         TextOf(io::Duration(
             std::chrono::seconds(change.volume_retention_seconds))),
-        "; 'mesos volume restore ", id, "' brings it back"));
+        "; ", problems::Advice(problems::Remedy::kUndeleteApp, id),
+        " brings it back"));
   }
   return lines;
 }

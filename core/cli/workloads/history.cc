@@ -10,6 +10,7 @@
 #include "core/marathon/json/diff.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/text.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -92,8 +93,10 @@ absl::StatusOr<Value> RollbackTarget(const Value::Array& versions,
   if (versions.empty()) return absl::NotFoundError("no version is kept");
   const marathon::RunSpec current = SpecOf(versions.front());
   const auto refusal = [&](const std::string& cause) {
-    return Printable(absl::StrCat(current.id, cause, "; 'mesos history ",
-                                  current.id, "' lists the versions"));
+    return Printable(absl::StrCat(
+        current.id, cause, "; ",
+        problems::Advice(problems::Remedy::kListVersions, current.id),
+        " lists the versions"));
   };
   const auto is_current = [&](const Value& each) {
     return marathon::ChangedFields(

@@ -16,6 +16,7 @@
 #include "core/client/jobs.h"
 #include "core/client/tasks.h"
 #include "core/marathon/spec/version.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -228,9 +229,10 @@ absl::StatusOr<TaskSummary> TaskToEnter(const Selection& selection) {
         selection.tasks.front().Sentence() +
         "; only a running task can be entered");
   }
-  return absl::FailedPreconditionError(Printable(
-      absl::StrCat(selection.owner, " has no running task; 'mesos why ",
-                   selection.owner, "' tells why")));
+  return absl::FailedPreconditionError(Printable(absl::StrCat(
+      selection.owner, " has no running task; ",
+      problems::Advice(problems::Remedy::kExplainApp, selection.owner),
+      " tells why")));
 }
 
 }  // namespace quorate::cli

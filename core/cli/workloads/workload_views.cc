@@ -14,6 +14,7 @@
 #include "core/client/instances.h"
 #include "core/client/jobs.h"
 #include "core/marathon/json/text.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -64,8 +65,10 @@ std::vector<std::string> WhyAppLines(const Workload& app) {
     lines.push_back(absl::StrCat(
         "  a task last failed at ", Printable(failure->timestamp), " on ",
         Printable(failure->host), ": ", Printable(failure->message)));
-    lines.push_back(absl::StrCat("  'mesos logs ", Printable(failure->task_id),
-                                 "' shows its output"));
+    lines.push_back(absl::StrCat("  ",
+                                 problems::Advice(problems::Remedy::kShowOutput,
+                                                  Printable(failure->task_id)),
+                                 " shows its output"));
   }
   for (std::string& line : WarningLines(summary)) {
     lines.push_back(std::move(line));
@@ -105,7 +108,9 @@ std::vector<std::string> WhyJobLines(const Workload& job,
         "; see 'mesos agents' and 'mesos why chronos'")));
   }
   if (!last.attempts.empty()) {
-    lines.push_back("  'mesos logs " + job.FullName() + "' shows its output");
+    lines.push_back(
+        "  " + problems::Advice(problems::Remedy::kShowOutput, job.FullName()) +
+        " shows its output");
   }
   return lines;
 }

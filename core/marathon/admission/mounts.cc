@@ -243,11 +243,12 @@ void CheckInheritedVolumes(Review& review) {
               return VolumeLayout(*kept->spec) == VolumeLayout(*spec);
             }))
       continue;
-    review.Warn(id, StrCat("It starts with the data from before its deletion. "
-                           "To start afresh, run 'mesos volume delete ",
-                           id,
-                           "' after deleting it, or give Marathon "
-                           "--volume_retention_seconds=0"));
+    review.Warn(id,
+                StrCat("It starts with the data from before its deletion. "
+                       "To start afresh, run ",
+                       problems::Advice(problems::Remedy::kDestroyKeptData, id),
+                       " after deleting it, or give Marathon "
+                       "--volume_retention_seconds=0"));
   }
 }
 
@@ -435,8 +436,9 @@ void AnnounceLostFiles(Review& review) {
                       StrCat("The new volume ", source.name,
                              " does not get the files that "
                              "it has written to ",
-                             path, "; save them first with 'mesos cp ", id, ":",
-                             path, " DIRECTORY'"));
+                             path, "; save them first with ",
+                             problems::Advice(problems::Remedy::kSaveFiles,
+                                              StrCat(id, ":", path))));
     }
     const std::string paths = UnmountedPathsOf(workload);
     if (hides_files || paths.empty() ||

@@ -24,6 +24,7 @@
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/shortages.h"
+#include "core/problems/remedies.h"
 #include "core/settings/values.h"
 
 namespace quorate::marathon {
@@ -92,8 +93,9 @@ std::map<int, bool> UdpPortsOf(const RunSpec& spec) {
 std::map<int, std::string> DaemonPorts(const EngineOptions& options) {
   const int own = options.port_beside_balancers;
   const auto or_move = [](const char* what, const char* setting, int port) {
-    return absl::StrCat(", or have an administrator move ", what,
-                        " with 'mesos settings set ", setting, "=", port, "'");
+    return absl::StrCat(", or have an administrator move ", what, " with ",
+                        problems::Advice(problems::Remedy::kChangeSetting,
+                                         setting, absl::StrCat(port)));
   };
   std::map<int, std::string> ports;
   for (const settings::Program& program : settings::kPrograms) {

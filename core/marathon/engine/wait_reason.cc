@@ -111,8 +111,9 @@ std::string VolumeReason(const State& state, const Workload& workload,
   if (first->agent_gone) {
     return StrCat(places, "; the agent on ", host,
                   " was marked as gone, so start a new one with its work "
-                  "directory (see 'mesos volume show ",
-                  workload.id, "')");
+                  "directory (see ",
+                  problems::Advice(problems::Remedy::kShowVolume, workload.id),
+                  ")");
   }
   if (state.refused_roles.contains(first->role) || workload.suspended ||
       now - workload.queue->began < kTimeForAnOffer ||
@@ -155,9 +156,14 @@ std::string KeptVolumeReason(const State& state, const QueueEntry& queue) {
       continue;
     }
     const bool deleted = kept.copy == Reservation::Copy::kCurrent;
-    return StrCat(reason, deleted ? "the deleted " : "an unused copy of ",
-                  kept.spec_id, ", which 'mesos volume delete ", kept.spec_id,
-                  deleted ? "" : " --instance=" + id, "' destroys");
+    return StrCat(
+        reason, deleted ? "the deleted " : "an unused copy of ", kept.spec_id,
+        ", which ",
+        deleted
+            ? problems::Advice(problems::Remedy::kDestroyKeptData, kept.spec_id)
+            : problems::Advice(problems::Remedy::kDestroyInstanceData,
+                               kept.spec_id, id),
+        " destroys");
   }
   return reason;
 }

@@ -16,6 +16,7 @@
 #include "core/marathon/http/handlers.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
 
@@ -129,10 +130,11 @@ absl::StatusOr<const VolumeCopy*> CopyToUndelete(const Call& call) {
                      "' is kept; see 'mesos volume list --deleted'"));
   }
   if (call.state().CopiesOf(call.id).empty()) return deleted.front();
-  return absl::AlreadyExistsError(absl::StrCat(
-      "A new volume has the name ", call.id, "; 'mesos volume restore ",
-      call.id, " --copy=", deleted.front()->id,
-      "' replaces it with the deleted one"));
+  return absl::AlreadyExistsError(
+      absl::StrCat("A new volume has the name ", call.id, "; ",
+                   problems::Advice(problems::Remedy::kReturnToCopy, call.id,
+                                    deleted.front()->id),
+                   " replaces it with the deleted one"));
 }
 
 // Names the backup that 'mesos volume restore --lost' would find. `app` is set
@@ -211,8 +213,11 @@ void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,
   if (app && call.Reads(app->id))
     out.Put("replica", ReplicaName(app->id, ReplicaOfVolume(*app, copy.name)));
   if (copy.goal == VolumeCopy::Goal::kCurrent &&
-      IsLostAgent(call.state(), *copy.agent))
+      IsLostAgent(call.state(), *copy.agent)) {
+    if (call.state().agents.IsRemoved(copy.agent->id))
+      out.Put("hostRemoved", true);
     PutWayBack(call, copy, app, out);
+  }
   out.Put("createdAt", copy.created_at);
   out.PutIfSet("expiresAt",
                copy.deleted_at && !copy.has_later_writes

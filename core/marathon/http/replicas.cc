@@ -17,6 +17,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/replicas.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -90,8 +91,8 @@ absl::StatusOr<std::vector<std::string>> VolumesToReplace(const Call& call) {
       index < 1 || index > spec->instances) {
     return absl::InvalidArgumentError(absl::StrCat(
         call.id, " has ", spec->instances,
-        " replicas, and none with that index; see 'mesos replicas ", call.id,
-        "'"));
+        " replicas, and none with that index; see ",
+        problems::Advice(problems::Remedy::kShowReplicas, call.id)));
   }
   std::vector<std::string> names = NamedVolumesOf(*spec, index);
   // The other replicas keep a volume that they have in common.

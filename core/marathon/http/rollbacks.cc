@@ -22,6 +22,7 @@
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/modes.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -34,11 +35,12 @@ struct RollbackChoice {
 };
 
 absl::Status NoVersionToRestore(const Call& call, const std::string& version) {
-  return absl::NotFoundError(
-      absl::StrCat(call.id,
-                   version.empty() ? " has no earlier definition"
-                                   : " has no version '" + version + "'",
-                   "; 'mesos history ", call.id, "' lists the versions"));
+  return absl::NotFoundError(absl::StrCat(
+      call.id,
+      version.empty() ? " has no earlier definition"
+                      : " has no version '" + version + "'",
+      "; ", problems::Advice(problems::Remedy::kListVersions, call.id),
+      " lists the versions"));
 }
 
 std::set<std::string> DeploymentsToUndo(const Call& call) {
@@ -128,9 +130,10 @@ absl::Status CheckLastRollbackEnded(const Call& call) {
       if (each.decommissioned ||
           each.spec->last_config_change_at <= spec->last_config_change_at)
         continue;
-      return absl::FailedPreconditionError(absl::StrCat(
-          "the last rollback did not finish; complete it with 'mesos restart ",
-          id, "', or name a VERSION"));
+      return absl::FailedPreconditionError(
+          absl::StrCat("the last rollback did not finish; complete it with ",
+                       problems::Advice(problems::Remedy::kFinishRollback, id),
+                       ", or name a VERSION"));
     }
   }
   return absl::OkStatus();

@@ -14,6 +14,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 #include "core/rights/bounds.h"
 #include "core/wire/built_images.h"
 #include "core/wire/followers.h"
@@ -236,7 +237,9 @@ void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
                  : "commit " + record.commit().substr(0, 12),
              ": ",
              LastLineOf(has_failed ? record.log() : record.fetch_error())),
-         .remedy = "'mesos follow " + id.substr(1) + "' shows the log",
+         .remedy =
+             problems::Advice(problems::Remedy::kShowBuildLog, id.substr(1)) +
+             " shows the log",
          .owner = id,
          .grace = std::chrono::minutes(has_failed ? 0 : 5)});
   }

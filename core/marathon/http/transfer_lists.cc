@@ -11,6 +11,7 @@
 #include "core/marathon/http/responses.h"
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon::handlers {
 namespace {
@@ -147,8 +148,10 @@ http::Response DeleteBackupSchedule(const Call& call) {
     const std::string& scope = plans.Of(key).scope();
     if (scope.empty()) continue;
     return MessageResponse(
-        409, absl::StrCat(call.id, " has the schedule of ", scope,
-                          "; 'mesos volume unschedule ", scope, "' ends that"));
+        409,
+        absl::StrCat(call.id, " has the schedule of ", scope, "; ",
+                     problems::Advice(problems::Remedy::kEndSchedule, scope),
+                     " ends that"));
   }
   return MessageResponse(404,
                          absl::StrCat(call.id, " has no scheduled backups"));

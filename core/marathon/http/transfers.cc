@@ -22,6 +22,7 @@
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/name.h"
 #include "io/status_macros.h"
@@ -113,7 +114,7 @@ void ReadMethodSettings(const Field& in, records::BackupSettings& out) {
     out.set_max_pause_seconds(seconds);
   }
   if (bool only = false; in["only"].Read(only)) out.set_only(only);
-  in["before"].Read(*out.mutable_before());
+  if (in["before"].Read(*out.mutable_before())) out.set_never_torn(true);
   if (in["in"].Read(*out.mutable_before_in()) && out.before().empty())
     in["in"].Fail("needs a command in 'before'");
 }
@@ -259,8 +260,8 @@ absl::Status CheckNoReplicaIsSetBack(const Call& call,
                    " belongs to one of several replicas, and the others may "
                    "rely on what it has acknowledged since; use 'mesos "
                    "replace', restore it with --as=NAME, or add --force. "
-                   "'mesos volume restore ",
-                   app->id, "' sets back all replicas"));
+                   "A restore of ",
+                   app->id, " sets back all replicas"));
 }
 
 absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
@@ -272,6 +273,15 @@ absl::Status CheckDestination(const Call& call, const TransferRecord& record) {
       })) {
     return absl::NotFoundError(absl::StrCat("No agent has the name or id '", to,
                                             "'; see 'mesos agents'"));
+  }
+  if (ReplacesReplicas(record) && !record.force() &&
+      call.engine.options().volume_retention == io::Duration::zero() &&
+      !HasLostAllReplicas(call.state(),
+                          *call.catalog().FindSpec(record.service()))) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("The restore would destroy the data of all replicas of ",
+                     record.service(),
+                     ", since --volume_retention_seconds is 0; add --force"));
   }
   if (!record.has_new_name()) return CheckNoReplicaIsSetBack(call, record);
   const std::string& name = record.new_name();
@@ -320,10 +330,9 @@ bool GivesWay(const TransferRecord& other) {
 
 absl::Status TransferIsInTheWay(const TransferRecord& other,
                                 const std::string& id) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("The transfer ", other.id(),
-                   " has not ended; wait for it, or run 'mesos volume cancel ",
-                   SubjectOfPlan(id), "'"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "The transfer ", other.id(), " has not ended; wait for it, or run ",
+      problems::Advice(problems::Remedy::kCancelTransfer, SubjectOfPlan(id))));
 }
 
 absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
@@ -345,7 +354,8 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
     });
   }
   const std::string hint =
-      absl::StrCat("; see 'mesos volume show ", SubjectOfPlan(call.id), "'");
+      "; see " +
+      problems::Advice(problems::Remedy::kShowVolume, SubjectOfPlan(call.id));
   if (all.empty())
     return absl::NotFoundError("There is no such instance or kept copy" + hint);
   if (all.size() > 1 && !request.all && record.kind() != record.BACKUP &&
@@ -505,12 +515,11 @@ absl::StatusOr<std::string> SourceOfService(const Call& call,
     return ReplicasKey(service.id);
   if (std::ranges::count_if(keys, std::not_fn(IsReplicasKey)) == 1)
     return keys.front();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "Several replicas of ", service.id,
-      " have backups of their own; run 'mesos volume restore ", service.id,
-      "' with the --backup=ID that all should get, or with --all for each "
-      "one's "
-      "own"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("Several replicas of ", service.id,
+                   " have backups of their own; restore ", service.id,
+                   " with the --backup=ID that all should get, or with --all "
+                   "for each one's own"));
 }
 
 bool IsLostPlan(const Call& call, const std::string& key,

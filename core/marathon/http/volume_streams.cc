@@ -16,6 +16,7 @@
 #include "core/marathon/http/transfers.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon::handlers {
@@ -113,10 +114,10 @@ http::Response StartStream(const Call& call,
   Transfers& transfers = call.engine.transfers();
   if (const records::Transfer* other = transfers.UnfinishedOf(call.id)) {
     return MessageResponse(
-        409, absl::StrCat(
-                 "The transfer ", other->id(),
-                 " has not ended; wait for it, or run 'mesos volume cancel ",
-                 other->volume(), "'"));
+        409, absl::StrCat("The transfer ", other->id(),
+                          " has not ended; wait for it, or run ",
+                          problems::Advice(problems::Remedy::kCancelTransfer,
+                                           other->volume())));
   }
   records::Transfer record;
   record.set_volume(call.id);

@@ -21,6 +21,7 @@
 #include "core/marathon/views/deployments.h"
 #include "core/marathon/views/offers.h"
 #include "core/marathon/views/tasks.h"
+#include "core/problems/remedies.h"
 #include "core/wire/project_jobs/names.h"
 
 namespace quorate::marathon {
@@ -93,8 +94,9 @@ std::vector<std::string> WarningSentences(const Workload& workload,
   if (workload.agents && !workload.agents->open.empty() &&
       workload.deployment_id.empty()) {
     if (const std::string gap = CoverageReason(workload); !gap.empty())
-      sentences.push_back(
-          absl::StrCat("It has ", gap, "; see 'mesos why ", workload.id, "'."));
+      sentences.push_back(absl::StrCat(
+          "It has ", gap, "; see ",
+          problems::Advice(problems::Remedy::kExplainApp, workload.id), "."));
   }
   const RunSpecPtr& spec = workload.active;
   if (!spec || !workload.deployment_id.empty() || HasLocalData(*spec) ||
@@ -103,9 +105,10 @@ std::vector<std::string> WarningSentences(const Workload& workload,
   }
   const std::string imbalance = DescribeImbalance(workload.instances, *spec);
   if (!imbalance.empty()) {
-    sentences.push_back(
-        absl::StrCat(imbalance, "; 'mesos rebalance ", workload.id,
-                     "' spreads them if other agents have room."));
+    sentences.push_back(absl::StrCat(
+        imbalance, "; ",
+        problems::Advice(problems::Remedy::kRebalance, workload.id),
+        " spreads them if other agents have room."));
   }
   return sentences;
 }

@@ -21,6 +21,7 @@
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/shortages.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -185,12 +186,12 @@ void NoteKeptVolumes(const State& state, const RunSpec& spec,
   for (const Reservation* kept : state.RetainedOf(spec.id)) {
     const std::string other = VolumeLayout(*kept->spec);
     if (!seen.insert(other).second) continue;
-    notes.push_back(
-        absl::StrCat("It runs without the kept data of the deleted ", spec.id,
-                     ", which was ", other,
-                     ". To return to that, delete it and run 'mesos "
-                     "volume restore ",
-                     spec.id, " --instance=", kept->id, "'."));
+    notes.push_back(absl::StrCat(
+        "It runs without the kept data of the deleted ", spec.id,
+        ", which was ", other, ". To return to that, delete it and run ",
+        problems::Advice(problems::Remedy::kUndeleteInstance, spec.id,
+                         kept->id),
+        "."));
   }
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/auth/strict_json.h"
 #include "core/json/copy.h"
+#include "core/problems/remedies.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/accounts/merge.h"
 #include "core/rights/default_team.h"
@@ -189,9 +190,9 @@ absl::Status AccountEdit::SetTeam(const std::string& name, bool creates,
     if (adds || absl::ConsumeSuffix(&key, "-"))
       value = EditedList(Team(name)[key], given, adds);
     if (key == "read" || key == "deploy" || key == "administer") {
-      return absl::InvalidArgumentError(
-          absl::StrCat("Set members with `mesos user set USER --team=", name,
-                       ":", key, "`"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "Set members with ",
+          problems::Advice(problems::Remedy::kSetMember, name, key)));
     }
     RETURN_IF_ERROR(value.status());
     set(key, *value);

@@ -9,6 +9,7 @@
 #include "core/hosts/endpoints.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/host_operations/operation_store.h"
+#include "core/problems/remedies.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "io/status_macros.h"
 
@@ -311,8 +312,10 @@ HostStep::Result HostStep::RetireBalancer() {
   if (retired.ok() && (*retired || elapsed() < kMarathonPatience))
     return retired;
   Note(absl::StrCat(
-      "'mesos status' may miss the host's load balancer until 'mesos balancer "
-      "--forget' is run: ",
+      "'mesos status' may miss the host's load balancer until ",
+      problems::Advice(problems::Remedy::kForgetBalancer,
+                       request().host() + "-external"),
+      " is run: ",
       retired.ok() ? "Marathon does not answer" : retired.status().message()));
   return true;
 }

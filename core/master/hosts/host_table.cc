@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/state/events.h"
+#include "core/problems/remedies.h"
 #include "core/registry/records.h"
 
 namespace quorate::master {
@@ -88,14 +89,15 @@ absl::Status HostTable::CheckAgainst(const HostRecord& known,
         "make a new one with `mesos hosts token`");
   }
   if (known.name() != host.name() || known.ip() != host.ip()) {
-    return refuse(" has this ", known.ip() == host.ip() ? "address" : "name",
-                  "; choose another, or remove that host with `mesos leave ",
-                  known.name(), "`");
+    return refuse(
+        " has this ", known.ip() == host.ip() ? "address" : "name",
+        "; choose another, or remove that host with ",
+        problems::Advice(problems::Remedy::kRemoveHost, known.name()));
   }
   if (known.master() && !host.master()) {
     return refuse(
-        " is a master; use a master's token, or remove it with `mesos leave ",
-        known.name(), "`");
+        " is a master; use a master's token, or remove it with ",
+        problems::Advice(problems::Remedy::kRemoveHost, known.name()));
   }
   const bool is_same = known.signing_request() == host.signing_request() &&
                        known.verifier() == host.verifier() &&
@@ -144,11 +146,11 @@ void HostTable::Readdress(const HostRecord& host, const std::string& ip,
                           const Done& done) {
   if (const HostRecord* other = FindHost(state(), ip);
       other != nullptr && other->name() != host.name()) {
-    return done(absl::FailedPreconditionError(
-        absl::StrCat("The host ", other->name(), " has the address ", ip,
-                     "; first run `mesos hosts readdress` there, or remove it "
-                     "with `mesos leave ",
-                     other->name(), " --dead`")));
+    return done(absl::FailedPreconditionError(absl::StrCat(
+        "The host ", other->name(), " has the address ", ip,
+        "; first run `mesos hosts readdress` there, or remove it "
+        "with ",
+        problems::Advice(problems::Remedy::kRemoveDeadHost, other->name()))));
   }
   const absl::Status writable = registry::CheckRecordsWritable(
       state(),
@@ -210,8 +212,8 @@ void HostTable::Remove(const std::string& name, const Done& done) {
   if (!host.has_removed()) {
     if (authority_.IsMaster(host.ip())) {
       return done(absl::FailedPreconditionError(absl::StrCat(
-          "The master of ", name,
-          " is still a member of the log; use `mesos leave ", name, "`")));
+          "The master of ", name, " is still a member of the log; use ",
+          problems::Advice(problems::Remedy::kRemoveHost, name))));
     }
     *host.mutable_removed() = MakeTime(context_.clock().WallNow());
     for (const auto& [id, token] : state().join_tokens()) {

@@ -64,7 +64,7 @@ Problem HostDown(const std::string& agent_id, const std::string& name,
                    " does not answer"),
       absl::StrCat(
           "start the host and its mesos-agent; if it is lost, run ",
-          joined ? "'mesos leave " + name + " --dead'"
+          joined ? problems::Advice(problems::Remedy::kRemoveDeadHost, name)
                  : problems::Advice(problems::Remedy::kGiveUpAgent, agent_id)));
   problem.severity = kCritical;
   problem.grace = grace;
@@ -291,7 +291,8 @@ void AddNetworkProblems(const std::string& report, ProblemList& out) {
          .remedy = text.second.empty()
                        ? "see the logs of that agent and of the leading master"
                        : text.second,
-         .part = text.first,
+         // A cause may differ with each attempt, and would restart the grace.
+         .part = text.first.substr(0, text.first.find(": ")),
          .grace = 2 * kRestartGrace});
   }
 }

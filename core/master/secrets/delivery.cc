@@ -10,6 +10,7 @@
 #include "core/master/secrets/deleted.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/secrets/registry_logins.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
@@ -135,7 +136,8 @@ void AttachSecrets(const Context& context, const AgentPeer& agent,
     } else if (stored == secrets.end()) {
       const auto next = secrets.lower_bound(name);
       answer.set_absence(absl::StrCat(
-          "it is not stored; run `mesos secret set ", name, "`",
+          "it is not stored; run ",
+          problems::Advice(problems::Remedy::kSetMissingSecret, name),
           next != secrets.end() && NameBeforeDeletion(next->first) == name
               ? ", or undo its deletion with `mesos secret restore`"
               : ""));

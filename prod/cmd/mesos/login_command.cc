@@ -28,6 +28,7 @@
 #include "core/http/client.h"
 #include "core/http/tunnel.h"
 #include "core/json/writer.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/environment.h"
 #include "prod/options/common.h"
@@ -240,16 +241,17 @@ class LoginCommand {
           absl::StrCat(kLoginComment,
                        cli::Printable(absl::StrJoin(session_.arguments(), " ")),
                        "\n", variables));
-    session_.Show(
-        json::Value(
-            json::Value::Object{{"profile", json::Value(path_.string())},
-                                {"token_id", json::Value(token.id)},
-                                {"expires", json::Value(token.expires)}}),
-        {cli::Printable(absl::StrCat("logged in as ", user_, " until ",
-                                     token.expires, "; wrote ",
-                                     path_.string())),
-         absl::StrCat("try 'mesos status",
-                      name_ == "default" ? "" : " --profile=" + name_, "'")});
+    session_.Show(json::Value(json::Value::Object{
+                      {"profile", json::Value(path_.string())},
+                      {"token_id", json::Value(token.id)},
+                      {"expires", json::Value(token.expires)}}),
+                  {cli::Printable(absl::StrCat("logged in as ", user_,
+                                               " until ", token.expires,
+                                               "; wrote ", path_.string())),
+                   name_ == "default"
+                       ? "try 'mesos status'"
+                       : "try " + problems::Advice(
+                                      problems::Remedy::kUseProfile, name_)});
   }
 
   void Print(const std::string& packed, const client::Token& token) {
@@ -260,8 +262,8 @@ class LoginCommand {
                   {packed});
     session_.Note(cli::Printable(absl::StrCat(
         "keep this line secret, in MESOS_LOGIN; it is valid until ",
-        token.expires, ", or until 'mesos security token revoke ", token.id,
-        "'")));
+        token.expires, ", or until ",
+        problems::Advice(problems::Remedy::kRevokeToken, token.id))));
   }
 
   [[noreturn]] void FailWith(const absl::Status& error) {

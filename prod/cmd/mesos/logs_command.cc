@@ -26,6 +26,7 @@
 #include "core/client/refusal.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/labels.h"
+#include "core/problems/remedies.h"
 #include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
@@ -166,11 +167,14 @@ class LogsCommand {
         owner_.empty() ? selection.tasks
                        : FirstTasks({owner_}, selection.tasks);
     if (tasks.empty() && !follow_ && !range_.since_ms) {
-      session_.Fail(container_.empty()
-                        ? absl::StrCat(owner_, " has no task yet; 'mesos why ",
-                                       owner_, "' tells why")
-                        : absl::StrCat(query_.task, " has no container '",
-                                       container_, "'"));
+      session_.Fail(
+          container_.empty()
+              ? absl::StrCat(
+                    owner_, " has no task yet; ",
+                    problems::Advice(problems::Remedy::kExplainApp, owner_),
+                    " tells why")
+              : absl::StrCat(query_.task, " has no container '", container_,
+                             "'"));
     }
     prefixes_ = tasks.size() > 1 || (follow_ && !owner_.empty());
     CopyTasks(tasks, selection);
@@ -362,8 +366,9 @@ class LogsCommand {
         owner.empty() || !ended_task_.empty() ? ended_task_ : query_.task);
     if (!chosen.empty()) return chosen;
     return absl::NotFoundError(cli::Printable(absl::StrCat(
-        "the history has no such task; 'mesos events --tasks ", name,
-        "' lists those that have ended. For an earlier one, use --previous "
+        "the history has no such task; ",
+        problems::Advice(problems::Remedy::kListEndedTasks, name),
+        " lists those that have ended. For an earlier one, use --previous "
         "--host=HOST and its whole id")));
   }
 

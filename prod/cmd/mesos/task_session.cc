@@ -21,6 +21,7 @@
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/marathon/spec/labels.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/agent_login.h"
 #include "prod/cmd/mesos/cluster_commands.h"
@@ -129,9 +130,10 @@ cli::Selection SelectByAnyName(Session& session, cli::TaskQuery query) {
                            : std::nullopt;
   if (!replica) return session.Check(std::move(selection));
   if (replica->task_id.empty())
-    session.Fail(
-        cli::Printable(absl::StrCat(replica->name, " has no task; 'mesos why ",
-                                    replica->service, "' tells why")));
+    session.Fail(cli::Printable(absl::StrCat(
+        replica->name, " has no task; ",
+        problems::Advice(problems::Remedy::kExplainApp, replica->service),
+        " tells why")));
   query.task = replica->task_id;
   return session.Check(SelectToEnter(session, query));
 }

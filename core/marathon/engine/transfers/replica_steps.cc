@@ -1,8 +1,10 @@
 // What the restore of a replicated service does to its other replicas. They
 // stop together with the restored one, and begin empty after the switch. Their
-// former volumes are kept like deleted ones.
+// former volumes are kept like deleted ones, or for good if they may have
+// writes that the user does not know of.
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/http/message.h"
@@ -10,37 +12,67 @@
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
+namespace {
+
+// Gives each snapshot the name that the replica `index` has for its volume.
+void RenameForReplica(const RunSpec& app, int index, StoredBackup& backup) {
+  const std::vector<std::string> names = NamedVolumesOf(app, index);
+  for (int other = 1; other <= kMaxReplicas; ++other) {
+    const std::vector<std::string> others = NamedVolumesOf(app, other);
+    for (size_t i = 0; i < names.size(); ++i) {
+      auto node = backup.snapshots.extract(http::PercentEncode(others[i]));
+      if (node.empty()) continue;
+      node.key() = http::PercentEncode(names[i]);
+      backup.snapshots.insert(std::move(node));
+    }
+  }
+}
+
+}  // namespace
 
 // A backup returns to the replica that it was taken from, since its data may
-// name that member.
+// name that member. If that one no longer runs, the first replica gets it.
 absl::Status Transfer::SelectReplica() {
   const State& state = context_.engine.state;
   const RunSpecPtr app = state.catalog.FindSpec(record_.service());
   if (!app) return absl::AbortedError("the service was deleted meanwhile");
-  for (const VolumeCopy* copy : CopiesOfReplicas(state, *app)) {
-    const bool is_scaled_away =
-        app->instances > 0 &&
-        ReplicaOfVolume(*app, copy->name) > app->instances;
-    if (!backup_.snapshots.contains(http::PercentEncode(copy->name)) ||
-        (is_scaled_away && !record_.has_new_name()))
-      continue;
-    if (copy->id != record_.source())
-      former_host_ = HostPresence::Verdict::kUnknown;
-    record_.set_volume(copy->name);
-    record_.set_series(copy->name);
-    record_.set_source(copy->id);
-    record_.set_from(copy->agent->hostname);
-    record_.clear_companions();
-    for (const std::string& name : UsedTogetherWith(state, copy->name))
-      record_.add_companions(name);
-    return absl::OkStatus();
+  std::vector<const VolumeCopy*> copies = CopiesOfReplicas(state, *app);
+  std::erase_if(copies, [&](const VolumeCopy* each) {
+    return !record_.has_new_name() && app->instances > 0 &&
+           ReplicaOfVolume(*app, each->name) > app->instances;
+  });
+  const auto is_in_backup = [this](const VolumeCopy* each) {
+    return backup_.snapshots.contains(http::PercentEncode(each->name));
+  };
+  if (!copies.empty() && std::ranges::none_of(copies, is_in_backup)) {
+    const int index = ReplicaOfVolume(*app, copies.front()->name);
+    RenameForReplica(*app, index, backup_);
+    record_.add_warnings(absl::StrCat(
+        "the backup is from a replica that no longer runs, and goes to ",
+        ReplicaName(app->id, index)));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the backup ", backup_.id,
-      " is from a replica that has no volume now; scale the service up to its "
-      "former size, with a host for each replica"));
+  const auto found = std::ranges::find_if(copies, is_in_backup);
+  if (found == copies.end()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("no replica has a volume of the backup ", backup_.id,
+                     "; deploy the service with the volumes that it had then"));
+  }
+  const VolumeCopy& copy = **found;
+  if (copy.id != record_.source())
+    former_host_ = HostPresence::Verdict::kUnknown;
+  // The repository of a single replica is named after its volume.
+  if (!record_.has_plan()) record_.set_plan(record_.volume());
+  record_.set_volume(copy.name);
+  record_.set_series(copy.name);
+  record_.set_source(copy.id);
+  record_.set_from(copy.agent->hostname);
+  record_.clear_companions();
+  for (const std::string& name : UsedTogetherWith(state, copy.name))
+    record_.add_companions(name);
+  return absl::OkStatus();
 }
 
 std::vector<const VolumeCopy*> Transfer::OtherReplicas() const {
@@ -106,12 +138,14 @@ bool Transfer::StopOtherReplicas() {
   return quiet;
 }
 
-void Transfer::EmptyOtherReplicas() {
+void Transfer::EmptyOtherReplicas(bool drops_writes) {
   if (!ReplacesReplicas(record_)) return;
   const State& state = context_.engine.state;
   for (const VolumeCopy* copy : OtherReplicas()) {
     record_.add_emptied_copies(copy->id);
-    context_.named.Delete(std::string(copy->name));
+    context_.named.Delete(
+        std::string(copy->name),
+        drops_writes || IsOff(other_hosts_.at(copy->agent->id).verdict));
   }
   for (const std::string& id : record_.returning_copies()) {
     const auto kept = state.volume_copies.find(id);
@@ -145,7 +179,8 @@ Transfer::Done Transfer::AwaitOtherReplicas() {
   if (available < places && !Lasts(kWaitForUsers)) return false;
   record_.add_warnings(absl::StrCat(
       service->id, " has only ", available, " of ", service->Wanted(),
-      " healthy replicas so far; see 'mesos replicas ", service->id, "'"));
+      " healthy replicas so far; see ",
+      problems::Advice(problems::Remedy::kShowReplicas, service->id)));
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/state/replicas.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::marathon {
 namespace {
@@ -131,9 +132,9 @@ bool HasLostAllReplicas(const State& state, const RunSpec& spec) {
 }
 
 std::string AdviceForLostReplicas(const std::string& app_id) {
-  return absl::StrCat(
-      "no replica is left, so start their hosts, or run 'mesos volume restore ",
-      app_id, " --backup=latest'");
+  return "no replica is left, so start their hosts or, if those are off for "
+         "good, run " +
+         problems::Advice(problems::Remedy::kRestoreLostVolume, app_id);
 }
 
 absl::Status CheckReplaceable(const Workload& workload, int index) {

@@ -50,9 +50,9 @@ std::string NamedObstacle(const State& state, const std::string& name) {
                         copy->agent->name(), ": ", copy->report->error);
   }
   if (!state.CopiesOf(name).empty()) {
-    return absl::StrCat("the volume ", name,
-                        " has no current copy (see 'mesos volume show ", name,
-                        "')");
+    return absl::StrCat("the volume ", name, " has no current copy (see ",
+                        problems::Advice(problems::Remedy::kShowVolume, name),
+                        ")");
   }
   const std::string search = SearchObstacle(state);
   return search.empty() ? VolumeLimit(state, name) : search;
@@ -103,13 +103,17 @@ void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
 std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
                                 int index, const VolumeCopy& copy) {
   if (HasLostAllReplicas(state, spec)) return AdviceForLostReplicas(spec.id);
-  if (index > 0)
-    return "start it, or run 'mesos replace " + ReplicaName(spec.id, index) +
-           "'";
-  if (!IsLostAgent(state, *copy.agent)) return "start it";
-  return absl::StrCat(
-      "start it or, if that host is lost, run 'mesos volume restore ",
-      copy.name, " --backup=latest'");
+  const std::string command =
+      index > 0
+          ? problems::Advice(problems::Remedy::kReplaceReplica,
+                             ReplicaName(spec.id, index))
+          : problems::Advice(problems::Remedy::kRestoreLostVolume, copy.name);
+  const bool is_lost = IsLostAgent(state, *copy.agent);
+  if (is_lost && state.agents.IsRemoved(copy.agent->id))
+    return "that host is not in the cluster, so run " + command;
+  if (index > 0) return "start it, or run " + command;
+  return is_lost ? "start it or, if that host is off for good, run " + command
+                 : "start it";
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 
@@ -66,8 +67,10 @@ void WrittenFiles::OnAnswer(const std::string& agent_id,
 
 std::string AdviceForWrittenFile(const std::string& id,
                                  const std::string& path) {
-  return absl::StrCat("to keep that, run 'mesos cp ", id, ":", path,
-                      " FILE' with the project's file, and then 'mesos deploy "
+  return absl::StrCat("to keep that, run ",
+                      problems::Advice(problems::Remedy::kSaveWrittenFile,
+                                       absl::StrCat(id, ":", path)),
+                      " with the project's file, and then 'mesos deploy "
                       "--import=FILE .'");
 }
 

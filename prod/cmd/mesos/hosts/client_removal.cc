@@ -8,6 +8,7 @@
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/drain/drain_client.h"
 #include "core/client/volumes.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 
@@ -118,9 +119,10 @@ void RetireReporter(Session& session, const std::string& name,
   const absl::Status retired = AwaitAvailable(
       session, [&] { return session.Send(marathon, request).status(); });
   if (retired.ok()) return;
-  session.Note(absl::StrCat("'mesos status' may miss ", name,
-                            " until 'mesos balancer --forget=", name,
-                            "' is run: ", retired.message()));
+  session.Note(
+      absl::StrCat("'mesos status' may miss ", name, " until ",
+                   problems::Advice(problems::Remedy::kForgetBalancer, name),
+                   " is run: ", retired.message()));
 }
 
 void RemoveFromClient(Session& session, const JoinedHost& host,

@@ -13,6 +13,7 @@
 #include "core/client/cluster.h"
 #include "core/client/hosts.h"
 #include "core/overlay/public_address.h"
+#include "core/problems/remedies.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/firewall_notes.h"
 #include "prod/cmd/mesos/hosts/host_checks.h"
@@ -358,6 +359,7 @@ void InitCluster(Session& session) {
   if (encrypt && network == "none")
     session.FailUsage("--encrypt needs a --cluster_network");
   if (encrypt) flags.settings[settings::kEncryptionName] = "true";
+  if (network != "none") flags.settings["master.block_cloud_metadata"] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
       session, flags, network, [&](const hosts::Identity& identity) {
@@ -367,10 +369,13 @@ void InitCluster(Session& session) {
               settings::ValuesText(flags.settings)}}));
       });
   if (encrypt &&
-      ReadSmallFile(KeyPath(settings::kFirstValuesFile)).value_or("").empty())
-    session.Fail(absl::StrCat(
-        "this cluster was founded without --encrypt; use 'mesos settings set ",
-        settings::kEncryptionName, "=true'"));
+      !settings::ParseValues(
+           ReadSmallFile(KeyPath(settings::kFirstValuesFile)).value_or(""))
+           .contains(settings::kEncryptionName))
+    session.Fail(
+        absl::StrCat("this cluster was founded without --encrypt; use ",
+                     problems::Advice(problems::Remedy::kChangeSetting,
+                                      settings::kEncryptionName, "true")));
   if (PathExists(KeyPath(kRestoringFile)))
     session.Fail("a restore was interrupted; repeat 'mesos restore'");
   if (!PathExists(KeyPath(kFounderFile))) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cli/table.h"
+#include "core/problems/remedies.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 
@@ -145,10 +146,11 @@ void RotateKeys(Session& session, bool yes, io::Duration wait) {
   const auto before = session.Check(AskAboutKeys(session, "GET"));
   for (const KeyStatus::Host& host : before.hosts) {
     if (!host.master || host.up) continue;
-    session.Note(absl::StrCat("the master ", host.name,
-                              " is down, but can still get the new keys; to "
-                              "prevent that, first run 'mesos leave ",
-                              host.name, " --dead'"));
+    session.Note(absl::StrCat(
+        "the master ", host.name,
+        " is down, but can still get the new keys; to "
+        "prevent that, first run ",
+        problems::Advice(problems::Remedy::kRemoveDeadHost, host.name)));
   }
   if (!before.running) {
     if (!yes) {

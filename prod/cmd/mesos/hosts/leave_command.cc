@@ -10,6 +10,7 @@
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/table.h"
 #include "core/client/hosts.h"
+#include "core/problems/remedies.h"
 #include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
@@ -102,8 +103,9 @@ std::string LeaveThisHost(Session& session, const LeaveFlags& flags) {
     RequireOwnCluster(session, *member);
     if (session.authorization().empty()) {
       session.Fail(absl::StrCat(
-          "an agent's host may not move services; run 'mesos leave ", host.name,
-          "' on a master host, or 'mesos login' here. Once the host is "
+          "an agent's host may not move services; run ",
+          problems::Advice(problems::Remedy::kRemoveHost, host.name),
+          " on a master host, or 'mesos login' here. Once the host is "
           "removed, "
           "'mesos leave --force' clears it"));
     }

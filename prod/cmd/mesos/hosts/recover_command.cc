@@ -15,6 +15,7 @@
 #include "core/client/hosts.h"
 #include "core/log/hosts/majority_recovery.h"
 #include "core/log/tool/offline.h"
+#include "core/problems/remedies.h"
 #include "core/settings/values.h"
 #include "io/status_macros.h"
 #include "io/transport/transport.h"
@@ -309,9 +310,8 @@ void ShowOutcome(Session& session, const hosts::Enrollment& self, bool changed,
   for (const std::string& name : former) {
     lines.push_back(absl::StrCat(
         name,
-        " has no vote. If it returns, run 'mesos recover' there; if not, "
-        "'mesos leave ",
-        name, " --dead'."));
+        " has no vote. If it returns, run 'mesos recover' there; if not, ",
+        problems::Advice(problems::Remedy::kRemoveDeadHost, name), "."));
   }
   for (const std::string& name : strays.silent) {
     if (std::ranges::count(former, name) > 0) continue;
