@@ -5,8 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/agent/images/credentials.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "scenarios/tasks/task_framework.h"
@@ -187,6 +189,48 @@ SCENARIO(Provisioning, OnlyAPassingFaultOfAPullIsRepeated) {
   site.framework.Launch(WithImage(ScriptTask("limited", "true"), kOther));
   EXPECT_SOON(site.FailedWith("limited", "rate limit"), 60s);
   EXPECT_NOW(site.remote.requests[kOther] == 1);
+
+  error = absl::OkStatus();
+  sim::Remote::Image& image = site.remote.images[kOther];
+  image.stalls = true;
+  image.behavior.delay = 24h;
+  site.framework.Launch(WithImage(ScriptTask("silent", "true"), kOther));
+  EXPECT_SOON(site.remote.requests[kOther] == 2, 60s);
+  image.behavior.delay = 1s;
+  EXPECT_SOON(site.Finished("silent"), 3min);
+}
+
+// An app keeps the image that it has run when its own login changes and ends.
+// Another app gains nothing from that.
+SCENARIO(Provisioning, AnAppKeepsItsImageWithoutItsLogin) {
+  Site site(world);
+  site.remote.images[kApp].credentials = absl::Base64Escape("ann:first");
+  int number = 0;
+  const auto launch = [&](const char* app, const char* password) {
+    const std::string id = absl::StrCat(app, ".instance-1._app.", ++number);
+    TaskInfo task = ScriptTask(id, "true");
+    task.mutable_container()->set_type(mesos::v1::ContainerInfo::MESOS);
+    auto& image = *task.mutable_container()->mutable_mesos()->mutable_image();
+    image.set_type(image.DOCKER);
+    image.mutable_docker()->set_name(kApp);
+    mesos::v1::Secret& login = *image.mutable_docker()->mutable_config();
+    login.set_type(login.VALUE);
+    login.mutable_value()->set_data(
+        agent::DockerConfigFor("registry.test", "ann", password));
+    site.framework.Launch(task);
+    return id;
+  };
+  const std::string first = launch("web", "first");
+  REQUIRE_SOON(site.Finished(first) && site.Idle(), 60s);
+  world.RunFor(10s);
+  site.agent.process()->Terminate();
+  site.agent.Restart();
+  site.cluster.AwaitRegistered(60s);
+  const std::string again = launch("web", "expired");
+  EXPECT_SOON(site.Finished(again), 2min);
+  EXPECT_NOW(site.remote.requests[kApp] == 1);
+  const std::string other = launch("other", "expired");
+  EXPECT_SOON(site.FailedWith(other, "login"), 60s);
 }
 
 // Each failure reaches the framework with its cause, leaves nothing behind, and
@@ -285,9 +329,9 @@ SCENARIO(Provisioning, ASlowPullReportsItsProgress) {
 }
 
 // A registry that hangs holds up neither other registries nor the collector,
-// and its pulls fail after the stall timeout.
+// and its pulls fail after two stall timeouts.
 SCENARIO(Provisioning, AHangingRegistryHoldsUpNothingElse) {
-  Site site(world, {.fetcher = {.stall_timeout = 10min},
+  Site site(world, {.fetcher = {.stall_timeout = 5min},
                     .images = {.gc_delay = 1min, .gc_interval = 10s}});
   std::vector<std::string> ids;
   for (int i = 0; i < 5; ++i) {

@@ -37,6 +37,8 @@ struct ImageRights {
   std::string team;  // Empty if the task has none, or the masters are of 3.2.
   // Whether the task's credentials are ones that any task could pull with.
   bool shared_login = false;
+  // Identifies the task's app, pod or job. Empty if it has none.
+  std::string workload = {};
 };
 // For a task that uses StoredOrOwnCredentials.
 ImageRights RightsOf(absl::string_view stored, absl::string_view registry);

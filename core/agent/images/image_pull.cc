@@ -73,12 +73,18 @@ void ImagePull::MakeStaging() {
 void ImagePull::ExpectData() {
   http::StartTimeout(
       context_.environment.clock(), stall_timeout_, stall_, [this] {
-        Finish(absl::DeadlineExceededError(absl::StrCat(
-            "the registry sent no data for ",
-            flags::ValueToText(stall_timeout_), ", after ",
-            DownloadSizeText(downloaded_bytes_),
-            "; check the registry and the network, or raise the agent's "
-            "--fetcher_stall_timeout")));
+        const std::string fault =
+            absl::StrCat("the registry sent no data for ",
+                         flags::ValueToText(stall_timeout_), ", after ",
+                         DownloadSizeText(downloaded_bytes_));
+        download_.reset();
+        // Each such attempt takes long, so there are only two.
+        if (!std::exchange(has_stalled_, true))
+          return DownloadAgain(io::Duration::zero(), fault);
+        Finish(absl::DeadlineExceededError(
+            fault +
+            "; check the registry and the network, or raise the "
+            "agent's --fetcher_stall_timeout"));
       });
 }
 
@@ -89,14 +95,17 @@ void ImagePull::Download() {
     if (status.ok()) return ReadManifest();
     const auto pause = attempts_.After(status.message());
     if (!pause) return Finish(status);
-    last_fault_ = std::string(status.message());
-    LOG(WARNING) << "will pull " << spec_.reference
-                 << " again: " << last_fault_;
-    // The layers that are complete stay in the store.
-    retry_ = context_.environment.clock().RunAfter(*pause, [this] {
-      last_fault_.clear();
-      MakeStaging();
-    });
+    DownloadAgain(*pause, std::string(status.message()));
+  });
+}
+
+// The layers that are complete stay in the store.
+void ImagePull::DownloadAgain(io::Duration pause, std::string fault) {
+  last_fault_ = std::move(fault);
+  LOG(WARNING) << "will pull " << spec_.reference << " again: " << last_fault_;
+  retry_ = context_.environment.clock().RunAfter(pause, [this] {
+    last_fault_.clear();
+    MakeStaging();
   });
 }
 

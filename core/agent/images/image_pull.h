@@ -37,8 +37,8 @@ class ImagePull {
   // `record` has the reference, the key and the sequence number; `spec` lacks
   // the directories. `done` runs once, later, and may destroy the pull.
   // Destroying the pull earlier stops it. The pull fails after `timeout`, and
-  // when no data has arrived for `stall_timeout`. It repeats a download after a
-  // passing fault.
+  // when no data has arrived for `stall_timeout` in two downloads. It repeats a
+  // download after a passing fault.
   ImagePull(Context context, io::PullSpec spec, StoredImage record,
             io::Duration timeout, Done done,
             io::Duration stall_timeout = FetcherOptions().stall_timeout);
@@ -62,6 +62,7 @@ class ImagePull {
 
   void MakeStaging();
   void Download();
+  void DownloadAgain(io::Duration pause, std::string fault);
   void ExpectData();
   void ReadManifest();
   void UnpackFrom(int layer);
@@ -76,6 +77,7 @@ class ImagePull {
   io::Timer deadline_;
   const io::Duration stall_timeout_;
   io::Timer stall_;
+  bool has_stalled_ = false;
   Attempts attempts_;
   io::Timer retry_;
   std::string last_fault_;  // Set while `retry_` runs.

@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/agent/images/credentials.h"
 #include "core/agent/images/kept_roots.h"
 #include "core/agent/launch_steps/annotate.h"
 #include "core/agent/launch_steps/launches.h"
+#include "core/client/tasks.h"
 #include "core/metrics/metrics.h"
 #include "core/wire/built_images.h"
 #include "io/status_macros.h"
@@ -77,6 +80,20 @@ absl::StatusOr<ImageStore::Request> RequestOf(const ContainerInfo& container,
       .force_pull =
           docker ? container.docker().force_pull_image() : !image.cached(),
       .tagged_reference = has_both ? tag->ToString() : ""};
+}
+
+// See ImageRights. The path of a sandbox names the framework and the executor,
+// whose id Marathon and Chronos derive from the name of the app, pod or job.
+std::string WorkloadOfSandbox(absl::string_view sandbox) {
+  const size_t start = sandbox.rfind("/frameworks/");
+  if (start == sandbox.npos) return "";
+  const std::vector<absl::string_view> parts =
+      absl::StrSplit(sandbox.substr(start + 1), '/');
+  if (parts.size() < 4) return "";
+  const client::TaskId id = client::ParseTaskId(parts[3]);
+  if (id.form == client::TaskId::Form::kOther) return "";
+  const bool is_app = id.form == client::TaskId::Form::kMarathon;
+  return absl::StrCat(parts[1], is_app ? " app " : " other ", id.name);
 }
 
 // The Docker configuration that the task's URIs have put into its sandbox.
@@ -240,6 +257,7 @@ void ImageStep::Acquire(const std::string& id, const Launch& launch,
   request->credentials = StoredOrOwnCredentials(
       launch.stored_logins, request->credentials, request->reference.registry);
   request->rights = RightsOf(launch.stored_logins, request->reference.registry);
+  request->rights.workload = WorkloadOfSandbox(launch.config.sandbox);
   const auto is_wanted = [this, id] {
     return acquiring_.contains(id) || early_pulls_.contains(id);
   };
@@ -318,12 +336,19 @@ void ImageStep::RecoverHealth(const std::vector<Launch*>& live) {
   }
 }
 
+void ImageStep::GrantImage(const Launch& launch) {
+  store_.GrantToWorkload(launch.config.id,
+                         WorkloadOfSandbox(launch.config.sandbox),
+                         launch.config.uses_image_health);
+}
+
 void ImageStep::Mount(const std::string& id, const StoredImage& image) {
   std::vector<std::string> layers;
   for (const std::string& hex : image.layers()) {
     layers.push_back(store_.LayerPath(hex));
   }
   Launch* const launch = acquiring_.at(id).launch;
+  GrantImage(*launch);
   if (image.keeps_digest()) launch->image_digest = "sha256:" + image.id();
   if (launch->config.uses_image_health)
     launch->image_health = HealthCheckOf(image);
@@ -425,9 +450,11 @@ void ImageStep::Recover(const std::vector<Launch*>& live, Done done) {
       },
       [this, live, done = std::move(done)](const absl::Status& removed) {
         SweepKeptRoots();
-        FindRootChanges(live, [this, done, removed] {
+        FindRootChanges(live, [this, live, done, removed] {
           if (!backend_->CheckAvailable().ok()) return done(removed);
-          Open([done, removed](const absl::Status& opened) {
+          Open([this, live, done, removed](const absl::Status& opened) {
+            // Release 3.2 stored an image only under its password.
+            for (const Launch* launch : live) GrantImage(*launch);
             done(opened.ok() ? removed : opened);
           });
         });

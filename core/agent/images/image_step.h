@@ -68,6 +68,7 @@ class ImageStep final : public LaunchStep {
   // Does not call back once the launch or early pull `id` has been given up.
   void Acquire(const std::string& id, const Launch& launch,
                const ImageStore::OnImage& done);
+  void GrantImage(const Launch& launch);
   void Mount(const std::string& id, const StoredImage& image);
   void Finish(const std::string& id, const absl::Status& status);
   absl::Status RemoveBundle(io::Disk& disk, const std::string& id) const;

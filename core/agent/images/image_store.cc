@@ -16,6 +16,9 @@
 namespace quorate::agent {
 namespace {
 
+constexpr int kMaxWorkloadsPerImage = 256;
+constexpr char kWorkloadHolder[] = "workload ";
+
 std::string KeyOf(const std::string& reference, const std::string& holder,
                   bool with_health) {
   const std::string text =
@@ -46,7 +49,27 @@ std::vector<std::string> HoldersOf(const ImageReference& reference,
   // of the other logins, so it must not be stored as an anonymous pull. Earlier
   // versions had only these holders.
   holders.insert(holders.end(), {own.empty() ? all : own, own, all});
+  if (!rights.workload.empty())
+    holders.push_back(kWorkloadHolder + rights.workload);
   return holders;
+}
+
+bool HasKey(const StoredImage& image, const std::string& key) {
+  return image.key() == key ||
+         std::ranges::count(image.workload_keys(), key) > 0;
+}
+
+// Whether one of `holders` may run the image.
+bool IsUsable(const StoredImage& image, const std::vector<std::string>& holders,
+              bool with_health) {
+  // The versions that recorded no platform recorded no HEALTHCHECK either.
+  const bool any_key_will_do =
+      !with_health || (image.keeps_digest() && image.has_platform());
+  return std::ranges::any_of(holders, [&](const std::string& holder) {
+    return HasKey(image, KeyOf(image.reference(), holder, true)) ||
+           (any_key_will_do &&
+            HasKey(image, KeyOf(image.reference(), holder, false)));
+  });
 }
 
 absl::StatusOr<double> FreeFraction(io::Disk& disk, const std::string& path) {
@@ -101,19 +124,19 @@ void ImageStore::Acquire(const std::string& container_id, Request request,
   const std::vector<std::string> holders =
       HoldersOf(request.reference, request.credentials, request.rights);
   const std::string key = KeyOf(name, holders.front(), request.with_health);
-  const Entry* cached = nullptr;
-  for (const std::string& holder : holders) {
-    const Entry* found = Find(KeyOf(name, holder, request.with_health));
-    if (found &&
-        (!cached || found->image.sequence() > cached->image.sequence()))
-      cached = found;
+  const StoredImage* cached = nullptr;
+  for (const auto& [file, entry] : images_) {
+    const StoredImage& image = entry.image;
+    // Under a digest, the registry can have nothing newer.
+    const bool is_current =
+        !request.force_pull ||
+        (!request.reference.digest.empty() && image.keeps_digest());
+    if (image.reference() == name && is_current &&
+        IsUsable(image, holders, request.with_health) &&
+        (cached == nullptr || image.sequence() > cached->sequence()))
+      cached = &image;
   }
-  // Under a digest, the registry can have nothing newer.
-  if (cached != nullptr &&
-      (!request.force_pull ||
-       (!request.reference.digest.empty() && cached->image.keeps_digest()))) {
-    return done(in_use_[container_id] = cached->image);
-  }
+  if (cached != nullptr) return done(in_use_[container_id] = *cached);
   // A pull that has started may have resolved the tag before it was moved, so
   // a forced pull joins only one that is still waiting.
   auto pull = std::ranges::find_if(pulls_, [&](const Pull& other) {
@@ -126,6 +149,28 @@ void ImageStore::Acquire(const std::string& container_id, Request request,
   }
   pull->waiters[container_id] = std::move(done);
   StartPulls();
+}
+
+void ImageStore::GrantToWorkload(const std::string& container_id,
+                                 const std::string& workload,
+                                 bool with_health) {
+  const auto used = in_use_.find(container_id);
+  if (workload.empty() || used == in_use_.end()) return;
+  const auto stored = images_.find(StoreFiles::NameOf(used->second));
+  if (stored == images_.end()) return;
+  StoredImage& image = stored->second.image;
+  const std::string key =
+      KeyOf(image.reference(), kWorkloadHolder + workload, with_health);
+  if (HasKey(image, key)) return;
+  if (image.workload_keys_size() >= kMaxWorkloadsPerImage)
+    image.mutable_workload_keys()->DeleteSubrange(0, 1);
+  image.add_workload_keys(key);
+  queue_.Run([this, record = image](
+                 io::Disk& disk) { return files_.AddImage(disk, record); },
+             [](const absl::Status& status) {
+               LOG_IF(WARNING, !status.ok())
+                   << "an image will need its login after a reboot: " << status;
+             });
 }
 
 void ImageStore::Release(const std::string& container_id) {
@@ -155,12 +200,8 @@ const StoredImage* ImageStore::FindCopy(const ImageReference& reference,
   const StoredImage* latest = nullptr;
   for (const auto& [file, entry] : images_) {
     const StoredImage& image = entry.image;
-    const auto used = [&image](const std::string& holder) {
-      return image.key() == KeyOf(image.reference(), holder, true) ||
-             image.key() == KeyOf(image.reference(), holder, false);
-    };
     if ((image.reference() == name || image.tagged_reference() == name) &&
-        std::ranges::any_of(holders, used) &&
+        IsUsable(image, holders, /*with_health=*/false) &&
         (latest == nullptr || image.sequence() > latest->sequence()))
       latest = &image;
   }
@@ -208,6 +249,8 @@ void ImageStore::StartPulls() {
     StoredImage record;
     record.set_reference(reference.ToString());
     record.set_key(pull.key);
+    if (const Entry* earlier = Find(pull.key))
+      *record.mutable_workload_keys() = earlier->image.workload_keys();
     if (!pull.request.tagged_reference.empty())
       record.set_tagged_reference(pull.request.tagged_reference);
     record.set_sequence(++last_sequence_);

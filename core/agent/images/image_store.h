@@ -3,7 +3,8 @@
 // An image is cached under its reference and its holder, so a task cannot run a
 // private image on the strength of another task's credentials. The holder is
 // the cluster or the team whose login has pulled it, and otherwise the
-// credentials themselves. Layers are shared regardless.
+// credentials themselves. An app, a pod or a job that has run an image holds it
+// too. Layers are shared regardless.
 //
 // Unused images are removed even while pulls are in progress. Other files that
 // no image refers to wait until there is no pull, which may have added them.
@@ -45,7 +46,7 @@ class ImageStore {
     ImageReference reference;
     std::string credentials;  // As in io::PullSpec.
     bool force_pull = false;
-    // Such an image is cached apart, because others may have lost that part.
+    // The task needs the HEALTHCHECK, which a converted manifest has lost.
     bool with_health = false;
     std::string tagged_reference;  // See StoredImage.
     ImageRights rights = {};
@@ -67,6 +68,10 @@ class ImageStore {
   // Provides an image, whose layers stay until Release. Concurrent requests
   // share a pull. `done` may run before Acquire returns.
   void Acquire(const std::string& container_id, Request request, OnImage done);
+  // Lets ImageRights::workload use the container's image from now on, with any
+  // credentials. `with_health` is as in the container's request.
+  void GrantToWorkload(const std::string& container_id,
+                       const std::string& workload, bool with_health);
   // Also abandons a pending Acquire. A pull without a container stops.
   void Release(const std::string& container_id);
 
