@@ -30,6 +30,7 @@ class TunnelServer {
  public:
   // Beyond this, the oldest connection that is not yet admitted is dropped.
   static constexpr size_t kMaxWaiting = 1000;
+  // Once there are this many, the logins get equal shares.
   static constexpr size_t kMaxTunnels = 1024;
   static constexpr size_t kMaxTunnelsPerLogin = 512;
 

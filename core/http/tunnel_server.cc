@@ -1,6 +1,6 @@
 #include <glog/logging.h>
 
-#include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -110,14 +110,30 @@ class TunnelServer::Tunnel : public std::enable_shared_from_this<Tunnel> {
     bool ended = false;
   };
 
+  // A full server cuts the newest tunnel of the login that has the most.
+  bool MakeRoom() {
+    std::map<absl::string_view, size_t> counts;
+    Tunnel* victim = nullptr;
+    size_t most = 0;
+    for (const auto& [id, tunnel] : server_.open_) {
+      if (const size_t count = ++counts[tunnel->login_]; count >= most) {
+        most = count;
+        victim = tunnel.get();
+      }
+    }
+    const size_t own = counts[login_];
+    if (own >= kMaxTunnelsPerLogin) return false;
+    if (server_.open_.size() < kMaxTunnels) return true;
+    if (own + 1 >= most) return false;
+    victim->Drop();
+    return true;
+  }
+
   void OnVerdict(const Response& verdict) {
     if (verdict.status != 200) return Refuse(verdict);
     // The body may name the user, who can have any number of tokens.
     if (!verdict.body.empty()) login_ = verdict.body;
-    const size_t of_login = std::ranges::count_if(
-        server_.open_,
-        [this](const auto& each) { return each.second->login_ == login_; });
-    if (server_.open_.size() >= kMaxTunnels || of_login >= kMaxTunnelsPerLogin)
+    if (!MakeRoom())
       return Refuse(Response::Text(503, "Too many tunnels are open"));
     server_.open_.insert(server_.waiting_.extract(id_));
     phase_ = Phase::kDialing;

@@ -1,10 +1,12 @@
 #include "core/http/tunnel.h"
 
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "core/http/testing/fakes.h"
 #include "gtest/gtest.h"
 
@@ -62,7 +64,7 @@ class TunnelTest : public ::testing::Test {
   testing::FakeNetwork network_{&clock_};
   TunnelServer server_{
       clock_, network_, [](const Request& request, Responder responder) {
-        responder.Send(request.headers.Get("Authorization") == "right"
+        responder.Send(request.headers.Get("Authorization") != "wrong"
                            ? Response()
                            : Response::Text(401, "wrong login"));
       }};
@@ -107,6 +109,29 @@ TEST_F(TunnelTest, ReportsARefusalWithoutWaitingForOtherServers) {
       absl::UnauthenticatedError("through 203.0.113.1:5050: wrong login"));
   EXPECT_FALSE(far_end_.has_value());
   EXPECT_TRUE(held_.empty());
+}
+
+TEST_F(TunnelTest, TwoLoginsCannotLockOutAThird) {
+  std::list<testing::RawPeer> clients;
+  const auto open = [&](const char* login) {
+    const auto connector =
+        network_.Connect(entry_, std::chrono::seconds(1), [&](auto connection) {
+          clients.emplace_back(*std::move(connection))
+              .Send(absl::StrCat("CONNECT ", silent_.ToString(),
+                                 " HTTP/1.1\r\nHost: a\r\nAuthorization: ",
+                                 login, "\r\n\r\n"));
+        });
+    clock_.Advance(std::chrono::seconds(1));
+    return clients.back().Take().starts_with("HTTP/1.1 200");
+  };
+  for (const char* login : {"ann", "bob"}) {
+    for (size_t i = 0; i < TunnelServer::kMaxTunnelsPerLogin; ++i)
+      ASSERT_TRUE(open(login));
+    EXPECT_FALSE(open(login));
+  }
+  EXPECT_TRUE(open("admin"));
+  EXPECT_FALSE(open("bob"));
+  EXPECT_EQ(server_.tunnels(), TunnelServer::kMaxTunnels);
 }
 
 TEST_F(TunnelTest, IsUsedOnlyIfTheDirectWayFails) {

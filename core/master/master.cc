@@ -501,8 +501,12 @@ class Master::Core final : public Leadership::Listener {
   }
 
   void AdmitTunnel(http::Request request, http::Responder responder) {
-    responder.Send(JudgeTunnel(std::move(request), security_.guard(),
-                               authority_, leadership_.registrar().state()));
+    const std::string peer = request.peer.ip;
+    http::Response verdict =
+        JudgeTunnel(std::move(request), security_.guard(), authority_,
+                    leadership_.registrar().state());
+    if (verdict.status == 200) tunnel_audit_.Record(verdict.body, peer);
+    responder.Send(std::move(verdict));
   }
 
   // Empty in normal operation, where a report is not worth its cost.
@@ -658,6 +662,7 @@ class Master::Core final : public Leadership::Listener {
   const http::Handler serve_ =
       passwords_.Before(std::bind_front(&Core::Serve, this));
   http::Server server_;
+  TunnelAudit tunnel_audit_{environment_.clock(), security_.audit()};
   http::TunnelServer tunnels_{
       environment_.clock(), environment_.network(),
       [this,

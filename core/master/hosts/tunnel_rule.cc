@@ -1,6 +1,7 @@
 #include "core/master/hosts/tunnel_rule.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -37,6 +38,16 @@ http::Response JudgeTunnel(http::Request request, auth::HttpGuard& guard,
       absl::StrCat("A tunnel leads only to this cluster's masters, agents, "
                    "Marathon and Chronos, and not to ",
                    request.target));
+}
+
+void TunnelAudit::Record(const std::string& principal,
+                         const std::string& peer) {
+  if (clock_.Now() - minute_began_ >= std::chrono::minutes(1)) {
+    minute_began_ = clock_.Now();
+    recorded_.clear();
+  }
+  if (recorded_.emplace(principal, peer).second)
+    log_.Write({.principal = principal, .peer = peer, .action = "CONNECT"});
 }
 
 }  // namespace quorate::master
