@@ -153,6 +153,9 @@ struct MasterOptions {
     // The MTU between hosts. 0 selects the MTU of each host's interface.
     int mtu = 0;
     bool encrypted = false;
+    // Keeps teams from the cloud's metadata service. Unset is like false, with
+    // a warning.
+    std::optional<bool> blocks_metadata = std::nullopt;
   };
   ClusterNetwork network;
 

@@ -120,8 +120,8 @@ table ip $TABLE {
   }
   chain sending {
     type filter hook forward priority filter - 2;
-    ip daddr 169.254.0.0/16 ip saddr @no_metadata reject
-    ip daddr { 100.100.100.200, 168.63.129.16 } ip saddr @no_metadata reject comment "Alibaba and Azure"
+    ip daddr 169.254.0.0/16 ip saddr @no_metadata th dport != 53 reject
+    ip daddr { 100.100.100.200, 168.63.129.16 } ip saddr @no_metadata th dport != 53 reject comment "Alibaba and Azure"
     ip saddr $SUBNET ip daddr $RANGE meta mark set ip saddr map @marks
     ct state established,related accept
     oifname "$WIREGUARD" drop

@@ -30,6 +30,7 @@ constexpr char kReset[] = "reset";  // The key is a line for that action.
 // This is both an owner and the kind of its one row, which has a chain's rules.
 constexpr char kRestrictions[] = "all restrictions";
 constexpr char kExclusionsOwner[] = "all exclusions";
+constexpr char kMetadataOwner[] = "no metadata";
 constexpr char kGoToPick[] = "goto pick";
 
 void AddNameRows(const NameRecords& records, Rows& rows) {
@@ -262,6 +263,14 @@ bool HostPlan::RestrictPorts(const std::string& container_id,
   return true;
 }
 
+bool HostPlan::KeepFromMetadata(const std::string& container_id,
+                                std::vector<Address> addresses) {
+  if (no_metadata_.erase(container_id) == 0 && addresses.empty()) return false;
+  if (!addresses.empty()) no_metadata_[container_id] = std::move(addresses);
+  stale_.insert(kMetadataOwner);
+  return true;
+}
+
 void HostPlan::SetVerdicts(ReachMap verdicts) {
   verdicts_ = std::move(verdicts);
   stale_.insert(kExclusionsOwner);
@@ -308,6 +317,13 @@ void HostPlan::AddRows(const std::string& owner, const HostConfig& config,
       AddRestrictionRules(ports, config, text);
     return;
   }
+  if (owner == kMetadataOwner) {
+    for (const auto& [id, addresses] : no_metadata_) {
+      for (const Address address : addresses)
+        rows[{"@no_metadata", AddressText(address)}];
+    }
+    return;
+  }
   const auto task = tasks_.find(owner);
   if (task != tasks_.end()) {
     const LocalTask& local = task->second;
@@ -341,7 +357,6 @@ void HostPlan::AddTaskRows(const LocalTask& task, Rows& rows) const {
   };
   rows[{"@interfaces", absl::StrCat("\"", task.interface, "\"")}];
   rows[{task.serving ? "@serving" : "@withdrawn", address}];
-  if (!task.reaches_metadata) rows[{"@no_metadata", address}];
   rows[{"@hairpins", absl::StrCat(address, " . ", address)}];
   const std::string own = mark(table_.Granted(task.membership).key());
   rows[{"@marks", address}] = own;

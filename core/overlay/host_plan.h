@@ -39,7 +39,6 @@ struct LocalTask {
   std::string network_namespace;  // Its path.
   bool serving = true;
   NameView names;
-  bool reaches_metadata = true;  // See kNoMetadataLabel.
 };
 
 class HostPlan {
@@ -62,6 +61,9 @@ class HostPlan {
   // Replaces those of a container, which may be on any network. Returns whether
   // they have changed.
   bool RestrictPorts(const std::string& container_id, RestrictedPorts ports);
+  // The same for the addresses of a container with kNoMetadataLabel.
+  bool KeepFromMetadata(const std::string& container_id,
+                        std::vector<Address> addresses);
   // Takes the verdicts on other hosts. Those on this one follow from its tasks.
   void SetVerdicts(ReachMap verdicts);
 
@@ -89,7 +91,8 @@ class HostPlan {
   std::string self_;
   std::map<std::string, LocalTask> tasks_;
   std::multiset<Address> subnets_;
-  std::map<std::string, RestrictedPorts> restricted_;  // By container.
+  std::map<std::string, RestrictedPorts> restricted_;        // By container.
+  std::map<std::string, std::vector<Address>> no_metadata_;  // By container.
   ReachMap verdicts_;
   Routing routing_;
   // The keys of the memberships that include each network.
@@ -97,7 +100,8 @@ class HostPlan {
   // The numbers of the memberships of single services, by the service's key.
   std::map<std::string, std::set<uint32_t>> callers_;
   // An owner of rows is a service's key, a container's id, kHostPrefix for
-  // all peers together, the restricted ports, or the exclusions of `routing_`.
+  // all peers together, the restricted ports, `no_metadata_`, or the exclusions
+  // of `routing_`.
   std::map<std::string, Rows> rows_;
   std::set<std::string> stale_;
   std::set<std::string> chains_;  // There is one for each number of backends.

@@ -38,7 +38,8 @@ constexpr std::pair<const char*, const char*> kFlagsByProgram[] = {
      "gpu_scheduling_behavior http_allowed_origins replace_on_suspicion "
      "shared_paths zk_max_versions"},
     {"master",
-     "agent_removal_rate_limit agent_unreachable_rate_limit cluster "
+     "agent_removal_rate_limit agent_unreachable_rate_limit "
+     "block_cloud_metadata cluster "
      "cluster_network_encryption domain http_allowed_origins "
      "max_completed_frameworks max_completed_tasks_per_framework "
      "proxy_to_leader publish_per_framework_metrics"},

@@ -66,7 +66,6 @@ absl::StatusOr<overlay::LocalTask> LocalTaskOf(
   if (AsksItsServersItself(given))
     task.names.servers = {overlay::kResolverAddress};
   for (const auto& label : plan.networks.front().labels().labels()) {
-    if (label.key() == overlay::kNoMetadataLabel) task.reaches_metadata = false;
     if (label.key() == overlay::kOwnNamesLabel)
       task.names.own_names = absl::StrSplit(label.value(), ',');
   }

@@ -146,16 +146,17 @@ TEST_F(LeasesTest, AHostChangesOnlyWhatDiffers) {
 TEST(MetadataTest, OnlyMarkedTasksAreKeptFromIt) {
   const HostConfig config{.tag = "t", .range = "10.8.0.0/22"};
   HostPlan plan;
-  plan.AddTask("a", {.address = *ParseAddress("10.8.1.2"),
-                     .interface = "va",
-                     .reaches_metadata = false});
+  plan.KeepFromMetadata("a", {*ParseAddress("10.8.1.2")});
   plan.AddTask("b", {.address = *ParseAddress("10.8.1.3"), .interface = "vb"});
   std::string text;
   for (const io::HostCall& call : plan.TakeAll(config)) text += call.input;
-  EXPECT_THAT(
-      text, HasSubstr("ip daddr 169.254.0.0/16 ip saddr @no_metadata reject"));
+  EXPECT_THAT(text, HasSubstr("ip daddr 169.254.0.0/16 ip saddr @no_metadata "
+                              "th dport != 53 reject"));
   EXPECT_THAT(text, HasSubstr("quorate_t no_metadata { 10.8.1.2 }"));
   EXPECT_THAT(text, testing::Not(HasSubstr("no_metadata { 10.8.1.3 }")));
+  EXPECT_TRUE(plan.KeepFromMetadata("a", {}));
+  EXPECT_EQ(plan.TakeChanges(config).at(0).input,
+            "delete element ip quorate_t no_metadata { 10.8.1.2 }\n");
 }
 
 TEST(RestrictedPortsTest, TheRulesLastAsLongAsTheContainer) {

@@ -13,6 +13,7 @@
 #include "core/agent/networks/cni.h"
 #include "core/agent/networks/default_dns.h"
 #include "core/agent/overlay/overlay_member.h"
+#include "core/overlay/names.h"
 
 namespace quorate::agent {
 namespace {
@@ -35,6 +36,23 @@ std::vector<Launch*> OwnersFirst(std::vector<Launch*> launches) {
     return plan.ok() && plan->own_namespace;
   });
   return launches;
+}
+
+bool IsKeptFromMetadata(const NetworkPlan& plan) {
+  return !plan.networks.empty() &&
+         std::ranges::count(plan.networks.front().labels().labels(),
+                            overlay::kNoMetadataLabel,
+                            &mesos::v1::Label::key) > 0;
+}
+
+std::vector<overlay::Address> Ipv4AddressesAmong(
+    const std::vector<std::string>& texts) {
+  std::vector<overlay::Address> addresses;
+  for (const std::string& text : texts) {
+    if (const auto address = overlay::ParseAddress(text))
+      addresses.push_back(*address);
+  }
+  return addresses;
 }
 
 }  // namespace
@@ -167,8 +185,16 @@ void NetworkStep::Attach(Launch& launch, const NetworkPlan& plan,
 
 void NetworkStep::Connect(Launch& launch, const NetworkPlan& plan,
                           const NetworkRecord& record, Done done) {
-  if (plan.cluster_networks.empty())
-    return AddNameFiles(launch, plan, std::move(done));
+  if (plan.cluster_networks.empty()) {
+    if (overlay_ == nullptr || !IsKeptFromMetadata(plan))
+      return AddNameFiles(launch, plan, std::move(done));
+    return overlay_->AwaitRules([this, &launch, plan, done = std::move(done)](
+                                    const absl::Status& status) {
+      if (!status.ok())
+        return done(Annotate("Cannot block the metadata service", status));
+      AddNameFiles(launch, plan, done);
+    });
+  }
   auto task = LocalTaskOf(plan, record, files_.NamespacePath(launch.config.id),
                           DefaultDnsOf(launch));
   if (!task.ok()) return done(task.status());
@@ -226,6 +252,8 @@ absl::Status NetworkStep::AddNamespace(const Launch& launch,
       if (!names.empty()) added.aliases += AliasLine(address, names);
     }
   }
+  if (overlay_ != nullptr && IsKeptFromMetadata(plan))
+    overlay_->KeepFromMetadata(id, Ipv4AddressesAmong(added.addresses));
   return absl::OkStatus();
 }
 
@@ -391,6 +419,7 @@ void NetworkStep::SetServing(const Launch& launch, bool serving) {
 void NetworkStep::Cleanup(const Launch& launch, Done done) {
   hosts_readers_.erase(launch.config.id);
   if (overlay_) overlay_->RestrictPorts(launch.config.id, {});
+  if (overlay_) overlay_->KeepFromMetadata(launch.config.id, {});
   if (namespaces_.erase(launch.config.id) > 0) PublishAliases();
   const auto detach = [this, id = launch.config.id, done = std::move(done)] {
     with_files_.erase(id) == 0 ? done(absl::OkStatus()) : Detach(id, done);

@@ -128,6 +128,17 @@ void OverlayMember::RestrictPorts(const std::string& id,
     updater_.Update(nullptr);
 }
 
+void OverlayMember::KeepFromMetadata(const std::string& id,
+                                     std::vector<overlay::Address> addresses) {
+  if (plan_.KeepFromMetadata(id, std::move(addresses)) && updater_.configured())
+    updater_.Update(nullptr);
+}
+
+void OverlayMember::AwaitRules(Done done) {
+  if (!updater_.configured()) return done(absl::OkStatus());
+  updater_.Update(std::move(done));
+}
+
 void OverlayMember::Withdraw() {
   withdrawn_ = true;
   for (const auto& [id, task] : plan_.tasks()) plan_.SetServing(id, false);

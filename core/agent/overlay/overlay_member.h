@@ -71,6 +71,11 @@ class OverlayMember {
   void SetServing(const std::string& id, bool serving);
   // Replaces those of a container, which may be on any network.
   void RestrictPorts(const std::string& id, overlay::RestrictedPorts ports);
+  // The same for the addresses that must not reach the metadata service.
+  void KeepFromMetadata(const std::string& id,
+                        std::vector<overlay::Address> addresses);
+  // Calls `done` when the host has all changes, or at once without a network.
+  void AwaitRules(Done done);
   // No container serves from now on.
   void Withdraw();
 

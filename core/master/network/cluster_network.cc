@@ -10,6 +10,8 @@
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 #include "core/overlay/names.h"
+#include "core/rights/accounts/account_view.h"
+#include "core/rights/rules.h"
 #include "io/status_macros.h"
 
 namespace quorate::master {
@@ -342,6 +344,15 @@ void ClusterNetwork::Send(const std::string& agent_id,
   *message.mutable_network_update()->mutable_term() = context_.term;
   message.mutable_network_update()->set_update(update.SerializeAsString());
   agent->peer->Send(message);
+}
+
+std::string ClusterNetwork::ReportJson() const {
+  const bool has_teams = context_.accounts != nullptr &&
+                         context_.accounts->rules() != nullptr &&
+                         !context_.accounts->rules()->teams.empty();
+  return NetworkJson(
+      context_.cluster, leases_ ? &*leases_ : nullptr, condition_,
+      has_teams && !context_.options.network.blocks_metadata.has_value());
 }
 
 }  // namespace quorate::master

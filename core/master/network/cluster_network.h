@@ -35,10 +35,7 @@ class ClusterNetwork final : private ClusterObserver {
   void SweepSoon();
 
   // The answer to GET /network.
-  std::string ReportJson() const {
-    return NetworkJson(context_.cluster, leases_ ? &*leases_ : nullptr,
-                       condition_);
-  }
+  std::string ReportJson() const;
 
  private:
   void OnFrameworkAdded(const Framework&) override { SweepSoon(); }

@@ -29,9 +29,11 @@ inline std::string AgentIdOf(const std::string& host_key) {
   return host_key.substr(host_key.find(' ') + 1);
 }
 
-// `leases` is null if the network is off.
+// `leases` is null if the network is off. `warns_of_metadata` says that there
+// are teams, and that nobody has set --block_cloud_metadata.
 std::string NetworkJson(const Cluster& cluster, const overlay::Leases* leases,
-                        const NetworkCondition& condition);
+                        const NetworkCondition& condition,
+                        bool warns_of_metadata = false);
 
 }  // namespace quorate::master
 

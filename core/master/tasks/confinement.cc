@@ -12,8 +12,12 @@ namespace quorate::master {
 namespace {
 
 void CloseMetadata(mesos::v1::ContainerInfo& container) {
+  const bool is_on_bridge =
+      container.docker().network() == container.docker().BRIDGE;
+  if (is_on_bridge && container.network_infos().empty())
+    container.add_network_infos();
   for (mesos::v1::NetworkInfo& network : *container.mutable_network_infos()) {
-    if (overlay::IsClusterNetwork(network.name()))
+    if (is_on_bridge || !network.name().empty())
       network.mutable_labels()->add_labels()->set_key(
           overlay::kNoMetadataLabel);
   }
@@ -34,6 +38,7 @@ std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
     confines |= team.bounds.Has(rights::Privilege::kContainers);
     closes_metadata |= !team.bounds.Has(rights::Privilege::kCloudMetadata);
   }
+  closes_metadata &= context.options.network.blocks_metadata.value_or(false);
   if (!confines && !closes_metadata) return std::nullopt;
   mesos::v1::TaskInfo marked = task;
   const mesos::v1::ContainerInfo& container = task.container();

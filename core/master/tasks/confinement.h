@@ -10,9 +10,10 @@
 namespace quorate::master {
 
 // Returns the task with launch_spec::kConfinedVariable, if it has an image and
-// its team has the privilege `containers` instead of the user root. Also adds
-// overlay::kNoMetadataLabel to its cluster networks, or its pod's, unless the
-// team has that user or the privilege `cloud_metadata`.
+// its team has the privilege `containers` instead of the user root. With
+// --block_cloud_metadata, also adds overlay::kNoMetadataLabel to its networks,
+// or its pod's, unless the team has that user or the privilege
+// `cloud_metadata`.
 std::optional<mesos::v1::TaskInfo> MarkedIfConfined(
     const Context& context, const mesos::v1::TaskInfo& task);
 

@@ -135,6 +135,10 @@ void AddNetworkFlags(master::MasterOptions::ClusterNetwork* network,
       });
   flags->Add(&network->encrypted, "cluster_network_encryption",
              "Whether WireGuard encrypts the cluster network between hosts.");
+  flags->Add(&network->blocks_metadata, "block_cloud_metadata",
+             "Whether a team's containers need the privilege cloud_metadata to "
+             "reach the cloud's metadata service. It needs --cluster_network. "
+             "Without this flag they reach it, and 'mesos status' warns.");
   flags
       ->Add(&network->port, "cluster_network_port",
             "UDP port of the cluster network on each agent. With encryption, "
