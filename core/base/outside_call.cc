@@ -1,6 +1,8 @@
 #include "core/base/outside_call.h"
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 
 namespace quorate {
 
@@ -24,6 +26,38 @@ bool IsPassingFault(absl::string_view error) {
     if (absl::StrContains(error, text)) return true;
   }
   return IsRateLimit(error);
+}
+
+// Only the error of a request names a method.
+bool IsAcmeRefusal(absl::string_view error) {
+  for (const char* text : {"badNonce", "orderNotReady", "must be pending"}) {
+    if (absl::StrContains(error, text)) return false;
+  }
+  for (const int status : {400, 401, 403}) {
+    for (const char* method : {"GET", "HEAD", "POST"}) {
+      if (absl::StrContains(
+              error, absl::StrCat("acme: error: ", status, " :: ", method)))
+        return true;
+    }
+  }
+  return false;
+}
+
+// A store's own message, as for a wrong key, replaces the HTTP status.
+bool IsResticRefused(absl::string_view errors) {
+  int refusals = 0;
+  for (const absl::string_view line : absl::StrSplit(errors, '\n')) {
+    const size_t at = line.find("retrying after");
+    for (const char* text :
+         {"400 Bad Request", "401 Unauthorized", "403 Forbidden",
+          "Access Denied", "signature we calculated", "Key Id you provided",
+          "provided token", "Bucket name", "x509: "}) {
+      if (line.find(text, at) == line.npos) continue;
+      ++refusals;
+      break;
+    }
+  }
+  return refusals >= 3;
 }
 
 }  // namespace quorate

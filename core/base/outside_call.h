@@ -24,6 +24,14 @@ bool IsPassingStatus(int http_status);
 bool IsPassingFault(absl::string_view error);
 bool IsRateLimit(absl::string_view error);
 
+// Whether lego's error is the server's lasting refusal of a request. A failed
+// challenge is none, because it depends on DNS and on the load balancers.
+bool IsAcmeRefusal(absl::string_view error);
+
+// Whether restic, whose standard error this is, keeps repeating a request that
+// the repository refuses. Version 0.18 would go on for 15 minutes.
+bool IsResticRefused(absl::string_view errors);
+
 // Counts the attempts of one call that somebody waits for.
 class Attempts {
  public:

@@ -1,5 +1,7 @@
 #include "core/base/outside_call.h"
 
+#include <string>
+
 #include "gtest/gtest.h"
 
 namespace quorate {
@@ -18,6 +20,26 @@ TEST(OutsideCallTest, OnlyAPassingFaultIsRepeatedAndNotForever) {
         "reading blob: too many requests to registry"}) {
     EXPECT_EQ(Attempts().After(error), std::nullopt) << error;
   }
+}
+
+TEST(OutsideCallTest, OnlyARefusedRequestIsALastingFaultOfAcme) {
+  EXPECT_TRUE(
+      IsAcmeRefusal("acme: error: 400 :: POST :: https://a.test/order "
+                    ":: urn:ietf:params:acme:error:rejectedIdentifier"));
+  for (const char* error :
+       {"acme: error: 403 :: urn:ietf:params:acme:error:unauthorized :: 404",
+        "acme: error: 429 :: POST :: https://a.test/order :: rateLimited",
+        "acme: error: 400 :: POST :: https://a.test/order :: badNonce"}) {
+    EXPECT_FALSE(IsAcmeRefusal(error)) << error;
+  }
+}
+
+TEST(OutsideCallTest, ResticIsStoppedOnlyByRepeatedRefusals) {
+  const std::string retry = "Stat returned error, retrying after 1s: ";
+  const std::string refused = retry + "401 Unauthorized\n";
+  EXPECT_TRUE(IsResticRefused(refused + refused + refused));
+  EXPECT_FALSE(IsResticRefused(refused + refused + retry + "502 Bad Gateway\n" +
+                               "cannot read /data/403 Forbidden\n"));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/base/outside_call.h"
 #include "core/crypto/secret.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
@@ -29,10 +30,14 @@ constexpr auto kDnsOrderTimeout = std::chrono::minutes(20);
 // Doubling this allows five orders in an hour, as Let's Encrypt does.
 constexpr io::Duration kFirstPause = std::chrono::minutes(2);
 constexpr int64_t kMaxDoublings = 7;
+constexpr io::Duration kPauseAfterRefusal = std::chrono::days(1);
 constexpr size_t kMaxErrorBytes = 600;
 
-io::Duration PauseAfter(int64_t attempts) {
-  return kFirstPause * (1 << std::min(attempts - 1, kMaxDoublings));
+// A refusal is tried again after all, because nobody tells the cluster when it
+// has been resolved at the authority, and a certificate must not expire.
+io::Duration PauseAfter(const CertificateRecord& record) {
+  if (IsAcmeRefusal(record.error)) return kPauseAfterRefusal;
+  return kFirstPause * (1 << std::min(record.attempts - 1, kMaxDoublings));
 }
 
 io::WallTime RenewalTime(const IssuedCertificate& certificate) {
@@ -196,8 +201,8 @@ bool Issuer::IsDue(const std::string& name) const {
   const CertificateRecord record = RecordOf(name);
   const io::WallTime now = clock_.WallNow();
   // The clock of an earlier leader may have been far ahead.
-  if (record.attempts > 0 && std::chrono::abs(now - record.attempted_at) <
-                                 PauseAfter(record.attempts)) {
+  if (record.attempts > 0 &&
+      std::chrono::abs(now - record.attempted_at) < PauseAfter(record)) {
     return false;
   }
   return record.server != stored_.settings().server ||
@@ -301,7 +306,8 @@ std::string Issuer::ProblemOf(const std::string& name) const {
   if (!record.error.empty()) {
     return absl::StrCat(
         record.error, "; the next attempt is at ",
-        FormatTimestamp(record.attempted_at + PauseAfter(record.attempts)));
+        FormatTimestamp(record.attempted_at + PauseAfter(record)),
+        IsAcmeRefusal(record.error) ? ", or after 'mesos https enable'" : "");
   }
   return record.certificate.pem.empty() ? "it is being ordered" : "";
 }

@@ -35,7 +35,7 @@ FAULTS = (
     Fault("silence", SILENCE, True, "no data|[Tt]imeout"),
     Fault("bad request", 400, False, "400|Bad Request"),
     Fault("refused login", 401, False, "401|login"),
-    Fault("forbidden", 403, False, "403|Forbidden"),
+    Fault("forbidden", 403, False, "403|Forbidden|Denied"),
 )
 
 
