@@ -376,7 +376,10 @@ absl::StatusOr<ContainerPlan> PlanContainer(const Launch& launch,
   OciContainer& oci = plan.oci;
   oci.terminal = launch.isolation.terminal;
   oci.privileged = parameters.privileged;
-  oci.apparmor_profile = host.apparmor_profile;
+  // The host's profiles accept signals only from unconfined processes, and a
+  // runtime in a privileged container may set profiles of its own.
+  if (!oci.privileged && oci.namespaces.contains("pid"))
+    oci.apparmor_profile = host.apparmor_profile;
   oci.no_new_privileges = ForbidsNewPrivileges(launch, plan);
   for (const auto& [name, value] : parameters.labels) {
     // Runtimes take instructions from annotations in their own namespaces.
