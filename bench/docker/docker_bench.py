@@ -20,6 +20,7 @@ from collections.abc import Callable
 from typing import Any
 
 from bench.docker import systems
+from prod.e2e.formats import released
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, founded, support
 from prod.local import http_client
@@ -224,6 +225,8 @@ def parse() -> argparse.Namespace:
                         help="for which each round measures CPU use")
     parser.add_argument("--only", nargs="+", choices=MEASURES,
                         default=list(MEASURES))
+    parser.add_argument("--against", choices=released.TESTED,
+                        help="an earlier release, which takes Docker's place")
     return parser.parse_args()
 
 
@@ -239,10 +242,22 @@ def measure(bench: Bench, both: list[systems.System],
         if method is Bench.idle:
             for system in both:
                 bench.prepare(system)
-    print("| work | Docker | Quorate | Quorate / Docker |\n|---|---|---|---|")
+    peer = both[0].name
+    print(f"| work | {peer} | Quorate | Quorate / {peer} |\n|---|---|---|---|")
     for row, samples in rows.items():
         theirs, ours = (statistics.median(samples[each.name]) for each in both)
         print(f"| {row} | {theirs:.5g} | {ours:.5g} | {ours / theirs:.2f} |")
+
+
+def boot_peer(site: founded.Site, release: str | None) -> systems.System:
+    if release is None:
+        return systems.Docker(site, 1)
+    directory = site.directory / "release"
+    directory.mkdir()
+    peer = systems.Quorate(
+        site, 1, released.packages(released.TESTED[release], directory))
+    peer.name = release
+    return peer
 
 
 def main() -> None:
@@ -252,7 +267,7 @@ def main() -> None:
         # Behind a proxy the client closes first, and would run out of ports.
         # This process is in the site's own network namespace.
         pathlib.Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
-        both = [systems.Docker(site, 1),
+        both = [boot_peer(site, flags.against),
                 systems.Quorate(site, 2, support.packages())]
         for system in both:
             system.note_bare_memory()

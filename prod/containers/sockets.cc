@@ -2,6 +2,9 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -13,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
@@ -48,6 +52,33 @@ std::set<std::string> OpenFilesOf(const std::vector<pid_t>& processes) {
   return files;
 }
 
+// No table has this option, so it is read from a copy of the descriptor. Where
+// that cannot be had, as before Linux 5.6, the result is false.
+bool IsForIpv6Only(const std::vector<pid_t>& processes,
+                   const std::string& file) {
+  for (const pid_t pid : processes) {
+    std::error_code ended;
+    for (std::filesystem::directory_iterator
+             each(absl::StrCat("/proc/", pid, "/fd"), ended),
+         end;
+         each != end; each.increment(ended)) {
+      int number = 0;
+      if (std::filesystem::read_symlink(*each, ended) != file ||
+          !absl::SimpleAtoi(each->path().filename().string(), &number))
+        continue;
+      const UniqueFd process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+      const UniqueFd copy(
+          static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), number, 0)));
+      int only = 0;
+      socklen_t size = sizeof only;
+      return getsockopt(copy.get(), IPPROTO_IPV6, IPV6_V6ONLY, &only, &size) ==
+                 0 &&
+             only != 0;
+    }
+  }
+  return false;
+}
+
 // The kernel lists a table by searching the sockets of all namespaces, which
 // takes milliseconds even if it is empty. `version` is "" or "6".
 bool HasNoSockets(const std::string& process, const char* version) {
@@ -63,6 +94,7 @@ bool HasNoSockets(const std::string& process, const char* version) {
 // without IPv6 lacks the second table. Unless `owned` is null, it has the
 // listeners that count.
 io::ContainerSockets ReadSocketTables(const std::string& process,
+                                      const std::vector<pid_t>& processes,
                                       const std::set<std::string>* owned) {
   constexpr size_t kInodeWord = 13;
   std::set<uint32_t> listening;
@@ -78,10 +110,14 @@ io::ContainerSockets ReadSocketTables(const std::string& process,
       if (words.size() <= kInodeWord || !absl::SimpleHexAtoi(words[2], &port) ||
           !absl::SimpleHexAtoi(words[5], &state) || IsLoopbackInProc(words[1]))
         continue;
-      if (state == TCP_LISTEN &&
-          (owned == nullptr ||
-           owned->contains(absl::StrCat("socket:[", words[kInodeWord], "]"))))
-        listening.insert(port);
+      if (state == TCP_LISTEN && !listening.contains(port)) {
+        const std::string file =
+            absl::StrCat("socket:[", words[kInodeWord], "]");
+        // Load balancers and other containers call over IPv4.
+        if ((owned == nullptr || owned->contains(file)) &&
+            (*version == '\0' || !IsForIpv6Only(processes, file)))
+          listening.insert(port);
+      }
       // In the last three, one side has finished, but the answer is on its way.
       if (state == TCP_ESTABLISHED || state == TCP_CLOSE_WAIT ||
           state == TCP_FIN_WAIT1 || state == TCP_LAST_ACK)
@@ -105,10 +141,10 @@ io::ContainerSockets ReadSockets(const std::vector<pid_t>& processes) {
     const auto own = std::filesystem::read_symlink("/proc/self/ns/net", ended);
     if (std::filesystem::read_symlink(process + "/ns/net", ended) != own &&
         !ended)
-      return ReadSocketTables(process, /*owned=*/nullptr);
+      return ReadSocketTables(process, processes, /*owned=*/nullptr);
   }
   const std::set<std::string> owned = OpenFilesOf(processes);
-  return ReadSocketTables("/proc/self", &owned);
+  return ReadSocketTables("/proc/self", processes, &owned);
 }
 
 }  // namespace quorate::prod

@@ -87,6 +87,9 @@ class Hosts final : public Feature {
       if (random.Below(2) == 0) return Cancel(id);
       exit = AsAdmin("operations follow " + id);
     }
+    // The checks of the services judge whether one had to be down.
+    if (absl::StrContains(exit.output, "is drained, but a service is down"))
+      exit.status = absl::OkStatus();
     if (exit.status.ok() && Judge("a drained host is empty")) {
       for (const Instance& each : stack_.instances.history()) {
         if (!each.ended && each.host == stack_.drained)

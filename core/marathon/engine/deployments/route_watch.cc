@@ -83,7 +83,7 @@ std::string ClosedPortsText(const RunSpec& spec, const std::set<int>& open) {
   return open.empty() ? absl::StrCat(
                             "it listens on no port, and so not on the "
                             "published ",
-                            published, " (loopback does not count)")
+                            published, " (loopback and IPv6 do not count)")
                       : absl::StrCat("it listens on ", PortsText(open),
                                      ", but not on the published ", published);
 }

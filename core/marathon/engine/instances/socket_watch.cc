@@ -100,13 +100,13 @@ bool FailsUpgradeIfClosed(const Workload& workload, const Instance& instance) {
 }
 
 std::string ClosedPortRejection(const Instance& instance) {
-  return absl::StrCat("after 5 minutes, the new task ",
-                      instance.tasks.front().id, " on ", instance.agent->name(),
-                      " does not listen on port ", instance.closed_port,
-                      " as its predecessor did (loopback does not count); if "
-                      "that is intended, add a healthcheck or use --no-verify, "
-                      "and if it needs longer, set the label ",
-                      kDeployDeadlineLabel);
+  return absl::StrCat(
+      "after 5 minutes, the new task ", instance.tasks.front().id, " on ",
+      instance.agent->name(), " does not listen on port ", instance.closed_port,
+      " as its predecessor did (loopback and IPv6 do not count); if "
+      "that is intended, add a healthcheck or use --no-verify, "
+      "and if it needs longer, set the label ",
+      kDeployDeadlineLabel);
 }
 
 }  // namespace
