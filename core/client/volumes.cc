@@ -7,6 +7,7 @@ void VolumeRecord::Read(const Field& in) {
   in.Optional("allReplicasLost", all_replicas_lost);
   in.Optional("lastBackup", last_backup);
   in.Optional("hostSilent", host_silent);
+  in.Optional("hostRemoved", host_removed);
   in.Optional("laterWrites", later_writes);
   in.Optional("fillsDiskPercent", fills_disk_percent);
   in.Required("kind", kind);

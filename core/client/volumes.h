@@ -36,6 +36,7 @@ struct VolumeRecord {
   bool restorable = false;  // In the answer to a deletion.
 
   bool host_silent = false;
+  bool host_removed = false;  // It is like `agent_gone`, for a named volume.
   bool later_writes = false;  // It is a former copy that never expires.
   // How full its disk is, if that is nearly full and it has much of it.
   int64_t fills_disk_percent = 0;

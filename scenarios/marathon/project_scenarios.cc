@@ -456,6 +456,27 @@ SCENARIO(Rollback, OnlyForceDestroysAVolume) {
   c.Finish(c.Post("rollback/shop/db?force=true"));
 }
 
+SCENARIO(VolumeBackups, WithoutRetentionOnlyForceEmptiesReplicas) {
+  marathon::MarathonOptions options;
+  options.engine.volume_retention = 0s;
+  sim::Remote remote;
+  ProjectCluster c(world, options);
+  c.AllowVolumes(remote);
+  c.Put("/shop/db",
+        "'instances':2,'labels':{'QUORATE_INDEXED':'true'},'container':{"
+        "'type':'MESOS','volumes':[{'containerPath':'data','mode':'RW',"
+        "'external':{'name':'rows-{{.Task.Slot}}'}}]}");
+  world.RunFor(1min);
+  const auto restore = [&](const char* force) {
+    return c.Call(
+        "POST", "/v2/quorate/transfers/shop/db",
+        StrCat("{'kind':'restore','backup':'latest','force':", force,
+               ",'settings':{'repository':'s3:b','passwordFile':'/key'}}"));
+  };
+  EXPECT_NOW(StrContains(restore("false").body, "destroy the data of all"));
+  EXPECT_NOW(restore("true").status == 200);
+}
+
 SCENARIO(OneShot, ACancellationWithdrawsWhatWaitsForIt) {
   ProjectCluster c(world);
   c.Finish(c.Deploy(ShopRelease(1, "true")));

@@ -215,6 +215,12 @@ SCENARIO(Problems, AVolumeFillsItsDiskUntilItsAgentSaysOtherwise) {
     EXPECT_NOW(!id.starts_with("volume_fills_disk"));
   files.capacity *= 2;
   EXPECT_SOON(site.webhook.firing.empty(), 5min);
+
+  // A full disk is one problem.
+  files.capacity = files.used();
+  REQUIRE_SOON(site.webhook.Fires("disk_full"), 1min);
+  world.RunFor(4min);
+  EXPECT_NOW(!site.webhook.Fires("volume_fills_disk"));
 }
 
 SCENARIO(Problems, AnAgentThatADeploymentSkipsIsNamedAndListed) {

@@ -327,6 +327,90 @@ SCENARIO(Replicas, OnlyAGoodBackupDisplacesAGoodOne) {
                   "restores its earlier data"));
 }
 
+SCENARIO(Replicas, AWrongClockDisplacesNoBackup) {
+  LedgerSite site(world, 3);
+  REQUIRE_NOW(site.Start());
+  REQUIRE_NOW(
+      site.Does(absl::StrCat(kLedgerBackup, "--every=10mins --keep=2")));
+  world.RunFor(11min);
+  const std::vector<std::string> before = site.BackupIds("/ledger/db");
+  REQUIRE_NOW(before.size() == 2);
+
+  // Each of the two jumps makes a backup due.
+  site.stack.faults.ShiftClock(*site.stack.product.marathon.Leader(),
+                               world.seed() % 2 == 0 ? 10min : 5h, 2min);
+  world.RunFor(5min);
+  EXPECT_NOW(site.BackupIds("/ledger/db").size() == 4);
+  EXPECT_NOW(site.BackupIds("/ledger/db").front() == before[0]);
+  world.RunFor(6min);
+  EXPECT_NOW(site.BackupIds("/ledger/db").front() == before[1]);
+  world.RunFor(10min);
+  EXPECT_NOW(site.BackupIds("/ledger/db").size() == 2);
+}
+
+SCENARIO(Replicas, AScheduleCreatesNoRepositoryInAnEmptyDirectory) {
+  LedgerSite site(world, 3);
+  REQUIRE_NOW(site.Start());
+  const std::string flags = " --password_file=/key --every=1days --repository=";
+  REQUIRE_NOW(site.Does("volume backup /ledger/db" + flags + "s3:b"));
+  REQUIRE_NOW(site.Does("volume backup /ledger" + flags + "/mnt/share"));
+  const std::string host = " --host=" + site.HostOf(2).ip();
+  REQUIRE_NOW(site.Does("volume create /ledger/first" + host));
+  world.RunFor(1min);
+  EXPECT_NOW(Says(site.db.Run("status"), "has no other repository"));
+  EXPECT_NOW(site.BackupIds("/ledger/first").empty());
+
+  REQUIRE_NOW(site.Does("volume backup /ledger --every=1days"));
+  REQUIRE_NOW(site.Does("volume create /ledger/second" + host));
+  world.RunFor(1min);
+  EXPECT_NOW(site.BackupIds("/ledger/second").size() == 1);
+}
+
+SCENARIO(Replicas, TheBackupOfOneThatWasScaledAwayGoesToTheFirst) {
+  LedgerSite site(world, 3);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  const Instance& third = *db.Member(3);
+  db.Promote(&third);
+  world.RunFor(10s);
+  site.Write(3, "rows");
+  // Without this file, the data names no member.
+  const auto owner = third.host->files().Locate(
+      site.stack.SourceOfMount(third, "/data") + "/owner");
+  third.host->files().Link(*owner->directory, owner->name, nullptr);
+  REQUIRE_NOW(site.Does(world.seed() % 2 == 0
+                            ? kLedgerBackup
+                            : "volume backup /ledger/db-3 --repository=s3:b "
+                              "--password_file=/key"));
+  REQUIRE_NOW(site.Does("scale ledger/db 1 --force"));
+  const Exit restore = db.Restore("/ledger/db --backup=latest");
+  EXPECT_NOW(restore.status.ok());
+  EXPECT_NOW(Says(restore, "goes to /ledger/db-1"));
+  EXPECT_NOW(site.Rows() == "rows,none,none");
+}
+
+SCENARIO(Replicas, NobodyIsToldToStartAHostThatWasRemoved) {
+  LedgerSite site(world, 4);
+  Ledger& db = site.db;
+  REQUIRE_NOW(site.Start());
+  sim::Node& lost = site.HostOf(2);
+  site.stack.faults.PowerOff(lost, 1h);
+  world.RunFor(15min);
+  EXPECT_NOW(Says(db.Run("status"), "start it or"));
+  const json::Value list =
+      json::Parse(db.Run("volume list --json /ledger/db-2").output).value();
+  REQUIRE_NOW(site.Does(
+      absl::StrCat("drain ", list["volumes"][size_t{0}]["agentId"].AsString(),
+                   " --mark_gone --now")));
+  world.RunFor(1min);
+  for (const char* command : {"status", "replicas ledger/db"}) {
+    const Exit exit = db.Run(command);
+    EXPECT_NOW(Says(exit, "is not in the cluster"));
+    EXPECT_NOW(Says(exit, "mesos replace /ledger/db-2"));
+    EXPECT_NOW(!Says(exit, "start it"));
+  }
+}
+
 SCENARIO(Replicas, OneCommandSetsAllBackAndAnotherUndoesThat) {
   LedgerSite site(world, 3);
   Ledger& db = site.db;
@@ -375,6 +459,14 @@ SCENARIO(Replicas, TheStatusNamesTheCommandThatUndoesTheLossOfAll) {
   REQUIRE_NOW(db.Restore("--lost --host_is_off").status.ok());
   EXPECT_NOW(db.IsWhole());
   EXPECT_NOW(site.Rows() == "rows,,");
+  // Any of the three may have had the newest rows, so none expires.
+  const json::Value copies =
+      json::Parse(db.Run("volume list --deleted --json").output).value();
+  EXPECT_NOW(std::ranges::count_if(copies["volumes"].items(),
+                                   [](const json::Value& each) {
+                                     return each["laterWrites"].AsBool() &&
+                                            each["expiresAt"].is_null();
+                                   }) == Ledger::kReplicas);
 }
 
 }  // namespace

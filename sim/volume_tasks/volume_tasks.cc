@@ -1,5 +1,6 @@
 #include "sim/volume_tasks/volume_tasks.h"
 
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <functional>
@@ -227,6 +228,12 @@ class VolumeProgram final : public Program {
     if (outside_->repositories.contains(location) == (action_ == "init"))
       return ResticFails(action_ == "init" ? "1 it already exists"
                                            : "10 it is missing");
+    const std::string parent = location.substr(0, location.rfind('/') + 1);
+    if (!Variable("NEEDS_NEIGHBOR").empty() &&
+        std::ranges::none_of(outside_->repositories, [&](const auto& each) {
+          return each.first.starts_with(parent);
+        }))
+      return absl::NotFoundError("the directory has no other repository");
     repository_ = &outside_->repositories[location];
     const std::string password =
         Variable("PASSWORD") + spec_.environment["RESTIC_PASSWORD_FILE"];

@@ -263,8 +263,12 @@ Health WorstHealth(const std::vector<Part>& parts) {
 Lines StatusLines(const std::vector<Part>& parts) {
   Lines lines;
   for (const Part& part : parts) {
-    lines.push_back(Printable(absl::StrFormat(
-        "%-9s  %-11s  %s", part.name, ToString(part.health), part.summary)));
+    const char* const health =
+        part.is_partial && part.health == Health::kHealthy
+            ? "partial"
+            : ToString(part.health);
+    lines.push_back(Printable(
+        absl::StrFormat("%-9s  %-11s  %s", part.name, health, part.summary)));
     for (const std::string& detail : part.details) {
       lines.push_back(Printable("    " + detail));
     }
@@ -279,6 +283,7 @@ std::string StatusJson(const std::vector<Part>& parts) {
   for (const Part& part : parts) {
     out.Key(part.name).StartObject().Key("status").String(
         ToString(part.health));
+    if (part.is_partial) out.Key("partial").Bool(true);
     out.Key("summary").String(part.summary).Key("details");
     json::WriteStrings(part.details, out);
     out.EndObject();

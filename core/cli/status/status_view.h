@@ -23,6 +23,9 @@ struct Part {
   Health health = Health::kHealthy;
   std::string summary;
   Lines details = {};  // Each problem, with its remedy.
+  // Nothing fails, but the user has not set all of it up. The text then does
+  // not call it healthy, and the exit status does not change.
+  bool is_partial = false;
 };
 
 // For a part that could not be asked.

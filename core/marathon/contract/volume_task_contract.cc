@@ -160,6 +160,14 @@ TEST_P(VolumeTaskContract, ARepositoryIsCreatedOnceAndNeedsItsPassword) {
   EXPECT_FALSE(opened->is_locked());
 }
 
+TEST_P(VolumeTaskContract, ARepositoryMayNeedANeighbor) {
+  const Variables second = {{"RESTIC_REPOSITORY", Path("second")},
+                            {"VOLUME_NEEDS_NEIGHBOR", "1"}};
+  EXPECT_FALSE(Do("init", {}, second).ok());
+  ASSERT_EQ(Outcome(Do("init")), kDone);
+  EXPECT_EQ(Outcome(Do("init", {}, second)), kDone);
+}
+
 TEST_P(VolumeTaskContract, ABackupCountsFromItsSealUntilItIsForgotten) {
   Fill("data", kRows);
   Fill("logs", kLaterRows);

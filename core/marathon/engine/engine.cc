@@ -266,6 +266,7 @@ void Engine::Core::RouteMessages() {
       [this](const std::string&) { network.PublishAll(/*asked=*/true); });
   messages.FromMaster<volumes::Report>(volumes::kChannel,
                                        [this](const volumes::Report& report) {
+                                         agent_watch.OnHolders(report);
                                          volume_survey.OnAgents(report);
                                          transfers.OnAgents(report);
                                        });

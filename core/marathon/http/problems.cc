@@ -343,7 +343,10 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
                             " on " + copy->second.agent->name() + ","}},
                           &problem->summary);
     }
-    if (problem && problems::NeedsAttention(each)) out.push_back(*problem);
+    // The masters list a disk that is full.
+    if (problem && problems::NeedsAttention(each) &&
+        (problem->kind != "volume_fills_disk" || each.fills_disk_percent < 100))
+      out.push_back(*problem);
     if (each.host_silent || (!each.used_bytes && tenure < kMeasuringTime))
       findings.silent.insert(problems::DiskReporter(each));
   }

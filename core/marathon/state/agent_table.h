@@ -65,12 +65,19 @@ class AgentTable {
     return suspects_ && suspects_->contains(id);
   }
 
+  // True if the master no longer expects the agent to return. That is known
+  // only while a named volume is missing.
+  bool IsRemoved(const std::string& id) const {
+    return holders_ && !holders_->contains(id);
+  }
+
  private:
   friend class AgentWatch;
 
   ById agents_;
   bool detailed_ = false;
   std::optional<std::set<std::string>> suspects_;
+  std::optional<std::set<std::string>> holders_;
 };
 
 }  // namespace quorate::marathon

@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/master/problems/checks.h"
+
 namespace quorate::master {
 namespace {
 
@@ -36,6 +38,18 @@ TEST(NetworkView, NamesTheAgentsThatLeaveAUdpPortClosed) {
   ASSERT_TRUE(leases.PutService("service tftp", service).ok());
   EXPECT_THAT(NetworkJson(cluster, &leases, condition),
               HasSubstr("old: warning: published UDP ports are closed"));
+}
+
+TEST(NetworkView, AHostsProblemOutlastsTheChangesOfItsMessage) {
+  ProblemList found;
+  AddNetworkProblems(R"({"problems":[
+      "host2: wireguard-go did not start: 12:00:01 no TUN device",
+      "host2: wireguard-go did not start: 12:00:06 no TUN device",
+      "host3: wireguard-go did not start: 12:00:06 no TUN device"]})",
+                     found);
+  ASSERT_EQ(found.size(), 3);
+  EXPECT_EQ(found[0].id(), found[1].id());
+  EXPECT_NE(found[1].id(), found[2].id());
 }
 
 }  // namespace

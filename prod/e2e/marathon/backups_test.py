@@ -1,10 +1,12 @@
 """Backs volumes up and restores them, with restic."""
 
 import os
+import shutil
+import subprocess
 import unittest
 
 from prod.e2e.marathon.fixture import FAILED
-from prod.e2e.marathon.transfer_fixture import PERSISTENT, BackupTest
+from prod.e2e.marathon.transfer_fixture import PERSISTENT, BackupTest, writer
 
 ROOT = os.geteuid() == 0
 
@@ -45,6 +47,21 @@ class ErrorsTest(BackupTest):
             self.assertIn("the target disk is full", self.mesos(
                 "volume", "backup", "db/store", *self.flags, status=FAILED))
         self.await_log("+")
+
+    def test_a_command_neither_tears_the_files_nor_hides_its_limits(self):
+        """These agents have no cgroups, and the app finds no bash."""
+        if subprocess.run(["sh", "-c", "set -o pipefail"],
+                          stderr=subprocess.DEVNULL).returncode == 0:
+            self.skipTest("this sh has pipefail")
+        (self.folder / "sleep").symlink_to(shutil.which("sleep"))
+        self.deploy("PUT", "/v2/apps/db/store", {
+            **writer(data=PERSISTENT), "env": {"PATH": str(self.folder)}})
+        self.await_log("+")
+        output = self.mesos("volume", "backup", "db/store", *self.flags,
+                            "--before=false | true")
+        self.assertIn("its users were stopped instead of a pause", output)
+        self.await_log("+-+")
+        self.assertIn("only the last command of a pipeline", output)
 
 
 if __name__ == "__main__":

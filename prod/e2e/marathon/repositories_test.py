@@ -100,6 +100,14 @@ class Debian12Test(ToolsTest):
         pack.write_bytes(whole[:9000] + b"damage" + whole[9006:])
         self.assertIn("is damaged", self.mesos(*BACKUP, status=FAILED))
         self.assertEqual(len(self.backups()["ids"]), 1)
+        # A backup that does not share the damage counts, and removes nothing.
+        (self.directory() / "big").write_text("new")
+        self.assertIn("the new backup is whole",
+                      self.mesos(*BACKUP, "--keep=1"))
+        self.assertEqual(len(self.backups()["ids"]), 2)
+        self.assertIn("may be damaged", self.backups()["lastError"])
+        self.mesos(*RESTORE)
+        self.assertEqual((self.directory() / "big").read_text(), "new")
 
     def test_the_faults_of_outside_services(self):
         self.start(data=NAMED)

@@ -1,9 +1,11 @@
 """All hosts are lost, and the commands of docs/operating/backup.md bring back
-the tutorial's PostgreSQL from an S3 server, which is moto's."""
+the tutorial's PostgreSQL and a project that was built from source. The S3
+server is moto's."""
 
 import json
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -21,6 +23,15 @@ VARIABLES = ("export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=key "
 AUTHORITY = "cat /etc/mesos-security/ca.pem"
 VOLUMES = "/var/lib/mesos-agent/volumes"
 
+# A test host's root is an overlay, which cannot hold the builder's.
+SOURCES = {
+    "storage.conf": '[storage]\ndriver = "vfs"\ngraphroot = "/root/storage"\n'
+                    'runroot = "/run/storage"\n',
+    "blog/Dockerfile": "FROM scratch\nCOPY busybox release /\n"
+                       'CMD ["/busybox", "sleep", "100000"]\n',
+    "blog/release": "built",
+    "blog/compose.yaml": "services: {web: {build: ., init: true}}\n"}
+
 
 def commands_under(heading):
     """The blocks of that section of the manual, for the test's names."""
@@ -35,7 +46,7 @@ class DisasterTest(unittest.TestCase):
     def setUp(self):
         layers = founded.layers("s3")
         image = postgres.layer()
-        self.site = self.enterContext(founded.Site())
+        self.site = self.enterContext(founded.Site(founded.layers("builds")))
         postgres.push(self.site.registry, image)
         self.hosts = [self.site.boot(number) for number in (1, 2, 3)]
         self.start_s3(layers)
@@ -102,8 +113,25 @@ class DisasterTest(unittest.TestCase):
 
     def undo_a_mistake(self):
         self.sql("delete from orders")
-        self.shell("mesos volume restore ledger/postgres --backup=latest")
+        output = self.shell(
+            "mesos volume restore ledger/postgres --backup=latest")
         self.assert_rows(1361)
+        return re.search(r"'(mesos volume restore .* --copy=.*)'", output)[1]
+
+    def undo_that_restore(self, command):
+        self.shell(command)
+        eventually(lambda: self.assert_rows(0))
+
+    def build_a_project(self):
+        founded.write(self.hosts[0], SOURCES)
+        shutil.copy("/bin/busybox", self.hosts[0].root / "root/blog")
+        self.shell("CONTAINERS_STORAGE_CONF=/root/storage.conf "
+                   "BUILDAH_ISOLATION=chroot mesos deploy blog")
+
+    def assert_built_project(self):
+        eventually(lambda: self.assertEqual(
+            self.hosts[0].mesos("exec blog/web /busybox cat /release").strip(),
+            "built"))
 
     def lose_all_hosts(self):
         password = (self.hosts[0].root / "root/backup-password").read_text()
@@ -136,6 +164,7 @@ class DisasterTest(unittest.TestCase):
         self.shell(next(block.script for block in tutorial.blocks()
                         if "database" in block.heading))
         self.shell("mesos user add ada")
+        self.build_a_project()
         self.sql("create table orders as select generate_series(1, 1000)")
         schedule, = commands_under("# Backups")
         self.assertNotIn("line break", self.shell(schedule))
@@ -154,6 +183,7 @@ class DisasterTest(unittest.TestCase):
                             r"is on 10\.|gone by operator|NoCorresponding")
         self.shell(restore_volumes)
         self.assert_rows(1361)
+        self.assert_built_project()
         self.assertIn("ada", self.shell("mesos user list"))
         self.assertEqual(self.shell(AUTHORITY), authority)
         self.assertIn("at 03:00 UTC", self.shell("mesos volume backups"))
@@ -161,8 +191,12 @@ class DisasterTest(unittest.TestCase):
         self.take_the_next_backup_of_the_cluster()
         eventually(lambda: self.assertRegex(self.shell("mesos status"),
                                             "backups +healthy"), 60)
-        self.undo_a_mistake()
+        # A monitor that was written for 3.2 must see no failure in this.
+        self.assertRegex(self.shell("mesos backup --unschedule; mesos status"),
+                         "backups +partial .*none of the cluster itself")
+        undo = self.undo_a_mistake()
         self.fill_the_primarys_disk()
+        self.undo_that_restore(undo)
 
 
 if __name__ == "__main__":

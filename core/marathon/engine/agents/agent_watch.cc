@@ -142,6 +142,12 @@ void AgentWatch::OnList(const wire::AgentList& list) {
   EndRefresh();
 }
 
+void AgentWatch::OnHolders(const volumes::Report& report) {
+  table_.holders_.emplace();
+  for (const volumes::Report::Agent& agent : report.agents())
+    table_.holders_->insert(agent.id());
+}
+
 void AgentWatch::OnSuspects(const std::string& ids) {
   std::set<std::string> suspects = absl::StrSplit(ids, ' ', absl::SkipEmpty());
   if (suspects == table_.suspects_) return;

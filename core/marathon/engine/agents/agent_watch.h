@@ -12,6 +12,7 @@
 #include "core/api/scheduler.pb.h"
 #include "core/marathon/engine/call_queue.h"
 #include "core/marathon/engine/context.h"
+#include "core/volume_protocol/messages.pb.h"
 #include "core/wire/agent_list.pb.h"
 
 namespace quorate::marathon {
@@ -51,6 +52,8 @@ class AgentWatch {
   void OnList(const wire::AgentList& list);
   // See core/wire/suspected_agents.h.
   void OnSuspects(const std::string& ids);
+  // `report` names the agents that may hold data, also the unreachable ones.
+  void OnHolders(const volumes::Report& report);
 
  private:
   void Ask();

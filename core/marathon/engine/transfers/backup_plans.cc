@@ -1,6 +1,7 @@
 #include "core/marathon/engine/transfers/backup_plans.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <functional>
 
@@ -20,6 +21,8 @@ constexpr absl::string_view kBackupScopeKey = "backup-scope:";
 // Each attempt may stop the app, so a period has few of them.
 constexpr int kBackupAttemptsPerPeriod = 4;
 constexpr int64_t kSecondsPerDay = 24 * 3600;
+constexpr int64_t kMaxClockStepSeconds = 60;
+constexpr int64_t kMaxLatenessSeconds = 600;
 
 absl::Status LoadBackupPlans(const store::State& stored,
                              absl::string_view prefix,
@@ -147,6 +150,24 @@ bool BackupPlans::IsOverdue(const std::string& key,
   return every > 0 && !series.deleted && AgeOf(key, series) > every + every / 2;
 }
 
+int64_t BackupPlans::ClockOffset() const {
+  return context_.WallSeconds() -
+         (context_.Now() - io::Instant()) / std::chrono::seconds(1);
+}
+
+// The jump to the clock of a new leader shows only in the gap that it leaves.
+bool BackupPlans::IsUntimely(const records::Transfer& backup) const {
+  const std::string& series = BackupSeriesOf(backup);
+  const SeriesHistory& history = HistoryOf(PlanOf(backup), series);
+  if (!backup.scheduled() || !history.has_last_success()) return false;
+  const int64_t every = backup.settings().every_seconds();
+  const int64_t gap = context_.WallSeconds() - history.last_success();
+  const int64_t offset =
+      offsets_.contains(series) ? offsets_.at(series) : first_offset_;
+  return std::abs(ClockOffset() - offset) > kMaxClockStepSeconds || gap < 0 ||
+         gap > every + std::max(every / 2, kMaxLatenessSeconds);
+}
+
 std::string BackupPlans::Metrics() const {
   std::map<std::string, int64_t> ages;
   for (const auto& [key, plan] : plans_) {
@@ -240,9 +261,12 @@ void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   if (succeeded) {
     if (history.backups().empty()) history.set_origin(backup.origin());
     *history.mutable_backups() = backup.kept_backups();
-    history.set_checks(backup.check_number() + 1);
+    // The damaged part is checked again until it is repaired.
+    history.set_checks(backup.check_number() + (backup.found_damage() ? 0 : 1));
+    if (backup.found_damage()) history.set_last_error(kDamageBesideBackup);
   }
   if (succeeded && !backup.doubtful()) {
+    offsets_[history.id()] = ClockOffset();
     NoteGoodBackup(backup, history);
   } else {
     history.set_last_failure(backup.finished_at());

@@ -68,6 +68,9 @@ class BackupPlans {
   // one lies that far in the future.
   bool IsOverdue(const std::string& key, const VolumeSeries& series) const;
 
+  // True if the clock has jumped since the last good backup, or may have.
+  bool IsUntimely(const records::Transfer& backup) const;
+
   // The families marathon_volume_backup_*, in Prometheus' format.
   std::string Metrics() const;
 
@@ -88,6 +91,8 @@ class BackupPlans {
 
  private:
   int64_t AgeOf(const std::string& key, const VolumeSeries& series) const;
+  // The wall clock less the monotonic one, in seconds.
+  int64_t ClockOffset() const;
   void Remember(const records::Transfer& backup);
   void NoteGoodBackup(const records::Transfer& backup,
                       records::BackupPlan::Series& history) const;
@@ -96,6 +101,9 @@ class BackupPlans {
   const TransferContext& context_;
   Plans plans_;
   Plans scopes_;
+  // The ClockOffset at this leader's start, and at its last backup of a series.
+  const int64_t first_offset_ = ClockOffset();
+  std::map<std::string, int64_t> offsets_;
   // Inherit has nothing to do while the catalog's version and the numbers of
   // volumes and reservations are these.
   std::optional<std::tuple<Version, size_t, size_t>> inherited_for_;

@@ -55,7 +55,11 @@ std::string WithPipefail(const std::string& command) {
       "if (set -o pipefail) 2>/dev/null; then set -o pipefail; "
       "elif command -v bash >/dev/null; then "
       "exec bash --posix -o pipefail -O xpg_echo -c '",
-      absl::StrReplaceAll(command, {{"'", R"('\'')"}}), "'; fi\n", command);
+      absl::StrReplaceAll(command, {{"'", R"('\'')"}}),
+      "'; else echo 'sh lacks pipefail and there is no bash, so only the last "
+      "command of a pipeline can fail the backup; dump into a file first'; "
+      "fi\n",
+      command);
 }
 
 // Such a user may write to a mapped page, which the task cannot notice. One
@@ -79,10 +83,17 @@ std::string TagsOfBackup(const records::Transfer& record, bool unchanged) {
   if (record.settings().live()) tags += ",live";
   if (record.single()) tags += ",extra";
   if (record.doubtful()) tags += ",doubtful";
+  if (record.untimely()) tags += ",untimely";
   if (!record.origin().empty()) tags += ",origin=" + record.origin();
   if (record.order() > record.started_at())
     absl::StrAppend(&tags, ",order=", record.order());
   return tags;
+}
+
+// Whether a backup without a snapshot leaves its users running.
+bool ReadsFilesInUse(const records::BackupSettings& settings) {
+  return settings.live() || (!settings.before().empty() && !settings.stop() &&
+                             !settings.never_torn());
 }
 
 }  // namespace
@@ -110,9 +121,8 @@ Transfer::Steps Transfer::BackupSteps() const {
 
 Transfer::Steps Transfer::StepsWithoutSnapshot() const {
   using T = Transfer;
-  const records::BackupSettings& settings = record_.settings();
   const Step await_replica = {"waiting for its replica", &T::AwaitReplica};
-  if (settings.live() || (!settings.before().empty() && !settings.stop()))
+  if (ReadsFilesInUse(record_.settings()))
     return {await_replica, {"backing up", &T::Upload, "upload_live"}};
   Steps steps = {{"backing up", &T::ReadSource, "warm_up"},
                  await_replica,
@@ -129,7 +139,12 @@ Transfer::Steps Transfer::StepsWithoutSnapshot() const {
 // This does not look for the repository first, because restic 0.18 would wait a
 // quarter of an hour for a missing bucket.
 Transfer::Done Transfer::CreateRepository() {
-  Done done = RunTask(source_);
+  const std::string& location = record_.settings().repository();
+  const bool may_be_unmounted =
+      record_.needs_neighbor() &&
+      (location.starts_with("/") || location.starts_with("local:"));
+  Done done = RunTask(source_,
+                      {{"VOLUME_NEEDS_NEIGHBOR", may_be_unmounted ? "1" : ""}});
   if (absl::IsAlreadyExists(done.status())) return true;
   return done;
 }
@@ -324,8 +339,8 @@ Transfer::Done Transfer::DoWithoutSnapshot(const absl::Status& cause) {
   }
   ReleaseSnapshot();
   record_.add_warnings(absl::StrCat(
-      record_.settings().before().empty() ? "its users were stopped"
-                                          : "its files were read while in use",
+      ReadsFilesInUse(record_.settings()) ? "its files were read while in use"
+                                          : "its users were stopped",
       " instead of a pause, because ", cause.message()));
   return Then(StepsWithoutSnapshot());
 }
@@ -373,6 +388,7 @@ Transfer::Done Transfer::Seal() {
       {{"VOLUME_CHECK", CheckedPart(record_.check_number(), volume_bytes_)},
        {"VOLUME_TAGS", TagsOfBackup(record_, unchanged_)}});
   if (!done.ok() || !*done) return done;
+  record_.set_found_damage(task_->Said("check") == "failed");
   const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
   RETURN_IF_ERROR(found.status());
   const auto made = found->Find(BackupIdOf(record_), BackupSeriesOf(record_));
@@ -386,9 +402,14 @@ Transfer::Done Transfer::Seal() {
     record_.set_order(last + 1);
     return Then({steps_[step_]});
   }
-  auto [kept, forgotten] = found->Retain(*made, record_.settings().keep());
+  auto [kept, forgotten] = found->Retain(
+      *made, record_.found_damage() ? 0 : record_.settings().keep());
   record_.mutable_kept_backups()->Assign(
       kept.end() - std::min(std::ssize(kept), kMaxListedBackups), kept.end());
+  if (record_.found_damage()) {
+    record_.add_warnings(kDamageBesideBackup);
+    return true;
+  }
   forgotten_ = std::move(forgotten);
   forgotten_.resize(std::min(forgotten_.size(), kMaxForgottenAtOnce));
   return forgotten_.empty() ||

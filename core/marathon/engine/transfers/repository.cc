@@ -88,6 +88,7 @@ absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
     backup.origin = tags["origin"];
     backup.extra = tags.contains("extra");
     backup.doubtful = tags.contains("doubtful");
+    backup.untimely = tags.contains("untimely");
     if (size_t size = 0; absl::SimpleAtoi(tags["volumes"], &size))
       sizes[backup.id] = size;
   }
@@ -154,8 +155,11 @@ Repository::Selection Repository::Retain(const StoredBackup& made,
     if (each->series != made.series || each->id == made.id) continue;
     const bool is_alike = each->extra == made.extra &&
                           each->doubtful == made.doubtful &&
-                          (made.doubtful || each->origin == made.origin);
-    if (!is_alike || keep == 0 || ++alike <= keep) kept.push_back(each->id);
+                          (made.doubtful || each->origin == made.origin) &&
+                          (each->untimely || !made.untimely) &&
+                          (each->torn || !made.torn || made.live);
+    if (!is_alike || keep == 0 || alike < keep) kept.push_back(each->id);
+    alike += is_alike && each->untimely == made.untimely;
   }
   std::ranges::reverse(kept);
   std::map<std::string, std::string> rest = series_of_;

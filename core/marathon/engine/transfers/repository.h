@@ -25,6 +25,10 @@ inline constexpr char kLockHostPrefix[] = "volume-task-";
 // A running restic renews its lock every five minutes.
 inline constexpr int64_t kAbandonedLockSeconds = 600;
 
+inline constexpr char kDamageBesideBackup[] =
+    "the new backup is whole, but earlier ones may be damaged, so none is "
+    "removed; if this recurs, schedule the backups with another --repository";
+
 struct StoredBackup {
   std::string id;
   std::string series;
@@ -39,6 +43,7 @@ struct StoredBackup {
   std::string origin;
   bool extra = false;     // It was made by hand, beside a schedule.
   bool doubtful = false;  // Its replica was not healthy.
+  bool untimely = false;  // A wrong clock may have made it due.
 };
 
 struct RepositoryLock {
@@ -66,7 +71,8 @@ class Repository {
   // Keeps `made`, even if a clock was wrong, and the latest others of its kind
   // up to a total of `keep`. 0 keeps all that are complete. A backup never
   // displaces one that differs in `series`, `extra` or `doubtful`, nor a good
-  // one of another `origin`.
+  // one of another `origin`. One that is untimely, or torn against the user's
+  // wish, displaces only its like. Untimely ones do not count among the others.
   Selection Retain(const StoredBackup& made, int keep) const;
 
   bool is_locked() const { return !locks_.empty(); }

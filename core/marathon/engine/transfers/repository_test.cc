@@ -72,6 +72,32 @@ TEST(Repository, ABackupDisplacesOnlyItsOwnKind) {
   }
 }
 
+TEST(Repository, AnUntimelyBackupTakesNoGoodOnesPlace) {
+  const std::string earlier =
+      "snapshot a paused series=/s,backup=1,complete\n"
+      "snapshot b paused series=/s,backup=2,complete,untimely\n"
+      "snapshot c paused series=/s,backup=3,complete,untimely\n";
+  const auto forgotten = [&](const char* tags, int keep) {
+    const Repository all = Listing(absl::StrCat(
+        earlier, "snapshot d paused series=/s,backup=4,", tags, "\n"));
+    return all.Retain(*all.Find("4", "/s"), keep).forgotten_snapshots;
+  };
+  EXPECT_EQ(forgotten("complete,untimely", 2), Ids{"b"});
+  EXPECT_EQ(forgotten("complete", 2), Ids{});
+  EXPECT_EQ(forgotten("complete", 1), (Ids{"a", "b", "c"}));
+}
+
+TEST(Repository, ATornBackupDisplacesAWholeOneOnlyOnRequest) {
+  const Repository all = Listing(
+      "snapshot a paused series=/s,backup=1,complete\n"
+      "snapshot b live series=/s,backup=2,complete\n"
+      "snapshot c live series=/s,backup=3,complete\n");
+  StoredBackup made = all.Find("3", "/s").value();
+  EXPECT_EQ(all.Retain(made, 1).forgotten_snapshots, Ids{"b"});
+  made.live = true;
+  EXPECT_EQ(all.Retain(made, 1).forgotten_snapshots, (Ids{"a", "b"}));
+}
+
 TEST(Repository, TheLatestIsDoubtfulOnlyIfAllAre) {
   const Repository all = Listing(
       "snapshot a paused series=/s,backup=1,complete\n"

@@ -130,7 +130,8 @@ Transfer::Done Transfer::FindBackup() {
     }
     record_.add_warnings(torn);
   }
-  if (record_.has_plan()) RETURN_IF_ERROR(SelectReplica());
+  if (record_.has_plan() || ReplacesReplicas(record_))
+    RETURN_IF_ERROR(SelectReplica());
   if (IsNamedSeries(record_.series())) RETURN_IF_ERROR(SelectVolumes());
   if (!record_.has_new_name()) return true;
   if (IsNamedSeries(record_.series())) {

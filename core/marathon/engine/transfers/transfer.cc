@@ -526,7 +526,7 @@ Transfer::Done Transfer::Switch() {
   const bool drops_writes =
       record_.has_undoes() && record_.kind() == record_.REVERT;
   record_.set_kept_for_good(FormerHostIsOff() || drops_writes);
-  EmptyOtherReplicas();
+  EmptyOtherReplicas(drops_writes);
   volume_->Switch(record_.target(), record_.kept_for_good());
   if (record_.kind() == record_.IMPORT && !holds_) {
     record_.clear_source();  // The volume had no earlier data.

@@ -147,7 +147,7 @@ class Transfer {
   void PollOtherHosts();
   Done CheckOtherHosts() const;
   bool StopOtherReplicas();
-  void EmptyOtherReplicas();
+  void EmptyOtherReplicas(bool drops_writes);
   Done AwaitOtherReplicas();
 
   bool MayHostTarget(const Agent& agent) const;

@@ -255,9 +255,12 @@ void Transfers::Begin(records::Transfer& record) {
   // A known repository that is missing, as on a share that is not mounted, is
   // an error.
   if (record.kind() == record.BACKUP) {
+    const bool is_known = record.settings().repository() == known.repository();
     record.set_creates_repository(
-        record.settings().repository() != known.repository() ||
-        (plan.has_scope() && !history.has_last_success()));
+        !is_known || (plan.has_scope() && !history.has_last_success()));
+    record.set_needs_neighbor(is_known &&
+                              (record.scheduled() || record.single()));
+    record.set_untimely(plans_.IsUntimely(record));
     plans_.ChooseOrigin(record);
     // An earlier attempt may have completed a backup.
     if (record.restarts() > 0) {

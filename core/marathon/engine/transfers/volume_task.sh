@@ -16,6 +16,7 @@
 #   unreadable PATH
 #   files unchanged
 #   disk shared             the repository is on the disk of a volume
+#   check failed            but the new backup is whole
 #
 # A failure is one of these:
 #
@@ -58,6 +59,17 @@ need() {
     hash "$package" || fail "$package is not installed; run 'apt install $*'"
   done
 }
+
+# Runs a command for each volume, with its index in `i`.
+each_volume() {
+  local i directory copy
+  for i in "${!directories[@]}"; do
+    directory=${directories[i]} copy=${copies[i]-}
+    "$@"
+  done
+}
+
+is_full() { [[ $1 == *'No space left'* || $1 == *'quota exceeded'* ]]; }
 
 free_bytes() { df --output=avail -B1 "$1" | tail -n 1; }
 
@@ -183,12 +195,12 @@ report_rsync() {
   done
 }
 
-# Makes the directory with the index $2 equal to its source.
+# Makes the directory equal to its source.
 copy_pass() {
-  local pass=$1 i=$2 errors status=0 total=0 deadline=$((SECONDS + 20))
+  local pass=$1 errors status=0 total=0 deadline=$((SECONDS + 20))
   export RSYNC_CONNECT_PROG="exec $SELF connect"
   until errors=$(rsync -rI "source::$pass$i/" survey/ 2>&1); do
-    [[ $errors != *'No space left'* ]] || exit "$FULL_DISK"
+    ! is_full "$errors" || exit "$FULL_DISK"
     # The server may not listen yet. A survey that has run cannot be repeated.
     [[ $errors == *'Connection refused'* && $SECONDS -lt $deadline ]] ||
       fail "cannot read from the source at $VOLUME_SOURCE: $errors"
@@ -196,10 +208,10 @@ copy_pass() {
   done
   if [[ $pass == live && ! -e started$i ]]; then
     total=$(<survey/bytes)
-    require_space "${directories[i]}" "$total"
+    require_space "$directory" "$total"
     touch "started$i"
   fi
-  cd "${directories[i]}"
+  cd "$directory"
   # Only paths that find has seen here are removed, so none leads through a link.
   find . -type f -printf '%P\0' | sorted |
     comm -z -12 - "$VOLUME_WORK/survey/changed" | xargs -0 -r rm -f --
@@ -210,46 +222,41 @@ copy_pass() {
       report_rsync "$total"
   } 2>&1) || status=$?
   cd "$VOLUME_WORK"
-  [[ $errors != *'No space left'* && $errors != *'quota exceeded'* ]] ||
-    exit "$FULL_DISK"
+  ! is_full "$errors" || exit "$FULL_DISK"
   # 23 and 24 are for files that have shrunk or vanished while the app runs.
   [[ $status == 0 || $pass$status == live2[34] ]] || fail "rsync failed: $errors"
-  sync -f "${directories[i]}"
+  sync -f "$directory"
 }
 
 # Repeats the copy for as long as that shortens the last one.
 action_copy() {
   need rsync stunnel4
-  local i n start took before=$((1 << 40))
+  local n start took before=$((1 << 40))
   for ((n = 0; n < MAX_LIVE_PASSES; n++)); do
     start=$SECONDS
-    for i in "${!directories[@]}"; do copy_pass live "$i"; done
+    each_volume copy_pass live
     took=$((SECONDS - start))
     ((took > 2 && took * 2 < before)) || break
     before=$took
   done
 }
 
-action_finish() {
-  local i
-  for i in "${!directories[@]}"; do
-    copy_pass final "$i"
-    # rsync turns all zeros into holes.
-    sparse_files "${directories[i]}" | comm -z -23 - survey/sparse |
-      reallocate "${directories[i]}" --keep-size
-    [[ $(fingerprint "${directories[i]}") == "$(<survey/fingerprint)" ]] ||
-      fail "the copy differs from its source; stop whatever else writes to it"
-  done
+finish() {
+  copy_pass final
+  # rsync turns all zeros into holes.
+  sparse_files "$directory" | comm -z -23 - survey/sparse |
+    reallocate "$directory" --keep-size
+  [[ $(fingerprint "$directory") == "$(<survey/fingerprint)" ]] ||
+    fail "the copy differs from its source; stop whatever else writes to it"
 }
+action_finish() { each_volume finish; }
 
-action_clone() {
-  local i
-  for i in "${!directories[@]}"; do
-    require_space "${directories[i]}" "$(bytes_in "${copies[i]}")"
-    cp -a --reflink=auto "${copies[i]}/." "${directories[i]}"
-    sync -f "${directories[i]}"
-  done
+clone() {
+  require_space "$directory" "$(bytes_in "$copy")"
+  cp -a --reflink=auto "$copy/." "$directory"
+  sync -f "$directory"
 }
+action_clone() { each_volume clone; }
 
 # Snapshots. The directory of each has the copy in "data", and in "copied" the
 # entries that the copy was made from.
@@ -275,8 +282,7 @@ update_copy() {
 }
 
 fail_if_full() {
-  [[ $1 != *'No space left'* && $1 != *'quota exceeded'* ]] ||
-    fail_as exceeded "the disk has no room for a local copy"
+  ! is_full "$1" || fail_as exceeded "the disk has no room for a local copy"
 }
 
 # A file that has just changed could change again within the same tick of the
@@ -284,17 +290,12 @@ fail_if_full() {
 # changes its file's time too, except on tmpfs. Files may vanish, so errors count
 # only later.
 copy_beside_app() {
-  local i errors
-  for i in "${!directories[@]}"; do
-    confine ro "${directories[i]}"
-    confine rw "${copies[i]}"
-    [[ $(stat -fc %T "${directories[i]}") != tmpfs ]] || continue
-    entries "${directories[i]}" ! -newerct '2 seconds ago' \
-      >"${copies[i]}/wanted" || true
-    settle "${directories[i]}"
-    errors=$(update_copy "${directories[i]}" "${copies[i]}" 2>&1 || true)
-    fail_if_full "$errors"
-  done
+  confine ro "$directory"
+  confine rw "$copy"
+  [[ $(stat -fc %T "$directory") != tmpfs ]] || return 0
+  entries "$directory" ! -newerct '2 seconds ago' >"$copy/wanted" || true
+  settle "$directory"
+  fail_if_full "$(update_copy "$directory" "$copy" 2>&1 || true)"
 }
 
 has_reflinks() {
@@ -303,12 +304,9 @@ has_reflinks() {
 }
 
 # Nothing of a snapshot is synced, and a restarted agent deletes it.
-require_snapshots() {
-  local copy
-  for copy in "${copies[@]}"; do
-    [[ -e $copy/boot && $(<"$copy/boot") == "$(<"$BOOT_ID")" ]] ||
-      fail "the agent has restarted, and the local copy is gone"
-  done
+require_snapshot() {
+  [[ -e $copy/boot && $(<"$copy/boot") == "$(<"$BOOT_ID")" ]] ||
+    fail "the agent has restarted, and the local copy is gone"
 }
 
 action_copy_ahead() {
@@ -336,7 +334,7 @@ action_copy_ahead() {
     ((free >= needed[$disk])) || fail_as exceeded "the disk has no room for a \
 local copy: it has $((free >> 20)) MiB free, and needs $((needed[$disk] >> 20))"
   done
-  copy_beside_app
+  each_volume copy_beside_app
 }
 
 # Takes the values for cgroup v2 and v1. A user may end at any time.
@@ -386,37 +384,33 @@ odd_links() { env -C "$1" find . -ignore_readdir_race -lname '*[! -~]*' -print0;
 # Restores what cp cannot, verifies, and notes what restic 0.14 would lose.
 complete_snapshot() {
   local entry path identity='' first=''
-  sed -zE '/^(-|1,)/d' "$2/copied" | while IFS= read -r -d '' entry; do
-    path=$2/data/${entry#* * }
+  sed -zE '/^(-|1,)/d' "$copy/copied" | while IFS= read -r -d '' entry; do
+    path=$copy/data/${entry#* * }
     [[ ${entry%% *} == "$identity" ]] || identity=${entry%% *} first=$path
     [[ -L $path || $path -ef $first ]] || ln -fT "$first" "$path"
   done
-  tar -x "${EXACT_TAR[@]}" -C "$2/data" -f "$2/directories.tar"
-  cmp -s <(cut -z -d ' ' -f 2- "$2/copied" | sorted) \
-    <(entries "$2/data" | cut -z -d ' ' -f 2- | sorted) ||
+  tar -x "${EXACT_TAR[@]}" -C "$copy/data" -f "$copy/directories.tar"
+  cmp -s <(cut -z -d ' ' -f 2- "$copy/copied" | sorted) \
+    <(entries "$copy/data" | cut -z -d ' ' -f 2- | sorted) ||
     fail "the local copy differs from the volume; check the disk"
-  sparse_files "$1" >"$2/sparse"
-  odd_links "$2/data" | archive "$2/data" >"$2/links.tar"
+  sparse_files "$directory" >"$copy/sparse"
+  odd_links "$copy/data" | archive "$copy/data" >"$copy/links.tar"
 }
 
 # A pause copies without a sync, so its files may have changed unnoticed since.
 forget_earlier_pause() {
-  local i copy
-  for i in "${!copies[@]}"; do
-    copy=${copies[i]}
-    [[ -e $copy/paused ]] || continue
-    confine rw "$copy"
-    sed -z '/^-/d' "$copy/new" | comm -z -23 "$copy/copied" - >"$copy/wanted"
-    update_copy "${directories[i]}" "$copy"
-  done
+  [[ -e $copy/paused ]] || return 0
+  confine rw "$copy"
+  sed -z '/^-/d' "$copy/new" | comm -z -23 "$copy/copied" - >"$copy/wanted"
+  update_copy "$directory" "$copy"
 }
 
 # The agent thaws the users if this task is killed or hangs.
 action_snapshot() {
-  local i began status=0
-  require_snapshots
-  forget_earlier_pause
-  copy_beside_app
+  local began status=0
+  each_volume require_snapshot
+  each_volume forget_earlier_pause
+  each_volume copy_beside_app
   trap 'set_freezers 0 THAWED' EXIT
   began=${EPOCHREALTIME/./}
   set_freezers 1 FROZEN
@@ -430,9 +424,7 @@ action_snapshot() {
 --max_pause, which is $VOLUME_MAX_PAUSE s"
   fail_if_full "$(<errors)"
   ((status == 0)) || fail "the last changes were not copied: $(<errors)"
-  for i in "${!directories[@]}"; do
-    complete_snapshot "${directories[i]}" "${copies[i]}"
-  done
+  each_volume complete_snapshot
 }
 
 # Repositories. See repository.h.
@@ -441,10 +433,24 @@ action_snapshot() {
 # set from that file must be the same password.
 [[ -z ${VOLUME_PASSWORD-} ]] || export RESTIC_PASSWORD=${VOLUME_PASSWORD%$'\n'}
 
+# restic 0.18 would repeat a refused request for 15 minutes. This copies its
+# errors up to the second refusal, so that the third ends it with SIGPIPE. The
+# texts are those of IsResticRefused.
+copy_until_refused() {
+  local line count=0 texts='400 Bad Request|401 Unauthorized|403 Forbidden'
+  texts+='|Access Denied|signature we calculated|Key Id you provided'
+  texts+='|provided token|Bucket name|x509: '
+  while IFS= read -r line || [[ -n $line ]]; do
+    printf '%s\n' "$line"
+    [[ ! $line =~ retrying\ after.*($texts) ]] || ((++count < 2)) || break
+  done
+}
+
 # Leaves restic's complaints in `errors`.
 try_restic() {
   need restic jq
-  { errors=$(trap - ERR && restic --no-cache "$@" 2>&1 >&8); } 8>&1
+  { errors=$(trap - ERR &&
+    restic --no-cache "$@" 2>&1 >&8 | copy_until_refused); } 8>&1
 }
 
 run_restic() { try_restic "$@" || fail_as restic "$? $errors"; }
@@ -481,7 +487,14 @@ action_open() {
   say listed
 }
 
-action_init() { run_restic init >/dev/null; }
+action_init() {
+  local path=${RESTIC_REPOSITORY#local:}
+  [[ -z ${VOLUME_NEEDS_NEIGHBOR-} ]] || ls "${path%/*}"/*/config &>/dev/null ||
+    fail "${path%/*} has no other repository; mount the share, or if it is new \
+on this host, repeat 'mesos volume backup' with --every"
+  run_restic init >/dev/null
+}
+
 action_unlock() { run_restic unlock --remove-all >/dev/null; }
 
 # Names the files in restic's errors that exist, and still cannot be read.
@@ -502,14 +515,14 @@ report_unreadable() {
     done
 }
 
-# Uploads the directory $3 as the volume with the index $2. The remaining
-# arguments are for restic. restic trusts the times of files only within one host
-# name, so $1 keeps a stopped volume from being compared with a live one.
+# Uploads the directory $2 as the volume. The remaining arguments are for restic,
+# which trusts the times of files only within one host name. So $1 keeps a
+# stopped volume from being compared with a live one.
 upload() {
   local status=0 tags="series=$VOLUME_SERIES,backup=$VOLUME_BACKUP"
-  cd "${3%/*}/"
-  RESTIC_PROGRESS_FPS=1 try_restic backup --json "--host=$1" "${@:4}" \
-    "--tag=$tags,volume=${names[$2]},volumes=${#names[@]}" "./${3##*/}" \
+  cd "${2%/*}/"
+  RESTIC_PROGRESS_FPS=1 try_restic backup --json "--host=$1" "${@:3}" \
+    "--tag=$tags,volume=${names[i]},volumes=${#names[@]}" "./${2##*/}" \
     > >(jq -rR --unbuffered 'fromjson? | select(.bytes_done) |
       "progress \(.bytes_done) \(.total_bytes // 0)"') || status=$?
   case $1,$status in
@@ -520,19 +533,19 @@ upload() {
   cd "$VOLUME_WORK"
 }
 
-# Uploads the volume with the index $2 itself, with its odd links and a list of
-# its sparse files. restic compares only backups of the same paths, so these are
-# the same in every task. restic reports what find and tar cannot read.
+# Uploads the volume itself, with its odd links and a list of its sparse files.
+# restic compares only backups of the same paths, so these are the same in every
+# task. restic reports what find and tar cannot read.
 upload_in_place() {
   local noted=()
-  odd_links "${directories[$2]}" >links || true
+  odd_links "$directory" >links || true
   if [[ -s links ]]; then
-    archive "${directories[$2]}" --ignore-failed-read <links >links.tar
+    archive "$directory" --ignore-failed-read <links >links.tar
     noted=("/$WORK_BY_DESCRIPTOR/links.tar")
   fi
-  sparse_files "${directories[$2]}" >sparse
+  sparse_files "$directory" >sparse
   [[ ! -s sparse ]] || noted+=("/$WORK_BY_DESCRIPTOR/sparse")
-  upload "$1" "$2" "${directories[$2]}" "${noted[@]}" 7<"$VOLUME_WORK"
+  upload "$1" "$directory" "${noted[@]}" 7<"$VOLUME_WORK"
 }
 
 report_upload() {
@@ -554,52 +567,61 @@ confine_volumes() {
   for directory in "${directories[@]}"; do confine ro "$directory"; done
 }
 
+warm_up() {
+  local parent
+  mapfile -t parent < <(jq -r --arg tag "volume=${names[i]}" \
+    'map(select(any(.tags[]; . == $tag)))[-1:][] | "--parent=" + .id' listing)
+  settle "$directory"
+  upload warm-up "$directory" "${parent[@]}"
+}
+
 action_warm_up() {
-  local i parent
   confine_volumes
   run_restic snapshots --no-lock --json "--tag=series=$VOLUME_SERIES" >listing
-  for i in "${!directories[@]}"; do
-    mapfile -t parent < <(jq -r --arg tag "volume=${names[i]}" \
-      'map(select(any(.tags[]; . == $tag)))[-1:][] | "--parent=" + .id' listing)
-    settle "${directories[i]}"
-    upload warm-up "$i" "${directories[i]}" "${parent[@]}"
-  done
+  each_volume warm_up
 }
 
 action_upload_live() {
-  local i
   confine_volumes
   sleep 0.02
   touch began
   sleep 0.02
   settle "${directories[@]}"
-  for i in "${!directories[@]}"; do upload_in_place live "$i"; done
+  each_volume upload_in_place live
   [[ -n $(find "${directories[@]}" -cnewer began -print -quit 2>&1 || true) ]] ||
     say files unchanged
   report_upload
 }
 
 action_upload() {
-  local i
-  for i in "${!directories[@]}"; do upload_in_place stopped "$i"; done
+  each_volume upload_in_place stopped
   report_upload
 }
 
+upload_copy() { upload paused "$copy/data" --force ./sparse ./links.tar; }
 action_upload_snapshot() {
-  local i
-  require_snapshots
-  for i in "${!copies[@]}"; do
-    upload paused "$i" "${copies[i]}/data" --force ./sparse ./links.tar
-  done
-  require_snapshots
+  each_volume require_snapshot
+  each_volume upload_copy
+  each_volume require_snapshot
   report_upload
 }
 
+read_back() {
+  try_restic dump --no-lock --host=paused --host=stopped --host=live \
+    "--tag=backup=$VOLUME_BACKUP,volume=${names[i]}" latest / >/dev/null ||
+    fail_as restic "$complaint"
+}
+
+# Damage that only earlier backups share does not fail this one.
 action_seal() {
-  run_restic check --no-lock "--read-data-subset=$VOLUME_CHECK" >/dev/null
+  local complaint=''
+  try_restic check --no-lock "--read-data-subset=$VOLUME_CHECK" >/dev/null ||
+    complaint="$? $errors"
+  [[ -z $complaint ]] || each_volume read_back
   run_restic tag "--add=$VOLUME_TAGS" "--tag=backup=$VOLUME_BACKUP" \
     --host=paused --host=stopped --host=live >/dev/null
   action_list
+  [[ -z $complaint ]] || say check failed
 }
 
 action_forget() { run_restic forget --prune "${snapshots[@]}" >/dev/null; }
@@ -623,19 +645,21 @@ restore_links() {
   rm -r "$exact" "$2"
 }
 
-# A snapshot holds one directory, whose content becomes that of $2, and perhaps
-# the notes of complete_snapshot or upload_in_place.
+# A snapshot holds one directory, whose content becomes that of the volume, and
+# perhaps the notes of complete_snapshot or upload_in_place.
 download() {
-  local total top reporter status=0 staging=$2/.restoring-$1
+  local total top reporter status=0 id=${snapshots[i]}
+  local staging=$directory/.restoring-$id
   local notes=$staging/$WORK_BY_DESCRIPTOR
-  run_restic stats --no-lock --json "$1" >size
+  need rsync
+  run_restic stats --no-lock --json "$id" >size
   total=$(jq .total_size size)
-  require_space "$2" "$total"
-  [[ ! -d $2/lost+found ]] || rmdir "$2/lost+found"
+  require_space "$directory" "$total"
+  [[ ! -d $directory/lost+found ]] || rmdir "$directory/lost+found"
   mkdir "$staging"
-  while sleep 1; do say "progress $(bytes_in "$2") $total"; done &
+  while sleep 1; do say "progress $(bytes_in "$directory") $total"; done &
   reporter=$!
-  try_restic restore --no-lock --verify "--target=$staging" "$1" >/dev/null ||
+  try_restic restore --no-lock --verify "--target=$staging" "$id" >/dev/null ||
     status=$?
   kill "$reporter"
   ((status == 0)) || fail_as restic "$status $errors"
@@ -651,20 +675,13 @@ download() {
     rm "$staging/sparse"
   fi
   [[ ! -f $staging/links.tar ]] || restore_links "$top" "$staging/links.tar"
-  find "$top" -mindepth 1 -maxdepth 1 -exec mv -t "$2" {} +
-  rsync -aAX --super --numeric-ids "$top/" "$2/"
+  find "$top" -mindepth 1 -maxdepth 1 -exec mv -t "$directory" {} +
+  rsync -aAX --super --numeric-ids "$top/" "$directory/"
   rmdir "$top" "$staging"
-  [[ -z ${VOLUME_MARK-} ]] || install -Tm 644 /dev/null "$2/$VOLUME_MARK"
-  sync -f "$2"
+  [[ -z ${VOLUME_MARK-} ]] || install -Tm 644 /dev/null "$directory/$VOLUME_MARK"
+  sync -f "$directory"
 }
-
-action_download() {
-  need rsync
-  local i
-  for i in "${!directories[@]}"; do
-    download "${snapshots[i]}" "${directories[i]}"
-  done
-}
+action_download() { each_volume download; }
 
 # The task's mounts and host name are its own. On a full disk it works in memory.
 set_up() {

@@ -169,7 +169,9 @@ bool NamedVolumes::IsKeptByDelete(const VolumeCopy& copy) const {
          copy.created && WasCurrent(copy) && !AwaitsImport(copy);
 }
 
-void NamedVolumes::Delete(const std::string& name) {
+void NamedVolumes::Delete(const std::string& name, bool has_later_writes) {
+  if (VolumeCopy* current = Current(name); current && current->created)
+    current->has_later_writes = has_later_writes;
   const io::WallTime now = context_.clock.WallNow();
   for (const VolumeCopy* each : context_.state.CopiesOf(name)) {
     VolumeCopy& copy = context_.state.volume_copies.at(each->id);

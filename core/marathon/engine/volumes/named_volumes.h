@@ -87,8 +87,9 @@ class NamedVolumes {
   // The files are deleted once no task uses them. An unknown id is ignored.
   void Destroy(const std::string& copy_id);
 
-  // Frees the name, and keeps the data for --volume_retention_seconds.
-  void Delete(const std::string& name);
+  // Frees the name, and keeps the data for --volume_retention_seconds, or for
+  // good if it `has_later_writes`.
+  void Delete(const std::string& name, bool has_later_writes = false);
   // Whether Delete keeps this copy. It destroys those without data.
   bool IsKeptByDelete(const VolumeCopy& copy) const;
   // The copies of deleted volumes of this name, the latest data first.

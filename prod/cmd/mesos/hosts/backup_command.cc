@@ -36,7 +36,8 @@ the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
   --force  replace FILE if it exists
   --repository=URL, --secret=NAME, --password_file=PATH,
   --secret_env=VARIABLE=SECRET
-           write to a restic repository, as 'mesos volume backup' does
+           write to a restic repository, as 'mesos volume backup' does;
+           such a backup also has the built images
   --every=TIME
            back up now, and repeat it, such as every 1d. A repository's schedule
            is stored in the cluster, and that of a DIRECTORY on this host
@@ -111,6 +112,9 @@ void WriteBackup(Session& session, BackedUpFrameworks with,
   const absl::Status written =
       session.environment().disk().WriteFileDurably(file, made.bytes);
   if (!written.ok()) session.Fail(written.message());
+  if (HasBuiltImages())
+    session.Note(
+        "warning: only a backup with --repository has the built images");
   session.Show(
       json::Value(json::Value::Object{{"file", json::Value(file)}}),
       {absl::StrCat("saved ", absl::StrJoin(made.part_names, ", "), " to ",

@@ -3,11 +3,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -17,14 +19,19 @@
 #include "absl/time/time.h"
 #include "core/auth/key_file.h"
 #include "core/backup/cluster_backup.h"
+#include "core/base/outside_call.h"
 #include "core/cli/commands/transfer_commands.h"
 #include "core/client/decode.h"
 #include "core/client/refusal.h"
 #include "core/json/writer.h"
 #include "core/problems/problems.pb.h"
 #include "core/registry/records.h"
+#include "core/wire/built_images.h"
 #include "prod/cmd/mesos/hosts/backup_command.h"
+#include "prod/cmd/mesos/hosts/client_removal.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/hosts/units.h"
+#include "prod/containers/tools/files.h"
 #include "prod/containers/tools/tool_runner.h"
 #include "prod/security/aes_gcm.h"
 
@@ -36,6 +43,19 @@ constexpr char kFileInSnapshot[] = "cluster.backup";
 constexpr int64_t kScheduleDay = 24 * 3600;
 // restic's list of more would be longer than a tool's output may be.
 constexpr int kMaxKeptInRepository = 500;
+constexpr int64_t kMaxSpareBackups = 20;
+constexpr int64_t kScheduleSlackSeconds = 1800;
+// The store of docker-registry, below a master's work directory.
+constexpr char kImageStore[] = "built_images/docker/registry/v2";
+// Each check reads this fraction of a repository that has images.
+constexpr int kChecksOfImages = 16;
+
+absl::Status CheckForRefusal(absl::string_view errors) {
+  if (!IsResticRefused(errors)) return absl::OkStatus();
+  errors = absl::StripAsciiWhitespace(errors);
+  return absl::PermissionDeniedError(
+      absl::StrCat("restic failed: ", errors.substr(errors.rfind('\n') + 1)));
+}
 
 struct RepositorySchedule {
   static constexpr char kSubject[] = "the cluster's schedule of backups";
@@ -151,14 +171,75 @@ std::string OpenStoredSecret(Session& session,
                "; see 'mesos keys'");
 }
 
+std::string LocalImageStore() {
+  const auto services = ServicesOf(hosts::Role::kMaster);
+  return absl::StrCat(
+      std::ranges::find(services, hosts::kMasterPort, &HostService::port)
+          ->state,
+      "/", kImageStore);
+}
+
+// A master that has just joined or returned is still copying the images.
+void RequireImagesInUse(Session& session) {
+  const json::Value list =
+      session.Check(session.Marathon({.target = "/v2/apps"}));
+  for (const json::Value& app : list["apps"].items()) {
+    const auto image = wire::BuiltImage::FromName(
+        app["container"]["docker"]["image"].AsString());
+    if (!image ||
+        PathExists(absl::StrCat(LocalImageStore(), "/repositories/",
+                                image->project, "/_manifests/tags/",
+                                absl::StripPrefix(image->digest, "sha256:"))))
+      continue;
+    const std::string id(app["id"].AsString());
+    const std::string route =
+        absl::StrCat("/v2/", image->project, "/manifests/", image->digest);
+    if (session.Master({.target = route}).ok()) {
+      session.Fail(absl::StrCat(
+          "this host has not copied the built image of ", id,
+          " yet; see 'mesos status', and try again in a few minutes"));
+    }
+    session.Note(absl::StrCat(
+        "warning: no master has the built image of ", id,
+        ", so the backup lacks it; deploy its project again from its sources"));
+  }
+}
+
+// Returns the paths to back up, relative to `directory`. The list of images is
+// copied first, so that it names none whose blobs restic has missed.
+std::vector<std::string> StageImages(Session& session,
+                                     const std::string& directory) {
+  RequireImagesInUse(session);
+  if (!HasBuiltImages()) return {};
+  const std::string staged = absl::StrCat(directory, "/", kImageStore);
+  RequireOk(session, MakePrivateDirectory(staged));
+  session.Check(
+      RunHostTool(session, {"rsync", "-r", "--exclude=_uploads",
+                            LocalImageStore() + "/repositories", staged}));
+  if (symlink((LocalImageStore() + "/blobs").c_str(),
+              (staged + "/blobs").c_str()) != 0)
+    RequireOk(session, ErrnoStatus(errno, staged));
+  return {absl::StrCat(kImageStore, "/repositories"),
+          absl::StrCat(kImageStore, "/blobs/sha256")};
+}
+
 class ClusterRepository {
  public:
+  // A backup displaces only its own kind.
+  enum class Kind {
+    kScheduled,
+    kExtra,  // It was made by hand.
+    // A wrong clock may have made it due, or the repository is damaged. It goes
+    // once it is older than the scheduled ones that are kept.
+    kSpare,
+  };
   struct Snapshot {
     std::string id;
     std::string time;
     // It grows with each backup, whatever the clocks say.
     int64_t order = 0;
-    bool is_extra = false;  // It was made by hand.
+    Kind kind = Kind::kScheduled;
+    bool has_images = false;
   };
 
   // No volume's repository begins with '_'.
@@ -174,8 +255,8 @@ class ClusterRepository {
     if (!absl::StrContains(result.errors, "already")) Require(result);
   }
 
-  std::string Run(std::vector<std::string> words, std::string input = "") {
-    return Require(Try(std::move(words), std::move(input)));
+  std::string Run(std::vector<std::string> words) {
+    return Require(Try(std::move(words)));
   }
 
   // Returns the latest one first.
@@ -189,7 +270,9 @@ class ClusterRepository {
                    std::string(each["time"].AsString().substr(0, 19))});
       for (const json::Value& tag : each["tags"].items()) {
         absl::string_view text = tag.AsString();
-        snapshot.is_extra |= text == "extra";
+        if (text == "extra") snapshot.kind = Kind::kExtra;
+        if (text == "spare") snapshot.kind = Kind::kSpare;
+        snapshot.has_images |= text == "images";
         if (int64_t order = 0; absl::ConsumePrefix(&text, "order=") &&
                                absl::SimpleAtoi(text, &order))
           snapshot.order = order;
@@ -199,29 +282,77 @@ class ClusterRepository {
     return found;
   }
 
-  // Older backups of the same kind are removed only after all data was read
-  // back. A `keep` of 0 removes none.
-  void Add(std::string bytes, bool is_extra, int64_t keep) {
+  // Older backups are removed only after `bytes` were read back, and none if
+  // `keep` is 0. A damaged repository gets the backup before the command fails.
+  void Add(const std::string& bytes, Kind kind, int64_t keep) {
     Run({"unlock"});
     const std::vector<Snapshot> earlier = List();
-    Run({"backup", "--quiet", "--stdin", "--host=cluster",
-         absl::StrCat("--stdin-filename=", kFileInSnapshot),
-         absl::StrCat("--tag=cluster,order=",
-                      earlier.empty() ? 1 : earlier.front().order + 1,
-                      is_extra ? ",extra" : "")},
-        std::move(bytes));
-    Run({"check", "--quiet", "--no-lock", "--read-data"});
-    std::vector<std::string> words = {"forget", "--quiet", "--prune"};
+    const ToolResult check = Check(earlier);
+    if (!check.status.ok()) kind = Kind::kSpare;
+    if (kind == Kind::kSpare) keep = std::min(keep, kMaxSpareBackups);
+    Upload(bytes, kind, earlier);
+    Run({"dump", "--no-lock", List().at(0).id,
+         absl::StrCat("/", kFileInSnapshot)});
+    std::vector<std::string> words;
     int64_t alike = 1;
     for (const Snapshot& each : earlier) {
-      if (keep > 0 && each.is_extra == is_extra && ++alike > keep)
+      const bool is_older_spare =
+          each.kind == Kind::kSpare && kind == Kind::kScheduled;
+      if (keep > 0 && alike >= keep && (each.kind == kind || is_older_spare))
         words.push_back(each.id);
+      alike += each.kind == kind;
     }
-    if (keep > 0 && alike > keep) Run(std::move(words));
+    if (!words.empty()) {
+      words.insert(words.begin(), {"forget", "--quiet"});
+      if (check.status.ok()) words.emplace_back("--prune");
+      Run(std::move(words));
+    }
+    if (check.status.ok()) return;
+    session_.Fail(absl::StrCat(
+        "the backup was written, but the repository has failed its check; if "
+        "this recurs, use another --repository: ",
+        check.status.message()));
   }
 
  private:
-  ToolResult Try(std::vector<std::string> words, std::string input = "") {
+  // A part that has failed is read again, since no spare backup is counted.
+  ToolResult Check(const std::vector<Snapshot>& earlier) {
+    const auto last = std::ranges::find_if(earlier, [](const Snapshot& each) {
+      return each.kind != Kind::kSpare;
+    });
+    const int parts = std::ranges::any_of(earlier, &Snapshot::has_images)
+                          ? kChecksOfImages
+                          : 1;
+    return Try(
+        {"check", "--quiet", "--no-lock",
+         absl::StrCat("--read-data-subset=",
+                      last == earlier.end() ? 1 : last->order % parts + 1, "/",
+                      parts)});
+  }
+
+  void Upload(const std::string& bytes, Kind kind,
+              const std::vector<Snapshot>& earlier) {
+    const std::string staging = absl::StrCat("/run/mesos-backup-", getpid());
+    io::Disk& disk = session_.environment().disk();
+    RequireOk(session_, MakePrivateDirectory(staging));
+    session_.set_cleanup([&disk, staging] {
+      disk.RemoveTree(staging).IgnoreError();  // /run is in memory.
+    });
+    RequireOk(session_,
+              disk.WriteFileDurably(absl::StrCat(staging, "/", kFileInSnapshot),
+                                    bytes));
+    std::vector<std::string> words = StageImages(session_, staging);
+    constexpr const char* kTagOfKind[] = {"", ",extra", ",spare"};
+    const std::string tags = absl::StrCat(
+        "--tag=cluster,order=", earlier.empty() ? 1 : earlier.front().order + 1,
+        kTagOfKind[static_cast<int>(kind)], words.empty() ? "" : ",images");
+    words.insert(words.begin(), {"backup", "--quiet", "--host=cluster", tags,
+                                 kFileInSnapshot});
+    if (!earlier.empty()) words.push_back("--parent=" + earlier.front().id);
+    Require(Try(std::move(words), staging));
+  }
+
+  ToolResult Try(std::vector<std::string> words, std::string directory = "/") {
     const auto path = FindTool("restic");
     if (!path.ok())
       session_.Fail("restic is not installed; run 'apt install restic'");
@@ -231,7 +362,8 @@ class ClusterRepository {
     return session_.Await<ToolResult>([&](auto done) {
       job = runner.Run({.arguments = std::move(words),
                         .environment = variables_,
-                        .input = std::move(input)},
+                        .directory = std::move(directory),
+                        .check_errors = &CheckForRefusal},
                        done);
     });
   }
@@ -271,19 +403,25 @@ ClusterRepository OpenClusterRepository(Session& session,
 
 // The backup has the schedule, so that a restored cluster goes on with it.
 void TakeScheduledSnapshot(Session& session, const RepositorySchedule& schedule,
-                           const std::string& text, bool is_first) {
+                           const std::string& text,
+                           std::optional<int64_t> last_success) {
   problems::BackupSchedule record;
   record.set_settings(text);
   record.set_every_seconds(schedule.every_seconds);
   record.set_last_success(SecondsSinceEpoch(session));
   registry::Operation addition;
   registry::PutRecord(backup::kClusterSchedule, record, addition);
-  ClusterBackup made = MakeBackup(session, {}, addition);
+  const ClusterBackup made = MakeBackup(session, {}, addition);
   ClusterRepository repository =
       OpenClusterRepository(session, schedule, made.registry);
-  if (is_first) repository.Create();
-  repository.Add(std::move(made.bytes), /*is_extra=*/false, schedule.keep);
-  TellMasters(session, record, /*if_unchanged=*/!is_first);
+  if (!last_success) repository.Create();
+  const int64_t now = record.last_success();
+  const int64_t gap = now - last_success.value_or(now);
+  const bool is_timely =
+      gap >= 0 && gap <= schedule.every_seconds + kScheduleSlackSeconds;
+  using enum ClusterRepository::Kind;
+  repository.Add(made.bytes, is_timely ? kScheduled : kSpare, schedule.keep);
+  TellMasters(session, record, /*if_unchanged=*/last_success.has_value());
 }
 
 void ApplyRepositoryFlags(Session& session, const RepositoryFlags& flags,
@@ -351,14 +489,15 @@ void BackUpToRepository(Session& session, const RepositoryFlags& flags) {
       "Keep the password outside the cluster. The data of volumes needs 'mesos "
       "volume backup'."};
   if (flags.every) {
-    TakeScheduledSnapshot(session, schedule, schedule.Text(), true);
+    TakeScheduledSnapshot(session, schedule, schedule.Text(), std::nullopt);
     lines.push_back("schedule: " + RepositoryScheduleText(schedule));
   } else {
-    ClusterBackup made = MakeBackup(session, {}, {});
+    const ClusterBackup made = MakeBackup(session, {}, {});
     ClusterRepository repository =
         OpenClusterRepository(session, schedule, made.registry);
     repository.Create();
-    repository.Add(std::move(made.bytes), true, flags.keep.value_or(0));
+    repository.Add(made.bytes, ClusterRepository::Kind::kExtra,
+                   flags.keep.value_or(0));
   }
   session.Show(json::Value(json::Value::Object{}), lines);
 }
@@ -373,7 +512,8 @@ bool BackUpToRepositoryIfDue(Session& session) {
   // A time in the future was taken from a wrong clock, and delays nothing.
   if (stored.host == OwnHostName(session) &&
       (stored.last_success < period_began || stored.last_success > now))
-    TakeScheduledSnapshot(session, *stored.schedule, stored.text, false);
+    TakeScheduledSnapshot(session, *stored.schedule, stored.text,
+                          stored.last_success);
   return true;
 }
 
@@ -385,7 +525,6 @@ bool UnscheduleRepository(Session& session) {
 
 std::optional<ShownSchedule> DescribeRepositorySchedule(Session& session,
                                                         bool needs_answer) {
-  constexpr int64_t kSlackSeconds = 1800;
   const ScheduleAtMasters stored = AskForSchedule(session, needs_answer);
   if (!stored.schedule) return std::nullopt;
   const int64_t age =
@@ -399,13 +538,17 @@ std::optional<ShownSchedule> DescribeRepositorySchedule(Session& session,
                    "; the last one is ",
                    absl::FormatDuration(absl::Seconds(age)), " old, and ",
                    stored.host, " takes the next"),
-      age > stored.schedule->every_seconds + kSlackSeconds};
+      age > stored.schedule->every_seconds + kScheduleSlackSeconds};
 }
 
-std::string DownloadBackup(Session& session, const std::string& repository,
-                           const std::string& password_file,
-                           const std::string& id,
-                           const std::string& directory) {
+bool HasBuiltImages() {
+  return PathExists(LocalImageStore() + "/blobs/sha256");
+}
+
+DownloadedBackup DownloadBackup(Session& session, const std::string& repository,
+                                const std::string& password_file,
+                                const std::string& id,
+                                const std::string& directory) {
   std::vector<std::string> variables;
   for (char** each = environ; *each != nullptr; ++each) {
     const absl::string_view variable = *each;
@@ -421,9 +564,17 @@ std::string DownloadBackup(Session& session, const std::string& repository,
     if (id != "latest" && id != each.id) continue;
     session.Note(
         absl::StrCat("restoring the backup ", each.id, " of ", each.time));
-    opened.Run(
-        {"restore", "--no-lock", "--verify", "--target=" + directory, each.id});
-    return absl::StrCat(directory, "/", kFileInSnapshot);
+    const auto download = [opened, id = each.id](const std::string& part,
+                                                 const std::string& target) {
+      ClusterRepository(opened).Run({"restore", "--no-lock", "--verify",
+                                     "--include=/" + part, "--target=" + target,
+                                     id});
+    };
+    download(kFileInSnapshot, directory);
+    DownloadedBackup found{absl::StrCat(directory, "/", kFileInSnapshot)};
+    if (each.has_images)
+      found.download_images = std::bind_front(download, kImageStore);
+    return found;
   }
   session.Fail(
       absl::StrCat("the repository has no such backup of the cluster; "

@@ -1,10 +1,13 @@
 // Backups of the cluster in a restic repository, beside those of its volumes.
 // Their schedule is stored in the cluster. mesos-backup.timer runs on each
 // master host, and that of the leading master takes the backups that are due.
+// A snapshot has the file that `mesos backup FILE` writes, and the built
+// images.
 
 #ifndef QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_REPOSITORY_H_
 #define QUORATE_PROD_CMD_MESOS_HOSTS_BACKUP_REPOSITORY_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,11 +42,21 @@ struct ShownSchedule {
 std::optional<ShownSchedule> DescribeRepositorySchedule(Session& session,
                                                         bool needs_answer);
 
-// Downloads the backup `id`, which may be "latest", into `directory`, and
-// returns its path. restic gets this process's variables.
-std::string DownloadBackup(Session& session, const std::string& repository,
-                           const std::string& password_file,
-                           const std::string& id, const std::string& directory);
+// True if the master of this host stores any built image.
+bool HasBuiltImages();
+
+struct DownloadedBackup {
+  std::string path;
+  // Puts its built images into the work directory of a master that does not
+  // run yet. It is null if there are none.
+  std::function<void(const std::string& work_dir)> download_images;
+};
+// Downloads the backup `id`, which may be "latest", into `directory`. restic
+// gets this process's variables.
+DownloadedBackup DownloadBackup(Session& session, const std::string& repository,
+                                const std::string& password_file,
+                                const std::string& id,
+                                const std::string& directory);
 
 }  // namespace quorate::prod
 

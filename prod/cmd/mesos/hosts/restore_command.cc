@@ -1,6 +1,7 @@
 #include "prod/cmd/mesos/hosts/restore_command.h"
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -44,6 +45,7 @@ instead of FILE
   --password_file=PATH
                     a file with the repository's password
   --backup=ID       an earlier backup than the latest; a wrong ID lists them
+  --no-with_images  leave out the built images, if they are damaged
 
 for a cluster from 'mesos init', which this command starts
   --ip=ADDRESS, --name=NAME, --no-check_kernel  as for 'mesos init'
@@ -62,6 +64,7 @@ struct OpenedBackup {
   std::string hash;
   backup::Parts parts;
   backup::RegistryBackup registry;
+  std::function<void(const std::string&)> download_images = {};
 };
 
 OpenedBackup OpenBackup(Session& session, const std::string& word,
@@ -167,9 +170,14 @@ absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
   for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
     if (service.log.empty()) continue;
     RETURN_IF_ERROR(MakePrivateDirectory(service.state));
-    const std::string log = service.state + "/replicated_log";
-    if (PathExists(log))
-      RETURN_IF_ERROR(session.environment().disk().RemoveTree(log));
+    for (const char* name : {"/replicated_log", "/built_images"}) {
+      if (const std::string path = service.state + name; PathExists(path))
+        RETURN_IF_ERROR(session.environment().disk().RemoveTree(path));
+    }
+    if (service.port == hosts::kMasterPort && opened.download_images) {
+      session.Note("restoring the built images; --no-with_images skips them");
+      opened.download_images(service.state);
+    }
     RETURN_IF_ERROR(
         service.port == hosts::kMasterPort
             ? WriteMastersLog(session, opened, service.state)
@@ -238,15 +246,17 @@ struct BackupSource {
     session.AddFlag(&repository, "repository");
     session.AddFlag(&password_file, "password_file");
     session.AddFlag(&id, "backup");
+    session.AddFlag(&with_images, "with_images");
   }
 
-  // Returns the path of the backup. A download lasts as long as the command.
-  std::string Fetch(Session& session, const std::vector<std::string>& words) {
+  // A download lasts as long as the command.
+  DownloadedBackup Fetch(Session& session,
+                         const std::vector<std::string>& words) {
     if (words.size() + repository.has_value() != 1 ||
         repository.has_value() != password_file.has_value() ||
-        (id && !repository))
+        ((id || !with_images) && !repository))
       session.FailUsage("give FILE, or else --repository and --password_file");
-    if (!repository) return words.front();
+    if (!repository) return {words.front()};
     RequireStep(session, MakePrivateDirectory(kDownloadDirectory));
     session.set_cleanup([&disk = session.environment().disk()] {
       disk.RemoveTree(kDownloadDirectory).IgnoreError();  // /run is in memory.
@@ -266,6 +276,7 @@ struct BackupSource {
   std::optional<std::string> repository;
   std::optional<std::string> password_file;
   std::optional<std::string> id;
+  bool with_images = true;
 };
 
 }  // namespace
@@ -285,8 +296,9 @@ void RestoreCluster(Session& session) {
         "add --agents=alive if any old agent may return, and otherwise "
         "--agents=lost");
   }
-  OpenedBackup opened =
-      OpenBackup(session, source.Fetch(session, words), agents == "lost");
+  const DownloadedBackup fetched = source.Fetch(session, words);
+  OpenedBackup opened = OpenBackup(session, fetched.path, agents == "lost");
+  if (source.with_images) opened.download_images = fetched.download_images;
   session.Note(
       "a restore brings back the tokens, logins and hosts that were revoked "
       "after the backup; revoke them again");
