@@ -24,6 +24,7 @@ _DESTINATIONS = {
     ".service": "lib/systemd/system/{}.service",
     ".path": "lib/systemd/system/{}.path",
     ".timer": "lib/systemd/system/{}.timer",
+    ".preset": "lib/systemd/system-preset/80-{}.preset",
     ".default": "etc/default/{}",
     ".sysusers": "usr/lib/sysusers.d/{}.conf",
     ".conf": "lib/systemd/system/system.slice.d/50-quorate.conf",
@@ -38,7 +39,7 @@ _SETTINGS = {
 }
 # The files of prod/deb/etc, for other programs of the host.
 _FOR_OTHERS = {
-    "quorate-container.apparmor": "usr/share/quorate/quorate-container",
+    "quorate-container.apparmor": "etc/apparmor.d/quorate-container",
     "docker-registry.conf":
         "lib/systemd/system/docker-registry.service.d/50-quorate.conf",
     "quorate.needrestart": "etc/needrestart/conf.d/quorate.conf",

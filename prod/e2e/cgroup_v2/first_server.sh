@@ -3,6 +3,7 @@
 
 serves() { [ "$(curl -s -m 5 http://203.0.113.10:8000/)" = hello ]; }
 lacks() { ! grep -q "$@"; }
+in_service() { mesos exec --timeout=1mins "$@" </dev/null; }
 
 cd /root || exit
 if [ ! -e installed ]; then
@@ -11,8 +12,6 @@ if [ ! -e installed ]; then
   check "the host confines Unbound" \
     grep -q '^unbound (enforce)' /sys/kernel/security/apparmor/profiles
   check "the packages install" dpkg -i packages/*.deb
-  ln -s /usr/share/quorate/quorate-container /etc/apparmor.d/
-  apparmor_parser --replace /etc/apparmor.d/quorate-container
   docker-registry serve registry.yml >/dev/null 2>&1 &
   mesos init --ip=203.0.113.10 >init.log 2>&1
   cat init.log
@@ -21,7 +20,12 @@ if [ ! -e installed ]; then
   check "a project is deployed" mesos deploy shop --timeout=2mins
   check "it serves" await serves
   check "the host's profile stays out of the container" \
-    mesos exec --timeout=1mins /shop/web /usr/sbin/unbound
+    in_service /shop/web /usr/sbin/unbound
+  check "the containers' profile forbids nothing" in_service /shop/tools sh -ec '
+    grep quorate-container /proc/1/attr/current
+    mount -t tmpfs none /tmp; mount --bind /bin /site; mount -o remount,ro /tmp
+    mount --make-rshared /tmp; umount /site; unshare -Urn ip link set lo up
+    sleep 9 & cat /proc/$!/environ >/dev/null; kill $!'
   journalctl -u mesos-agent >agent.log
   check "health checks need no runc" lacks 'start through' agent.log
   check "the host tracks enough connections" \
@@ -30,5 +34,8 @@ else
   # The registry does not run.
   await serves || await serves || await serves
   check "it serves after a reboot" serves
+  check "the profile is loaded at boot" in_service /shop/web /usr/sbin/unbound
 fi
+dmesg >kernel.log
+grep DENIED kernel.log
 journalctl -b -p warning --no-pager | tail -n 40

@@ -21,7 +21,8 @@ FILES = {
         "[Match]\nDriver=virtio_net\n[Network]\nAddress=203.0.113.10/24\n"
         "Gateway=203.0.113.2\n",
     "etc/systemd/system/main.service": """[Unit]
-Wants=systemd-networkd.service network-online.target
+Wants=systemd-networkd-wait-online.service systemd-networkd.service
+Wants=network-online.target
 After=network-online.target
 [Service]
 Environment=HOME=/root
@@ -43,6 +44,12 @@ storage: {filesystem: {rootdirectory: /root/registry}}
       test: [CMD, grep, -q, quorate-container, /proc/self/attr/current]
       interval: 5s
       start_period: 2m
+  tools:
+    image: 127.0.0.1:5000/web
+    command: sleep 1000000
+    cap_add: [SYS_ADMIN]
+    security_opt: [no-new-privileges, "seccomp=unconfined"]
+    stop_grace_period: 1s
 """,
 }
 # Debian's profile for this path would deny it the file.
@@ -83,13 +90,19 @@ class FirstServerTest(unittest.TestCase):
         self.prepare(folder, tree.root)
         virtual_machine.make_disk(tree.root, folder / "disk", "8G")
         console = ""
-        for seconds in 2400, 900:
+        for seconds in 2700, 800:
             console += virtual_machine.boot_disk(
-                folder / "disk", seconds, "-smp", "2",
+                folder / "disk", seconds,
+                # The guest's time counts instructions, so that its time limits
+                # hold on a busy machine.
+                "-icount", "shift=0", "-rtc", "clock=vm",
+                # A root shell, for whoever investigates a run.
+                "-serial", f"unix:{folder}/shell,server,nowait",
                 "-nic", "user,restrict=on,model=virtio,net=203.0.113.0/24",
                 "-kernel", next(tree.root.glob("boot/vmlinuz-*")),
                 "-initrd", next(tree.root.glob("boot/initrd.img-*")),
-                "-append", virtual_machine.KERNEL_FLAGS)
+                "-append",
+                virtual_machine.KERNEL_FLAGS + " systemd.debug_shell=ttyS1")
         print(console)
         self.assertEqual(re.findall(r"passed: ([^\r\n]*)", console),
                          re.findall(r'^ *check "([^"]+)"', SCRIPT, re.M))
