@@ -26,6 +26,7 @@ class Fault:
     cause: str  # A pattern that the client's message must match.
 
 
+REFUSED_LOGIN = Fault("refused login", 401, False, "401|login")
 FAULTS = (
     Fault("overload", 503, True, "503|Service Unavailable"),
     Fault("bad gateway", 502, True, "502|Bad Gateway"),
@@ -34,7 +35,7 @@ FAULTS = (
     Fault("reset", RESET, True, "reset|EOF|receiving data"),
     Fault("silence", SILENCE, True, "no data|[Tt]imeout"),
     Fault("bad request", 400, False, "400|Bad Request"),
-    Fault("refused login", 401, False, "401|login"),
+    REFUSED_LOGIN,
     Fault("forbidden", 403, False, "403|Forbidden|Denied"),
 )
 
@@ -84,6 +85,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.wfile.write(body[:len(body) // 2] if cut else body)
 
     do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = answer
+
+    def do_CONNECT(self) -> None:
+        self.server.take_fault(self.command, self.path)
+        self.send(502, [], b"")
 
     def log_message(self, *arguments: Any) -> None:
         pass

@@ -12,7 +12,7 @@ from prod.e2e.images.registry import (
     Entry, Registry, busybox_layer, directory, tar)
 from prod.e2e.images.single_agent import SingleAgent, docker, isolate_or_skip
 from prod.e2e.marathon_haproxy import acme_test
-from prod.e2e.outside.faults import FAULTS, SILENCE, Front
+from prod.e2e.outside.faults import FAULTS, Front
 from prod.e2e.packages.webhook import Webhook
 from prod.local import http_client
 
@@ -45,7 +45,7 @@ class RegistryTest(unittest.TestCase):
 
     def test_a_passing_fault_fails_no_pull(self):
         for number, fault in enumerate(FAULTS):
-            if not fault.passes or fault.status == SILENCE:
+            if not fault.passes:
                 continue
             for path in "manifests", "blobs":
                 with self.subTest(fault.name, path=path):
@@ -66,8 +66,7 @@ class RegistryTest(unittest.TestCase):
             with self.subTest(fault.name):
                 self.assertRegex(self.agent.await_end(task).message,
                                  fault.cause)
-                self.assertEqual(front.injected > 1,
-                                 fault.passes and fault.status != SILENCE)
+                self.assertEqual(front.injected > 1, fault.passes)
 
     def test_a_layer_without_padding_or_parents(self):
         home = directory("home", 0o700)
@@ -122,7 +121,7 @@ class ServersTest(acme_test.Cluster):
 
     def test_acme(self):
         """A failed order is repeated only after minutes, because authorities
-        limit them. New settings end that pause."""
+        limit them, and a refused one after a day. New settings end both."""
         self.start_pebble()
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(self.pebble.ca_file,
@@ -139,6 +138,8 @@ class ServersTest(acme_test.Cluster):
                     f"{front.address}.*({fault.cause})|({fault.cause}).*"
                     + front.address, self.say("why", "web", status=None)))
                 self.assertEqual(front.injected, 1)
+                self.assertEqual("or after 'mesos https enable'" in self.say(
+                    "why", "web", status=None), not fault.passes)
         self.enable()
         self.await_served(self.first)
 

@@ -14,7 +14,7 @@ import unittest
 from prod.e2e.harness import hosts
 from prod.e2e.harness.client import Client
 from prod.e2e.images import registry
-from prod.e2e.outside.faults import FAULTS, Front
+from prod.e2e.outside.faults import REFUSED_LOGIN, Front
 from prod.e2e.packages import founded, support
 from prod.local import http_client
 
@@ -114,7 +114,7 @@ class OneAddressTest(unittest.TestCase):
     def kept_from_metadata(self):
         """Only reads the rules."""
         rules = self.hosts[1].run("nft list ruleset")
-        self.assertIn("169.254.0.0/16 ip saddr @no_metadata reject", rules)
+        self.assertRegex(rules, "169.254.0.0/16 ip saddr @no_metadata .*reject")
         return "elements" in re.search(r"set no_metadata {[^}]*", rules)[0]
 
     def grant_the_metadata_service(self):
@@ -167,7 +167,7 @@ class OneAddressTest(unittest.TestCase):
     def reboot_without_the_registry(self):
         self.mesos(f"registry login {self.front.address} --username=new "
                    "--no_check", stdin="renewed")
-        self.front.inject(next(f for f in FAULTS if f.status == 401))
+        self.front.inject(REFUSED_LOGIN)
         self.site.shut_down(self.hosts[1])
         self.site.power_on(self.hosts[1])
         support.eventually(lambda: self.mesos("exec /shop/web true"), 120)
