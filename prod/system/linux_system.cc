@@ -73,7 +73,7 @@ std::optional<io::Traffic> HostTraffic() {
     if (row.size() > 1 && row[1] == "00000000") defaults.insert(row[0]);
   }
   return TrafficOf("/proc/self", [&](const std::string& name) {
-    return defaults.contains(name);
+    return defaults.empty() ? name.starts_with("eth") : defaults.contains(name);
   });
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/cli/commands/host_names.h"
@@ -209,6 +210,11 @@ class StatsCommand {
       const absl::StatusOr<http::Response>& response) {
     if (response.ok() && response->status == 403)
       return absl::PermissionDeniedError(response->body);
+    // A Marathon or a Chronos of 3.2 lists the routes that it has.
+    if (response.ok() && response->status == 404 &&
+        absl::StrContains(response->body, "usage or usage-history"))
+      return absl::UnimplementedError(server.ToString() +
+                                      " does not relay usage; upgrade it");
     if (!response.ok() || response->status != 200)
       return cli::ParseReply(server.ToString(), response, nullptr);
     absl::StatusOr<json::Value> answer = json::Parse(response->body);
@@ -250,6 +256,9 @@ class StatsCommand {
       for (const Question& each : questions) {
         if (!each.answer->ok()) {
           errors.emplace(session_.HostName(host), each.answer->status());
+          // The instances on that host are unknown, so 0 would be wrong.
+          if (each.total->now["instances"] == 0)
+            each.total->now.erase("instances");
           continue;
         }
         each.total->Add(**each.answer, until_ms_);
