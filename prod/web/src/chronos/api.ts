@@ -1,7 +1,7 @@
 /** What Chronos sends, and the URLs of its pages. */
 
 import { HttpError, masterPage, send } from "../lib/http";
-import { useLive } from "../lib/live";
+import { useEach, useLive } from "../lib/live";
 import { href } from "../lib/route";
 import { Problem } from "../ui/editor";
 
@@ -81,11 +81,27 @@ interface Info {
 export const jobUrl = (name: string) => `${API}/job/${encodeURIComponent(name)}`;
 export const jobLink = (name: string) => href(["jobs", name]);
 
+/** The service whose schedule makes this job: "/shop/report" for "report@shop". */
+export function serviceOfJob(name: string): string | undefined {
+  return name.includes("@") ? `/${name.split("@").reverse().join("/")}` : undefined;
+}
+
 export function useSummaries() {
   const { data, error } = useLive<{ jobs: Summary[] }>(`${API}/jobs/summary?recent=12`, {
     gap: 500,
   });
   return { data: data?.jobs, error };
+}
+
+/** The tasks of the runs of these jobs that Chronos still lists, newest first. */
+export function useAttempts(jobs: string[]): (Attempt & { job: string })[] {
+  const lists = useEach<{ runs: Run[] }, { job: string }>(
+    jobs.length > 0 ? jobs.map((job) => ({ job, url: `${jobUrl(job)}/runs` })) : undefined,
+    3000,
+  );
+  return (lists.data ?? []).flatMap(({ job, runs }) =>
+    runs.flatMap(({ attempts }) => attempts.map((attempt) => ({ ...attempt, job }))),
+  );
 }
 
 export function useInfo(): Info | undefined {

@@ -7,7 +7,7 @@ import { ask, Button, perform } from "../ui/actions";
 import { Events } from "../ui/events";
 import { Icon } from "../ui/icons";
 import { Card, Facts, Notice, Page, Time, useNow, When } from "../ui/parts";
-import { API, Job, jobLink, jobUrl, Run, saveJob, useInfo } from "./api";
+import { API, Job, jobLink, jobUrl, Run, saveJob, serviceOfJob, useInfo } from "./api";
 import { runNow } from "./jobs";
 import { RunHistory } from "./runs";
 import { RunStatus } from "./status";
@@ -57,6 +57,8 @@ function askToDelete(name: string): void {
 
 function Actions({ name, job, busy }: { name: string; job: Job; busy: boolean }) {
   const toggle = job.disabled ? "Enable" : "Disable";
+  // Chronos leaves the changes of such a job to its project.
+  const service = serviceOfJob(name);
   if (!useMayChange("job", name)) return null;
   return (
     <>
@@ -64,15 +66,23 @@ function Actions({ name, job, busy }: { name: string; job: Job; busy: boolean })
         <Icon name="play" /> Run now
       </Button>
       {busy && <Button onClick={() => askToKill(name)}>Kill</Button>}
-      <a class="button" href={href(["jobs", name, "edit"])}>
-        Edit
-      </a>
-      <Button onClick={() => perform(setDisabled(name, !job.disabled), `${toggle}d ${name}`)}>
-        {toggle}
-      </Button>
-      <Button kind="danger" onClick={() => askToDelete(name)}>
-        Delete
-      </Button>
+      {service ? (
+        <a class="button" href={href(["apps", service])}>
+          Service
+        </a>
+      ) : (
+        <>
+          <a class="button" href={href(["jobs", name, "edit"])}>
+            Edit
+          </a>
+          <Button onClick={() => perform(setDisabled(name, !job.disabled), `${toggle}d ${name}`)}>
+            {toggle}
+          </Button>
+          <Button kind="danger" onClick={() => askToDelete(name)}>
+            Delete
+          </Button>
+        </>
+      )}
     </>
   );
 }
@@ -105,7 +115,7 @@ function JobFacts({ name, job }: { name: string; job: Job }) {
           ["Waiting for", !!next?.waitingFor.length && <JobLinks names={next.waitingFor} />],
           ["Results", `${job.successCount} succeeded, ${job.errorCount} failed`],
           ["Resources", `${job.cpus} CPUs, ${format.amount("mem", job.mem ?? 0)}`],
-          ["Image", job.container?.image],
+          ["Image", job.container?.image?.replace(/@sha256:.*/, "")],
           ["Owner", job.owner],
         ]}
       />
@@ -133,6 +143,19 @@ function Queued({ run }: { run: Run }) {
       </p>
     </Notice>
   );
+}
+
+/** These two stand for the instances on the page of a scheduled service. */
+export function RunCount({ name }: { name: string }) {
+  const runs = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`).data?.runs;
+  return (
+    <>{runs ? `${format.plural(runs.filter(isOpen).length, "run")} in progress` : "Scheduled"}</>
+  );
+}
+
+export function Runs({ name }: { name: string }) {
+  const { data, error } = useLive<{ runs: Run[] }>(`${jobUrl(name)}/runs`);
+  return <RunHistory name={name} loaded={{ data: data?.runs, error }} />;
 }
 
 export function JobPage({ name }: { name: string }) {

@@ -26,8 +26,6 @@ function usage(name: ResourceName): Column<Row> {
   const column = usageColumn(name, true);
   return {
     ...column,
-    title: `${column.title} reserved`,
-    width: 9.5,
     value: ({ agent }) => agent?.[`${name}_used`],
     cell: ({ agent }) => agent && column.cell(agent),
   };

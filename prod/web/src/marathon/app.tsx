@@ -1,4 +1,6 @@
 import { jobLink } from "../chronos/api";
+import { RunCount, Runs } from "../chronos/job";
+import { runNow } from "../chronos/jobs";
 import { ProblemList, useProblemsOf } from "../cluster/problems";
 import * as format from "../lib/format";
 import { hostName } from "../lib/hosts";
@@ -42,7 +44,7 @@ export function useSummary(id: string) {
 }
 
 function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: boolean }) {
-  const { id, instances, deploymentId } = app;
+  const { id, instances, deploymentId, job } = app;
   const isHeld = app.canary?.state === "held";
   const stop = service ? "Stop" : "Suspend";
   if (!useMayChange("app", id)) return null;
@@ -56,10 +58,15 @@ function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: bo
       {isHeld && deploymentId && (
         <Button onClick={() => askToEnd(deploymentId, id, true)}>Roll back</Button>
       )}
-      {app.job ? (
-        <a class="button primary" href={jobLink(app.job)}>
-          Runs
-        </a>
+      {job ? (
+        <>
+          <Button kind="primary" onClick={() => runNow(job)}>
+            Run now
+          </Button>
+          <a class="button" href={jobLink(job)}>
+            Runs
+          </a>
+        </>
       ) : (
         <Button kind={isHeld ? "" : "primary"} onClick={() => askToScale(kind, id, instances)}>
           Scale
@@ -138,6 +145,7 @@ function Views({ app, definition, kind, version }: ViewProps & { kind: Kind; ver
   const [tab, setTab] = useParam("tab", "instances");
   const { id } = app;
   const service = isService(definition.data);
+  const jobs = app.job ? [app.job] : [];
   const views = new Map([
     [
       "instances",
@@ -145,15 +153,19 @@ function Views({ app, definition, kind, version }: ViewProps & { kind: Kind; ver
         {app.status === "Waiting" && (
           <RejectedOffers id={id} title={service ? "Why no host takes it" : "Rejected offers"} />
         )}
-        <Instances kind={kind} id={id} silent={app.suspectedTaskIds ?? []} service={service} />
+        {app.job ? (
+          <Runs name={app.job} />
+        ) : (
+          <Instances kind={kind} id={id} silent={app.suspectedTaskIds ?? []} service={service} />
+        )}
         <VolumeUsage id={id} />
         <Volumes id={id} />
         <LastFailure app={app} />
       </>,
     ],
     ["events", <Events name={id} />],
-    ["logs", <Logs id={id} kind={kind} jobs={app.job ? [app.job] : []} />],
-    ["usage", <AppUsage kind={kind} id={id} />],
+    ["logs", <Logs id={id} kind={kind} jobs={jobs} />],
+    ["usage", <AppUsage kind={kind} id={id} jobs={jobs} />],
     ["terminal", <Terminal kind={kind} id={id} />],
     [
       "configuration",
@@ -174,7 +186,7 @@ function Views({ app, definition, kind, version }: ViewProps & { kind: Kind; ver
       ),
     ],
   ]);
-  if (!useMayChange("app", id) || HOME !== "master") views.delete("terminal");
+  if (!useMayChange("app", id) || HOME !== "master" || app.job) views.delete("terminal");
   const tabs = [...views.keys()].map((value) => ({
     value,
     label: service && value === "configuration" ? "File" : format.sentence(value),
@@ -195,7 +207,11 @@ function Body({ app, definition }: ViewProps) {
         <div class="padded health">
           <div class="line">
             <strong>
-              {app.running} of {format.plural(app.instances, "instance")} running
+              {app.job ? (
+                <RunCount name={app.job} />
+              ) : (
+                `${app.running} of ${format.plural(app.instances, "instance")} running`
+              )}
             </strong>
             {app.outdated > 0 && (
               <span class="muted">{app.outdated} with an older configuration</span>
@@ -205,7 +221,7 @@ function Body({ app, definition }: ViewProps) {
                 `${format.number(app.cpus)} CPUs and ${format.amount("mem", app.mem ?? 0)} reserved for each`}
             </span>
           </div>
-          <HealthBar counts={app} />
+          {!app.job && <HealthBar counts={app} />}
           <HealthLegend counts={app} />
         </div>
       </Card>

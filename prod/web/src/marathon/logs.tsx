@@ -1,6 +1,8 @@
 /** The output of an app's or a project's instances, together or alone, and of those that have ended. */
 
+import { useAttempts } from "../chronos/api";
 import * as format from "../lib/format";
+import { hostName } from "../lib/hosts";
 import { useParam } from "../lib/route";
 import { kindText, PastEvent, useHistory } from "../ui/events";
 import { MergedOutput, useMoment } from "../ui/merged_output";
@@ -27,6 +29,7 @@ function useEnds(id: string, jobs: string[]): PastEvent[] {
 export function Logs({ id, kind, jobs }: { id: string; kind: Kind | "group"; jobs: string[] }) {
   const { data: tasks, error } = useTasks(kind, id);
   const history = useEnds(id, jobs);
+  const attempts = useAttempts(jobs);
   const [asked, setChosen] = useParam("task");
   const [search] = useParam("q");
   const [since, until] = [useMoment("since"), useMoment("until")];
@@ -35,6 +38,11 @@ export function Logs({ id, kind, jobs }: { id: string; kind: Kind | "group"; job
     const label = kind === "group" ? labelIn(id, task) : name;
     return { task, host, label, text: `${label} on ${address}` };
   });
+  for (const { taskId: task, host, job, started, ended } of attempts) {
+    const label = job.replace(/@.*/, "");
+    if (started && !ended)
+      current.push({ task, host, label, text: `${label} on ${hostName(host)}` });
+  }
   const ended = history.map((event) => {
     const { taskId: task = "", name, hosts, last } = event;
     const label = /^job:([^@]*)/.exec(name)?.[1] ?? labelIn(id, task);

@@ -1,6 +1,7 @@
 /** The CPUs and the memory that an app's instances really use. */
 
 import { useMemo } from "preact/hooks";
+import { useAttempts } from "../chronos/api";
 import { appOfTask, seconds } from "../lib/format";
 import { useEach } from "../lib/live";
 import { useHistory } from "../ui/events";
@@ -27,17 +28,19 @@ interface Measured {
  * One task of each service on each agent stands for all of its instances there. An ended task has
  * only its host, which may have several agents, so it must follow those that run.
  */
-function sourcesOf(tasks: { task: string; host?: string; agent?: string }[]): string[] {
+function sourcesOf(
+  tasks: { task: string; host?: string; agent?: string; job?: string }[],
+): string[] {
   const covered = new Set<string>();
-  return tasks.flatMap(({ task, host, agent = host }) => {
-    const app = appOfTask(task);
+  return tasks.flatMap(({ task, host, agent = host, job }) => {
+    const app = job ?? appOfTask(task);
     if (covered.has(`${app} ${agent}`)) return [];
     covered.add(`${app} ${agent}`).add(`${app} ${host}`);
     return taskUrl(task, "service-usage");
   });
 }
 
-export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
+export function AppUsage({ kind, id, jobs }: { kind: Kind | "group"; id: string; jobs: string[] }) {
   // The containers of a pod's instance are measured together.
   const running = useTasks(kind, id).data?.filter(({ state }) => state === "TASK_RUNNING");
   const instances = running && [...new Map(running.map((row) => [row.instance, row])).values()];
@@ -46,7 +49,10 @@ export function AppUsage({ kind, id }: { kind: Kind | "group"; id: string }) {
     .map((row) => ({ id: row.task, name: `${labelIn(id, row.task)} on ${row.address}` }));
   const ends = useHistory(id, true).data?.events ?? [];
   const former = ends.map(({ taskId = "", hosts }) => ({ task: taskId, host: hosts[0] })).reverse();
-  const sources = instances && sourcesOf([...instances, ...former]);
+  const runs = useAttempts(jobs)
+    .filter(({ started }) => started)
+    .map(({ taskId, host, job }) => ({ task: taskId, host, job }));
+  const sources = instances && sourcesOf([...instances, ...former, ...runs]);
   const ended = ends
     .filter(({ last }) => (seconds(last) ?? 0) > Date.now() / 1000 - HOUR_SECONDS)
     .slice(-MAX_SHOWN)

@@ -17,7 +17,7 @@ export function usageColumn(name: ResourceName, minor: boolean): Column<AgentRow
       )
     );
   };
-  return { key: `${name}_used`, title: RESOURCES[name], width: 8.5, minor, cell };
+  return { key: `${name}_used`, title: `${RESOURCES[name]} reserved`, width: 10, minor, cell };
 }
 
 const COLUMNS: Column<AgentRow>[] = [

@@ -34,7 +34,7 @@ export function UsageCard(props: Children & { name: ResourceName; usage: Usage<n
       <div class="legend">
         <span class="used">{text(usage.used)} reserved</span>
         <span class="offered">{text(usage.offered)} offered</span>
-        <span>{text(Math.max(0, round(usage.total - usage.used - usage.offered)))} free</span>
+        <span>{text(Math.max(0, round(usage.total - usage.used - usage.offered)))} unreserved</span>
       </div>
       {props.children}
     </section>

@@ -101,7 +101,8 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
       key: "available",
       title: "Ready",
       width: 5.5,
-      cell: (row) => (row.job ? "–" : `${row.available} of ${row.instances}`),
+      cell: (row) =>
+        row.job || row.status === "Completed" ? "–" : `${row.available} of ${row.instances}`,
     },
     {
       key: "image",
@@ -159,6 +160,7 @@ function Services({ project: { id, services, serviceCount } }: { project: Projec
 function Body({ project, source }: { project: Project; source?: Source }) {
   const [tab, setTab] = useParam("tab", "overview");
   const { id } = project;
+  const jobs = project.services.flatMap(({ job }) => job ?? []);
   const views = new Map([
     [
       "overview",
@@ -169,9 +171,9 @@ function Body({ project, source }: { project: Project; source?: Source }) {
         {source?.state === "deployed" && <SourceCard source={source} />}
       </>,
     ],
-    ["logs", <Logs kind="group" id={id} jobs={project.services.flatMap(({ job }) => job ?? [])} />],
+    ["logs", <Logs kind="group" id={id} jobs={jobs} />],
     ["events", <Events name={id} />],
-    ["usage", <AppUsage kind="group" id={id} />],
+    ["usage", <AppUsage kind="group" id={id} jobs={jobs} />],
   ]);
   if (project.kind === "project") {
     views.set("file", <ProjectFiles id={id} />).set("versions", <ProjectVersions id={id} />);

@@ -30,6 +30,12 @@ export interface Source {
 }
 
 const TONES: Partial<Record<Source["state"], Tone>> = { deployed: "good", failed: "bad" };
+const STEPS: Record<string, string> = {
+  Start: "create",
+  Scale: "scale",
+  Restart: "upgrade",
+  Stop: "remove",
+};
 const ORIGINS = [
   { value: "git", label: "Git repository" },
   { value: "file", label: "Compose file" },
@@ -50,6 +56,17 @@ function askToForget({ id, repository, hold }: Source): void {
     run: () => send("DELETE", urls.source(id)),
   });
 }
+
+/** The command's dry run names its steps as Marathon does, as in "step 1: StartApplication /a". */
+const inComposeWords = (log: string) =>
+  log
+    .replace(/^step \d+: .*/gm, (line) =>
+      line.replace(
+        /\b(Start|Scale|Restart|Stop)Application\b/g,
+        (_, verb: string) => STEPS[verb] ?? verb,
+      ),
+    )
+    .replace(/^(\w+) group \//gm, "$1 project /");
 
 /** A pasted file that has been deployed needs no more attention. */
 export function SourceCard({ source }: { source: Source }) {
@@ -96,9 +113,9 @@ export function SourceCard({ source }: { source: Source }) {
       {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
       {log && (
         <details class="change" open={state !== "deployed"}>
-          <summary>{hold ? "What the deployment will do" : "Output of the deployment"}</summary>
+          <summary>{hold && state !== "failed" ? "What the deployment will do" : "Output"}</summary>
           <pre class="output code" tabIndex={0}>
-            {log}
+            {inComposeWords(log)}
           </pre>
         </details>
       )}
