@@ -82,6 +82,7 @@ class HabitsTest(project_test.ProjectCase):
             "volume delete pages --purge", status=1))
         self.assertIn("current", self.mesos("history"))
         self.assertIn("version 1", self.mesos("rollback --dry-run"))
+        self.assertIn("mesos rollback /shop", self.mesos("rollback", status=2))
 
         self.assertRegex(self.mesos("logs db-1 --search=I"),
                          r"^(\[db .*\] I am db-1\n)+$")
@@ -94,6 +95,18 @@ class HabitsTest(project_test.ProjectCase):
         self.assertIn("/shop/db-1 is healthy", self.mesos("restart db-1"))
         after = {task["id"] for task in self.net.tasks("/shop/db")}
         self.assertEqual((len(after), len(before & after)), (2, 1))
+        self.assertRegex(self.mesos("logs --previous db-1"),
+                         r" ended at .*\nI am db-1\n$")
+
+        (self.folder / "prod.yaml").write_text(FILE)
+        self.mesos("deploy -f prod.yaml", RELEASE="two")
+        self.assertIn("from prod.yaml", self.mesos("deploy", status=2))
+        self.mesos("volume rm pages", status=1)
+        self.mesos("down")
+        await_true("an idle volume",
+                   lambda: "idle" in self.mesos("volume inspect pages"))
+        self.mesos("volume rm pages")
+        self.assertNotIn("/shop/pages", self.mesos("volume list"))
 
 
 if __name__ == "__main__":

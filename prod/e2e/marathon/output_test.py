@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import shutil
 import signal
 import socket
 import subprocess
@@ -48,6 +49,7 @@ class OutputTest(unittest.TestCase):
     def deploy(self, name, rack, script):
         self.mesos("deploy -", stdin={
             "id": name, "cmd": script + "; exec sleep 600", "cpus": 0.1,
+            "env": {"MESOS_TASK_ID": "another"},
             "mem": 64, "constraints": [["rack", "CLUSTER", rack]],
             "labels": {"QUORATE_DEPLOY_MIN_UPTIME_SECONDS": "2"}})
 
@@ -122,6 +124,10 @@ class OutputTest(unittest.TestCase):
             for key in "cpus", "mem_bytes", "disk_bytes":
                 self.assertGreater(host["now"][key], 0)
                 self.assertLess(host["now"][key], host["total"][key] * 1.1)
+            disk = shutil.disk_usage(self.folder)
+            self.assertAlmostEqual(
+                host["now"]["disk_bytes"] / host["total"]["disk_bytes"],
+                disk.used / (disk.used + disk.free), delta=0.02)
         self.assertRegex(self.relayed("stats busy"), r"/busy +1 .* 64 MiB")
         await_true("the history is stored",
                    (self.folder / "agent1/work/usage_history").exists)

@@ -147,6 +147,15 @@ class MembersTest(SecuredClusterTest):
             self.assertEqual(self.mesos_of("alice")(
                 "exec", "-i", name, "cat", stdin="typed"), "typed")
             self.assertIn("hello", self.mesos_of("sam")("logs", name))
+        usage = self.mesos_of("sam").but(output="both").json("stats")
+        memory = {each["name"]: each["now"]["mem_bytes"]
+                  for each in usage["services"]}
+        for name in "/eu-shop/web", "/eu-shop/pod":
+            self.assertGreater(memory[name], 0)
+        self.assertNotIn("/pay/web", memory)
+        self.assertEqual(usage["hosts"], [])
+        self.mesos_of("sam")("stats /eu-shop/web --since=1h")
+        self.mesos_of("sam")("stats /pay/web", status=1)
         self.mesos_of("alice")("status")
         self.mesos_of("alice")("rebalance --dry-run /eu-shop")
         self.assertIn("/eu-shop/web",

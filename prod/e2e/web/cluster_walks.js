@@ -282,12 +282,13 @@ export const clusterWalks = {
     await press("Show the plan");
     await see(expected);
     await shoot(`new project ${project} ${expected}`);
+    assert.doesNotMatch(await main.innerText(), /marathon|application|\b(apps?|pods?|groups?)\b/i);
   },
 
   async deployPlan() {
     await press("Deploy", card("Plan"));
     await see("Running 1/1", card("Map"));
-    await main.locator(".card .status.busy").waitFor({ state: "detached" });
+    await main.locator(".card .status.busy").first().waitFor({ state: "detached" });
     await shoot(`project ${await main.getByRole("heading", { level: 1 }).innerText()}`);
   },
 
@@ -318,6 +319,54 @@ export const clusterWalks = {
     await fill("Until", "2001-01-01T00:00");
     await fill("Since", "2000-01-01T00:00");
     await see("No line matches");
+  },
+
+  /** The host or Marathon is of release 3.2. */
+  async untimedLogs({ master }) {
+    await page.goto(`${master}#/apps/web?tab=logs`);
+    for (const line of ["request", "Error"]) await seeOutput(line);
+    await page.goto("about:blank");
+  },
+
+  async scheduledService() {
+    await visit("projects/pasted");
+    await see("Scheduled", row(/^report/));
+    await follow("Runs");
+    await press("Run now");
+    await seeStatus("Running");
+    await shoot("scheduled runs");
+    await visit("apps/pasted/report?tab=usage");
+    await see(/[1-9][\d.]*\s(KiB|MiB) used/, card("Memory in use"));
+    await see("1 run in progress");
+    await shoot("scheduled usage");
+    await press("Logs");
+    await seeOutput("row 2500.");
+    assert.equal((await logLines())[0], "row 1501.");
+    await press("Load earlier");
+    await seeOutput("row 501.");
+    await shoot("scheduled logs");
+    await follow("Runs");
+    await confirm("Kill");
+    await seeStatus("Killed");
+    await visit("projects/pasted?tab=logs&since=1&q=row");
+    await seeOutput("row 1.");
+    assert.equal((await logLines()).at(-1), "row 1000.");
+    await press("Load later");
+    await seeOutput("row 2000.");
+    await visit("apps/pasted/report");
+    await see("Killed", card("Runs"));
+    await shoot("scheduled service");
+  },
+
+  async rollBackWithOutage() {
+    await visit("apps/alone?tab=versions");
+    await main.getByRole("group", { name: "Version" }).getByRole("button").last().click();
+    await press("Roll back to this version");
+    await see(/\/alone: .*down/, dialog);
+    await shoot("dialog roll back with an outage");
+    await press("Roll back", dialog);
+    await dialog.waitFor({ state: "detached" });
+    await deployed();
   },
 
   scale: () => inProject("Scale", "web", { Instances: "3" }),
@@ -394,6 +443,7 @@ export const clusterWalks = {
     await card("Containers").waitFor();
     await see(/^[1-9]\d*%$/, card("Memory in use"));
     await see(/[1-9][\d.]*\s[KMG]iB used/, card("Disk in use"));
+    await see(/\d\s\w*B\/s received/, card("Network in use"));
     await shoot("host");
     await press("Drain");
     await see("/shop/db will be down", dialog);

@@ -4,17 +4,17 @@ The test's outputs have a screenshot of each page and dialog, at two widths.
 """
 
 import concurrent.futures
+import json
 import os
 import pathlib
 import socket
-import subprocess
 import tempfile
 import unittest
 
 from prod.e2e.harness import hosts
 from prod.e2e.images import registry
 from prod.e2e.marathon_haproxy.acme import Pebble
-from prod.e2e.packages import founded, support
+from prod.e2e.packages import founded, git_server, support
 from prod.e2e.packages.founded import run
 from prod.e2e.web import fixture
 from prod.local import http_client
@@ -93,6 +93,11 @@ services:
     ports: ['${{PORT}}:80']
     depends_on:
       migrate-the-database: {{condition: service_completed_successfully}}
+  report:
+    image: {founded.BUSYBOX}
+    init: true
+    command: sh -c 'seq 2500 | sed "s/.*/row &./"; exec sleep 600'
+    x-schedule: 0 3 29 2 *
 """
 
 
@@ -183,20 +188,42 @@ class ProjectTest(fixture.WalkTest):
         self.assertEqual(page_at(8004).text, "hi\n")
         self.walk("timedLogs")
 
+    def run_a_scheduled_service(self):
+        self.walk("scheduledService")
+
+    def preview_a_rollback(self):
+        for release in 1, 2:
+            app = {"id": "/alone", "cmd": f"exec sleep 60{release}",
+                   "cpus": 0.01, "mem": 16, "requirePorts": True,
+                   "portDefinitions": [{"port": 31999}],
+                   "upgradeStrategy": {"minimumHealthCapacity": 0,
+                                       "maximumOverCapacity": 0}}
+            run(self.first, f"echo '{json.dumps(app)}' | mesos deploy -")
+        self.walk("rollBackWithOutage")
+        self.assertEqual(
+            founded.ask(self.first, 8080, "/v2/apps/alone")["app"]["cmd"],
+            "exec sleep 601")
+        run(self.first, "mesos delete /alone")
+
+    def send_logs_to_syslog(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as server:
+            server.bind((hosts.OPERATOR_IP, 0))
+            server.settimeout(60)
+            run(self.first, "mesos settings set agent.container_log_syslog="
+                            "udp://%s:%d" % server.getsockname())
+            self.under_load("restartService", service="api")
+            self.assertRegex(server.recv(999).decode(),
+                             r" shop_api\.\w{8}\[\d+\]: <b>api starts")
+
     def follow_a_repository(self):
-        folder = self.site.directory / "repositories"
-        (folder / "site").mkdir(parents=True)
-        (folder / "site/compose.yaml").write_text(PASTED)
-        subprocess.run(
-            "git init -q && git add . && "
-            "git -c user.name=t -c user.email=t@site.test commit -qm First",
-            shell=True, cwd=folder / "site", check=True)
-        server = self.enterContext(subprocess.Popen(
-            ["git", "daemon", "--export-all", f"--base-path={folder}",
-             f"--listen={hosts.OPERATOR_IP}"]))
-        self.addCleanup(server.terminate)
-        fields = {"Repository": f"git://{hosts.OPERATOR_IP}/site",
+        git = self.enterContext(
+            git_server.GitServer(self.site.directory / "site"))
+        git.commit({"compose.yaml": PASTED})
+        fields = {"Repository": git.url,
                   "Variables": "TEXT=from-git\nPORT=8005"}
+        self.walk("planProject", project="followed", fields=fields,
+                  expected="cannot fetch")
+        fields["Credentials"] = git_server.LOGIN
         self.walk("planProject", project="followed", fields=fields,
                   expected="Planned")
         self.walk("deployPlan")
@@ -328,11 +355,12 @@ class ProjectTest(fixture.WalkTest):
         for step in (self.read_the_project, self.read_every_page,
                      self.roll_back, self.replace_a_secret, self.edit,
                      self.use_a_terminal, self.paste_a_project,
+                     self.run_a_scheduled_service, self.preview_a_rollback,
                      self.follow_a_repository, self.kill, self.scale,
                      self.restart, self.drain, self.reactivate,
                      self.back_up_and_restore, self.schedule_backups,
                      self.move_a_volume, self.delete_and_undelete,
-                     self.turn_https_on_and_off,
+                     self.turn_https_on_and_off, self.send_logs_to_syslog,
                      self.change_users, self.stop_and_start, self.destroy,
                      self.lose_a_host):
             with self.subTest(step.__name__):
