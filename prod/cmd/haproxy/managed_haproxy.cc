@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <optional>
@@ -250,7 +251,53 @@ void ManagedHaproxy::Save(std::string config) {
   });
 }
 
+bool ManagedHaproxy::OverlapsLoaded(const io::Endpoint& address) const {
+  constexpr char kAllAddresses[] = "0.0.0.0";
+  const auto bound = ports_.find(address.port);
+  return bound != ports_.end() && !bound->second.contains(address.ip) &&
+         (address.ip == kAllAddresses || bound->second.contains(kAllAddresses));
+}
+
+void ManagedHaproxy::AwaitFree(const std::vector<io::Endpoint>& addresses,
+                               io::Instant deadline,
+                               const std::function<void()>& done) {
+  if (loop_->Now() >= deadline ||
+      std::ranges::all_of(addresses, [this](const io::Endpoint& each) {
+        return CanListen(each).ok();
+      }))
+    return done();
+  poll_ = loop_->RunAfter(kPollInterval,
+                          [=, this] { AwaitFree(addresses, deadline, done); });
+}
+
+// When the old worker's socket is in the way of a new one, HAProxy has that
+// worker shut down all its listeners. The new worker shares them, so every port
+// would stay closed after a reload that reports success. A port that changes
+// between one address and all is therefore released by a reload of its own.
 void ManagedHaproxy::Load(std::string config, Done done) {
+  std::vector<absl::string_view> lines = absl::StrSplit(config, '\n');
+  std::vector<io::Endpoint> moving;
+  std::erase_if(lines, [&](absl::string_view line) {
+    const std::optional<io::Endpoint> address = BoundAddress(line);
+    if (!address || !OverlapsLoaded(*address)) return false;
+    moving.push_back(*address);
+    return true;
+  });
+  if (moving.empty()) return LoadAtOnce(std::move(config), std::move(done));
+  const Done on_loaded = [done](const absl::Status& status) {
+    // The previous configuration no longer runs.
+    done(status.ok() ? status : absl::UnavailableError(status.message()));
+  };
+  LoadAtOnce(absl::StrJoin(lines, "\n"), [=, this](const absl::Status& status) {
+    // The check refuses a configuration without any listener.
+    if (absl::IsInvalidArgument(status)) return LoadAtOnce(config, done);
+    if (!status.ok()) return done(status);
+    AwaitFree(moving, loop_->Now() + kStopTimeout,
+              [=, this] { LoadAtOnce(config, on_loaded); });
+  });
+}
+
+void ManagedHaproxy::LoadAtOnce(std::string config, Done done) {
   config = WithUsableIpv6(config, loaded_);
   const ToolCall check{.arguments = {program_, "-c", "-f", "/dev/stdin"},
                        .input = config};

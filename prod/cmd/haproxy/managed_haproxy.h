@@ -71,6 +71,12 @@ class ManagedHaproxy final : public haproxy::Haproxy {
   void Fail(const absl::Status& status);
 
   void Write(const std::string& path, std::string text, Done done);
+  // Whether another address of its port is loaded, and one includes the other.
+  bool OverlapsLoaded(const io::Endpoint& address) const;
+  // Calls `done` when HAProxy could listen at all of them, or at the deadline.
+  void AwaitFree(const std::vector<io::Endpoint>& addresses,
+                 io::Instant deadline, const std::function<void()>& done);
+  void LoadAtOnce(std::string config, Done done);
   void Reload(const std::string& config, const Done& done);
   // Polls the master until it has been through at least `reloads` reloads.
   void AwaitReloads(int reloads, io::Instant deadline, const OnCounts& done);

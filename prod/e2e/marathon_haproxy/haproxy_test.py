@@ -142,9 +142,8 @@ class HaproxyTest(BridgeTest):
                          200)
         self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
 
-    def test_a_served_port_cannot_move_to_a_foreign_address(self):
+    def test_a_port_that_changes_its_address_harms_no_other(self):
         self.bridge.shut_down()
-        # Every app names a loopback address, so nothing listens elsewhere.
         self.bridge.command = [
             flag for flag in self.bridge.command
             if not flag.startswith(("--bind_address", "--http", "--ssl"))
@@ -156,6 +155,15 @@ class HaproxyTest(BridgeTest):
         self.bridge.await_log("not serving port %d" % self.ports[0])
         self.put("new", self.ports[1], BIND_ADDR=HOST)
         self.await_service(self.ports[1])
+        self.put("web", self.ports[0], BIND_ADDR=HOST)
+        self.await_service(self.ports[0])
+        for count, labels in (2, {}), (1, {"BIND_ADDR": HOST}):
+            self.put("web", self.ports[0], instances=count, **labels)
+            await_true("the port has its new address", lambda: bool(labels) != (
+                http_client.try_request(
+                    ("127.0.0.9", self.ports[0]), "GET", "/").status == 200))
+            self.await_service(self.ports[0], count)
+            self.await_service(self.ports[1])
         self.assertEqual(self.bridge.count_in_log("failed to reload"), 0)
 
     def test_a_configuration_that_fails_its_check_is_not_loaded(self):
