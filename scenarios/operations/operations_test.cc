@@ -36,7 +36,8 @@ using Names = std::set<std::string>;
 constexpr char kStack[] = "Swarm.Stack";
 // The smallest cluster in which a volume can move.
 constexpr char kStackSettings[] =
-    "master-hosts=1,agents=2,init-settings=1,force=1,";
+    "master-hosts=1,agents=2,init-settings=1,force=1,steps-group=0,steps-"
+    "attributes=1,";
 
 // A run has no faults, and only the work that its settings name.
 struct SwarmRun {
@@ -48,13 +49,19 @@ constexpr SwarmRun kRuns[] = {
      "fault-phase-ms=300000,deploy=2,scale=2,restart-app=2,promote=2,"
      "roll-back=1,delete-app=1,restore-volume=1,pod=1,canaries=1,"
      "named-volume=0,long-uptime=1,https=1"},
+    {kStack, "fault-phase-ms=100000,release=1"},
+    {kStack, "fault-phase-ms=200000,drain=3,interrupt-drain=1,rebalance=1"},
     {kStack,
-     "fault-phase-ms=200000,compose=1,stop-project=2,bad-migration=1,"
-     "crash=1,run-job=1,replace-token=1,release=1"},
+     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=4095,step-stop=2,"
+     "step-start=9,step-restart=1,step-migrate=1,step-global=1,step-deploy-job="
+     "1,step-run-job=3"},
     {kStack,
-     "fault-phase-ms=300000,accounts=6,import-volume=1,drain=3,"
-     "interrupt-drain=1,rebalance=1,app-modes=1,events=1"},
-    {kStack, "fault-phase-ms=200000,agents=4,replicas=1"},
+     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=16777215,step-"
+     "password=1,step-remove-user=1,step-team=2,step-session=2,step-token=2,"
+     "step-registry-login=1,step-hand-over=1,step-import=1"},
+    {kStack,
+     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=15,agents=4,step-"
+     "replace=1,step-move=1"},
     {kStack,
      "fault-phase-ms=0,steps=4095,step-back-up=1,step-schedule=4,step-restore="
      "1,step-cancel-transfer=9,step-down=1,step-set-secret=2,step-delete-"
@@ -72,7 +79,7 @@ constexpr SwarmRun kRuns[] = {
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},
     {kStack, "fault-phase-ms=1000,readiness=1,names=1"},
-    {kStack, "fault-phase-ms=1000,import-volume=1"},
+
     {"Swarm.Hosts",
      "rounds=2,key-rotations=3,setting-changes=3,"
      "lost-majorities=3,address-changes=3"},

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
 #include "core/http/server.h"
+#include "io/guarded_path.h"
 #include "sim/containers/containers.h"
 
 namespace quorate::sim::stack {
@@ -51,6 +52,15 @@ std::string Instance::Variable(const std::string& name) const {
 std::string Instance::ReadOnHost(const std::string& path) const {
   const auto file = host->files().Find(path, true);
   return file.ok() ? (*file)->content : "";
+}
+
+std::string Instance::DataDirectory() const {
+  if (spec.isolation != nullptr) {
+    for (const io::Mount& mount : spec.isolation->mounts) {
+      if (mount.target.ends_with("/data")) return io::Unguard(mount.source);
+    }
+  }
+  return spec.directory + "/data";
 }
 
 std::string Instance::ToString() const {

@@ -24,6 +24,9 @@ struct Instance {
   std::string Variable(const std::string& name) const;
   // Returns "" for a file that is missing.
   std::string ReadOnHost(const std::string& path) const;
+  // The host's directory of the volume that an app without an image has at
+  // "data".
+  std::string DataDirectory() const;
   std::string ToString() const;
   bool healthy() const { return listening_since && !ended && !sick_since; }
 

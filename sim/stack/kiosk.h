@@ -1,5 +1,5 @@
-// The Compose project "kiosk", for the scenarios and the swarm's feature about
-// restarts in place.
+// The Compose project "kiosk", for the scenarios about restarts in place. The
+// model uses the functions that take an instance.
 
 #ifndef QUORATE_SIM_STACK_KIOSK_H_
 #define QUORATE_SIM_STACK_KIOSK_H_

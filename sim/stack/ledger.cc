@@ -77,11 +77,11 @@ void Ledger::OnStarted(const Instance& instance) {
   // A member that was replaced may run on until its agent learns of that.
   for (const Instance* other : stack_.instances.Running(kApp)) {
     if (other != &instance && other->host == instance.host &&
-        stack_.Judge("replicas have a host each",
-                     replacements_.contains(IndexOf(*other))
-                         ? Path().Marathon().Program(*other->host)
-                         : Path(),
-                     stack_.world.now()))
+        stack_.Breaks("replicas have a host each",
+                      replacements_.contains(IndexOf(*other))
+                          ? Path().Marathon().Program(*other->host)
+                          : Path(),
+                      stack_.world.now(), true))
       return transcript.Fail("two replicas share ", instance.host->name());
   }
   const std::string volume = stack_.SourceOfMount(instance, "/data");

@@ -127,10 +127,6 @@ void Outages::NoteDrain(const Host& agent) {
   Impair(parts_[Path::kDrains], kReason, 1s);
 }
 
-void Outages::NoteTransfer(const std::string& app) {
-  Impair(transfers_[app], "the app's volume is being moved or copied", 1s);
-}
-
 void Outages::NoteMarathonFailover() { FailOver(Path::kMarathon); }
 
 void Outages::NoteFullAgents() {
@@ -370,9 +366,6 @@ void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
 
 void Outages::VisitApp(const std::string& prefix, io::Instant since,
                        const Visitor& visit) {
-  for (const auto& [app, transfer] : transfers_) {
-    if (app.starts_with(prefix)) visit(transfer);
-  }
   std::set<std::string> seen;
   const std::deque<Instance>& history = instances_.history();
   for (auto each = history.rbegin(); each != history.rend(); ++each) {

@@ -63,17 +63,13 @@ class Outages {
   // All faults have been healed.
   void Heal();
 
-  // These are the operator's own doing. All but the last two hold for a second.
+  // These are the operator's own doing. A drain holds for a second.
   void NoteDrain(const Host& agent);
-  void NoteTransfer(const std::string& app);
+
   void NoteMarathonFailover();
   void NoteFullAgents();
   // An instance on `agent` has been made to fail.
   void NoteLoss(const Host& agent);
-
-  bool HasTransfer(const std::string& app) {
-    return world_.now() <= transfers_[app].until;
-  }
 
   // Follows the leaders and the faults that last. Call it several times a
   // second.
@@ -81,7 +77,7 @@ class Outages {
 
   // Why something on `path` may have failed between `since` and now, or null.
   const char* ExemptionFor(const Path& path, io::Instant since);
-  // A check that depends on this goes uncounted; it should use Stack::Judge.
+  // A check that depends on this goes uncounted; it should use Stack::Breaks.
   bool IsClear(const Path& path, io::Instant since) {
     return ExemptionFor(path, since) == nullptr;
   }
@@ -176,7 +172,6 @@ class Outages {
   Exemption slow_network_;
   std::array<Exemption, Path::kParts> parts_;
   std::map<std::string, NodeExemptions> nodes_;  // By name.
-  std::map<std::string, Exemption> transfers_;   // By app.
 };
 
 }  // namespace quorate::sim::stack

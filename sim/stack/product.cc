@@ -81,9 +81,7 @@ Settings SettingsOf(const std::string& program, const Plan& plan) {
   if (plan.at("init-settings") != 0) {
     for (std::string& flag : hosts::PolicyFlags(program, network))
       arguments.push_back(std::move(flag));
-  } else if (plan.at("network") + plan.at("planned-change") + plan.at("names") +
-                 plan.at("compose") !=
-             0) {
+  } else if (plan.at("network") + plan.at("names") != 0) {
     settings.cluster_network = network;
   }
   const absl::Status loaded = known.Load({.arguments = std::move(arguments)});

@@ -15,7 +15,7 @@ inline constexpr char kWeb[] = "/shop/web";
 inline constexpr char kApi[] = "/shop/api";
 inline constexpr char kDb[] = "/shop/db";
 inline constexpr char kWebHost[] = "www.shop.test";
-inline constexpr char kScheduledJob[] = "shop-report";
+
 inline constexpr char kSecret[] = "shop/password";
 
 struct App {

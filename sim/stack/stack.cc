@@ -33,25 +33,17 @@ void Stack::Tick() {
   outages.Tick();
 }
 
-const char* Stack::CountCheck(const char* check, const Path& path,
-                              io::Instant since) {
-  if (drained != nullptr) outages.NoteDrain(*drained);
-  const char* const exemption = outages.ExemptionFor(path, since);
-  exemption == nullptr
-      ? CountJudged(world, check, faults.active())
-      : CountExempted(world, check, exemption, faults.active());
-  return exemption;
-}
-
-bool Stack::Judge(const char* check, const Path& path, io::Instant since) {
-  return CountCheck(check, path, since) == nullptr;
-}
-
 bool Stack::Breaks(const char* check, const Path& path, io::Instant since,
                    bool has_failed) {
-  const char* const exemption = CountCheck(check, path, since);
-  if (exemption != nullptr) CountCovered(world, check, exemption, has_failed);
-  return has_failed && exemption == nullptr;
+  if (drained != nullptr) outages.NoteDrain(*drained);
+  const char* const exemption = outages.ExemptionFor(path, since);
+  if (exemption == nullptr) {
+    CountJudged(world, check, faults.active());
+    return has_failed;
+  }
+  CountExempted(world, check, exemption, faults.active());
+  CountCovered(world, check, exemption, has_failed);
+  return false;
 }
 
 // An app that allows no surplus waits for any instance that is out of reach,
@@ -133,7 +125,7 @@ bool Stack::IsSound() {
     return app.second.defect == App::Defect::kNone &&
            Runs(app.first, app.second);
   };
-  return drained == nullptr && !outages.HasTransfer(kDb) &&
+  return drained == nullptr &&
          std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
              std::ssize(shop.file);
 }

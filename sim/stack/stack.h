@@ -36,11 +36,9 @@ struct Stack {
   // Restarts programs and follows the faults. Call it several times a second.
   void Tick();
 
-  // Returns true unless a fault on `path` has had an effect since `since`, and
-  // counts the answer under the name `check`.
-  bool Judge(const char* check, const Path& path, io::Instant since);
-  // Returns whether `has_failed` is set and no such fault explains that. It
-  // also counts the failures that each exemption covers, so prefer it to Judge.
+  // Returns whether `has_failed` is set, and no fault on `path` since `since`
+  // explains that. Under the name `check`, it counts the answers and the
+  // failures that each exemption covers.
   bool Breaks(const char* check, const Path& path, io::Instant since,
               bool has_failed);
 
@@ -73,14 +71,6 @@ struct Stack {
   // The agent that the operator has tried to drain and not reactivated, or
   // null.
   const Host* drained = nullptr;
-  // The replicas of the Compose services without data, by id, while their
-  // project is known to be settled.
-  std::map<std::string, int> stateless_services;
-
- private:
-  // Returns the exemption, or null.
-  const char* CountCheck(const char* check, const Path& path,
-                         io::Instant since);
 };
 
 // One subject of the swarm: what the operator does about it, and what the user
@@ -121,12 +111,9 @@ class Feature {
     return stack_.product.cluster.agents();
   }
 
-  // See Stack::Judge. A promise without a path holds under any fault.
-  bool Judge(const char* check, const Path& path, io::Instant since) {
-    return stack_.Judge(check, path, since);
-  }
-  bool Judge(const char* check, const Path& path = {}) {
-    return Judge(check, path, now());
+  // A promise without a path holds under any fault.
+  bool Breaks(const char* check, bool has_failed) {
+    return Breaks(check, {}, now(), has_failed);
   }
   bool Breaks(const char* check, const Path& path, io::Instant since,
               bool has_failed) {

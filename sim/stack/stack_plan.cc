@@ -50,45 +50,22 @@ constexpr StackKnob kStackKnobs[] = {
     {"stop-app", Kind::kWork, 20, 10, "shop"},
     {"delete-app", Kind::kWork, 20, 10, "shop"},
     {"restore-volume", Kind::kWork, 15, 10, "volume"},
-    {"move-volume", Kind::kWork, 25, 15, "volume"},
-    {"import-volume", Kind::kWork, 25, 5, "volume"},
-    {"abandon-run", Kind::kWork, 25, 5, "volume"},
-    {"back-up-volume", Kind::kWork, 25, 15, "volume"},
     {"drain", Kind::kWork, 30, 15, "hosts"},
     {"interrupt-drain", Kind::kOption, 50},
     {"rebalance", Kind::kWork, 20, 15, "hosts"},
-    {"replace-host", Kind::kWork, 25, 15, "hosts"},
     {"lose-agent", Kind::kWork, 25, 15, "hosts"},
     {"sicken", Kind::kWork, 30, 15, "hosts"},
     {"lose-server", Kind::kWork, 15, 10, "watch"},
     {"disk-hog", Kind::kWork, 20, 20},
     {"status", Kind::kWork, 60, 10, "watch"},
     {"alerts", Kind::kWork, 40, 10, "watch"},
-    {"run-job", Kind::kWork, 40, 10, "batch"},
-    {"set-secret", Kind::kWork, 40, 10, "access"},
-    {"replace-token", Kind::kWork, 40, 10, "access"},
-    {"intrude", Kind::kWork, 40, 10, "access"},
     {"greedy-team", Kind::kWork, 20, 10},
     {"network", Kind::kWork, 30, 30},
     {"names", Kind::kWork, 20, 20},
     {"large-task", Kind::kWork, 15, 10, "batch"},
     {"preempt", Kind::kWork, 20, 20, "batch"},
     {"crowd", Kind::kWork, 20, 10, "batch"},
-    {"app-modes", Kind::kWork, 30, 40},
-    {"events", Kind::kWork, 30, 20},
     {"release", Kind::kWork, 20, 15},
-    {"compose", Kind::kOption, 40},
-    {"edit-project", Kind::kWork, 90, 80, "compose"},
-    {"bad-release", Kind::kWork, 70, 40, "compose"},
-    {"bad-migration", Kind::kWork, 40, 30, "compose"},
-    {"overreach", Kind::kWork, 30, 10, "compose"},
-    {"stop-project", Kind::kWork, 30, 15, "compose"},
-    {"undo-project", Kind::kWork, 40, 20, "compose"},
-    {"planned-change", Kind::kWork, 25, 60},
-    {"typo", Kind::kWork, 50, 20, "compose"},
-    {"crash", Kind::kWork, 60, 40, "compose"},
-    {"accounts", Kind::kWork, 25, 30},
-    {"replicas", Kind::kWork, 25, 40},
     {"chores", Kind::kWork, 15, 15},
     {"placement", Kind::kWork, 15, 15},
     {"policies", Kind::kWork, 15, 15},
@@ -96,7 +73,6 @@ constexpr StackKnob kStackKnobs[] = {
     {"readiness", Kind::kWork, 15, 15},
     {"quotas", Kind::kWork, 15, 15},
     {"fail-over", Kind::kWork, 40, 20},
-    {"restore-cluster", Kind::kWork, 12, 8},
     {"cut-master-agents", Kind::kFault, 30, 12},
     {"cut-marathon-agents", Kind::kFault, 30, 12},
     {"cut-marathon-master", Kind::kFault, 30, 12},
@@ -106,6 +82,38 @@ constexpr StackKnob kStackKnobs[] = {
     {"agent-reboot", Kind::kFault, 12, 8},
     {"agent-stall", Kind::kFault, 12, 8},
 };
+
+constexpr model::FormerScript kFormerScripts[] = {
+    {"abandon-run", "step-abandon-run"},
+    {"accounts",
+     "step-password step-remove-user step-team step-session step-token "
+     "step-registry-login"},
+    {"app-modes", "step-migrate step-global step-crash"},
+    {"back-up-volume", "step-back-up step-cancel-transfer step-restore-as"},
+    {"backups",
+     "step-back-up step-schedule step-restore step-restore-as "
+     "step-restore-copy step-restore-lost"},
+    {"bad-migration", "step-migrate step-cancel step-roll-back"},
+    {"bad-release", "step-deploy-defect"},
+    {"compose", "step-deploy"},
+    {"crash", "step-crash step-restart"},
+    {"edit-project", "step-deploy step-edit-policy"},
+    {"events", "step-events step-hand-over step-deploy-job"},
+    {"import-volume", "step-import step-cancel-transfer"},
+    {"intrude", "step-token step-overreach"},
+    {"move-volume", "step-move step-cancel-transfer"},
+    {"overreach", "step-overreach"},
+    {"planned-change", "step-deploy step-drain step-shut-down"},
+    {"replace-host", "step-replace-host"},
+    {"replace-token", "step-token"},
+    {"replicas", "step-deploy step-move step-replace step-switch-primary"},
+    {"restore-cluster", "step-restore-cluster"},
+    {"run-job", "step-deploy-job step-run-job"},
+    {"secret-versions", "step-set-secret step-delete-secret step-restart"},
+    {"set-secret", "step-set-secret step-restart"},
+    {"stop-project", "step-stop step-start step-restart"},
+    {"typo", "step-mistype"},
+    {"undo-project", "step-deploy step-roll-back"}};
 
 // A longer absence would only cost time.
 constexpr uint64_t kLongestAbsenceSeconds = 720;
@@ -123,9 +131,7 @@ std::set<std::string> DrawFocus(io::Random& random) {
       order[random.Split(SubjectOf(knob))->Next()] = SubjectOf(knob);
   }
   std::set<std::string> focus = {order.begin()->second, order.rbegin()->second};
-  // Users do these two most.
-  const uint64_t third = random.Below(3);
-  if (third > 0) focus.insert(third == 1 ? "shop" : "compose");
+  if (random.Below(2) == 0) focus.insert("shop");
   return focus;
 }
 
@@ -136,7 +142,7 @@ uint64_t PercentOf(const StackKnob& knob, const std::set<std::string>& focus,
   if (master_hosts != 0 && name == "init-settings") return 100;
   if (master_hosts != 0 && name.substr(0, 4) == "cut-") return 0;
   if (focus.empty()) return knob.percent;
-  if (name == "compose") return focus.contains("compose") ? 100 : 0;
+
   if (knob.kind != Kind::kWork) return knob.percent;
   if (!focus.contains(SubjectOf(knob))) return 0;
   return knob.subject == nullptr ? 100 : std::max<uint64_t>(knob.percent, 70);
@@ -166,6 +172,10 @@ void AddGeneralFaults(io::Random& random, Plan& plan) {
 
 }  // namespace
 
+std::span<const model::FormerScript> FormerStackScripts() {
+  return kFormerScripts;
+}
+
 // Each knob has its own stream, so a new one leaves the others as they are.
 Plan DrawStackPlan(uint64_t seed) {
   constexpr uint64_t kMasterHosts[] = {0, 0, 0, 1, 1, 1, 1, 3,
@@ -174,7 +184,7 @@ Plan DrawStackPlan(uint64_t seed) {
   const uint64_t master_hosts =
       kMasterHosts[random->Below(std::size(kMasterHosts))];
   const uint64_t further = random->Below(master_hosts == 5 ? 1 : 4);
-  const bool has_steps = seed % 4 == 3;
+  const bool has_steps = seed % 4 >= 2;
   Plan plan;
   plan.Add({"master-hosts", Kind::kOption, master_hosts, 0, 5});
   plan.Add({"agents", Kind::kSize,
@@ -193,8 +203,8 @@ Plan DrawStackPlan(uint64_t seed) {
     plan.Add({knob.name, knob.kind, is_on ? value : 0, 0,
               knob.kind == Kind::kOption ? knob.most : 1000});
   }
-  for (const char* script : {"backups", "secret-versions"})
-    plan.Add({script, Kind::kWork, 0, 0, 1000});
+  for (const model::FormerScript& script : kFormerScripts)
+    plan.Add({script.knob, Kind::kWork, 0, 0, 1000});
   model::DrawSteps(*random->Split("steps"), has_steps, plan);
   AddGeneralFaults(*random, plan);
   return plan;

@@ -16,16 +16,11 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewAccess,         NewHosts,       NewDiskHog,   NewData,
-    NewDeployments,    NewJobs,        NewCapacity,  NewRequests,
-    NewGreedyTeam,     NewBatchWork,   NewNetwork,   NewConnections,
-    NewMoves,          NewImports,     NewEvents,    NewHttps,
-    NewAppModes,       NewReleases,    NewProjects,  NewReplicas,
-    NewPlannedChanges, NewDockerNames, NewRestarts,  NewAccounts,
-    NewClusterBackups, NewFailovers,   NewQuotas,    NewReadiness,
-    NewScripts,        NewPolicies,    NewPlacement, NewChores,
-    NewWebPages,       NewRecovery,    NewProblems,  NewMembership,
-    NewCrowding};
+    NewHosts,     NewDiskHog,    NewData,        NewDeployments, NewCapacity,
+    NewRequests,  NewGreedyTeam, NewBatchWork,   NewNetwork,     NewConnections,
+    NewHttps,     NewReleases,   NewDockerNames, NewFailovers,   NewQuotas,
+    NewReadiness, NewScripts,    NewPolicies,    NewPlacement,   NewChores,
+    NewRecovery,  NewProblems,   NewCrowding};
 
 class StackSwarm {
  public:
@@ -33,11 +28,11 @@ class StackSwarm {
       : world_(world), stack_(world, plan) {
     for (const auto make : kFeatures) features_.push_back(make(stack_));
     stack_.instances.on_started = [this](const Instance& instance) {
-      NoteStep(instance);
+      stack_.faults.OnStep(instance.host);
       Notify(&Feature::OnStarted, instance);
     };
     stack_.instances.on_ended = [this](const Instance& instance) {
-      if (instance.wait_status) NoteStep(instance);
+      if (instance.wait_status) stack_.faults.OnStep(instance.host);
       Notify(&Feature::OnEnded, instance);
     };
     stack_.mesos.on_step = [this] { stack_.faults.OnStep(nullptr); };
@@ -98,11 +93,6 @@ class StackSwarm {
     return reason;
   }
 
-  // The scheduled job runs whatever the operator does.
-  void NoteStep(const Instance& instance) {
-    if (instance.app != kScheduledJob) stack_.faults.OnStep(instance.host);
-  }
-
   void Operate() {
     for (const auto& feature : features_) {
       for (const Feature::Operation& each : feature->Operations()) {
@@ -161,11 +151,8 @@ class StackSwarm {
 }  // namespace
 
 void RunStackSwarm(World& world, const Plan& plan) {
-  // The knobs of scripts that have become steps stand for those.
-  if (plan.at("backups") != 0)
-    return model::RunSteps(world, model::WithStepsOn("volumes", plan));
-  if (plan.at("secret-versions") != 0)
-    return model::RunSteps(world, model::WithStepsOn("secrets", plan));
+  if (Plan steps = plan; model::RaiseSteps(FormerStackScripts(), plan, steps))
+    return model::RunSteps(world, steps);
   const bool has_features =
       std::ranges::any_of(plan.knobs(), [](const Plan::Knob& knob) {
         return knob.kind == Plan::Kind::kWork && knob.value != 0 &&

@@ -6,10 +6,13 @@
 
 #include <cstdint>
 
+#include "sim/stack/model/run.h"
 #include "sim/swarm/plan.h"
 #include "sim/world/world.h"
 
 namespace quorate::sim::stack {
+
+std::span<const model::FormerScript> FormerStackScripts();
 
 Plan DrawStackPlan(uint64_t seed);
 // A plan with the settings of `mesos init`, and without work or faults.

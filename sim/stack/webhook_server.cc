@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 #include "core/json/value.h"
 #include "core/problems/formats.h"
 
@@ -38,6 +40,17 @@ class WebhookSender final : public problems::Sender {
       ++server_.rejections;
       return absl::InvalidArgumentError("HTTP status 400");
     }
+    if (body.starts_with("Cluster ")) {
+      for (const absl::string_view line : absl::StrSplit(body, '\n')) {
+        if (absl::StartsWith(line, "[resolved]")) {
+          ++server_.chat_ends;
+        } else if (line.substr(0, 1) == "[" &&
+                   !absl::StrContains(line, "a test")) {
+          ++server_.chat_beginnings;
+        }
+      }
+      return absl::OkStatus();
+    }
     server_.heartbeats += body.empty();
     const std::set<std::string> before = server_.firing;
     const json::Value alerts = json::Parse(body.empty() ? "[]" : body).value();
@@ -46,7 +59,7 @@ class WebhookSender final : public problems::Sender {
       const std::string id(alert["labels"]["id"].AsString());
       if (id.starts_with("test:")) continue;
       if (alert["endsAt"].is_null()) {
-        server_.firing.insert(id);
+        server_.beginnings += server_.firing.insert(id).second ? 1 : 0;
         if (is_late) server_.left_to_expire.insert(id);
       } else {
         ++ends;

@@ -1,4 +1,5 @@
-// An Alertmanager outside the cluster. It also counts heartbeats.
+// An Alertmanager outside the cluster. It also counts heartbeats, and the lines
+// of a chat that takes the format of ntfy.
 
 #ifndef QUORATE_SIM_STACK_WEBHOOK_SERVER_H_
 #define QUORATE_SIM_STACK_WEBHOOK_SERVER_H_
@@ -23,7 +24,10 @@ struct WebhookServer {
   std::string rejected_text;
   int rejections = 0;
   int heartbeats = 0;
-  int news = 0;  // The requests that began or ended an alert.
+  int news = 0;        // The requests that began or ended an alert.
+  int beginnings = 0;  // How often an alert has begun to fire.
+  int chat_beginnings = 0;
+  int chat_ends = 0;
   std::set<std::string> firing;
   std::set<std::string> ended;
   // The alerts whose end a real Alertmanager may learn only because they are no

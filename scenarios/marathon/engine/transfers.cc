@@ -244,32 +244,6 @@ void BackUpAndRestore(User& u) {
   t.db.Verify();
 }
 
-// A cancelled backup never counts, and its lock does not stop the next one. A
-// failover only delays a backup.
-void InterruptABackup(User& u) {
-  Transfers t(u);
-  t.BackUp(u.Toss() ? ",'stop':true" : "");
-  Database::Rows saved = t.db.rows;
-  t.db.Verify();
-  const std::string id = t.Start("'kind':'backup'");
-  t.AwaitStep(id, "backing up");
-  u.world.RunFor(u.Draw(1, 2) * 700ms);
-  const bool cancels = u.Toss();
-  if (cancels) u.Accepted("DELETE", t.path);
-  if (!cancels) u.RestartMarathon();
-  t.AwaitEnd(id, cancels ? "cancel" : "");
-  if (!cancels) saved = t.db.rows;
-  t.db.Verify();
-  t.Run(kLatest);
-  t.db.rows = saved;
-  t.db.Verify();
-  const std::string next = t.Start("'kind':'backup'");
-  u.Await([&] { return !t.Find(next)["finishedAt"].is_null(); }, 15min,
-          "a backup outlasts an abandoned lock");
-  t.AwaitEnd(next);
-  t.db.Verify();
-}
-
 // The instances of an app are moved, backed up and restored one at a time.
 void TransferSeveralInstances(User& u) {
   Database db(u, Database::Kind::kPersistent, 2);
@@ -307,33 +281,6 @@ void TransferSeveralInstances(User& u) {
   await_all(6);
   db.rows = saved;
   db.Verify();
-}
-
-void RestoreUnderANewName(User& u) {
-  Transfers t(u);
-  t.BackUp();
-  const std::string row = t.db.rows.empty() ? "" : *t.db.rows.begin();
-  t.db.Write();
-  const size_t changes = u.tasks.changes();
-  const std::string request = StrCat(kLatest, ",'as':'/shop/copy'");
-  const json::Value names = t.Run(request)["newVolumes"];
-  u.Require(names.items().size() ==
-                    (t.db.kind == Database::Kind::kTwoNamed ? 2 : 1) &&
-                u.tasks.changes() == changes,
-            "a restore under a new name copies each volume, and stops nothing");
-  u.Checkpoint();
-  const App reader = App("reader").NamedVolume(TextOf(names[size_t{0}]));
-  u.Deploy(reader);
-  // The containers of a pod have a directory of their volume.
-  u.Require(u.AnyTask(reader).Read() == row ||
-                u.AnyTask(reader).Read("data/content") == row,
-            "the new volume has the rows of the backup");
-  if (names.items().size() == 1) {
-    u.Refused("exists", "POST", t.path, StrCat("{", request, "}"));
-  } else {
-    t.Run(request, "exists");
-  }
-  t.db.Verify();
 }
 
 void RestoreALostHost(User& u) {
@@ -386,26 +333,6 @@ void ScheduleBackups(User& u) {
   u.Checkpoint();
   u.world.RunFor(kPeriod);
   u.Require(count("failed") == failed, "a schedule that is deleted ends");
-}
-
-void RetireAVolumesHost(User& u) {
-  Transfers t(u);
-  sim::AgentNode& host = t.db.Host();
-  const auto drain = [&](const std::string& fields, const Texts& texts) {
-    u.AskMaster("POST", "/maintenance/drains",
-                StrCat("{'agent':'", host.id(), "'", fields, "}"));
-    u.Disturb();
-    u.Await(
-        [&] {
-          return Mentions(u.AskMaster("GET", "/maintenance/drains"), texts);
-        },
-        4min, "a drain comes to show " + absl::StrJoin(texts, " + "));
-  };
-  drain(",'mark_gone':true", {"'refused'", t.db.Volume()});
-  drain(",'move_volumes':true", {"'succeeded'"});
-  t.db.Verify();
-  u.Require(&t.db.Host() != &host, "a drain moves volumes on request");
-  u.world.RunFor(10s);
 }
 
 // Neither an app nor another volume's user takes the room of a database that is
@@ -489,12 +416,12 @@ std::vector<Operation> TransferOperations() {
           {"interrupted-move", InterruptAMove},
           {"failing-copy", FailOnTheNewCopy},
           {"backups", BackUpAndRestore},
-          {"interrupted-backup", InterruptABackup},
+
           {"several-transfers", TransferSeveralInstances},
-          {"restore-as", RestoreUnderANewName},
+
           {"restore-elsewhere", RestoreALostHost},
           {"backup-schedule", ScheduleBackups},
-          {"retired-host", RetireAVolumesHost},
+
           {"full-host", StopOnAFullHost},
           {"volume-chain", TransferAChain}};
 }

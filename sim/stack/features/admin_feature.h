@@ -39,8 +39,8 @@ class AdminFeature : public Feature {
   bool IsClear(io::Instant since) {
     return stack_.outages.IsClear(FullPath(), since);
   }
-  bool Judges(const char* check, io::Instant since) {
-    return Judge(check, FullPath(), since);
+  bool BreaksSince(const char* check, io::Instant since, bool has_failed) {
+    return Breaks(check, FullPath(), since, has_failed);
   }
   // Waits until `deviation` returns "". Otherwise it returns false, and fails
   // the run with that text unless a fault was on the path.

@@ -56,10 +56,9 @@ class BatchWork final : public Feature {
     }
     stack_.world.RunFor(10s);
     const bool runs = StartApp(kRunsPerAgent * kDiskOfRun, 60s);
-    if (JudgeRoom(began)) {
-      if (!runs) return Fail("a large app starves behind small jobs");
-      CheckStopped(0);
-    }
+    if (BreaksRoom(began, !runs))
+      return Fail("a large app starves behind small jobs");
+    CheckStopped(began, 0);
     DeleteAll();
   }
 
@@ -74,26 +73,35 @@ class BatchWork final : public Feature {
     const bool runs = StartApp(2 * kDiskOfRun, 20s);
     const bool all_succeed = stack_.world.RunUntil(
         [&] { return succeeded_.size() == jobs_.size(); }, 100s);
-    if (JudgeRoom(began)) {
-      if (!runs) return Fail("preemptible jobs keep a service down");
-      CheckStopped(2);
-      if (!all_succeed) Fail("a preempted run does not run again");
-    }
+    if (BreaksRoom(began, !runs))
+      return Fail("preemptible jobs keep a service down");
+    CheckStopped(began, 2);
+    if (BreaksRoom(began, !all_succeed))
+      Fail("a preempted run does not run again");
     DeleteAll();
   }
 
   // The jobs are sized to fill all agents.
-  bool JudgeRoom(io::Instant since) {
-    return Judge(
+  bool BreaksRoom(io::Instant since, bool has_failed) {
+    return Breaks(
         "a large app gets room",
         Path::Command().Chronos().Relays().Agents().Drains().Clocks().Unless(
-            HasChronosSeenJump(stack_),
-            "as in cron, runs in the future pause a job"),
-        since);
+            HasChronosSeenJump(), "as in cron, runs in the future pause a job"),
+        since, has_failed);
   }
 
-  void CheckStopped(size_t needed) {
-    if (stopped_.size() == needed) return;
+  // Whether a Chronos has read a clock that was wrong by more than a drift.
+  bool HasChronosSeenJump() const {
+    return std::ranges::any_of(
+        stack_.product.chronos.instances(), [this](const Node* node) {
+          const FaultCounts& faults = stack_.world.faults_of(node->name());
+          return faults.of(Fault::kClockJump) + faults.of(Fault::kClockOffset) >
+                 0;
+        });
+  }
+
+  void CheckStopped(io::Instant since, size_t needed) {
+    if (!BreaksRoom(since, stopped_.size() != needed)) return;
     Fail(stopped_.size(), " runs were preempted where the fewest is ", needed);
   }
 

@@ -111,9 +111,10 @@ class Chores final : public AdminFeature {
     const Chore& chore = kChores[i];
     const bool is_present = states_[i] == State::kPresent;
     const Terminal::Answer list = Call(absl::StrCat("GET ", chore.list));
-    if (list.ok() && Judge("an acknowledged change is listed") &&
-        absl::StrContains(json::ToText(*list), Filled(chore.word)) !=
-            is_present)
+    if (list.ok() &&
+        Breaks("an acknowledged change is listed",
+               absl::StrContains(json::ToText(*list), Filled(chore.word)) !=
+                   is_present))
       Fail(chore.list, is_present ? " lacks " : " still has ",
            Filled(chore.word));
   }

@@ -150,15 +150,11 @@ class IdleConnections final : public Feature {
   }
 
   void Check(const Pair& pair) {
-    if (pair.reachable || !pair.open ||
-        !Judge(
-            "a host avoids an unreachable instance",
-            Path().Unless(working_since_.at(pair.caller->host->name()) > now(),
-                          "the caller's agent has a fault")))
-      return;
-    if (AgeOf(pair) > 12s &&
-        (HostAnswers(pair) ||
-         pair.prober == processes_.at(pair.caller->host->name()))) {
+    if (pair.reachable || !pair.open) return;
+    if (Breaks("a dead connection is reset",
+               AgeOf(pair) > 12s &&
+                   (HostAnswers(pair) ||
+                    pair.prober == processes_.at(pair.caller->host->name())))) {
       Fail("a dead connection is not reset: from ", pair.caller->ToString(),
            " to ", pair.server->ToString());
     }

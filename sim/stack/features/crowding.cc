@@ -45,34 +45,37 @@ class Crowding final : public AdminFeature {
     // The lack of room is on most paths, so only faults exempt these checks.
     const char* const earlier =
         stack_.outages.ExemptionFor(Path::Everything().Drains(), began);
-    const auto judge = [&](const char* check) {
-      return Judge(check, Path()
-                              .Unless(earlier != nullptr, earlier)
-                              .Unless(stack_.faults.latest() > began,
-                                      "a fault has followed"));
+    const auto breaks = [&](const char* check, bool has_failed) {
+      return Breaks(
+          check,
+          Path()
+              .Unless(earlier != nullptr, earlier)
+              .Unless(stack_.faults.latest() > began, "a fault has followed"),
+          now(), has_failed);
     };
     Gather();
     if (id == kDb && random.Below(2) == 0) {
       const bool is_back = SurvivesCrash();
-      if (judge(kGetsRoomBack) && !is_back)
+      if (breaks(kGetsRoomBack, !is_back))
         Fail("a crash on full hosts takes the database down for good");
       return Disperse();
     }
     stack_.shop.Allow(id, stack_.shop.promises[id].instances);
     if (id == kDb) stack_.shop.AllowGap(id);
     const Exit exit = stack_.mesos.Run("restart " + id + " --wait=45secs");
-    if (id == kDb && judge(kGetsRoomBack) &&
-        stack_.instances.Healthy(id).empty())
+    if (id == kDb &&
+        breaks(kGetsRoomBack, stack_.instances.Healthy(id).empty()))
       Fail("a restart on full hosts takes the database down: ", exit.message);
-    if (!exit.status.ok() && judge("a lack of room is explained") &&
-        !absl::StrContains(Mesos("why " + id).output, "mem"))
+    if (!exit.status.ok() &&
+        breaks("a lack of room is explained",
+               !absl::StrContains(Mesos("why " + id).output, "mem")))
       Fail("nothing says that ", id, " lacks memory: ", exit.output);
     Disperse();
     // A canary would now wait for its promotion.
     if (exit.status.ok() || (id == kWeb && stack_.plan.at("canaries") != 0))
       return;
     for (int i = 0; i < 18 && !stack_.IsSound(); ++i) stack_.world.RunFor(5s);
-    if (judge("a deployment goes on when there is room") && !stack_.IsSound())
+    if (breaks("a deployment goes on when there is room", !stack_.IsSound()))
       Fail("the restart of ", id, " does not end although there is room");
   }
 

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 
-#include "io/guarded_path.h"
 #include "io/isolation.h"
 #include "io/status_macros.h"
 #include "sim/containers/containers.h"
@@ -89,21 +88,22 @@ class Data final : public Feature {
 
   absl::Status Commit(const Instance& db, const std::string& row) {
     FileSystem& files = db.host->files();
-    const std::string path = DataDirectoryOf(db) + "/rows";
+    const std::string path = db.DataDirectory() + "/rows";
     if (rows_.empty()) AppendToFile(files, path, "");
     CheckRows(db);
     const auto file = files.Find(path, true);
     RETURN_IF_ERROR(file.status());
     RETURN_IF_ERROR(files.Write(**file, rows_.size(), row));
     RETURN_IF_ERROR(files.Sync(**file));
-    return files.SyncDirectory(*files.Find(DataDirectoryOf(db), true).value());
+    return files.SyncDirectory(*files.Find(db.DataDirectory(), true).value());
   }
 
   void CheckRows(const Instance& db) {
-    Judge("the database has every acknowledged row");
-    const auto file =
-        db.host->files().Find(DataDirectoryOf(db) + "/rows", true);
-    if (file.ok() ? (*file)->content.starts_with(rows_) : rows_.empty()) return;
+    const auto file = db.host->files().Find(db.DataDirectory() + "/rows", true);
+    if (!Breaks(
+            "the database has every acknowledged row",
+            file.ok() ? !(*file)->content.starts_with(rows_) : !rows_.empty()))
+      return;
     Fail("acknowledged data is lost: ", db.ToString(), " has ",
          file.ok() ? (*file)->content.size() : 0, " of ", rows_.size(),
          " bytes");
@@ -113,15 +113,6 @@ class Data final : public Feature {
 };
 
 }  // namespace
-
-std::string DataDirectoryOf(const Instance& db) {
-  if (db.spec.isolation != nullptr) {
-    for (const io::Mount& mount : db.spec.isolation->mounts) {
-      if (mount.target.ends_with("/data")) return io::Unguard(mount.source);
-    }
-  }
-  return db.spec.directory + "/data";
-}
 
 std::unique_ptr<Feature> NewData(Stack& stack) {
   return std::make_unique<Data>(stack);

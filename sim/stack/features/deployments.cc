@@ -41,7 +41,12 @@ class Deployments final : public Feature {
  public:
   using Feature::Feature;
 
-  void SetUp() override { Repair(); }
+  void SetUp() override {
+    ExpectSuccess(stack_.mesos.Run(absl::StrCat("secret set ", kSecret),
+                                   {.user = "admin", .input = "1"}),
+                  {});
+    Repair();
+  }
 
   std::vector<Operation> Operations() override {
     const auto bind = [this](auto method) {
@@ -268,8 +273,7 @@ class Deployments final : public Feature {
 
   void CheckStoredResult(const Exit& exit, const std::string& id) {
     const absl::StatusOr<Apps> stored = stack_.StoredApps();
-    if (stored.ok()) return CheckResult(exit, id, *stored);
-    Judge(kExitIsTrue, Path().Unless(true, "the definition cannot be read"));
+    if (stored.ok()) CheckResult(exit, id, *stored);
   }
 
   // Under faults, instances may have died or be out of reach, but the revision
@@ -283,10 +287,10 @@ class Deployments final : public Feature {
     CheckNoneLeft(exit, id, [&](const Instance& each) {
       return each.revision != app.revision || app.instances == 0;
     });
-    const bool is_due = Judge(kExitIsTrue, stack_.HostsOf(id), exit.began);
-    if (stack_.Runs(id, app)) return;
-    if (is_due || std::ranges::count_if(stack_.instances.history(), worked) <
-                      app.instances)
+    if (Breaks(kExitIsTrue, stack_.HostsOf(id), exit.began,
+               !stack_.Runs(id, app)) ||
+        std::ranges::count_if(stack_.instances.history(), worked) <
+            app.instances)
       FailExit(exit, Difference(id, app));
   }
 
@@ -295,10 +299,10 @@ class Deployments final : public Feature {
                      const std::function<bool(const Instance&)>& is_old) {
     Instances::List old = stack_.instances.Running(id);
     std::erase_if(old, [&](const Instance* each) { return !is_old(*each); });
-    if (old.empty()) Judge(kNoneIsLeft);
+    if (old.empty()) Breaks(kNoneIsLeft, false);
     for (const Instance* each : old) {
-      if (Judge(kNoneIsLeft, Path().Program(*each->host),
-                now() - Outages::kReplacement))
+      if (Breaks(kNoneIsLeft, Path().Program(*each->host),
+                 now() - Outages::kReplacement, true))
         FailExit(exit, each->ToString() + " still runs");
     }
   }

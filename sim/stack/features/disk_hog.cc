@@ -71,20 +71,20 @@ class DiskHog final : public Feature {
     if (StopsTheOnlyMaster()) MakeSpace();
     Delete();
     const bool are_connected = were_connected && AreAgentsConnected();
-    if (!Judge("a full disk costs no agent",
-               Path()
-                   .Unless(has_made_space_,
-                           "the app has filled the disk of the only master")
-                   .Unless(earlier != nullptr, earlier)
-                   .Unless(stack_.faults.latest() > began,
-                           "another fault has followed")))
+    const bool is_out_of_control =
+        !are_connected || may_exist_ || !stack_.instances.Running(kHog).empty();
+    if (!Breaks("a full disk costs no agent",
+                Path()
+                    .Unless(has_made_space_,
+                            "the app has filled the disk of the only master")
+                    .Unless(earlier != nullptr, earlier)
+                    .Unless(stack_.faults.latest() > began,
+                            "another fault has followed"),
+                now(), is_out_of_control || says_healthy))
       return;
-    if (!are_connected || may_exist_ ||
-        !stack_.instances.Running(kHog).empty()) {
-      Fail("an app that fills its disk takes its agent out of control");
-    } else if (says_healthy) {
-      Fail("the status is healthy, although an agent's disk is full");
-    }
+    Fail(is_out_of_control
+             ? "an app that fills its disk takes its agent out of control"
+             : "the status is healthy, although an agent's disk is full");
   }
 
   bool StopsTheOnlyMaster() const {

@@ -23,12 +23,19 @@ class Failovers final : public AdminFeature {
   using AdminFeature::AdminFeature;
 
   std::vector<Operation> Operations() override {
-    return {{"fail-over", [this](io::Random& random) { FailOver(random); }}};
+    return {{"fail-over", [this](io::Random& random) {
+               if (!client_) {
+                 client_.emplace(stack_.world, stack_.product.cluster.network(),
+                                 kClientNumber);
+               }
+               FailOver(*client_, random);
+             }}};
   }
+
+  void FailOver(ApiClient& client, io::Random& random);
 
  private:
   static constexpr int kClientNumber = 8;
-  static constexpr char kCheck[] = "a restart changes nothing that was shown";
 
   Path path() const override { return Path::Everything(); }
 
@@ -86,53 +93,50 @@ class Failovers final : public AdminFeature {
     for (const std::string& job : jobs) shown.Disregard(job);
   }
 
-  void FailOver(io::Random& random) {
-    const io::Instant began = now();
-    const io::Instant quiet_since = began - Outages::kReplacement;
-    if (!stack_.outages.IsClear(path(), quiet_since)) {
-      Judge(kCheck, path(), quiet_since);
-      return;
-    }
-    if (!client_) {
-      client_.emplace(stack_.world, stack_.product.cluster.network(),
-                      kClientNumber);
-    }
-    const std::set<std::string> busy = InProgress();
-    const json::Value certificates =
-        Call("GET /v2/quorate/certificates").value_or(json::Value());
-    ShownState shown(stack_, *client_, random);
-    Node* const server = DrawServer(random);
-    if (!stack_.outages.IsClear(path(), began) || server == nullptr) return;
-    if (!shown.unanswered().empty())
-      return Fail("there is no answer from ", shown.unanswered());
-    server->process()->Terminate();
-    server->Restart();
-    const io::Instant restarted = stack_.faults.latest();
-    // Orders and renewals go on by their timers.
-    for (const json::Value& each : certificates["certificates"].items())
-      shown.Disregard(std::string(each["name"].AsString()));
-    for (const std::string& name : busy) shown.Disregard(name);
-    if (!busy.empty()) shown.DisregardNumbers();
-    const auto is_alone = [&] { return stack_.faults.latest() == restarted; };
-    stack_.world.RunFor(10s);
-    for (int i = 0; i < 16 && !shown.Lost().empty() && is_alone(); ++i) {
-      stack_.world.RunFor(5s);
-      DisregardJobsThatRan(shown, began);
-      shown.ReadAgain();
-    }
-    std::vector<std::string> lost = shown.Lost();
-    if (!Judge(kCheck, Path().Unless(!is_alone(), "another fault followed")))
-      return;
-    if (lost.empty()) return;
-    lost.resize(std::min<size_t>(lost.size(), 10));
-    Fail("the restart of ", server->name(), " has changed what is shown:\n",
-         absl::StrJoin(lost, "\n"));
-  }
-
   std::optional<ApiClient> client_;
 };
 
+void Failovers::FailOver(ApiClient& client, io::Random& random) {
+  const io::Instant began = now();
+  if (!stack_.outages.IsClear(path(), began - Outages::kReplacement)) return;
+  const std::set<std::string> busy = InProgress();
+  const json::Value certificates =
+      Call("GET /v2/quorate/certificates").value_or(json::Value());
+  ShownState shown(stack_, client, random);
+  Node* const server = DrawServer(random);
+  if (!stack_.outages.IsClear(path(), began) || server == nullptr) return;
+  if (!shown.unanswered().empty())
+    return Fail("there is no answer from ", shown.unanswered());
+  server->process()->Terminate();
+  server->Restart();
+  const io::Instant restarted = stack_.faults.latest();
+  // Orders and renewals go on by their timers.
+  for (const json::Value& each : certificates["certificates"].items())
+    shown.Disregard(std::string(each["name"].AsString()));
+  for (const std::string& name : busy) shown.Disregard(name);
+  if (!busy.empty()) shown.DisregardNumbers();
+  const auto is_alone = [&] { return stack_.faults.latest() == restarted; };
+  stack_.world.RunFor(10s);
+  for (int i = 0; i < 16 && !shown.Lost().empty() && is_alone(); ++i) {
+    stack_.world.RunFor(5s);
+    DisregardJobsThatRan(shown, began);
+    shown.ReadAgain();
+  }
+  std::vector<std::string> lost = shown.Lost();
+  if (!Breaks("a restart changes nothing that was shown",
+              Path().Unless(!is_alone(), "another fault followed"), now(),
+              !lost.empty()))
+    return;
+  lost.resize(std::min<size_t>(lost.size(), 10));
+  Fail("the restart of ", server->name(), " has changed what is shown:\n",
+       absl::StrJoin(lost, "\n"));
+}
+
 }  // namespace
+
+void CompareAfterRestart(Stack& stack, ApiClient& client, io::Random& random) {
+  Failovers(stack).FailOver(client, random);
+}
 
 std::unique_ptr<Feature> NewFailovers(Stack& stack) {
   return std::make_unique<Failovers>(stack);

@@ -41,7 +41,7 @@ class Hosts final : public Feature {
 
   void CheckEnd() override {
     const Exit exit = AsAdmin("status");
-    if (Judge("the status is healthy at the end") && !LooksHealthy(exit))
+    if (Breaks("the status is healthy at the end", !LooksHealthy(exit)))
       Fail("the status is not healthy at the end:\n", exit.output);
   }
 
@@ -90,9 +90,10 @@ class Hosts final : public Feature {
     // The checks of the services judge whether one had to be down.
     if (absl::StrContains(exit.output, "is drained, but a service is down"))
       exit.status = absl::OkStatus();
-    if (exit.status.ok() && Judge("a drained host is empty")) {
+    if (exit.status.ok()) {
       for (const Instance& each : stack_.instances.history()) {
-        if (!each.ended && each.host == stack_.drained)
+        if (each.host == stack_.drained &&
+            Breaks("a host that was emptied has no process", !each.ended))
           Fail("a drain exits with 0, but ", each.ToString(), " still runs");
       }
     }
@@ -125,8 +126,9 @@ class Hosts final : public Feature {
 
   void Cancel(const std::string& id) {
     if (AsAdmin("operations cancel " + id).status.ok() &&
-        Judge("a cancelled drain leaves its host active") &&
-        DrainReport()["agents"][0]["state"].AsString("ACTIVE") != "ACTIVE") {
+        Breaks("a cancelled drain leaves its host active",
+               DrainReport()["agents"][0]["state"].AsString("ACTIVE") !=
+                   "ACTIVE")) {
       Fail("the agent is not active after the cancellation of ", id);
     }
     Reactivate();
@@ -136,12 +138,11 @@ class Hosts final : public Feature {
     if (!stack_.IsSound()) return;
     const Exit exit = AsAdmin("rebalance /shop");
     const Exit again = AsAdmin("rebalance /shop --dry-run");
-    if (!Judge("a rebalancing ends", PathOfMoves(), exit.began)) return;
-    if (absl::IsDeadlineExceeded(exit.status))
-      Fail("a rebalancing does not end: ", exit.message);
-    if (absl::StrContains(exit.output, "spread evenly") &&
-        absl::StrContains(again.output, "under way"))
-      Fail("a rebalancing has succeeded, but ", again.output);
+    if (Breaks("a rebalancing ends", PathOfMoves(), exit.began,
+               absl::IsDeadlineExceeded(exit.status) ||
+                   (absl::StrContains(exit.output, "spread evenly") &&
+                    absl::StrContains(again.output, "under way"))))
+      Fail("a rebalancing does not end: ", exit.message, "; ", again.output);
   }
 
   void Reactivate() {

@@ -150,12 +150,9 @@ class ClusterNetworks final : public Feature {
       }
       return;
     }
-    const bool is_due = std::ranges::any_of(servers,
-                                            [&](const Instance* each) {
-                                              return now() > each->started + 2s;
-                                            }) &&
-                        Judge("a connection in the cluster network works",
-                              PathOf(caller, to), now() - 2s);
+    const bool is_due = std::ranges::any_of(servers, [&](const Instance* each) {
+      return now() > each->started + 2s;
+    });
     const std::set<std::string> backends = Look(caller, to, *shared);
     bool works = !backends.empty();
     for (const std::string& backend : backends) {
@@ -165,7 +162,8 @@ class ClusterNetworks final : public Feature {
         Fail("a connection to ", to.id(), " reaches ", server->ToString());
     }
     connections_ += works ? 1 : 0;
-    if (is_due && !works) {
+    if (is_due && Breaks("a connection in the cluster network works",
+                         PathOf(caller, to), now() - 2s, !works)) {
       Fail("a connection is refused: from ", caller.ToString(), " to ", to.id(),
            " at [", absl::StrJoin(backends, " "), "]");
     }

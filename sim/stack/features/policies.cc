@@ -130,8 +130,9 @@ class Policies final : public AdminFeature {
     stack_.world.RunFor(kObservation);
     const std::string outcome = OutcomeSince(earlier);
     constexpr char kCheck[] = "an app follows its policy";
-    if ((policy.loses_host ? Judge(kCheck) : Judges(kCheck, began)) &&
-        outcome != policy.outcome)
+    const bool differs = outcome != policy.outcome;
+    if (policy.loses_host ? Breaks(kCheck, differs)
+                          : BreaksSince(kCheck, began, differs))
       return Fail("the outcome is [", outcome, "] instead of [", policy.outcome,
                   "] for ", policy.steps.back());
     CleanUp();

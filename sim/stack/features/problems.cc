@@ -42,12 +42,11 @@ class Problems final : public Feature {
     const std::optional<List> listed = has_webhook_ ? Listed() : std::nullopt;
     if (!listed) return;
     const auto expect_none = [&](const char* kind, Path path) {
-      if (!Judge("no problem is listed without a cause", path.Marathon(),
-                 began - kAlertTime))
-        return;
-      for (const auto& [id, summary] : *listed) {
-        if (id.starts_with(kind)) Fail("a sound cluster lists that ", summary);
-      }
+      const auto found = listed->lower_bound(kind);
+      if (Breaks("no problem is listed without a cause", path.Marathon(),
+                 began - kAlertTime,
+                 found != listed->end() && found->first.starts_with(kind)))
+        Fail("a sound cluster lists that ", found->second);
     };
     expect_none("host_down", Path().Agents());
     expect_none("log_", Path().Servers());
@@ -56,11 +55,11 @@ class Problems final : public Feature {
       const Path path = Path().Marathon().App(id).Unless(
           stack_.instances.last_change() > began - kAlertTime,
           "an instance has just started or ended");
-      if (!Judge("an app is listed while it is down", path, began - kAlertTime))
-        continue;
+
       const bool down =
           app.instances > 0 && stack_.instances.Healthy(id).empty();
-      if (down != listed->contains("app_down:app:" + id))
+      if (Breaks("an app is listed while it is down", path, began - kAlertTime,
+                 down != listed->contains("app_down:app:" + id)))
         Fail(id, down ? " is down, and not listed"
                       : " is listed as down, but serves");
     }
@@ -98,7 +97,7 @@ class Problems final : public Feature {
       // A job's last run may have been lost, and three names get no
       // certificate.
       const bool is_true =
-          (id.starts_with("job_") && HasChronosSeenJump(stack_)) ||
+
           id.starts_with("job_failed") || id == "app_route:app:/site" ||
           (id.starts_with("certificate") && !absl::StrContains(id, "good."));
       if (!is_true) return "a sound cluster lists that " + summary;

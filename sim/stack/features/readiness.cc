@@ -63,8 +63,8 @@ class Readiness final : public AdminFeature {
     if (server.empty() || !instance.wait_status) return;
     server.mapped()->Terminate();
     if (upgrade_began_ && IsReady(instance) &&
-        Judges("an upgrade waits for readiness", *upgrade_began_) &&
-        CountReady() < kInstances)
+        BreaksSince("an upgrade waits for readiness", *upgrade_began_,
+                    CountReady() < kInstances))
       Fail(instance.ToString(), " is stopped before its successor is ready");
   }
 

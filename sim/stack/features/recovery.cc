@@ -1,7 +1,7 @@
 // Hosts die, and instances of the shop crash or hang.
 //
-// * Whatever has ended an instance of a settled app or Compose service, it has
-//   a successor soon after the cluster can know of the loss. One with a volume
+// * Whatever has ended an instance of a settled app, it has a successor soon
+// after the cluster can know of the loss. One with a volume
 //   waits for its host.
 
 #include <map>
@@ -32,16 +32,12 @@ class Recovery final : public Feature {
       const Shop::Promise& promise = stack_.shop.promises[id];
       if (promise.steady) {
         Follow(id, std::ssize(stack_.instances.Healthy(id)) < promise.instances,
-               &app);
+               app);
       }
     }
-    for (const auto& [id, replicas] : stack_.stateless_services)
-      Follow(id, std::ssize(stack_.instances.Running(id)) < replicas, nullptr);
-    std::erase_if(gaps_, [this](const auto& gap) {
-      if (gap.second.seen == now()) return false;
-      Judge(kIsReplaced, Path().Unless(true, "a command has changed the app"));
-      return true;
-    });
+
+    std::erase_if(gaps_,
+                  [this](const auto& gap) { return gap.second.seen != now(); });
     for (const auto& [id, app] : stack_.shop.file) NoteSickness(id);
   }
 
@@ -57,8 +53,7 @@ class Recovery final : public Feature {
     }
   }
 
-  // `app` is null for a Compose service.
-  void Follow(const std::string& id, bool is_short, const App* app) {
+  void Follow(const std::string& id, bool is_short, const App& app) {
     if (!is_short && !gaps_.contains(id)) return;
     Gap& gap = gaps_.try_emplace(id, Gap{now(), now()}).first->second;
     gap.seen = now();
@@ -68,15 +63,15 @@ class Recovery final : public Feature {
       if (each.app != id || each.ended.value_or(now()) + 1s < gap.since)
         continue;
       if (each.sick_since) limit = kLaunchTime + kTimeToFailChecks;
-      if (each.sick_since || (app != nullptr && app->has_volume))
-        path.Program(*each.host);
+      if (each.sick_since || app.has_volume) path.Program(*each.host);
     }
     // Without room for a surplus, the agent must first become unreachable.
-    if (app != nullptr && app->over_capacity == 0 && !app->has_volume)
+    if (app.over_capacity == 0 && !app.has_volume)
       limit += Outages::kUnreachable;
     const bool is_late = now() > gap.since + limit;
     if (!is_short) {
-      Judge(kIsReplaced, is_late ? path : Path(), gap.since);
+      // This only counts the gap. A late one was judged while it lasted.
+      Breaks(kIsReplaced, is_late ? path : Path(), gap.since, is_late);
       gaps_.erase(id);
     } else if (is_late && stack_.outages.IsClear(path, now() - limit)) {
       Fail("an instance of ", id, " is not replaced ", (now() - gap.since) / 1s,

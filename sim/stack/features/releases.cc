@@ -40,11 +40,11 @@ class Releases final : public Feature {
   void OnStarted(const Instance& instance) override {
     if (instance.app != kProxy) return;
     started_at_ = now();
-    Judge("an instance has the files of its revision");
-    if (instance.ReadOnHost(stack_.SourceOfMount(instance, "/proxy.conf")) ==
-        ContentOf(instance.revision))
-      return;
-    Fail(instance.ToString(), " lacks the file of its revision");
+
+    if (Breaks("an instance has the files of its revision",
+               instance.ReadOnHost(stack_.SourceOfMount(
+                   instance, "/proxy.conf")) != ContentOf(instance.revision)))
+      Fail(instance.ToString(), " lacks the file of its revision");
   }
 
   void OnEnded(const Instance& instance) override {
@@ -84,9 +84,11 @@ class Releases final : public Feature {
     if (started_at_ != started) Fail("an unchanged file restarts ", kProxy);
     for (uint64_t left = random.Below(4) == 0 ? 0 : 2; left > 0; --left) {
       const Exit exit = Deploy(++revision_, "false");
-      if (IsDisturbed(exit)) return false;
-      if (!absl::StrContains(exit.message, "health check failed"))
+      const bool is_stopped =
+          absl::StrContains(exit.message, "health check failed");
+      if (BreaksRelease(exit, !is_stopped))
         Fail("a failing HEALTHCHECK does not stop a release: ", exit.message);
+      if (!is_stopped) return false;
     }
     if (!Succeeds(stack_.mesos.Run(absl::StrCat("rollback ", kProxy))))
       return false;
@@ -97,19 +99,22 @@ class Releases final : public Feature {
   }
 
   bool Succeeds(const Exit& exit) {
-    if (IsDisturbed(exit)) return false;
-    if (!exit.status.ok())
+    if (BreaksRelease(exit, !exit.status.ok()))
       Fail("a command fails without a cause: ", exit.message);
-    return exit.status.ok();
+    return exit.status.ok() && stack_.outages.IsClear(PathOf(exit), began_);
   }
 
   // The upload of an interrupted release holds its room for some minutes.
-  bool IsDisturbed(const Exit& exit) {
+  Path PathOf(const Exit& exit) const {
     // It allows no surplus, so it waits for any agent that has its launch.
-    const Path path = Path::Command().Agents().Drains().Unless(
+    return Path::Command().Agents().Drains().Unless(
         disturbed_ && absl::StrContains(exit.message, "bytes of files"),
         "an interrupted upload holds the room");
-    return !Judge("a release keeps its promises", path, began_);
+  }
+
+  bool BreaksRelease(const Exit& exit, bool has_failed) {
+    return Breaks("a release keeps its promises", PathOf(exit), began_,
+                  has_failed);
   }
 
   Exit Deploy(int revision, const std::string& health_check,

@@ -76,9 +76,9 @@ class Requests final : public Feature {
   void CheckEnd() override {
     for (const Route& route : routes_) {
       const size_t healthy = stack_.instances.Healthy(route.app).size();
-      if (Judge("the routes end with the healthy instances") &&
-          (route.answering.size() != healthy ||
-           route.servers().size() != healthy))
+      if (Breaks("the routes end with the healthy instances",
+                 route.answering.size() != healthy ||
+                     route.servers().size() != healthy))
         Fail(route.ToString(),
              " does not end with exactly the healthy instances");
     }
@@ -164,8 +164,9 @@ class Requests final : public Feature {
         std::ranges::any_of(stack_.instances.history(), [&](const auto& each) {
           return each.app == route.app && each.address == stranger.address;
         });
-    if (Judge("a request reaches no other app",
-              is_reused ? PathOf(route).Program(*stranger.host) : Path()))
+    if (Breaks("a request reaches no other app",
+               is_reused ? PathOf(route).Program(*stranger.host) : Path(),
+               now(), true))
       Fail("a request to ", route.ToString(), " reaches ", stranger.ToString());
   }
 
@@ -189,7 +190,8 @@ class Requests final : public Feature {
     for (const Instance* instance : withdrawn) {
       if (!Answers(route, *instance) ||
           !route.last_served.contains(instance->spec.id) ||
-          !Judge("the last servers are not withdrawn", ChecksOf(*instance)))
+          !Breaks("the last servers are not withdrawn", ChecksOf(*instance),
+                  now(), true))
         continue;
       return Fail("requests to ", route.ToString(),
                   " fail, because its last servers were withdrawn; ",

@@ -39,6 +39,7 @@ constexpr const char* kMayDiffer[][2] = {
      "TASK_FINISHED TASK_FAILED TASK_KILLED TASK_LOST TASK_GONE"},
     // Offers, checks and the latest updates of tasks are repeated.
     {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
+    {"/containers", "used_bytes"},
     {"/v2/queue", "processedOffersSummary since"},
     {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess"},
 };

@@ -4,7 +4,8 @@
 #include <functional>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_join.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/volume_protocol/name.h"
 #include "sim/containers/containers.h"
 #include "sim/disk/process_disk.h"
@@ -38,7 +39,9 @@ void Data::OnStarted(const Instance& instance, const Volume& description) {
   }
   volume.writer = &instance;
   std::vector<std::string>& directories = directories_[volume.name];
-  directories = {stack_.SourceOfMount(instance, "/data")};
+  directories = {volume.is_persistent
+                     ? instance.DataDirectory()
+                     : stack_.SourceOfMount(instance, "/data")};
   if (volume.has_log)
     directories.push_back(stack_.SourceOfMount(instance, "/log"));
   if (std::ranges::count(directories, "") > 0)
@@ -98,20 +101,34 @@ void Data::WriteRows() {
   }
 }
 
-std::optional<Row> Data::RowOfCopy(const std::string& copy_id) const {
+std::optional<Row> Data::RowOfCopy(const json::Value& copy) const {
   for (AgentNode* agent : stack_.product.cluster.agents()) {
     std::string work_dir;
     agent->ChangeFlags([&](const auto& flags) { work_dir = flags.work_dir; });
-    const std::string directory = volumes::DataDirectory(work_dir, copy_id);
+    const std::string directory =
+        copy["copyId"].is_null()
+            ? absl::StrCat(work_dir, "/volumes/roles/", copy["role"].AsString(),
+                           "/", copy["persistenceId"].AsString())
+            : volumes::DataDirectory(work_dir,
+                                     std::string(copy["copyId"].AsString()));
     if (!agent->files().Find(directory, true).ok()) continue;
-    const auto file = agent->files().Find(directory + "/row", true);
+    auto file = agent->files().Find(directory + "/row", true);
+    // The containers of a pod have a directory of their volume.
+    if (!file.ok())
+      file = agent->files().Find(directory + "/content/row", true);
     return file.ok() ? ParseRow((*file)->content) : 0;
   }
   return std::nullopt;
 }
 
 void Data::OnBackupTask(const ObservedBackup& task) {
-  const std::string& name = task.volume;
+  // The series of a persistent volume is the id of an instance.
+  const std::string name =
+      task.volume.starts_with('/')
+          ? task.volume
+          : "/" +
+                absl::StrReplaceAll(
+                    task.series.substr(0, task.series.find('.')), {{"_", "/"}});
   const std::string& id = task.id;
   // A project's schedule may name a backup of two volumes after the second.
   if (task.is_complete && name.ends_with("-log"))
@@ -137,7 +154,8 @@ void Data::OnBackupTask(const ObservedBackup& task) {
     stack_.transcript.Fail("the backup of an unhealthy replica counts");
   if (volume.latest_is_requested)
     volume.requested.insert(backup->rows.begin(), backup->rows.end());
-  (task.series == name ? volume.backups : service_backups[volume.app])
+  (task.series == name || volume.is_persistent ? volume.backups
+                                               : service_backups[volume.app])
       .push_back(*std::exchange(backup, std::nullopt));
 }
 

@@ -36,8 +36,9 @@ struct Backup {
 struct Volume {
   std::string name;
   std::string app;
-  int replica = 0;       // 0 unless each replica has a volume of its own.
-  bool has_log = false;  // The volume NAME-log gets the same rows.
+  int replica = 0;             // 0 unless each replica has a volume of its own.
+  bool has_log = false;        // The volume NAME-log gets the same rows.
+  bool is_persistent = false;  // Its name is that of its app.
 
   const Instance* writer = nullptr;
   // The last acknowledged row, and those whose writes have failed since.
@@ -56,6 +57,11 @@ struct Volume {
   std::optional<io::Instant> stale_since;
 };
 
+// `copy` is one of Model::Copies.
+inline std::string IdOfCopy(const json::Value& copy) {
+  return std::string(copy["copyId"].AsString(copy["instanceId"].AsString()));
+}
+
 class Data {
  public:
   // `stack` outlives this object.
@@ -65,8 +71,8 @@ class Data {
   void OnStarted(const Instance& instance, const Volume& description);
   void WriteRows();
 
-  // Has no value unless some host has that copy.
-  std::optional<Row> RowOfCopy(const std::string& copy_id) const;
+  // `copy` is one of Model::Copies. Has no value unless some host has it.
+  std::optional<Row> RowOfCopy(const json::Value& copy) const;
   // Checks a row that `reader` has found in the current copy.
   void Check(Volume& volume, Row row, const std::string& reader);
 

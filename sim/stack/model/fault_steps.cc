@@ -46,7 +46,7 @@ bool CrashProcess(Model& m) {
   m.Note(process->ToString() + " crashes");
   m.Disturb(process->app);
   Kiosk::Crash(*process);
-  if (!was_steady) return true;
+  if (!was_steady || project.is_group) return true;
   const bool is_back = Kiosk(m.stack).ComesBack(*process, 5s);
   if (m.stack.Breaks(
           "a crashed process restarts in place, even without leaders",
@@ -54,6 +54,12 @@ bool CrashProcess(Model& m) {
           !is_back && began > process->started + 10s))
     m.Fail("a crashed process is not restarted in place\n",
            process->ToString());
+  if (!is_back || !m.Has("show", 50)) return true;
+  m.stack.world.RunFor(2s);
+  const bool is_shown = Kiosk(m.stack).Says("show " + process->app, " restart");
+  if (m.stack.Breaks("a restart is shown", Path::Command().App(process->app),
+                     began, !is_shown))
+    m.Fail("the restart of a process is not shown\n", process->ToString());
   return true;
 }
 
@@ -73,6 +79,17 @@ bool SickenProcess(Model& m) {
     if (!files.SyncDirectory(*files.root()).ok()) m.Fail("a disk stays broken");
   });
   m.stack.world.RunFor(m.Seconds(0, 40));
+  return true;
+}
+
+// The former primary notices that at the next tick.
+bool SwitchPrimary(Model& m) {
+  const Project& project = m.AnyProject();
+  const Instances::List all = m.stack.instances.Running(project.IdOf("db"));
+  if (!project.has_primary || all.empty()) return false;
+  const Instance& next = *m.OneOf(all);
+  m.Note(next.ToString() + " becomes the primary");
+  m.traffic.Promote(next);
   return true;
 }
 
@@ -152,29 +169,12 @@ bool RefuseAlerts(Model& m) {
   return true;
 }
 
-// The host stays drained until the next checkpoint.
-bool Drain(Model& m) {
-  if (m.stack.drained != nullptr) return false;
-  const AgentNode& host = m.AnyHost();
-  if (m.is_authorized()) {
-    m.stack.drained = &host;
-    m.DisturbAll();
-    m.Obstruct([&m, &host] {
-      m.Succeeds("drain --reactivate " + host.ip(),
-                 "the drain may have failed");
-      m.stack.drained = nullptr;
-    });
-  }
-  m.Run(absl::StrCat("drain --wait=", m.Draw(1, 60), "secs ", host.ip(),
-                     m.Chance(40) ? " --move_volumes" : ""));
-  return true;
-}
-
 }  // namespace
 
 std::vector<Step> FaultSteps() {
   return {{"step-crash", 3, CrashProcess},
           {"step-sicken", 3, SickenProcess},
+          {"step-switch-primary", 3, SwitchPrimary},
           {"step-restart-program", 4, RestartAProgram},
           {"step-power-off", 2, CutPower},
           {"step-cut-off", 1, Isolate},
@@ -182,8 +182,7 @@ std::vector<Step> FaultSteps() {
           {"step-outdated", 1, ReturnOutdated},
           {"step-clock", 3, JumpClock},
           {"step-silent-registry", 1, SilenceRegistry},
-          {"step-refused-alerts", 1, RefuseAlerts},
-          {"step-drain", 1, Drain}};
+          {"step-refused-alerts", 1, RefuseAlerts}};
 }
 
 }  // namespace quorate::sim::stack::model

@@ -26,8 +26,13 @@ bool DeployJob(Model& m) {
   const std::string name = AnyJobName(m);
   const int release = m.Draw(1, 999999);
   m.stack.mesos.files["/job.json"] = absl::Substitute(
-      R"({"name": "$0", "schedule": "R//PT$1S", "command": "echo $2; sleep 3"})",
-      name, kPeriod / 1s, release);
+      R"({"name": "$0", "schedule": "R//PT$1S", "command": "echo $2; sleep 3", )"
+      R"("environmentVariables": [$3]})",
+      name, kPeriod / 1s, release,
+      m.Has("secret", 50) && m.stack.plan.at("step-delete-secret") == 0
+          ? absl::Substitute(R"({"name": "KEY", "secret": "$0/key"})",
+                             m.ProjectOf(name).name)
+          : "");
   DefineJob(m, m.jobs[name], release, "deploy /job.json");
   return true;
 }
@@ -59,12 +64,26 @@ bool RunJobByHand(Model& m) {
   return true;
 }
 
+// The user kills `mesos run` just after it has made its one-off app.
+bool AbandonRun(Model& m) {
+  static constexpr char kApp[] = "/v2/apps/tools/shell-run-1";
+  m.Ask(
+      kApp, "PUT",
+      R"({"cmd": "true", "instances": 0, "labels": {"QUORATE_ONE_OFF": "true"}})");
+  m.RepairLater([&m] {
+    m.Await("an abandoned one-off app is deleted", 150s,
+            [&m] { return m.Ask(kApp).is_null() ? "" : kApp; });
+  });
+  return true;
+}
+
 }  // namespace
 
 std::vector<Step> JobSteps() {
   return {{"step-deploy-job", 3, DeployJob},
           {"step-delete-job", 1, DeleteJob},
-          {"step-run-job", 2, RunJobByHand}};
+          {"step-run-job", 2, RunJobByHand},
+          {"step-abandon-run", 1, AbandonRun}};
 }
 
 }  // namespace quorate::sim::stack::model

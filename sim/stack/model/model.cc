@@ -11,6 +11,7 @@
 namespace quorate::sim::stack::model {
 namespace {
 
+constexpr int kClientNumber = 7;
 constexpr char kAdministrator[] = "admin";
 constexpr char kStranger[] = "bob";  // He may deploy only below /pay.
 
@@ -30,6 +31,8 @@ Path CommandPath() {
 Model::Model(Stack& cluster)
     : stack(cluster),
       data(cluster),
+      traffic(cluster, projects),
+      client(cluster.world, cluster.product.cluster.network(), kClientNumber),
       random_(cluster.world.NewRandom("model set-up")),
       step_(cluster.world, "user") {
   stack.instances.on_started = std::bind_front(&Model::OnStarted, this);
@@ -39,20 +42,28 @@ Model::Model(Stack& cluster)
   projects = {{.name = "mail", .first_port = 8100},
               {.name = "wiki", .first_port = 8200}};
   projects.resize(stack.plan.at("steps-projects"));
+  projects.back().is_group = stack.plan.at("steps-group") != 0;
   Tick();
-  // Without a directory in memory, an agent gives no image a stored secret.
   for (AgentNode* agent : stack.product.cluster.agents()) {
-    FileSystem& files = agent->files();
-    CHECK(files.MakeDirectories("/held", {}).ok() &&
-          files.SyncDirectory(*files.root()).ok());
-    agent->ChangeFlags([](auto& flags) { flags.held_secrets_dir = "/held"; });
+    Prepare(*agent);
     agent->process()->Terminate();
     agent->Restart();
   }
   stack.world.RunFor(Outages::kReplacement);
   Succeeds("alerts add alertmanager http://alerts.test");
+  if (stack.plan.at("steps-attributes") != 0)
+    Succeeds("alerts add ntfy http://chat.test/alerts");
+  began_ = now();
   Succeeds("secret set backups/password", nullptr, "key");
   for (Project& project : projects) SetUp(project);
+}
+
+// Without a directory in memory, an agent gives no image a stored secret.
+void Model::Prepare(AgentNode& agent) {
+  FileSystem& files = agent.files();
+  CHECK(files.MakeDirectories("/held", {}).ok() &&
+        files.SyncDirectory(*files.root()).ok());
+  agent.ChangeFlags([](auto& flags) { flags.held_secrets_dir = "/held"; });
 }
 
 void Model::SetUp(Project& project) {
@@ -62,6 +73,13 @@ void Model::SetUp(Project& project) {
       {"api", OneOf<Storage>({kNone, kNone, kOneVolume, kVolumePerReplica})},
       {"db", OneOf<Storage>({kOneVolume, kTwoVolumes, kVolumePerReplica})},
       {"web", kNone}};
+  if (Has("image volume", 20)) project.storage["db"] = kImageVolume;
+  if (project.is_group) {
+    project.storage = {{"api", kNone}, {"db", kPersistent}, {"web", kNone}};
+    project.pods = {Chance(50) ? "db" : "api", "web"};
+  }
+  project.has_primary =
+      project.storage["db"] == kVolumePerReplica && Has("primary", 50);
   secrets[project.name] = {1, {{1, io::Instant::max()}}};
   Succeeds("secret set " + project.name + "/key", nullptr, "1");
   State file;
@@ -72,7 +90,8 @@ void Model::SetUp(Project& project) {
                   : storage == kVolumePerReplica ? Draw(2, 3)
                                                  : 1};
   }
-  project.storage[kScheduled] = kNone;
+  for (const char* name : {kScheduled, kMigration, kGlobal})
+    project.storage[name] = kNone;
   Deploy(project, file);
 }
 
@@ -84,6 +103,7 @@ void Model::LookAround() {
 
 void Model::BeginStep(std::unique_ptr<io::Random> random) {
   random_ = std::move(random);
+  traffic.EndPlans();
   overlaps_ = Chance(static_cast<int>(stack.plan.at("steps-overlap")));
   is_authorized_ = !Chance(static_cast<int>(stack.plan.at("steps-stranger")));
 }
@@ -92,11 +112,19 @@ int Model::Draw(int least, int most) {
   return least + static_cast<int>(random_->Below(most - least + 1));
 }
 
+// Each attribute has its own stream, so a new one changes no other choice.
+bool Model::Has(const std::string& attribute, int percent) {
+  return stack.plan.at("steps-attributes") != 0 &&
+         random_->Split(attribute)->Below(100) < static_cast<uint64_t>(percent);
+}
+
 std::string Model::AnyService(const Project& project) {
   std::set<std::string> names;
   for (const State& state : {project.state, project.file}) {
     for (const auto& [name, service] : state) names.insert(name);
   }
+  names.erase(kMigration);
+  names.erase(kGlobal);
   return names.empty() ? "" : OneOf(std::vector(names.begin(), names.end()));
 }
 
@@ -111,7 +139,8 @@ Volume* Model::AnyVolume(const std::function<bool(const Volume&)>& fits) {
 const Instance* Model::AnyProcess() {
   Instances::List all;
   for (const Instance& each : stack.instances.history()) {
-    if (!each.ended && each.app.starts_with('/') && each.host->up())
+    if (!each.ended && each.app.starts_with('/') && each.host->up() &&
+        NameOf(each.app) != kMigration)
       all.push_back(&each);
   }
   return all.empty() ? nullptr : OneOf(all);
@@ -131,10 +160,43 @@ int Model::NewRelease(Project& project, const std::string& service,
   if (storage == Storage::kNone)
     release.order = OneOf<std::string>({"", "start-first", "stop-first"});
   release.needs_db = service != "db" && Chance(30);
-  stack.product.remote.images[absl::StrCat("registry.test/app:", last_release_)]
-      .command =
-      defect == Defect::kCrashes ? "sleep 2; exit 1" : "sleep 1000000";
+  if (IsOptional(service)) release = {.defect = defect};
+  if (project.is_group)
+    release = {.defect = defect, .has_health_check = release.has_health_check};
+  if (IsOptional(service) || project.is_group) return last_release_;
+  const auto has = [this](const char* attribute, int percent) {
+    return Has(absl::StrCat(attribute, last_release_), percent);
+  };
+  release.moves_tag = has("tag", 40);
+  release.has_hooks = has("hooks", 15);
+  release.is_slow =
+      storage == Storage::kNone && !release.has_health_check && has("slow", 60);
+  if (defect == Defect::kCrashes && has("limit", 40))
+    release.restart = "on-failure:3";
   return last_release_;
+}
+
+std::string Model::Write(Project& project, const State& file) {
+  const int migration =
+      file.contains(kMigration) ? file.at(kMigration).release : 0;
+  for (const auto& [name, service] : file) {
+    Release& release = project.releases.at(service.release);
+    release.migration = std::min(release.migration, migration);
+    Remote::Image& image =
+        stack.product.remote.images[project.ImageOf(name, service.release)];
+    image.command = absl::StrCat(
+        release.moves_tag ? absl::StrCat("echo ", service.release, "; ") : "",
+        release.defect == Defect::kCrashes ? "sleep 2; exit 1"
+        : name == kMigration               ? "sleep 4"
+                                           : "sleep 1000000");
+    if (project.storage.at(name) == Storage::kImageVolume)
+      image.volumes = {"/data"};
+  }
+  const std::string path =
+      "/" + project.name + (project.is_group ? ".json" : "/compose.yaml");
+  stack.mesos.files[path] = project.ToText(file);
+  stack.transcript.Add(path, " has\n", stack.mesos.files[path]);
+  return path;
 }
 
 void Model::Note(const std::string& line) { step_.Begin(line); }
@@ -179,7 +241,12 @@ bool Model::Apply(Project& project, const Change& change) {
   const char* const obstacle = Obstacle(project);
   const bool was_known = project.open_commands == 0;
   const bool forces = !was_known && Chance(50);
-  project.Allow(change.effect);
+  // No command changes the number of a migration's runs.
+  const Effect effect = [&change](State& state) {
+    change.effect(state);
+    if (state.contains(kMigration)) state[kMigration].replicas = 1;
+  };
+  project.Allow(effect);
   for (const std::string& service : change.services)
     project.steady.erase(service);
   // A forced change takes over from the deployments that it meets.
@@ -196,7 +263,7 @@ bool Model::Apply(Project& project, const Change& change) {
   const Project before = project;
   if (overlaps_ || !Observe(project) || !has_succeeded) return false;
   State predicted = project.state;
-  change.effect(predicted);
+  effect(predicted);
   if (stack.Breaks("after exit status 0, the change is in effect",
                    Path().Unless(!was_known, "another command was open"), now(),
                    !Matches(predicted, project.state))) {
@@ -224,14 +291,12 @@ bool Model::Apply(Project& project, const Change& change) {
 }
 
 bool Model::Deploy(Project& project, const State& file) {
-  const std::string text = project.ToYaml(file);
-  stack.mesos.files["/" + project.name + "/compose.yaml"] = text;
-  stack.transcript.Add("/", project.name, "/compose.yaml has\n", text);
+  const std::string path = Write(project, file);
   const bool was_sound = Obstacle(project) == nullptr;
   const State before = project.state;
   std::set<std::string> changed, resized;
   for (const auto& [name, storage] : project.storage) {
-    if (name == kScheduled && !before.contains(name) && !file.contains(name))
+    if (IsOptional(name) && !before.contains(name) && !file.contains(name))
       continue;
     const bool is_in_both = before.contains(name) && file.contains(name);
     if (!is_in_both || before.at(name) != file.at(name)) changed.insert(name);
@@ -247,10 +312,12 @@ bool Model::Deploy(Project& project, const State& file) {
   Note(absl::StrCat("the file of ", project.name, " has ", ToString(file),
                     project.IsDefective(file) ? ", with a defect" : ""));
   if (is_authorized_) project.file = file;
-  if (!Apply(project,
-             {"deploy --remove-orphans /" + project.name,
-              [file](State& state) { state = file; }, changed,
-              project.IsDefective(file) ? "the file has a defect" : nullptr})) {
+  if (was_sound && !project.IsDefective(file)) traffic.Plan(project, file);
+  if (!Apply(
+          project,
+          {(project.is_group ? "deploy " : "deploy --remove-orphans ") + path,
+           [file](State& state) { state = file; }, changed,
+           project.IsDefective(file) ? "the file has a defect" : nullptr})) {
     // A file that only changes replicas also makes a version.
     if (is_authorized_ && !resized.empty()) project.ForgetHistory();
     return false;
@@ -266,18 +333,19 @@ bool Model::Deploy(Project& project, const State& file) {
   }
   for (Project::Version& version : project.history)
     version.resized.insert(resized.begin(), resized.end());
-  project.state_is_version = was_sound;
+  project.state_is_version = was_sound && !project.is_group;
   return true;
 }
 
-json::Value Model::Ask(const std::string& target, const std::string& method) {
+json::Value Model::Ask(const std::string& target, const std::string& method,
+                       const std::string& body) {
   if (method != "GET") {
     Note(absl::StrCat(method, " ", target));
     stack.transcript.Add("$ ", method, " ", target);
   }
   const io::Instant began = now();
   const Terminal::Answer answer =
-      stack.mesos.Marathon({.method = method, .target = target});
+      stack.mesos.Marathon({.method = method, .target = target, .body = body});
   has_lost_request_ |= method != "GET" && !answer.ok() && HasFaultSince(began);
   return answer.value_or(json::Value());
 }
@@ -288,7 +356,8 @@ std::optional<std::vector<std::string>> Model::Deployments(
   if (!all.is_array()) return std::nullopt;
   std::vector<std::string> ids;
   for (const json::Value& each : all.items()) {
-    if (absl::StartsWith(each["affectedApps"][size_t{0}].AsString(),
+    if (absl::StartsWith(each["affectedApps"][size_t{0}].AsString(
+                             each["affectedPods"][size_t{0}].AsString()),
                          project.IdOf("")))
       ids.emplace_back(each["id"].AsString());
   }
@@ -299,7 +368,8 @@ std::vector<json::Value> Model::Copies(const std::string& volume) {
   const json::Value all = Ask("/v2/quorate/volumes?deleted=true");
   std::vector<json::Value> copies;
   for (const json::Value& each : all["volumes"].items()) {
-    if (each["name"].AsString() == volume) copies.push_back(each);
+    if (each["appId"].AsString(each["name"].AsString()) == volume)
+      copies.push_back(each);
   }
   return copies;
 }
@@ -316,12 +386,13 @@ const char* Model::Obstacle(Project& project) {
 }
 
 Project& Model::ProjectOf(const std::string& id) {
-  return id.starts_with(projects.front().IdOf("")) ? projects.front()
-                                                   : projects.back();
+  return absl::StrContains(id, projects.front().name) ? projects.front()
+                                                      : projects.back();
 }
 
 void Model::Disturb(const std::string& app) {
   ProjectOf(app).steady.erase(NameOf(app));
+  traffic.Disturb(app);
 }
 
 void Model::Disturb(const Host& host) {
@@ -333,6 +404,15 @@ void Model::Disturb(const Host& host) {
 
 void Model::DisturbAll() {
   for (Project& project : projects) project.steady.clear();
+}
+
+bool Model::IsAtRest() {
+  return std::ranges::all_of(projects,
+                             [this](Project& each) {
+                               return Obstacle(each) == nullptr &&
+                                      each.changing.empty();
+                             }) &&
+         !HasFaultSince(now());
 }
 
 void Model::RepairLater(std::function<void()> repair) {

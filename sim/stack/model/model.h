@@ -4,7 +4,8 @@
 // 1. A process starts or ends only for a cause: a command or a fault.
 // 2. Every acknowledged row is in its volume, and a restore gives the moment
 //    that was asked for (data.h).
-// 3. Names and ports lead to the instances that serve.
+// 3. Names and ports lead to the instances that serve, and a planned change
+//    refuses no call (traffic.h).
 // 4. A command takes effect wholly or not at all. Exit status 0 means wholly,
 //    and a command succeeds unless something is in its way.
 // 5. At a checkpoint, all work has ended, the API and the hosts show the model,
@@ -26,8 +27,10 @@
 #include <utility>
 #include <vector>
 
+#include "sim/frameworks/api_client.h"
 #include "sim/stack/model/data.h"
 #include "sim/stack/model/project.h"
+#include "sim/stack/model/traffic.h"
 #include "sim/stack/stack.h"
 
 namespace quorate::sim::stack::model {
@@ -46,6 +49,17 @@ struct Job {
   std::set<int> releases = {0};  // The possible ones. 0 stands for no job.
   io::Instant changed;
   io::Instant last_run;  // That of a possible release.
+};
+
+// The user dana, whom the administrator changes.
+struct Account {
+  // These are Authorization headers, and empty unless they are surely valid.
+  std::string password = LoginOf("dana");
+  std::string session;
+  std::string token;
+  std::string token_id;
+  std::vector<std::string> ended;
+  std::optional<bool> is_in_team = false;
 };
 
 // A command that changes the services of a project.
@@ -81,6 +95,9 @@ class Model {
     return values[random_->Below(values.size())];
   }
   io::Duration Seconds(int least, int most) { return Draw(least, most) * 1s; }
+  // Whether an object gets an attribute that the knob steps-attributes allows.
+  bool Has(const std::string& attribute, int percent);
+  io::Random& random() { return *random_; }
   Project& AnyProject() { return projects[random_->Below(projects.size())]; }
   AgentNode& AnyHost() { return *OneOf(stack.product.cluster.agents()); }
   // These return "" or null if nothing fits.
@@ -106,8 +123,11 @@ class Model {
   // project is known to be in the new state.
   bool Apply(Project& project, const Change& change);
   bool Deploy(Project& project, const State& file);
+  // Pushes the file's images, and writes it. Returns its path.
+  std::string Write(Project& project, const State& file);
   // A request to Marathon. The result is null if it fails.
-  json::Value Ask(const std::string& target, const std::string& method = "GET");
+  json::Value Ask(const std::string& target, const std::string& method = "GET",
+                  const std::string& body = "");
   // The ids of the project's running deployments, if Marathon answers.
   std::optional<std::vector<std::string>> Deployments(const Project& project);
   // Marathon's entries for the copies of a volume.
@@ -123,6 +143,14 @@ class Model {
   void Disturb(const std::string& app);
   void Disturb(const Host& host);
   void DisturbAll();
+  // Whether no fault and no work is under way in any project.
+  bool IsAtRest();
+  // Gives a new host what the steps need.
+  void Prepare(AgentNode& agent);
+  // These are in reports.cc.
+  void CheckHistory();
+  void CheckPages();
+
   // The next checkpoint calls `repair`.
   void RepairLater(std::function<void()> repair);
   // The user has broken something that may hold up any command until then.
@@ -145,8 +173,14 @@ class Model {
   Stack& stack;
   std::vector<Project> projects;
   Data data;
+  Traffic traffic;
+  Account account;
+  ApiClient client;  // For requests to one particular server.
   std::map<std::string, Secret> secrets;  // By the project's name.
   std::map<std::string, Job> jobs;        // By name.
+  json::Value::Array shown_events;
+  // It is called at every tick, and must not run the world.
+  std::function<void()> on_tick;
 
  private:
   void SetUp(Project& project);
@@ -160,6 +194,7 @@ class Model {
   void CheckCause(const Instance& instance, const char* verb);
   void CheckSecret(const Instance& instance);
   void CheckRun(const Instance& run);
+  void CheckMigration(const Instance& instance);
   // Returns false unless the project is at rest, and its state now known.
   bool Observe(Project& project);
   void CheckVersions(const Project& project);
@@ -167,13 +202,16 @@ class Model {
   // These return how the cluster differs from the model, or "".
   std::string CompareProcesses(const Project& project,
                                const std::string& service);
-  std::string CompareRoutes(const Project& project, const std::string& service);
+
   std::string CompareServices(Project& project);
   std::string FindUnfinishedWork();
-  std::string FindProblem();
+
   bool HasTransfer(const Project& project);
   void CheckCopies(Volume& volume);
   void CheckSchedules();
+  // These are in reports.cc.
+  std::string FindProblem();
+  void CheckNotifications();
 
   std::unique_ptr<io::Random> random_;
   bool overlaps_ = false;
@@ -182,6 +220,7 @@ class Model {
   // A request that has failed under a fault may still arrive.
   bool has_lost_request_ = false;
   bool is_obstructed_ = false;
+  io::Instant began_;
   io::Instant checked_at_;  // The last checkpoint.
   std::vector<std::function<void()>> repairs_;
   std::set<std::string> containers_;  // The ids of all that have started.

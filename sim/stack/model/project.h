@@ -1,4 +1,5 @@
-// What the user knows of one Compose project.
+// What the user knows of one Compose project, or of a group of Marathon's own
+// apps and pods.
 //
 // Every edit of a service makes a new release, whose number is unique in the
 // run. Two definitions are therefore equal if their releases are.
@@ -19,12 +20,22 @@
 
 namespace quorate::sim::stack::model {
 
-enum class Storage { kNone, kOneVolume, kTwoVolumes, kVolumePerReplica };
+enum class Storage {
+  kNone,
+  kOneVolume,
+  kTwoVolumes,
+  kVolumePerReplica,
+  kImageVolume,  // Only the image's VOLUME asks for it.
+  kPersistent,   // Only a group has this kind.
+};
 enum class Defect { kNone, kCrashes, kUnhealthy };
 
-// The service that has `x-schedule`. It is in a file only after a step has put
-// it there, and follows the others in Project::storage.
+// These services are in a file only after a step has put them there. They run
+// on a schedule, once before their dependants, and on every agent.
 inline constexpr char kScheduled[] = "weekly";
+inline constexpr char kMigration[] = "upgrade";
+inline constexpr char kGlobal[] = "watcher";
+bool IsOptional(const std::string& service);
 
 struct Release {
   Defect defect = Defect::kNone;
@@ -35,7 +46,12 @@ struct Release {
   std::string restart;
   std::string order;
   bool needs_db = false;
-  bool is_built = false;  // The masters store its image.
+  bool is_built = false;   // The masters store its image.
+  bool moves_tag = false;  // Only a digest leads back to its image.
+  bool has_hooks = false;
+  // It listens kTimeToListen after its start, and its requests take time.
+  bool is_slow = false;
+  int migration = 0;  // It needs this release of kMigration, or a later one.
 };
 
 struct Service {
@@ -69,7 +85,11 @@ struct Project {
   std::string SickFileOf(const std::string& service) const {
     return "/sick-" + name + "-" + service;
   }
-  std::string ToYaml(const State& file) const;
+  // While this file exists on a host, the replica there is the primary.
+  std::string PrimaryFile() const { return "/primary-" + name; }
+  std::string ImageOf(const std::string& service, int release) const;
+  // The text of a Compose file, or of a group's JSON.
+  std::string ToText(const State& file) const;
 
   bool IsDefective(const Service& service) const;
   bool IsDefective(const State& services) const;
@@ -85,6 +105,9 @@ struct Project {
 
   std::string name;
   int first_port = 0;
+  bool is_group = false;
+  std::set<std::string> pods;  // The other members of a group are apps.
+  bool has_primary = false;    // The replicas of "db" elect one.
   // By the name of a service, which keeps its kind of storage for good.
   std::map<std::string, Storage> storage;
   std::map<int, Release> releases;
@@ -119,7 +142,7 @@ struct Project {
   std::set<State> earlier_states;
 };
 
-// The project's services among the apps of an answer.
+// The project's services among the apps or pods of an answer.
 State StateOf(const Project& project, const json::Value& apps);
 bool HaveSameReleases(const State& a, const State& b);
 // Whether `shown` is `predicted`, which may leave counts open.

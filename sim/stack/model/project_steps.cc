@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/wire/built_images.h"
+#include "sim/stack/kiosk.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -18,8 +19,9 @@ std::set<std::string> AllServicesOf(const Project& project) {
 
 int DrawReplicas(Model& m, const Project& project, const std::string& name) {
   const Storage storage = project.storage.at(name);
-  const bool is_single = storage == Storage::kOneVolume ||
-                         storage == Storage::kTwoVolumes || name == kScheduled;
+  const bool is_single =
+      (storage != Storage::kNone && storage != Storage::kVolumePerReplica) ||
+      name == kScheduled;
   return is_single ? 1 : m.Draw(1, 3);
 }
 
@@ -39,12 +41,17 @@ State EditedFile(Model& m, Project& project, Defect defect) {
     file[edited].replicas = DrawReplicas(m, project, edited);
   }
   file.try_emplace("db");
+  // Without a dependant, a migration would be an ordinary service.
+  if (file.contains(kMigration)) file.try_emplace("web");
   for (auto& [name, service] : file) {
     const bool is_renewed = name == edited || service.release == 0 ||
                             m.Chance(project.IsDefective(service) ? 50 : 20);
     if (is_renewed) {
       service.release =
           m.NewRelease(project, name, name == edited ? defect : Defect::kNone);
+      if (name == "web" && file.contains(kMigration))
+        project.releases.at(service.release).migration =
+            file.at(kMigration).release;
     }
     service.replicas = std::max(service.replicas, 1);
   }
@@ -61,11 +68,15 @@ bool DeployFile(Model& m) {
 // and take their masters away.
 bool DeployBuild(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const int known =
       project.releases.empty() ? 0 : project.releases.rbegin()->first;
   const State file = EditedFile(m, project, Defect::kNone);
-  for (auto& [number, release] : project.releases)
-    release.is_built |= number > known;
+  for (const auto& [name, service] : file) {
+    project.releases.at(service.release).is_built |=
+        service.release > known &&
+        project.storage.at(name) != Storage::kImageVolume;
+  }
   if (!m.Deploy(project, file)) return true;
   const auto& disks = m.stack.product.remote.built;
   const json::Value apps = m.Ask("/v2/apps?id=/" + project.name + "/");
@@ -99,6 +110,7 @@ bool DeployDefect(Model& m) {
 // verified.
 bool DeployScheduled(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const bool is_defective = m.Chance(40);
   State file =
       EditedFile(m, project, is_defective ? Defect::kCrashes : Defect::kNone);
@@ -123,9 +135,85 @@ bool DeployScheduled(Model& m) {
   return true;
 }
 
+// The new releases of the file need a new migration, which may fail.
+bool DeployMigration(Model& m) {
+  Project& project = m.AnyProject();
+  if (project.is_group) return false;
+  const Defect defect = m.Chance(40) ? Defect::kCrashes : Defect::kNone;
+  State file = EditedFile(m, project, Defect::kNone);
+  const int migration = m.NewRelease(project, kMigration, defect);
+  const int web = m.NewRelease(project, "web", Defect::kNone);
+  project.releases.at(web).migration = migration;
+  file[kMigration] = {migration, 1};
+  file["web"] = {web, m.Draw(1, 2)};
+  const bool has_succeeded = m.Deploy(project, file);
+  if (m.stack.Breaks("a release with a defect fails", {}, m.now(),
+                     has_succeeded && defect != Defect::kNone))
+    m.Fail("a deployment succeeds without its migration");
+  return true;
+}
+
+bool DeployGlobal(Model& m) {
+  Project& project = m.AnyProject();
+  if (project.is_group) return false;
+  const Defect defect = m.Chance(25) ? Defect::kCrashes : Defect::kNone;
+  State file = EditedFile(m, project, Defect::kNone);
+  file[kGlobal] = {m.NewRelease(project, kGlobal, defect), 1};
+  m.Deploy(project, file);
+  return true;
+}
+
+// Docker would keep the container, so no process has a cause to end.
+bool EditPolicy(Model& m) {
+  Project& project = m.AnyProject();
+  const std::string name = m.AnyService(project);
+  if (project.is_group || !project.steady.contains(name) ||
+      !project.state.contains(name) || project.open_commands > 0 ||
+      !m.is_authorized() ||
+      std::ranges::any_of(project.state, [](const auto& each) {
+        return each.second.replicas == 0;
+      }))
+    return false;
+  Release& release = project.releases.at(project.state.at(name).release);
+  release.restart = release.restart == "always" ? "unless-stopped" : "always";
+  release.pauses_on_failure = m.Chance(25);
+  m.Deploy(project, State(project.state));
+  project.ForgetHistory();
+  return true;
+}
+
+// Neither a dry run nor a file with a mistake changes anything. The command can
+// see the first four mistakes, and only a server the others.
+bool Mistype(Model& m) {
+  Project& project = m.AnyProject();
+  if (project.is_group) return false;
+  const char* const obstacle = m.Obstacle(project);
+  const std::string path =
+      m.Write(project, EditedFile(m, project, Defect::kNone));
+  const std::string line = "deploy --remove-orphans " + path;
+  m.Succeeds(line + " --dry-run", obstacle);
+  absl::StrAppend(
+      &m.stack.mesos.files[path], "\n  extra: {image: 'registry.test/extra', ",
+      m.OneOf<const char*>(
+          {"enviroment: [A=1]", "depends_on: [wbe]", "restart: allways",
+           "volumes: ['post:/data']",
+           "ports: [{target: 80, published: 81, mode: host}], scale: 40",
+           "labels: [QUORATE_CANARY_INSTANCES=on]"}),
+      "}");
+  m.stack.product.remote.images["registry.test/extra:latest"].command = "true";
+  for (const char* flag : {" --dry-run", ""}) {
+    const Exit exit = m.Run(line + flag);
+    if (m.stack.Breaks("a mistake in a file is refused", {}, exit.began,
+                       exit.status.ok()))
+      m.Fail("a file with a mistake is accepted\n", exit.output);
+  }
+  return true;
+}
+
 // The files of the current version are those that made it.
 bool PrintFiles(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   if (project.open_commands > 0 || project.state.empty()) return false;
   const Exit exit = m.Run("files " + project.name);
   if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
@@ -156,7 +244,8 @@ bool Scale(Model& m) {
 
 bool Restart(Model& m) {
   Project& project = m.AnyProject();
-  const std::string name = m.Chance(50) ? m.AnyService(project) : "";
+  const std::string name =
+      m.Chance(50) || project.is_group ? m.AnyService(project) : "";
   const std::set<std::string> names =
       name.empty() ? AllServicesOf(project) : std::set{name};
   Instances::List before;
@@ -166,10 +255,23 @@ bool Restart(Model& m) {
   }
   if (before.empty()) return false;
   const io::Instant began = m.now();
-  if (m.Apply(project,
-              {"restart " + (name.empty() ? project.name : project.IdOf(name)),
-               [](State&) {}, names}) &&
-      m.stack.Breaks("a restart ends all processes", Path().Agents().Links(),
+  const Kiosk kiosk(m.stack);
+  const std::string identity = kiosk.IdentityOf(*before[0]);
+  const bool was_steady = project.steady.contains(name);
+  if (!m.Apply(project,
+               {"restart " + (name.empty() ? project.name : project.IdOf(name)),
+                [](State&) {}, names}))
+    return true;
+  const Instances::List after = m.stack.instances.Running(before[0]->app);
+  if (was_steady && before.size() == 1 && after.size() == 1 &&
+      after[0]->host == before[0]->host &&
+      before[0]->ended <= after[0]->started &&
+      m.stack.Breaks("a restart keeps the name and the files",
+                     Path().Launches().App(before[0]->app), began,
+                     kiosk.IdentityOf(*after[0]) != identity))
+    m.Fail("a restart changes the name or the files of a container\n",
+           kiosk.IdentityOf(*after[0]), " instead of ", identity);
+  if (m.stack.Breaks("a restart ends all processes", Path().Agents().Links(),
                      began, std::ranges::any_of(before, [](const auto* each) {
                        return !each->ended;
                      })))
@@ -179,6 +281,7 @@ bool Restart(Model& m) {
 
 bool Stop(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const State before = project.state;
   const bool ran = std::ranges::all_of(
       before, [](const auto& each) { return each.second.replicas > 0; });
@@ -195,6 +298,7 @@ bool Stop(Model& m) {
 
 bool Start(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const bool is_known = project.open_commands == 0;
   if (is_known && std::ranges::none_of(project.state, [](const auto& each) {
         return each.second.replicas == 0;
@@ -219,6 +323,7 @@ bool Start(Model& m) {
 
 bool TakeDown(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   if (project.state.empty()) return false;
   if (m.Apply(project,
               {"down " + project.name, [](State& state) { state.clear(); },
@@ -307,6 +412,7 @@ bool KnowsHistory(Model& m, Project& project) {
 // Services keep their replicas, unless a file has changed them since.
 bool RollBackProject(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const bool knows = KnowsHistory(m, project);
   if (knows && project.history.empty() && project.history_is_complete) {
     const Exit exit = m.Run("rollback " + project.name);
@@ -351,6 +457,7 @@ bool RollBackService(Model& m) {
 
 bool RollBackToNamedVersion(Model& m) {
   Project& project = m.AnyProject();
+  if (project.is_group) return false;
   const json::Value versions =
       m.Ask("/v2/quorate/projects/" + project.name +
             "?embed=definitions")["projects"][size_t{0}]["versions"];
@@ -385,7 +492,11 @@ std::vector<Step> ProjectSteps() {
           {"step-roll-back-to", 1, RollBackToNamedVersion},
           {"step-project-job", 3, DeployScheduled},
           {"step-files", 2, PrintFiles},
-          {"step-build", 3, DeployBuild}};
+          {"step-build", 3, DeployBuild},
+          {"step-migrate", 4, DeployMigration},
+          {"step-global", 2, DeployGlobal},
+          {"step-edit-policy", 2, EditPolicy},
+          {"step-mistype", 1, Mistype}};
 }
 
 }  // namespace quorate::sim::stack::model

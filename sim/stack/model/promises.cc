@@ -40,10 +40,13 @@ bool IsCurrent(const json::Value& copy) {
 
 void Model::Tick() {
   stack.world.After(kTick, "the user looks", [this] { Tick(); });
+  if (on_tick) on_tick();
   stack.Tick();
+  traffic.Tick(/*is_obstructed=*/is_obstructed_);
   const int64_t tick = stack.world.elapsed() / kTick;
   if (tick % 4 != 0) return;
   data.WriteRows();
+
   for (auto& [name, volume] : data.volumes) {
     if (!IsSickReplica(ProjectOf(name), volume, stack.instances)) {
       volume.stale_since.reset();
@@ -54,7 +57,7 @@ void Model::Tick() {
   if (tick % 20 != 0) return;
   for (const Project& project : projects) {
     for (const auto& [name, since] : project.steady) {
-      const std::string deviation = CompareRoutes(project, name);
+      const std::string deviation = traffic.CompareRoutes(project, name);
       if (stack.Breaks("names and ports lead to the instances",
                        stack.faults.active() ? Path::Everything() : Path(),
                        since, !deviation.empty()))
@@ -66,15 +69,19 @@ void Model::Tick() {
 void Model::OnStarted(const Instance& instance) {
   if (!instance.app.starts_with('/')) return CheckRun(instance);
   stack.faults.OnStep(instance.host);
-  instance.host->containers().sockets[instance.spec.id].listening = {80};
+  traffic.OnStarted(ProjectOf(instance.app), instance);
   CheckCause(instance, " starts");
+  CheckMigration(instance);
   if (containers_.insert(instance.spec.id).second) CheckSecret(instance);
   const Storage storage =
       ProjectOf(instance.app).storage.at(NameOf(instance.app));
   if (storage == Storage::kNone) return;
   Volume volume = {.name = instance.app,
                    .app = instance.app,
-                   .has_log = storage == Storage::kTwoVolumes};
+                   .has_log = storage == Storage::kTwoVolumes,
+                   .is_persistent = storage == Storage::kPersistent};
+  // The name of such a volume has a hash of its path.
+  if (storage == Storage::kImageVolume) volume.name += "/data-bd47413b";
   if (storage == Storage::kVolumePerReplica) {
     volume.replica = NumberIn(instance.Variable("QUORATE_INSTANCE_INDEX"));
     absl::StrAppend(&volume.name, "-", volume.replica);
@@ -84,13 +91,19 @@ void Model::OnStarted(const Instance& instance) {
 
 void Model::OnEnded(const Instance& instance) {
   if (!instance.app.starts_with('/')) return;
-  if (instance.wait_status) stack.faults.OnStep(instance.host);
+  traffic.OnEnded(ProjectOf(instance.app), instance);
+  // The loss of a host's power ends its processes before Faults learns of it.
+  if (!instance.wait_status) {
+    ProjectOf(instance.app).steady.erase(NameOf(instance.app));
+    return;
+  }
+  stack.faults.OnStep(instance.host);
   CheckCause(instance, " ends");
 }
 
 // The faults of steps name what they disturb. Only random ones need exemptions.
 void Model::CheckCause(const Instance& instance, const char* verb) {
-  const auto& steady = ProjectOf(instance.app).steady;
+  auto& steady = ProjectOf(instance.app).steady;
   const auto found = steady.find(NameOf(instance.app));
   const bool is_steady = found != steady.end();
   if (stack.Breaks("a process starts or ends for a cause",
@@ -99,14 +112,29 @@ void Model::CheckCause(const Instance& instance, const char* verb) {
                        : Path(),
                    is_steady ? found->second : now(), is_steady))
     Fail("a process", verb, " without a cause\n", instance.ToString());
-  Disturb(instance.app);
+  if (is_steady) steady.erase(found);
+}
+
+void Model::CheckMigration(const Instance& instance) {
+  const Project& project = ProjectOf(instance.app);
+  const int needed = project.releases.at(instance.revision).migration;
+  if (needed == 0) return;
+  const auto suffices = [&](const Instance& each) {
+    return each.app == project.IdOf(kMigration) && each.revision >= needed &&
+           each.wait_status == 0;
+  };
+  if (stack.Breaks("a service starts after its migration", {}, now(),
+                   std::ranges::none_of(stack.instances.history(), suffices)))
+    Fail("a service starts without its migration\n", instance.ToString());
 }
 
 void Model::CheckSecret(const Instance& instance) {
+  const bool is_job = !instance.app.starts_with('/');
   const Project& project = ProjectOf(instance.app);
-  if (!project.releases.at(instance.revision).has_secret) return;
-  const int value = NumberIn(
-      instance.ReadOnHost(stack.SourceOfMount(instance, "/run/secrets/key")));
+  if (!is_job && !project.releases.at(instance.revision).has_secret) return;
+  const int value = NumberIn(is_job ? instance.Variable("KEY")
+                                    : instance.ReadOnHost(stack.SourceOfMount(
+                                          instance, "/run/secrets/key")));
   const auto& values = secrets.at(project.name).valid_until;
   if (!values.contains(value))
     return Fail("a process gets a secret that was never set\n",
@@ -137,6 +165,7 @@ void Model::CheckRun(const Instance& run) {
   Job& job = jobs.at(run.app);
   const bool is_current = job.releases.contains(run.revision);
   if (is_current) job.last_run = now();
+  if (!run.Variable("KEY").empty()) CheckSecret(run);
   if (stack.Breaks("a job runs as it is defined",
                    Path().Chronos().Agents().Links(), job.changed,
                    !is_current && now() > job.changed + kLaunchTime))
@@ -150,8 +179,11 @@ bool Model::Observe(Project& project) {
   const auto running = Deployments(project);
   if (!running || !running->empty()) return false;
   const json::Value apps = Ask("/v2/apps")["apps"];
-  if (!apps.is_array() || HasFaultSince(began)) return false;
-  const State shown = StateOf(project, apps);
+  const json::Value pods = project.is_group ? Ask("/v2/pods") : apps;
+  if (!apps.is_array() || !pods.is_array() || HasFaultSince(began))
+    return false;
+  State shown = StateOf(project, apps);
+  shown.merge(StateOf(project, pods));
   if (stack.Breaks("a command takes effect wholly or not at all", {}, now(),
                    !project.Allows(shown))) {
     Fail("no command explains the state of a project\n", project.name, " has ",
@@ -187,7 +219,7 @@ void Model::MarkSteady(Project& project) {
   for (const auto& [name, storage] : project.storage) {
     if (!CompareProcesses(project, name).empty()) continue;
     project.changing.erase(name);
-    if (is_at_rest && CompareRoutes(project, name).empty() &&
+    if (is_at_rest && traffic.CompareRoutes(project, name).empty() &&
         !(project.state.contains(name) &&
           project.IsDefective(project.state.at(name))))
       project.steady.try_emplace(name, now());
@@ -198,8 +230,11 @@ void Model::MarkSteady(Project& project) {
 std::string Model::CompareProcesses(const Project& project,
                                     const std::string& service) {
   if (service == kScheduled) return "";  // CheckRun judges its runs.
-  const Service wanted =
+  Service wanted =
       project.state.contains(service) ? project.state.at(service) : Service();
+  if (service == kMigration) wanted.replicas = 0;
+  if (service == kGlobal)
+    wanted.replicas *= static_cast<int>(stack.product.cluster.agents().size());
   std::vector<int> running;
   for (const Instance* each : stack.instances.Running(project.IdOf(service)))
     running.push_back(each->revision);
@@ -207,44 +242,6 @@ std::string Model::CompareProcesses(const Project& project,
   return absl::StrCat(project.IdOf(service), " runs the releases [",
                       absl::StrJoin(running, " "), "] instead of ",
                       wanted.replicas, " times ", wanted.release);
-}
-
-std::string Model::CompareRoutes(const Project& project,
-                                 const std::string& service) {
-  const auto& kernels = stack.product.remote.kernels;
-  const Instances::List running =
-      stack.instances.Running(project.IdOf(service));
-  std::set<std::string> wanted;
-  for (const Instance* each : running)
-    wanted.insert(kernels.at(each->host->name()).AddressOf(each->spec.id));
-  const auto differs = [&](const auto& where, const auto& found) {
-    return absl::StrCat(project.IdOf(service), " is at [",
-                        absl::StrJoin(wanted, " "), "], but ", where, " has [",
-                        absl::StrJoin(found, " "), "]");
-  };
-  for (const Instance& caller : stack.instances.history()) {
-    // A host learns a project's names only while it runs one of its services.
-    if (caller.ended || !caller.app.starts_with(project.IdOf("")) ||
-        !project.steady.contains(NameOf(caller.app)))
-      continue;
-    const KernelNetwork& kernel = kernels.at(caller.host->name());
-    std::set<std::string> found;
-    for (const std::string& address : kernel.Resolve(absl::StrCat(
-             service, ".default.", project.name, ".quorate.internal."))) {
-      if (wanted.contains(address)) found.insert(address);
-      found.merge(kernel.BackendsOf(address));
-    }
-    if (found != wanted) return differs(caller.host->name(), found);
-  }
-  if (running.empty() || !project.releases.at(running[0]->revision).has_port)
-    wanted.clear();
-  for (const HaproxyNode* balancer : stack.SoundBalancers()) {
-    const auto servers = balancer->Servers()[project.PortOf(service)];
-    std::set<std::string> found;
-    for (const io::Endpoint& server : servers) found.insert(server.ip);
-    if (found != wanted) return differs(balancer->name(), found);
-  }
-  return "";
 }
 
 std::string Model::CompareServices(Project& project) {
@@ -255,7 +252,7 @@ std::string Model::CompareServices(Project& project) {
          (project.may_be_halfway && project.changing.contains(name))))
       continue;
     std::string deviation = CompareProcesses(project, name);
-    if (deviation.empty()) deviation = CompareRoutes(project, name);
+    if (deviation.empty()) deviation = traffic.CompareRoutes(project, name);
     if (!deviation.empty()) return deviation;
     std::set<std::string> listed, running;
     for (const json::Value& task : tasks.items()) {
@@ -264,7 +261,7 @@ std::string Model::CompareServices(Project& project) {
     }
     for (const Instance* each : stack.instances.Running(project.IdOf(name)))
       running.insert(each->Variable("MESOS_TASK_ID"));
-    if (listed != running) {
+    if (listed != running && !project.pods.contains(name)) {
       return absl::StrCat("Marathon lists ", absl::StrJoin(listed, " "),
                           " instead of ", absl::StrJoin(running, " "));
     }
@@ -307,7 +304,7 @@ void Model::Inspect(Volume& volume) {
   if (volume.writer != nullptr && !volume.writer->ended) return;
   const size_t findings = volume.found.size();
   for (const json::Value& copy : Copies(volume.name)) {
-    const auto row = data.RowOfCopy(std::string(copy["copyId"].AsString()));
+    const auto row = data.RowOfCopy(copy);
     if (IsCurrent(copy) && row && volume.found.size() == findings)
       data.Check(volume, *row, "the user");
   }
@@ -320,8 +317,7 @@ void Model::CheckCopies(Volume& volume) {
   Rows lost = volume.replaced;
   lost.erase(0);
   for (const json::Value& copy : Copies(volume.name))
-    lost.erase(
-        data.RowOfCopy(std::string(copy["copyId"].AsString())).value_or(0));
+    lost.erase(data.RowOfCopy(copy).value_or(0));
   if (stack.Breaks("a restore keeps the data that it replaces", {}, now(),
                    !lost.empty())) {
     Fail("a restore has destroyed the data that it replaced\nno copy of ",
@@ -381,23 +377,6 @@ void Model::Checkpoint() {
   CheckSchedules();
 }
 
-std::string Model::FindProblem() {
-  const json::Value list =
-      json::Parse(stack.mesos.Master({.target = "/ui/problems?fresh=true"})
-                      .value_or(""))
-          .value_or(json::Value());
-  if (!list.is_object() || !list["unknown"].items().empty())
-    return "the problems are unknown";
-  for (const json::Value& each : list["problems"].items())
-    return json::ToText(each);
-  const WebhookServer& webhook = stack.product.webhook;
-  for (const std::string& id : webhook.firing) {
-    if (!webhook.left_to_expire.contains(id))
-      return "the webhook lacks the end of " + id;
-  }
-  return "";
-}
-
 void Model::Finish() {
   BeginStep(stack.world.NewRandom("model end"));
   Checkpoint();
@@ -420,12 +399,17 @@ void Model::Finish() {
   for (const auto& [name, volume] : data.volumes) {
     for (const json::Value& copy : Copies(name)) {
       if (copy["laterWrites"].AsBool())
-        Succeeds(absl::StrCat("volume delete ", name,
-                              " --copy=", copy["copyId"].AsString()));
+        Succeeds(
+            absl::StrCat("volume delete ", name,
+                         volume.is_persistent ? " --instance=" : " --copy=",
+                         IdOfCopy(copy)));
     }
   }
   Await("a sound cluster reports no problem", 5min,
         [this] { return FindProblem(); });
+  CheckNotifications();
+  CheckHistory();
+  CheckPages();
 }
 
 }  // namespace quorate::sim::stack::model

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "glog/logging.h"
 #include "sim/stack/model/steps.h"
 
@@ -19,11 +20,11 @@ struct Subject {
   std::vector<Step> (*steps)();
 };
 
-constexpr Subject kSubjects[] = {{"projects", 80, ProjectSteps},
-                                 {"volumes", 60, VolumeSteps},
-                                 {"secrets", 25, SecretSteps},
-                                 {"jobs", 25, JobSteps},
-                                 {"faults", 70, FaultSteps}};
+constexpr Subject kSubjects[] = {
+    {"projects", 80, ProjectSteps}, {"volumes", 60, VolumeSteps},
+    {"secrets", 25, SecretSteps},   {"jobs", 25, JobSteps},
+    {"faults", 70, FaultSteps},     {"hosts", 40, HostSteps},
+    {"users", 25, UserSteps}};
 
 // Each kind draws as many lots as its weight says, and the lowest lot wins.
 void TakeStep(Model& model, int number) {
@@ -56,6 +57,9 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
   add({"steps-overlap", Kind::kOption, 25 * random.Below(4), 0, 100});
   add({"steps-stranger", Kind::kOption, 10 * (random.Below(4) / 3), 0, 100});
+  add({"steps-group", Kind::kOption, random.Split("group")->Below(4) / 3, 0,
+       1});
+  add({"steps-attributes", Kind::kOption, 1, 0, 1});
   for (const Subject& subject : kSubjects) {
     const bool is_on = random.Split(subject.name)->Below(100) < subject.percent;
     for (const Step& step : subject.steps()) {
@@ -66,13 +70,21 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   }
 }
 
-Plan WithStepsOn(absl::string_view subject, Plan plan) {
-  if (plan.at("steps") == 0) CHECK(plan.Set("steps", kAllSteps >> 15).ok());
-  const auto found = std::ranges::find(kSubjects, subject, &Subject::name);
-  CHECK(found != std::end(kSubjects)) << subject;
-  for (const Step& step : found->steps())
-    CHECK(plan.Set(step.knob, step.weight).ok());
-  return plan;
+bool RaiseSteps(std::span<const FormerScript> scripts, const Plan& plan,
+                Plan& steps) {
+  constexpr uint64_t kWeight = 8;
+  bool has_script = false;
+  for (const FormerScript& script : scripts) {
+    if (plan.at(script.knob) == 0) continue;
+    has_script = true;
+    for (const absl::string_view knob : absl::StrSplit(script.steps, ' '))
+      CHECK(steps.Set(knob, std::max(steps.at(knob), kWeight)).ok());
+  }
+  if (has_script && steps.at("steps") == 0) {
+    CHECK(steps.Set("steps", kAllSteps >> 18).ok());
+    CHECK(steps.Set("steps-attributes", 1).ok());
+  }
+  return has_script;
 }
 
 // The plan's random faults last for its fault phase, which has no checkpoint.

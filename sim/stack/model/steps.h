@@ -30,6 +30,8 @@ std::vector<Step> VolumeSteps();
 std::vector<Step> SecretSteps();
 std::vector<Step> JobSteps();
 std::vector<Step> FaultSteps();
+std::vector<Step> HostSteps();
+std::vector<Step> UserSteps();
 
 }  // namespace quorate::sim::stack::model
 

@@ -76,6 +76,7 @@ bool BackUpProject(Model& m) {
   const Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
   Project& project = m.ProjectOf(volume->app);
+  if (project.is_group) return false;
   std::set<std::string>& scheduled = m.data.scheduled_projects;
   if (scheduled.contains(project.name) && m.Chance(40)) {
     if (m.is_authorized()) scheduled.erase(project.name);
@@ -208,24 +209,24 @@ bool RestoreUnderANewName(Model& m) {
   Backup backup = AnyBackup(m, *volume);
   const size_t backups = volume->backups.size();
   std::string name = absl::StrCat(volume->name, "-trial", m.Draw(0, 999999));
-  if (!m.Completes(absl::StrCat("volume restore ", volume->name, kRepository,
-                                " --backup=", backup.id, " --as=", name),
-                   obstacle))
-    return true;
+  const std::string line =
+      absl::StrCat("volume restore ", volume->name, kRepository,
+                   " --backup=", backup.id, " --as=", name);
+  if (!m.Completes(line, obstacle)) return true;
   if (backup.id == "latest" && volume->backups.size() > backups)
     backup.rows.merge(Rows(volume->backups[backups].rows));
   if (volume->has_log) name += "/" + NameOf(volume->name);
   const io::Instant asked = m.now();
   const std::vector<json::Value> copies = m.Copies(name);
   const std::optional<Row> row =
-      copies.empty()
-          ? std::nullopt
-          : m.data.RowOfCopy(std::string(copies[0]["copyId"].AsString()));
+      copies.empty() ? std::nullopt : m.data.RowOfCopy(copies[0]);
   if (m.stack.Breaks("a new volume has the moment of its backup",
                      copies.empty() ? Path::Command() : Path(), asked,
                      !row || !backup.rows.contains(*row)))
     m.Fail("a restore gives the wrong moment\n", name, " has the row ",
            row.value_or(-1));
+  if (m.Has("again", 30) && m.Run(line).status.ok())
+    m.Fail("a restore under a new name overwrites a volume");
   return true;
 }
 
@@ -239,8 +240,9 @@ bool ReturnToCopy(Model& m) {
            each["hostSilent"].AsBool();
   });
   if (copies.empty()) return false;
-  const std::string id(m.OneOf(copies)["copyId"].AsString());
-  const std::optional<Row> row = m.data.RowOfCopy(id);
+  const json::Value copy = m.OneOf(copies);
+  const std::string id = IdOfCopy(copy);
+  const std::optional<Row> row = m.data.RowOfCopy(copy);
   if (!row) {
     m.Fail("Marathon lists a copy that no host has\n", id);
     return true;
@@ -293,6 +295,44 @@ bool Move(Model& m) {
                      Path().Agents().Unless(obstacle != nullptr, obstacle),
                      began, volume->writer->host == before.host))
     m.Fail("a move exits with 0, but the service has not moved");
+  // That is the time for a stop, the copy of the last changes, and a start.
+  if (ran && before.ended &&
+      m.stack.Breaks("a move stops its service briefly",
+                     Path::Command().Agents().Links().Unless(
+                         obstacle != nullptr, obstacle),
+                     began, volume->writer->started > *before.ended + 20s))
+    m.Fail("a move has stopped its service for long");
+  return true;
+}
+
+// A volume opens only with its data, which arrive unless the user cancels.
+bool Import(Model& m) {
+  const std::string name =
+      m.AnyProject().IdOf(absl::StrCat("import", m.Draw(0, 999999)));
+  const io::Instant began = m.now();
+  if (m.Ask("/v2/quorate/imports" + name, "POST", "{}").is_null()) return true;
+  m.RepairLater([&m, name, began] {
+    json::Value transfer;
+    m.Await("an import ends", 15min, [&] {
+      transfer = m.Ask("/v2/quorate/transfers" + name)["transfers"][size_t{0}];
+      return transfer.is_null() || !transfer["finishedAt"].is_null() ? ""
+                                                                     : name;
+    });
+    if (transfer.is_null()) return;
+    const bool is_open = std::ranges::any_of(
+        m.Copies(name),
+        [](const auto& each) { return each["state"].AsString() == "idle"; });
+    if (m.stack.Breaks("a volume opens only after its import", {}, began,
+                       is_open && !transfer["switched"].AsBool()))
+      m.Fail("a volume is open without its data\n", name);
+    if (m.stack.Breaks(
+            "an import succeeds",
+            Path::Command().Launches().Agents().Links().Drains(), began,
+            !is_open &&
+                !absl::StrContains(transfer["error"].AsString(), "cancel")))
+      m.Fail("an import fails without a cause\n", transfer["error"].AsString());
+    m.Ask("/v2/quorate/named-volumes" + name, "DELETE");
+  });
   return true;
 }
 
@@ -343,7 +383,8 @@ std::vector<Step> VolumeSteps() {
           {"step-replace", 2, ReplaceReplica},
           {"step-back-up-project", 5, BackUpProject},
           {"step-restore-service", 4, RestoreService},
-          {"step-restore-all-lost", 1, RestoreLostVolumes}};
+          {"step-restore-all-lost", 1, RestoreLostVolumes},
+          {"step-import", 1, Import}};
 }
 
 }  // namespace quorate::sim::stack::model
