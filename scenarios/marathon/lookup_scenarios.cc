@@ -215,7 +215,7 @@ SCENARIO(Lookups, APlanNamesTheUploadThatAnInstanceHasChanged) {
   EXPECT_NOW(!is_named());
   sim::ProcessDisk disk =
       LookupSetup::DiskOf(*s.c.Running("/shop/a")[0]->agent);
-  const std::string uploads = "/var/lib/mesos/provisioner/files";
+  const std::string uploads = "/var/lib/mesos/provisioner/written";
   const auto containers = disk.List(uploads);
   REQUIRE_NOW(containers.ok() && containers->size() == 1);
   REQUIRE_NOW(

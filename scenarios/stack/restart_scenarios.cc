@@ -11,6 +11,7 @@
 #include "scenarios/scenario.h"
 #include "sim/containers/containers.h"
 #include "sim/containers/script.h"
+#include "sim/disk/process_disk.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
 #include "sim/volume_tasks/volume_tasks.h"
@@ -408,6 +409,37 @@ SCENARIO(Restarts, ADrainKeepsAServiceWithItsSidecarsVolume) {
 
 SCENARIO(Restarts, ADrainKeepsASidecarWithItsServicesVolume) {
   DrainSidecarPair(world, /*sidecar_has_volume=*/false);
+}
+
+SCENARIO(Restarts, AChangedUploadOutlastsARestartAndADrainNamesIt) {
+  KioskSite s(world, /*agents=*/2);
+  s.stack.mesos.files["/kiosk/state"] = "first";
+  if (!s.Deploys("volumes: ['./state:/state']")) return;
+  sim::Node& home = Kiosk::AgentOf(s.latest());
+  sim::ProcessDisk disk(
+      home.files(), [](io::Duration) { return absl::OkStatus(); },
+      [] { return io::WallTime(); });
+  const std::string root = "/var/lib/mesos/provisioner/written";
+  const auto names = disk.List(root);
+  if (!s.Holds(names.ok() && names->size() == 1, "there is one copy")) return;
+  const std::string directory = absl::StrCat(root, "/", names->front());
+  s.Holds(disk.WriteFileDurably(directory + "/0", "own").ok(), "it is written");
+  const auto is_problem = [&](const char* text) {
+    world.RunFor(2min);
+    return s.kiosk.Says("status", text);
+  };
+  s.Holds(is_problem("has changed /state"), "the change is a problem");
+  s.Holds(s.kiosk.Run("restart kiosk/web").status.ok() &&
+              is_problem("has changed /state") && !is_problem("has left"),
+          "the next instance has the change");
+  s.Holds(s.kiosk.Says("drain --wait=2mins " + home.ip(),
+                       "has changed the uploaded /state"),
+          "the drain names the change");
+  s.Holds(is_problem("has left its change of /state") &&
+              disk.ReadFile(directory + "/0").value_or("") == "own",
+          "the problem and the copy outlast the instance");
+  s.Holds(disk.RemoveTree(directory).ok() && !is_problem("/state"),
+          "the remedy ends the problem");
 }
 
 SCENARIO(Restarts, HooksPrecedeTrafficAndTheStopSignal) {

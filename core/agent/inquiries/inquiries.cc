@@ -291,17 +291,22 @@ void Inquiries::ExamineRoutes(const volumes::Question& question,
   context_.overlay->FindUnrouted(std::move(addresses), send);
 }
 
-// A task that does not run at the moment gets no answer.
 void Inquiries::ListWrittenFiles(const std::string& framework_id,
                                  const std::string& task_id,
                                  const Reply& reply) {
   const std::string id =
       ContainerOfTask(context_.workload.FindTask(framework_id, task_id));
-  if (id.empty() || reads_ >= kMaxPendingInquiries) return;
+  const Launch* launch = context_.containerizer.Find(id);
+  if (reads_ >= kMaxPendingInquiries) return;
   ++reads_;
   queue_.Run(
-      [directory = absl::StrCat(context_.work_dir, kUploadsDirectory, "/", id)](
-          io::Disk& disk) { return FindWrittenFiles(disk, directory); },
+      [framework_id, task_id, root = context_.work_dir + kWrittenDirectory,
+       name = launch != nullptr ? WrittenDirectoryOf(launch->config)
+                                : ""](io::Disk& disk) {
+        return name.empty()
+                   ? FindFilesLeftBy(disk, root, framework_id, task_id)
+                   : FindWrittenFiles(disk, absl::StrCat(root, "/", name));
+      },
       [this, reply](const absl::StatusOr<std::vector<std::string>>& paths) {
         --reads_;
         if (!paths.ok()) return reply(ErrorAnswer(paths.status().message()));

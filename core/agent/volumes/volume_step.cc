@@ -1,5 +1,7 @@
 #include "core/agent/volumes/volume_step.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -39,6 +41,8 @@ struct Owner {
   std::vector<mesos::v1::Resource> parent_resources;
   std::string files_dir;
   decltype(Launch::archives) archives;
+  // What its writable files have in common. The directory may be empty.
+  WritableFile writable;
 };
 
 // Blocks.
@@ -93,6 +97,10 @@ class MountMaker {
     if (text == owner_.archives.end())
       return absl::FailedPreconditionError("its files were not downloaded");
     ASSIGN_OR_RETURN(const auto archive, volumes::DecodeArchive(*text->second));
+    if (const auto top = archive.find("");
+        top != archive.end() && top->second.type == Type::kFile &&
+        !plan.read_only && !owner_.writable.directory.empty())
+      return ProvideWritable(plan, top->second);
     RETURN_IF_ERROR(disk_.MakeDirectories(owner_.files_dir));
     RETURN_IF_ERROR(volumes_.Protect(owner_.files_dir, ""));
     const std::string root = absl::StrCat(owner_.files_dir, "/", archives_++);
@@ -107,11 +115,23 @@ class MountMaker {
                           ? WriteFile(disk_, path, entry.data)
                           : disk_.MakeDirectories(path));
       RETURN_IF_ERROR(SetAccess(path, plan, entry));
-      if (name.empty() && entry.type == Type::kFile && !plan.read_only)
-        RETURN_IF_ERROR(
-            RecordWritableFile(disk_, path, entry.data, plan.target));
     }
     return root;
+  }
+
+  absl::StatusOr<std::string> ProvideWritable(const VolumePlan& plan,
+                                              const volumes::FileEntry& entry) {
+    WritableFile file = owner_.writable;
+    file.name = absl::StrCat(archives_++);
+    file.content = entry.data;
+    file.target = plan.target;
+    RETURN_IF_ERROR(disk_.MakeDirectories(file.directory));
+    RETURN_IF_ERROR(volumes_.Protect(file.directory, ""));
+    const auto set_access = [&](const std::string& path) {
+      return SetAccess(path, plan, entry);
+    };
+    return Result(ProvideWritableFile(disk_, file, set_access),
+                  absl::StrCat(file.directory, "/", file.name));
   }
 
   absl::Status SetAccess(const std::string& path, const VolumePlan& plan,
@@ -249,7 +269,9 @@ VolumeStep::VolumeStep(io::Environment& environment,
     : clock_(environment.clock()),
       secrets_dir_(runtime_dir + "/secret-volumes"),
       files_dir_((work_dir.empty() ? runtime_dir : work_dir) +
-                 kUploadsDirectory),
+                 "/provisioner/files"),
+      written_dir_((work_dir.empty() ? runtime_dir : work_dir) +
+                   kWrittenDirectory),
       work_dir_(std::move(work_dir)),
       volumes_(std::move(volumes)),
       queue_(environment, "volumes"),
@@ -285,17 +307,25 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
   auto plans = PlanVolumes(launch.config);
   if (!plans.ok() || plans->empty()) return done(plans.status());
   const Launch& parent = launch.parent ? *launch.parent : launch;
-  const Owner owner{
-      .user = launch.config.user,
-      .sandbox = SandboxOf(launch),
-      .parent_sandbox = SandboxOf(parent),
-      .secrets_dir = absl::StrCat(secrets_dir_, "/", launch.config.id),
-      .has_image = HasImage(launch.config.container),
-      .work_dir = work_dir_,
-      .resources = launch.config.resources,
-      .parent_resources = parent.config.resources,
-      .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
-      .archives = std::exchange(launch.archives, {})};
+  Owner owner{.user = launch.config.user,
+              .sandbox = SandboxOf(launch),
+              .parent_sandbox = SandboxOf(parent),
+              .secrets_dir = absl::StrCat(secrets_dir_, "/", launch.config.id),
+              .has_image = HasImage(launch.config.container),
+              .work_dir = work_dir_,
+              .resources = launch.config.resources,
+              .parent_resources = parent.config.resources,
+              .files_dir = absl::StrCat(files_dir_, "/", launch.config.id),
+              .archives = std::exchange(launch.archives, {})};
+  if (const std::string name = WrittenDirectoryOf(launch.config);
+      !name.empty()) {
+    written_[launch.config.id] = name;
+    const auto& variables = launch.config.environment;
+    // Such a task has the id of its executor.
+    owner.writable = {.directory = absl::StrCat(written_dir_, "/", name),
+                      .framework_id = variables.at("MESOS_FRAMEWORK_ID"),
+                      .task_id = variables.at("MESOS_EXECUTOR_ID")};
+  }
   queue_.Run(
       [this, owner, plans = *std::move(plans)](io::Disk& disk) -> Mounts {
         MountMaker maker(disk, *volumes_, owner);
@@ -319,7 +349,21 @@ void VolumeStep::MakeMounts(Launch& launch, Done done) {
       });
 }
 
+void VolumeStep::SweepWritten() {
+  std::set<std::string> in_use;
+  for (const auto& [id, name] : written_) in_use.insert(name);
+  queue_.Run(
+      [this, in_use, now = clock_.WallNow()](io::Disk& disk) {
+        return SweepWrittenFiles(disk, written_dir_, in_use, now);
+      },
+      [](const absl::Status& status) {
+        LOG_IF(WARNING, !status.ok())
+            << "cannot remove the uploads of ended services: " << status;
+      });
+}
+
 void VolumeStep::Cleanup(const Launch& launch, Done done) {
+  const bool is_service = written_.erase(launch.config.id) > 0;
   std::set<std::string> paths;
   for (const mesos::v1::Volume& volume : launch.config.container.volumes()) {
     if (volume.source().has_secret()) {
@@ -330,6 +374,7 @@ void VolumeStep::Cleanup(const Launch& launch, Done done) {
     }
   }
   if (paths.empty()) return done(absl::OkStatus());
+  if (is_service) SweepWritten();
   queue_.Run(
       [paths](io::Disk& disk) {
         absl::Status status;
@@ -341,6 +386,11 @@ void VolumeStep::Cleanup(const Launch& launch, Done done) {
 }
 
 void VolumeStep::Recover(const std::vector<Launch*>& live, Done done) {
+  for (const Launch* launch : live) {
+    if (std::string name = WrittenDirectoryOf(launch->config); !name.empty())
+      written_[launch->config.id] = std::move(name);
+  }
+  SweepWritten();
   queue_.Run(
       [this, live = IdsOf(live)](io::Disk& disk) {
         absl::Status status = RemoveAllBut(live, disk, secrets_dir_);

@@ -33,15 +33,19 @@ class VolumeStep final : public LaunchStep {
 
  private:
   void MakeMounts(Launch& launch, Done done);
+  void SweepWritten();
 
   io::Clock& clock_;
   const std::string secrets_dir_;
   // For uploaded files. The runtime directory may not allow programs.
   const std::string files_dir_;
+  const std::string written_dir_;
   const std::string work_dir_;
   const std::unique_ptr<io::Volumes> volumes_;
   // The deadlines of checks, by container.
   std::map<std::string, io::Timer> deadlines_;
+  // The names of the directories in `written_dir_`, by container.
+  std::map<std::string, std::string> written_;
   DiskQueue queue_;
   // A file server that is down must not block the launches that do not need it.
   DiskQueue shared_paths_queue_;

@@ -455,11 +455,15 @@ void AnnounceLostFiles(Review& review) {
 
 void AnnounceWrittenFiles(Review& review) {
   for (const auto& [id, entry] : review.change.specs) {
+    // A stop keeps the copies, as does a restart that stops first.
     if (!entry.before ||
-        (entry.after && entry.after->instances > 0 && !entry.Restarts()))
+        (entry.after && !ConfigDiffers(*entry.before, *entry.after) &&
+         !(entry.Restarts() &&
+           UpgradePolicyOf(*entry.after).restart_starts_first)))
       continue;
+    const Workload& workload = *review.state.FindWorkload(id);
     for (const std::string& path :
-         review.engine.written_files().Poll(*review.state.FindWorkload(id))) {
+         review.engine.written_files().Poll(workload).live) {
       // The user is following the advice.
       if (entry.after &&
           std::ranges::any_of(VolumesOf(*entry.after), [&](const auto& next) {

@@ -222,7 +222,9 @@ class Engine::Core final : public scheduler::Scheduler,
   StrandedResidents stranded;
   Maintenance maintenance;
   HostShutdowns shutdowns{context, calls, maintenance};
-  Evacuations evacuations{context, calls, maintenance, transfers};
+  WrittenFiles written_files{context, calls};
+  Evacuations evacuations{context, calls, maintenance, transfers,
+                          written_files};
   StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;
   RouteWatch routes{context, calls};
@@ -237,7 +239,6 @@ class Engine::Core final : public scheduler::Scheduler,
   EarlyPulls early_pulls{context, calls};
   ImageLookups image_lookups{context, calls};
   PathLookups path_lookups{context, calls};
-  WrittenFiles written_files{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
   ProjectJobs project_jobs{context, calls, file_sender};
   SecretWatch secret_watch{context, calls};

@@ -179,16 +179,31 @@ void AddUnscheduledJobs(const ProjectJobs& jobs, Found& out) {
 }
 
 void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
-  const std::set<std::string> paths =
-      call.engine.written_files().Poll(workload);
+  const auto [paths, left_behind] = call.engine.written_files().Poll(workload);
+  for (const auto& [agent_id, left] : left_behind) {
+    const std::string host = call.state().agents.NameOf(agent_id);
+    out.push_back(
+        {.kind = "upload_left_behind",
+         .subject = "app:" + workload.id,
+         .summary = absl::StrCat(workload.id, " has left its change of ",
+                                 absl::StrJoin(left, ", "), " on ", host),
+         .remedy = "within a week, move its directory out of "
+                   "provisioner/written in the agent's work directory there, "
+                   "and deploy the file with 'x-import: true'",
+         .part = host,
+         .owner = workload.id,
+         .host = host,
+         .grace = kRelaunchGrace});
+  }
   if (paths.empty()) return;
-  out.push_back({.kind = "upload_changed",
-                 .subject = "app:" + workload.id,
-                 .summary = absl::StrCat(
-                     workload.id, " has changed ", absl::StrJoin(paths, ", "),
-                     ", and that change ends with the instance"),
-                 .remedy = AdviceForWrittenFile(workload.id, *paths.begin()),
-                 .owner = workload.id});
+  out.push_back(
+      {.kind = "upload_changed",
+       .subject = "app:" + workload.id,
+       .summary = absl::StrCat(
+           workload.id, " has changed ", absl::StrJoin(paths, ", "),
+           ", and an upgrade or another host would not get that change"),
+       .remedy = AdviceForWrittenFile(workload.id, *paths.begin()),
+       .owner = workload.id});
 }
 
 void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {

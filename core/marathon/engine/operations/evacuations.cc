@@ -11,6 +11,7 @@
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/image_check.h"
@@ -349,11 +350,23 @@ void Evacuations::OnRequest(const Request& request) {
     report.set_error("Marathon is older than the masters; upgrade it");
   } else if (allowed.ok() || request.action() == Request::INSPECT) {
     Act(request, report);
+    if (allowed.ok() && request.action() != Request::WITHDRAW)
+      WarnOfWrittenFiles(request, report);
   }
   // The master kills what the report does not protect, so it must be current.
   context_.journal.ConfirmLeadership();
   calls_.Send(
       PrivateMessage(kToMaster, wire::kEvacuation, report.SerializeAsString()));
+}
+
+void Evacuations::WarnOfWrittenFiles(const Request& request,
+                                     Report& report) const {
+  for (const std::string& id : request.agent_ids()) {
+    for (const std::string& warning : written_files_.WarningsAbout(id)) {
+      if (report.notes_size() < wire::kMaxEvacuationLines)
+        report.add_notes(warning);
+    }
+  }
 }
 
 void Evacuations::Act(const Request& request, Report& report) {

@@ -20,6 +20,7 @@ namespace quorate::marathon {
 class CallQueue;
 class Maintenance;
 class Transfers;
+class WrittenFiles;
 
 struct DrainingInstance {
   const Instance* instance = nullptr;
@@ -42,11 +43,12 @@ class Evacuations {
   };
 
   Evacuations(Context& context, CallQueue& calls, Maintenance& maintenance,
-              Transfers& transfers)
+              Transfers& transfers, const WrittenFiles& written_files)
       : context_(context),
         calls_(calls),
         maintenance_(maintenance),
-        transfers_(transfers) {}
+        transfers_(transfers),
+        written_files_(written_files) {}
 
   // Without them, the master's requests are denied.
   void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
@@ -69,6 +71,7 @@ class Evacuations {
   };
 
   void Act(const Request& request, Report& report);
+  void WarnOfWrittenFiles(const Request& request, Report& report) const;
   void MoveInstances(const std::string& agent_id, Report& report);
   void StopInstances(const std::string& agent_id, bool spares_global,
                      Report& report);
@@ -79,6 +82,7 @@ class Evacuations {
   CallQueue& calls_;
   Maintenance& maintenance_;
   Transfers& transfers_;
+  const WrittenFiles& written_files_;
   Hooks hooks_;
   std::map<std::string, VolumeMoves> volume_moves_;  // By operation.
 };

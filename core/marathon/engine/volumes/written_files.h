@@ -1,5 +1,6 @@
 // Learns from the agents which uploaded files the instances have changed. Such
-// a change ends with its instance. Nothing is stored.
+// a change stays on its host, and reaches only the later instances of the same
+// replica and definition there. Nothing is stored.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_VOLUMES_WRITTEN_FILES_H_
 #define QUORATE_CORE_MARATHON_ENGINE_VOLUMES_WRITTEN_FILES_H_
@@ -8,6 +9,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/marathon/engine/context.h"
 
@@ -24,26 +26,42 @@ class WrittenFiles {
   static constexpr io::Duration kPause = std::chrono::seconds(5);
   static constexpr size_t kMaxInstances = 16;  // That are asked about at once.
 
+  // The paths are those in the container.
+  struct Changes {
+    std::set<std::string> live;
+    // Those of ended instances that none has taken over, by the agent's id.
+    std::map<std::string, std::set<std::string>> left_behind;
+  };
+
   WrittenFiles(Context& context, CallQueue& calls)
       : context_(context), calls_(calls) {}
 
-  // Returns the changed paths of the last answers, and asks again if the pause
-  // is over.
-  std::set<std::string> Poll(const Workload& workload);
+  // Returns what the last answers said, and asks again if the pause is over.
+  Changes Poll(const Workload& workload);
+  // The warnings for a drain of the agent.
+  std::vector<std::string> WarningsAbout(const std::string& agent_id) const;
   // Ignores an answer to any other question.
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
 
  private:
   struct Finding {
+    RunSpecPtr spec;
+    std::string task_id;
     std::string agent_id;
     std::set<std::string> paths;
+    bool has_ended = false;
     io::Instant next_question = io::Instant::min();
     io::Timer expiry;
   };
 
+  // Has a finding for each live instance that may write, and returns the keys.
+  std::set<std::string> Follow(const Workload& workload);
+  void ExpireAfter(const std::string& key, io::Duration lifetime);
+  void Ask(const std::string& key, Finding& finding);
+
   Context& context_;
   CallQueue& calls_;
-  std::map<std::string, Finding> findings_;  // By the id of the question.
+  std::map<std::string, Finding> findings_;  // By "APP TASK".
 };
 
 // Says how to keep the change of `path` in the app `id`.
