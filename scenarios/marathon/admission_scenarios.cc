@@ -116,6 +116,7 @@ class AdmissionCluster : public MarathonCluster {
 SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
   marathon::MarathonOptions options;
   options.engine.port_beside_balancers = 8080;
+  options.engine.yields_port = true;
   options.engine.is_port_taken = [](int) { return true; };
   AdmissionCluster c(world, options);
   const auto service = [](const char* name, int port) {
@@ -144,7 +145,9 @@ SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
          "", 409, "belongs to marathon-dns");
   expect(service("a", 5051), "", 409, "belongs to mesos-agent");
   expect(service("a", 8080), "", 409, "marathon.http_port=5080");
-  expect(service("a", 8080), "&movesMarathon=true", 200, "/shop/a");
+  expect(service("a", 8080), "&movesMarathon=true", 200, "moves to 5080");
+  expect(service("a", 8080) + "," + service("b", 5080), "&movesMarathon=true",
+         409, "port 8080 belongs to marathon");
 }
 
 SCENARIO(Admission, NoServiceIsStoppedWithoutItsSecret) {

@@ -436,7 +436,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
         {compose.Request(std::move(definitions), options)}};
     if (!options.dry_run && compose.moves_marathon()) {
       CheckAllParts(session, plan, options);
-      MoveMarathon(session);
+      warnings.push_back(MoveMarathon(session));
     }
     if (!options.dry_run) compose.StoreSecrets();
     if (!options.dry_run) compose.PlacePins();

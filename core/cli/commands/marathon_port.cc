@@ -32,27 +32,29 @@ bool IsRefusedForMarathonsPort(Session& session,
 
 bool MustMoveMarathon(Session& session, const compose::Translation& draft) {
   const int usual = settings::MarathonPort({});
-  const auto app = std::ranges::find_if(draft.apps, [&](const auto& each) {
-    return std::ranges::any_of(
-        each["container"]["portMappings"].items(),
-        [&](const json::Value& port) {
-          return port["protocol"].AsString() == "tcp" &&
-                 (port["servicePort"].AsInt(0) == usual ||
-                  port["hostPort"].AsInt(0) == usual);
-        });
-  });
-  if (app == draft.apps.end() || !session.FindsMarathonAtMasters() ||
-      !MayChooseSetting(session, settings::kMarathonPortName) ||
-      !IsRefusedForMarathonsPort(session, draft))
-    return false;
-  session.Progress(absl::StrCat(
-      "warning: ", (*app)["id"].AsString(), " takes port ", usual,
-      " from Marathon, which moves to ", settings::kSpareMarathonPort,
-      "; change your own scripts and firewall rules that name its port"));
-  return true;
+  const bool needs_port =
+      std::ranges::any_of(draft.apps, [&](const auto& each) {
+        return std::ranges::any_of(
+            each["container"]["portMappings"].items(),
+            [&](const json::Value& port) {
+              return port["protocol"].AsString() == "tcp" &&
+                     (port["servicePort"].AsInt(0) == usual ||
+                      port["hostPort"].AsInt(0) == usual);
+            });
+      });
+  return needs_port && session.FindsMarathonAtMasters() &&
+         MayChooseSetting(session, settings::kMarathonPortName) &&
+         IsRefusedForMarathonsPort(session, draft);
 }
 
-void MoveMarathon(Session& session) {
+std::string MoveMarathon(Session& session) {
+  std::string warning = absl::StrCat(
+      "warning: the project takes port ", settings::MarathonPort({}),
+      " from Marathon, which moves to ", settings::kSpareMarathonPort,
+      "; change your own scripts and firewall rules that name its port");
+  session.Progress(warning);
+  if (!session.shell().Confirm("Move Marathon now?").value_or(true))
+    session.Fail("nothing was changed; publish another port");
   ApplySetting(session, settings::kMarathonPortName,
                absl::StrCat(settings::kSpareMarathonPort));
   session.Sleep(kTimeToReleasePort);
@@ -64,7 +66,7 @@ void MoveMarathon(Session& session) {
     if (found != nullptr &&
         found->server().port == settings::kSpareMarathonPort &&
         session.Marathon({.target = "/v2/info"}).ok())
-      return;
+      return warning;
   }
   session.Fail(absl::StrCat("Marathon has moved, but does not answer at port ",
                             settings::kSpareMarathonPort,

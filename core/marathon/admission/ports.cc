@@ -31,6 +31,8 @@ namespace quorate::marathon {
 namespace {
 
 constexpr int kDnsPort = 53;
+// VXLAN's port in a cluster from `mesos init`. WireGuard has the next one.
+constexpr int kTunnelPort = 4799;
 
 // Each port is paired with a group of load balancers.
 using PublishedPorts = std::set<std::pair<int, std::string>>;
@@ -185,19 +187,48 @@ void CheckHostsForPort(Review& review, const RunSpec& spec, int number,
           "; remove 'mode: host', publish another port, or add a host"));
 }
 
+// WireGuard's port is kept even while it is unused, so that encryption can be
+// turned on at any time.
+void CheckTunnelPorts(Review& review, const RunSpecPtr& before,
+                      const RunSpec& after) {
+  for (const auto& [port, everywhere] : UdpPortsOf(after)) {
+    if ((port != kTunnelPort && port != kTunnelPort + 1) ||
+        (before && UdpPortsOf(*before).contains(port)))
+      continue;
+    review.Object(after.id, absl::StrCat("UDP port ", port,
+                                         " belongs to the cluster network; "
+                                         "publish another port"));
+  }
+}
+
 }  // namespace
 
 void CheckDaemonPorts(Review& review) {
   const int own = review.engine.options().port_beside_balancers;
   if (own == 0) return;
   const auto kept = DaemonPorts(review.engine.options());
+  const bool makes_way =
+      review.intent.moves_marathon && review.engine.options().yields_port &&
+      std::ranges::none_of(review.defined, [](const SpecChange& each) {
+        return TcpPortsOnHosts(each.after)
+            .contains(settings::kSpareMarathonPort);
+      });
   for (const auto& [before, after] : review.defined) {
+    CheckTunnelPorts(review, before, *after);
     const std::set<int> held = TcpPortsOnHosts(before);
     for (const int port : TcpPortsOnHosts(after)) {
       if (!kept.contains(port) ||
-          (port == kDnsPort && !HasNameServer(review, after)) ||
-          (port == own && review.intent.moves_marathon))
+          (port == kDnsPort && !HasNameServer(review, after)))
         continue;
+      if (port == own && makes_way) {
+        review.Lint(after->id,
+                    absl::StrCat("It takes port ", own,
+                                 " from Marathon, which moves to ",
+                                 settings::kSpareMarathonPort,
+                                 "; change your own scripts and firewall rules "
+                                 "that name its port"));
+        continue;
+      }
       const std::string clause =
           absl::StrCat("port ", port, " belongs to ", kept.at(port));
       // An app that an earlier release has admitted can still be changed.

@@ -79,6 +79,8 @@ struct EngineOptions {
   // The limits of a project's follower, and of each step of its builds.
   int build_cpus = 2;
   int build_mem = 2048;  // In MiB.
+  // Whether a project may take `port_beside_balancers` by moving Marathon.
+  bool yields_port = false;
 };
 
 }  // namespace quorate::marathon

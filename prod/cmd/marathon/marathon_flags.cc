@@ -150,6 +150,10 @@ void MarathonFlags::AddDefinitionFlags(flags::FlagSet* flags) {
             "A comma-separated list of what definitions may use: secrets, "
             "external_volumes, gpu_resources.")
       .Check(CheckFeatures);
+  flags->Add(&options_.engine.yields_port, "yield_http_port",
+             "Whether an administrator's deployment of a project that "
+             "publishes port 8080 first moves Marathon to 5080. 'mesos init' "
+             "sets it.");
   flags
       ->Add(
           &shared_paths_, "shared_paths",

@@ -28,7 +28,7 @@ x-common: &common {{image: "{founded.BUSYBOX}", init: true}}
 services:
   web:
     <<: *common
-    command: httpd -f -v -h /
+    command: httpd -f -vv -h /
     user: "1000"
     ports: ["8080:80"]
     volumes: ["./key:/key:ro"]
@@ -189,7 +189,10 @@ class Prometheus(Project):
         self.assertIn("haproxy", HOSTS[0].run("curl -f 127.0.0.1:5090/metrics"))
 
     def check(self, release):
-        self.assertEqual(self.query("count(up == 1)"), ["3"])
+        # The series of former replicas stay for minutes after a restart.
+        targets = json.loads(get(9090, "/api/v1/targets"))["data"]
+        self.assertEqual(
+            [each["health"] for each in targets["activeTargets"]], ["up"] * 3)
         self.assertEqual(self.query("min(min_over_time(release[1h]))"), ["1"])
         self.assertEqual(get(80, "/metrics", Host="web.example.test"),
                          f"release {release}\n")
@@ -243,6 +246,7 @@ class HostsTest(unittest.TestCase):
         for port, cause in (
                 ("53:53/tcp", "belongs to marathon-dns"),
                 ("5050:80", "belongs to mesos-master"),
+                (host_port(4800) | {"protocol": "udp"}, "the cluster network"),
                 (host_port(5051), "belongs to mesos-agent"),
                 (host_port(443), "the load balancers have port 443"),
                 (SECOND + ":8123:80", "host2, which has no load balancer")):
@@ -275,6 +279,8 @@ class HostsTest(unittest.TestCase):
             "plain/cookie": "shared"})
         HOSTS[0].run("cd plain; chown 1000 key; chmod 600 key")
         project = mesos.but(cwd="plain")
+        self.assertIn("moves to 5080", project("deploy --dry-run ."))
+        self.assertIn("--strict", project("deploy --strict .", status=1))
         founded.ask(HOSTS[0], 8080, "/v2/apps")
         output = project("deploy .")
         with self.subTest("only the move needs action"):
@@ -288,6 +294,8 @@ class HostsTest(unittest.TestCase):
             address = re.search(r"Name:.*\s+Address: (\S+)",
                                 project("exec web nslookup -type=a mail"))[1]
             self.assertRegex(project("logs web"), re.escape(address) + "]?:")
+        with self.subTest("Marathon does not call its former port"):
+            self.assertNotIn("response:400", project("logs web"))
         for service, script, expected in (
                 ("mail", "hostname -f", "mail.example.test"),
                 ("mail", "cat /part", "written"),
@@ -310,11 +318,44 @@ class HostsTest(unittest.TestCase):
         self.assertNotIn("anchor", mesos("volume list"))
         project("down")
 
+    def test_a_drain_names_the_changed_file_that_it_leaves_behind(self):
+        project = self.write("left", volumes=["./state:/state"])
+        founded.write(HOSTS[0], {"left/state": "first"})
+        project("deploy .")
+        name = re.search(r"host\d", project("ps"))[0]
+        project("exec web sh -c", "echo second > /state")
+
+        def await_status(text):
+            eventually(lambda: self.assertIn(
+                text, mesos("status", status=None)))
+
+        await_status("has changed /state")
+        self.assertIn("has changed the uploaded /state", mesos("drain", name))
+        mesos("drain --reactivate", name)
+        await_status("has left its change of /state on " + name)
+        host = next(each for each in HOSTS if each.name == name)
+        host.run("mv /var/lib/mesos-agent/provisioner/written/left_web* saved")
+        self.assertEqual(host.run("cat saved/0"), "second\n")
+        eventually(lambda: self.assertNotIn(
+            "/state", mesos("status", status=None)))
+        project("down")
+
     def test_a_changed_file_is_a_problem_until_it_is_imported(self):
-        project = self.write("notes", volumes=["./state:/state"])
+        project = self.write("notes", volumes=["./state:/state"], deploy={
+            "placement": {"constraints": ["node.hostname == host2"]}})
         founded.write(HOSTS[0], {"notes/state": "first"})
         project("deploy .")
-        project("exec web sh -c", "echo second > /state")
+        HOSTS[1].run("systemctl restart mesos-agent")
+        eventually(lambda: project("exec web sh -c", "echo second > /state"))
+        eventually(lambda: self.assertIn(
+            "--import=FILE", mesos("status", status=None)))
+        project("restart")
+        self.assertEqual(project("exec web cat /state"), "second\n")
+        project("exec web sh -c", "echo 2 > /state")
+        SITE.cut_power(HOSTS[1])
+        SITE.power_on(HOSTS[1])
+        self.assertEqual(eventually(lambda: project("exec web cat /state")),
+                         "2\n")
         eventually(lambda: self.assertIn(
             "--import=FILE", mesos("status", status=None)))
         project("cp /notes/web:/state state")
@@ -322,7 +363,7 @@ class HostsTest(unittest.TestCase):
         project("exec web sh -c", "echo third >> /state")
         project("down")
         project("deploy .")
-        self.assertEqual(project("exec web cat /state"), "second\nthird\n")
+        self.assertEqual(project("exec web cat /state"), "2\nthird\n")
         eventually(lambda: self.assertNotIn(
             "--import", mesos("status", status=None)))
         project("down")

@@ -107,8 +107,12 @@ class SettingsTest(unittest.TestCase):
     def marathon_moves(self):
         run(self.first, "mesos settings set marathon.http_port=8080")
         self.fails("mesos deploy old", 1, "set marathon.http_port=5080")
-        self.under_load("mesos settings unset marathon.http_port; "
-                        "mesos settings set haproxy.max_connections=9000")
+        # A cluster that release 3.2 has founded lacks the second setting.
+        self.under_load("mesos settings unset marathon.http_port "
+                        "marathon.yield_http_port")
+        self.fails("mesos deploy old", 1, "set marathon.http_port=5080")
+        self.under_load("mesos settings set marathon.yield_http_port=true "
+                        "haproxy.max_connections=9000")
         self.says("mesos deploy --dry-run old", "Marathon, which moves to 5080")
         self.under_load("timeout 300 mesos deploy old")
         support.eventually(lambda: self.assertEqual(call(8080).status, 200))

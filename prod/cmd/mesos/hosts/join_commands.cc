@@ -360,6 +360,7 @@ void InitCluster(Session& session) {
     session.FailUsage("--encrypt needs a --cluster_network");
   if (encrypt) flags.settings[settings::kEncryptionName] = "true";
   if (network != "none") flags.settings["master.block_cloud_metadata"] = "true";
+  flags.settings["marathon.yield_http_port"] = "true";
   const UniqueFd lock = session.Check(LockHost());
   const LocalMember member = PrepareFounder(
       session, flags, network, [&](const hosts::Identity& identity) {
