@@ -25,6 +25,9 @@ bootstrap:
     # Every commit waits for one standby, and only that one may take over.
     synchronous_mode: true
     synchronous_mode_strict: true
+    # That rule suffices. A limit would leave no candidate after a restore is
+    # undone, since etcd then remembers a position of the restored database.
+    maximum_lag_on_failover: 1000000000000000000
     # Without etcd, the primary stays for as long as it reaches all standbys.
     failsafe_mode: true
     postgresql:
