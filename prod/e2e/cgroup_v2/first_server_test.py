@@ -90,7 +90,7 @@ class FirstServerTest(unittest.TestCase):
         self.prepare(folder, tree.root)
         virtual_machine.make_disk(tree.root, folder / "disk", "8G")
         console = ""
-        for seconds in 2700, 800:
+        for seconds in 2300, 1100:
             console += virtual_machine.boot_disk(
                 folder / "disk", seconds,
                 # The guest's time counts instructions, so that its time limits
