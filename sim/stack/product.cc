@@ -109,6 +109,7 @@ void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
 void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   const auto security = SecurityOf("", settings.security);
   flags.network.range = settings.cluster_network;
+  flags.network.blocks_metadata = true;
   security->secrets_key = auth::Source{std::string(64, '1')};
   security->acls = auth::Source{auth::ClusterAcls()};
   security->rights = auth::Source{RightsText()};
