@@ -9,6 +9,7 @@ from prod.e2e.packages import founded
 from prod.e2e.packages.support import Load, eventually
 
 BELOW_MINIMUM = FAILED = 3
+DEGRADED = 4
 FILE = f"""
 x-service: &service
   image: {founded.BUSYBOX}
@@ -29,6 +30,18 @@ services:
     deploy: {{placement: {{constraints: [node.hostname == host2]}}}}
 volumes: {{rows: }}
 """
+REPLICAS = f"""
+services:
+  db:
+    image: {founded.BUSYBOX}
+    init: true
+    command: sleep 9999
+    volumes: ['rows:/rows']
+    deploy: {{replicas: 3}}
+volumes:
+  rows:
+    name: 'db-{{{{.Task.Slot}}}}'
+"""
 SECRET = """
 services: {db: {secrets: [key]}}
 secrets: {key: {external: true}}
@@ -45,7 +58,8 @@ class HostsTest(unittest.TestCase):
         founded.write(self.hosts[0], {"shop/compose.yaml": FILE,
                                       "shop/secret.yaml": SECRET})
         for step in (self.deploy_a_dead_port, self.deploy_without_a_secret,
-                     self.upgrade, self.scale, self.drain, self.lose_a_host):
+                     self.upgrade, self.scale, self.rehearse_a_lost_replica,
+                     self.drain, self.lose_a_host):
             step()
 
     def set(self, **variables):
@@ -114,6 +128,15 @@ class HostsTest(unittest.TestCase):
 
     def scale(self):
         self.compare("--scale=/shop/web=3", "scale shop/web 3", set())
+
+    def rehearse_a_lost_replica(self):
+        """A replica waits for the host that has its volume."""
+        founded.write(self.hosts[0], {"ledger/compose.yaml": REPLICAS})
+        self.mesos("deploy ledger")
+        _, after = self.predict("--lose=host3", DEGRADED)
+        self.assertEqual(after["/ledger/db"], 2)
+        founded.run(self.hosts[0], "cd ledger; mesos down; " + "; ".join(
+            f"mesos volume delete --purge /ledger/db-{n}" for n in (1, 2, 3)))
 
     def drain(self):
         self.compare("--drain=host2", "drain host2", {"/shop/db"})

@@ -11,10 +11,12 @@
 #include "absl/strings/str_split.h"
 #include "core/client/apps.h"
 #include "core/client/tasks.h"
+#include "core/json/value.h"
 #include "core/marathon/json/stored.h"
 #include "core/marathon/placement/open_offer.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/residency.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/state/ports.h"
@@ -55,6 +57,17 @@ void RenameVolume(const RunSpec& spec, const std::string& instance_id,
       persistence.set_id(marathon::VolumeId(instance_id, *volume));
     }
   }
+}
+
+// An export has no indexes, but a replica's task names its volumes. Returns 0
+// for any other task.
+int ReplicaOfExportedTask(const RunSpec& spec, const json::Value& task) {
+  for (const json::Value& volume : task["container"]["volumes"].items()) {
+    const std::string name(
+        volume["source"]["docker_volume"]["name"].AsString());
+    if (const int index = marathon::ReplicaOfVolume(spec, name)) return index;
+  }
+  return 0;
 }
 
 size_t HealthCheckCount(const RunSpec& spec, size_t task) {
@@ -330,6 +343,14 @@ void MarathonSeeder::Finish() {
     Reserve(*identity,
             std::make_shared<const marathon::Agent>(marathon::Agent{
                 .id = instance.agent_id, .hostname = instance.host}));
+  }
+  for (const json::Value& task : file_.tasks) {
+    const std::optional<Identity> identity = Identify(task["id"].AsString());
+    if (!identity) continue;
+    if (const auto it = instances_.find(identity->instance_id);
+        it != instances_.end()) {
+      it->second.index = ReplicaOfExportedTask(*identity->spec, task);
+    }
   }
   namespace keys = marathon::keys;
   using absl::StrCat;
