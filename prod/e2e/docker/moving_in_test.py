@@ -7,7 +7,7 @@ import unittest
 from prod.e2e.images import registry
 from prod.e2e.packages import debian_trees, founded, support
 
-PAGE = pathlib.Path("docs/using/moving-in.md")
+PAGE = pathlib.Path("docs/using/compose.md")
 POSTGRES = """export PATH=$PATH:/usr/lib/postgresql/15/bin
 export PGDATA=/var/lib/postgresql/data
 as() { exec setpriv --reuid=postgres --regid=postgres --clear-groups "$@"; }
@@ -72,8 +72,9 @@ class MoveTest(Case):
     directory = "shop"
 
     def test_the_page(self):
-        move, project, finish, go_back = re.findall(
-            r"^```\w+\n(.*?)^```", PAGE.read_text(), re.M | re.S)
+        section = PAGE.read_text().split("## Moving in from Docker\n")[1]
+        project, move, finish, go_back = re.findall(
+            r"^```\w+\n(.*?)^```", section, re.M | re.S)
         founded.write(HOST, {
             "shop/uploads/a": "old", "shop/compose.yaml": re.sub(
                 r"image: (\w+):.*", rf"image: {founded.REGISTRY}/\1", project)})

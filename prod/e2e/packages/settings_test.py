@@ -1,4 +1,4 @@
-"""The tasks of docs/operating/settings.md on systemd hosts."""
+"""The tasks of docs/operating/hosts.md#settings on systemd hosts."""
 
 import concurrent.futures
 import json

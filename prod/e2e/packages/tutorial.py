@@ -25,6 +25,8 @@ def blocks(page: pathlib.Path = PAGE) -> list[Block]:
         if match[1]:
             heading = match[1]
             continue
+        if match[2] == "text":  # The output of the block before it.
+            continue
         comment, _, script = match[3].partition("\n")
         place = comment.removeprefix("# On ")
         if match[2] != "sh" or place not in PLACES:

@@ -1,4 +1,4 @@
-"""The tasks of docs/operating/teams.md, on hosts from `mesos init`."""
+"""The tasks of docs/operating/security.md, on hosts from `mesos init`."""
 
 import json
 import re
