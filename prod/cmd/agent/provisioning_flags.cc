@@ -173,8 +173,8 @@ void ProvisioningFlags::AddFetcherFlags(flags::FlagSet* flags) {
       });
   flags
       ->Add(&options_.fetcher.stall_timeout, "fetcher_stall_timeout",
-            "A download or the pull of an image fails if no data arrives for "
-            "this long.")
+            "A download fails if no data arrives for this long. The pull of an "
+            "image is then repeated once.")
       .Check(CheckPositive);
   flags
       ->Add(&frameworks_home_, "frameworks_home",

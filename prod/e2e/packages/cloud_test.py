@@ -73,7 +73,9 @@ class CloudTest(unittest.TestCase):
                     "--detach")
         self.await_runs("/site/web")
         assert_passed("GET http://registry.test/v2/app/blobs/")
-        self.assertNotIn("proxy", self.mesos("exec /site/web env"))
+        self.mesos("deploy -", stdin={"id": "/plain", "cmd": "sleep 1000000"})
+        for name in "/site/web", "/plain":
+            self.assertNotIn("proxy", self.mesos("exec", name, "env"))
         self.mesos("alerts add heartbeat http://hook.test/")
         assert_passed("http://hook.test/")
         self.mesos("https enable --server=https://acme.test/directory "

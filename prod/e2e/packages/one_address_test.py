@@ -80,6 +80,10 @@ class OneAddressTest(unittest.TestCase):
         self.mesos("version")
         self.mesos("export cluster.json")
         self.assertIn("problems", self.mesos("status", status=None))
+        self.assertRegex(
+            "".join(host.run("journalctl --unit=mesos-master")
+                    for host in self.hosts),
+            f'"admin","peer":"{hosts.OPERATOR_IP}","action":"CONNECT"')
 
     def refuse_logins_with_a_remedy(self):
         self.log_in("--profile=short", "--expires=1secs")
