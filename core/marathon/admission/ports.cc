@@ -109,7 +109,9 @@ std::map<int, std::string> DaemonPorts(const EngineOptions& options) {
                                   settings::kSpareMarathonPort +
                                       (own == settings::kSpareMarathonPort));
     } else if (name == "dns") {
-      ports[kDnsPort] = text + or_move("that", "dns.port", 5053);
+      // Each agent's resolver keeps the port at its gateway's address.
+      ports[kDnsPort] = text + or_move("that", "dns.port", 5053) +
+                        ", and write a master host's address before the port";
     } else if (program.port != 0) {
       ports[program.port] = text;
     }

@@ -30,14 +30,14 @@ services:
     <<: *service
     command: cat /data/row
     profiles: [tools]
-    volumes: ['./data:/data']
+    volumes: [{{type: bind, source: ./data, target: /data, x-import: true}}]
 """
 OTHER_FILES = {
     "shop/conf": "old",
     "shop/data/row": "first row",
     "shop/volume.yaml": "services: {web: {volumes: ['kept:/kept']}}\n"
                         "volumes: {kept: }",
-    "shop/port.yaml": "services: {web: {ports: ['53:53/tcp']}}"}
+    "shop/port.yaml": "services: {web: {command: httpd -f, ports: ['$PORT:80']}}"}
 JOB = {"name": "report", "schedule": "R/2100-01-01T00:00:00Z/P1D",
        "command": "echo the-cause; exit 1", "retries": 0}
 
@@ -50,7 +50,7 @@ class RemediesTest(unittest.TestCase):
         self.followed = set()
         founded.write(self.host, {"shop/compose.yaml": FILE, **OTHER_FILES})
         self.mesos("deploy .")
-        for step in (self.read_logs, self.save_files, self.run_services,
+        for step in (self.save_files, self.read_logs, self.run_services,
                      self.log_in, self.free_a_port, self.remove_hosts):
             with self.subTest(step.__name__):
                 step()
@@ -70,7 +70,8 @@ class RemediesTest(unittest.TestCase):
         return self.mesos(*words, status=ANY_FAILURE)
 
     def read_logs(self):
-        self.follow("kListEndedTasks", self.fails("logs web --previous"))
+        self.follow("kListEndedTasks",
+                    self.fails("logs web --previous --container=other"))
         self.mesos("deploy -", stdin=JOB)
         self.assertIn("the-cause",
                       self.follow("kShowOutput", self.fails("run report")))
@@ -109,9 +110,11 @@ class RemediesTest(unittest.TestCase):
         eventually(lambda: script("ps", status=ANY_FAILURE))
 
     def free_a_port(self):
-        plan = "deploy compose.yaml port.yaml --dry-run"
-        self.follow("kChangeSetting", self.fails(plan))
-        eventually(lambda: self.mesos(plan))
+        deploy = "deploy compose.yaml port.yaml"
+        refusal = self.mesos(deploy, PORT="53", status=ANY_FAILURE)
+        self.follow("kChangeSetting", refusal)
+        self.assertIn("address before the port", refusal)
+        self.mesos(deploy, PORT="10.0.0.1:53")
 
     def remove_hosts(self):
         leaving, dead = self.site.boot(2), self.site.boot(3)
