@@ -36,8 +36,9 @@ using Names = std::set<std::string>;
 constexpr char kStack[] = "Swarm.Stack";
 // The smallest cluster in which a volume can move.
 constexpr char kStackSettings[] =
-    "master-hosts=1,agents=2,init-settings=1,force=1,steps-group=0,steps-"
-    "attributes=1,";
+    "master-hosts=1,agents=2,init-settings=1,force=1,fault-phase-ms=0,steps=0,"
+    "steps-projects=1,steps-overlap=0,steps-stranger=0,steps-group=0,"
+    "steps-attributes=1,steps-primaries=0,";
 
 // A run has no faults, and only the work that its settings name.
 struct SwarmRun {
@@ -50,36 +51,27 @@ constexpr SwarmRun kRuns[] = {
      "roll-back=1,delete-app=1,restore-volume=1,pod=1,canaries=1,"
      "named-volume=0,long-uptime=1,https=1"},
     {kStack, "fault-phase-ms=100000,release=1"},
-    {kStack, "fault-phase-ms=200000,drain=3,interrupt-drain=1,rebalance=1"},
+    {kStack, "fault-phase-ms=300000,drain=5,interrupt-drain=1,rebalance=1"},
+    {kStack, "steps=255,step-stop=2,step-start=9,step-migrate=1,step-global=1"},
+    {kStack, "steps=255,step-deploy=1"},
+    {kStack, "steps=7,step-deploy-job=1,step-run-job=20"},
+    {kStack, "steps=255,step-import=1,step-cancel-transfer=20"},
     {kStack,
-     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=4095,step-stop=2,"
-     "step-start=9,step-restart=1,step-migrate=1,step-global=1,step-deploy-job="
-     "1,step-run-job=3"},
+     "steps=1073741823,step-password=1,step-remove-user=1,step-team=1,"
+     "step-session=1,step-token=1"},
+    {kStack, "steps=63,step-registry-login=1,step-hand-over=1"},
+    {kStack, "steps=1,agents=4,steps-primaries=100,step-replace=1"},
     {kStack,
-     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=16777215,step-"
-     "password=1,step-remove-user=1,step-team=2,step-session=2,step-token=2,"
-     "step-registry-login=1,step-hand-over=1,step-import=1"},
-    {kStack,
-     "fault-phase-ms=0,steps-overlap=0,steps-stranger=0,steps=15,agents=4,step-"
-     "replace=1,step-move=1"},
-    {kStack,
-     "fault-phase-ms=0,steps=4095,step-back-up=1,step-schedule=4,step-restore="
-     "1,step-cancel-transfer=9,step-down=1,step-set-secret=2,step-delete-"
-     "secret=1,steps-overlap=25,steps-stranger=0"},
-    {kStack,
-     "fault-phase-ms=0,master-hosts=3,steps=7,step-build=9,steps-overlap=0,"
-     "steps-stranger=0"},
-    {kStack,
-     "fault-phase-ms=0,steps=3,step-restore-all-lost=9,steps-overlap=0,"
-     "steps-stranger=0"},
-    {kStack,
-     "fault-phase-ms=0,steps=1,step-project-job=9,steps-overlap=0,"
-     "steps-stranger=0"},
+     "steps=4095,step-back-up=1,step-schedule=4,step-restore=1,step-down=1,"
+     "step-cancel-transfer=9,step-set-secret=2,step-delete-secret=1,"
+     "steps-overlap=25"},
+    {kStack, "master-hosts=3,steps=7,step-build=9"},
+    {kStack, "steps=3,step-restore-all-lost=9"},
+    {kStack, "steps=1,step-project-job=9"},
     {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},
     {kStack, "fault-phase-ms=1000,readiness=1,names=1"},
-
     {"Swarm.Hosts",
      "rounds=2,key-rotations=3,setting-changes=3,"
      "lost-majorities=3,address-changes=3"},

@@ -47,9 +47,13 @@ bool Drain(Model& m) {
       m.stack.drained = nullptr;
     });
   }
+  const bool is_at_once = m.Has("now", 25);
+  if (is_at_once) m.traffic.EndPlans();
   const int seconds = m.Draw(1, 60);
-  if (m.Run(absl::StrCat("drain --wait=", seconds, "secs ", host.ip(),
-                         m.Chance(40) ? " --move_volumes" : ""))
+  if (m.Run(is_at_once
+                ? "drain --now " + host.ip()
+                : absl::StrCat("drain --wait=", seconds, "secs ", host.ip(),
+                               m.Chance(40) ? " --move_volumes" : ""))
           .status.ok())
     CheckEmpty(m, host, "a drain exits with 0");
   return true;

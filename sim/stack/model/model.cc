@@ -79,7 +79,9 @@ void Model::SetUp(Project& project) {
     project.pods = {Chance(50) ? "db" : "api", "web"};
   }
   project.has_primary =
-      project.storage["db"] == kVolumePerReplica && Has("primary", 50);
+      !project.is_group &&
+      Has("primary", static_cast<int>(stack.plan.at("steps-primaries")));
+  if (project.has_primary) project.storage["db"] = kVolumePerReplica;
   secrets[project.name] = {1, {{1, io::Instant::max()}}};
   Succeeds("secret set " + project.name + "/key", nullptr, "1");
   State file;
@@ -128,12 +130,23 @@ std::string Model::AnyService(const Project& project) {
   return names.empty() ? "" : OneOf(std::vector(names.begin(), names.end()));
 }
 
+template <typename T>
+T* Model::Choose(std::vector<T*> all) {
+  const auto is_other = [this](T* each) { return each->app != chosen_app_; };
+  if (Has("same app", 50) && !std::ranges::all_of(all, is_other))
+    std::erase_if(all, is_other);
+  if (all.empty()) return nullptr;
+  T* const chosen = OneOf(all);
+  chosen_app_ = chosen->app;
+  return chosen;
+}
+
 Volume* Model::AnyVolume(const std::function<bool(const Volume&)>& fits) {
   std::vector<Volume*> all;
   for (auto& [name, volume] : data.volumes) {
     if (fits == nullptr || fits(volume)) all.push_back(&volume);
   }
-  return all.empty() ? nullptr : OneOf(all);
+  return Choose(all);
 }
 
 const Instance* Model::AnyProcess() {
@@ -143,7 +156,7 @@ const Instance* Model::AnyProcess() {
         NameOf(each.app) != kMigration)
       all.push_back(&each);
   }
-  return all.empty() ? nullptr : OneOf(all);
+  return Choose(all);
 }
 
 int Model::NewRelease(Project& project, const std::string& service,
@@ -294,7 +307,7 @@ bool Model::Deploy(Project& project, const State& file) {
   const std::string path = Write(project, file);
   const bool was_sound = Obstacle(project) == nullptr;
   const State before = project.state;
-  std::set<std::string> changed, resized;
+  std::set<std::string> changed = project.labelled_pods, resized;
   for (const auto& [name, storage] : project.storage) {
     if (IsOptional(name) && !before.contains(name) && !file.contains(name))
       continue;

@@ -184,6 +184,10 @@ class Model {
 
  private:
   void SetUp(Project& project);
+  // Half of the choices prefer the app that an earlier one has taken, so that
+  // steps meet.
+  template <typename T>
+  T* Choose(std::vector<T*> all);
   Exit RunAs(const std::string& user, const std::string& line,
              const std::string& input);
 
@@ -208,12 +212,14 @@ class Model {
 
   bool HasTransfer(const Project& project);
   void CheckCopies(Volume& volume);
+  void CheckJobs();
   void CheckSchedules();
   // These are in reports.cc.
   std::string FindProblem();
   void CheckNotifications();
 
   std::unique_ptr<io::Random> random_;
+  std::string chosen_app_;
   bool overlaps_ = false;
   bool is_authorized_ = true;
   int last_release_ = 0;

@@ -101,8 +101,7 @@ std::string YamlOfService(const Project& project, const State& file,
   add(true, "environment: {REVISION: '", service.release, "'}");
   add(!release.restart.empty(), "restart: ", release.restart);
   add(release.has_port, "ports: ['", project.PortOf(name), ":80']");
-  add(release.order == "start-first" && storage == Storage::kNone &&
-          !release.has_secret,
+  add(project.RestartsStartFirst(name, service.release),
       "labels: {QUORATE_RESTART_ORDER: start-first}");
   add(release.has_secret, "secrets: [key]");
   const bool needs_migration = name == "web" && file.contains(kMigration);
@@ -170,6 +169,13 @@ std::string Project::ToText(const State& file) const {
   }
   return absl::StrCat("secrets: {key: {external: true}}\nvolumes: {",
                       absl::StrJoin(volumes, ", "), "}\nservices:", services);
+}
+
+bool Project::RestartsStartFirst(const std::string& service,
+                                 int release) const {
+  return releases.at(release).order == "start-first" &&
+         storage.at(service) == Storage::kNone &&
+         !releases.at(release).has_secret;
 }
 
 bool Project::IsDefective(const Service& service) const {

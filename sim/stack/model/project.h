@@ -91,6 +91,8 @@ struct Project {
   // The text of a Compose file, or of a group's JSON.
   std::string ToText(const State& file) const;
 
+  // Whether a restart starts each successor first.
+  bool RestartsStartFirst(const std::string& service, int release) const;
   bool IsDefective(const Service& service) const;
   bool IsDefective(const State& services) const;
 
@@ -107,7 +109,9 @@ struct Project {
   int first_port = 0;
   bool is_group = false;
   std::set<std::string> pods;  // The other members of a group are apps.
-  bool has_primary = false;    // The replicas of "db" elect one.
+  // A restart has given these pods a label, which the next file removes.
+  std::set<std::string> labelled_pods;
+  bool has_primary = false;  // The replicas of "db" elect one.
   // By the name of a service, which keeps its kind of storage for good.
   std::map<std::string, Storage> storage;
   std::map<int, Release> releases;

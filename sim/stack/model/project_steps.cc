@@ -255,20 +255,27 @@ bool Restart(Model& m) {
   }
   if (before.empty()) return false;
   const io::Instant began = m.now();
+  if (project.pods.contains(name)) project.labelled_pods.insert(name);
+  const bool may_pull = std::ranges::any_of(
+      project.releases, [](const auto& each) { return each.second.moves_tag; });
   const Kiosk kiosk(m.stack);
   const std::string identity = kiosk.IdentityOf(*before[0]);
-  const bool was_steady = project.steady.contains(name);
-  if (!m.Apply(project,
-               {"restart " + (name.empty() ? project.name : project.IdOf(name)),
-                [](State&) {}, names}))
+  const bool is_in_place =
+      project.steady.contains(name) && !project.is_group &&
+      !project.RestartsStartFirst(name, before[0]->revision);
+  if (!m.Apply(project, {(may_pull ? "restart --no-pull " : "restart ") +
+                             (name.empty() ? project.name : project.IdOf(name)),
+                         [](State&) {}, names}))
     return true;
   const Instances::List after = m.stack.instances.Running(before[0]->app);
-  if (was_steady && before.size() == 1 && after.size() == 1 &&
+  if (is_in_place && before.size() == 1 && after.size() == 1 &&
       after[0]->host == before[0]->host &&
-      before[0]->ended <= after[0]->started &&
+
       m.stack.Breaks("a restart keeps the name and the files",
                      Path().Launches().App(before[0]->app), began,
-                     kiosk.IdentityOf(*after[0]) != identity))
+                     kiosk.IdentityOf(*after[0]) != identity ||
+                         !before[0]->ended ||
+                         before[0]->ended > after[0]->started))
     m.Fail("a restart changes the name or the files of a container\n",
            kiosk.IdentityOf(*after[0]), " instead of ", identity);
   if (m.stack.Breaks("a restart ends all processes", Path().Agents().Links(),

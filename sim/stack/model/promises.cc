@@ -55,6 +55,7 @@ void Model::Tick() {
     }
   }
   if (tick % 20 != 0) return;
+  CheckJobs();
   for (const Project& project : projects) {
     for (const auto& [name, since] : project.steady) {
       const std::string deviation = traffic.CompareRoutes(project, name);
@@ -259,8 +260,11 @@ std::string Model::CompareServices(Project& project) {
       if (task["appId"].AsString() == project.IdOf(name))
         listed.emplace(task["id"].AsString());
     }
-    for (const Instance* each : stack.instances.Running(project.IdOf(name)))
+    for (const Instance* each : stack.instances.Running(project.IdOf(name))) {
+      if (each->host->containers().IsFrozen(each->spec.id))
+        return each->ToString() + " is frozen";
       running.insert(each->Variable("MESOS_TASK_ID"));
+    }
     if (listed != running && !project.pods.contains(name)) {
       return absl::StrCat("Marathon lists ", absl::StrJoin(listed, " "),
                           " instead of ", absl::StrJoin(running, " "));
@@ -322,6 +326,17 @@ void Model::CheckCopies(Volume& volume) {
                    !lost.empty())) {
     Fail("a restore has destroyed the data that it replaced\nno copy of ",
          volume.name, " has the row ", *lost.begin());
+  }
+}
+
+void Model::CheckJobs() {
+  const io::Instant since = now() - 3 * kPeriod;
+  for (const auto& [name, job] : jobs) {
+    if (!job.releases.contains(0) && job.changed < since &&
+        stack.Breaks("a scheduled job runs",
+                     Path().Chronos().Clocks().Launches().Agents().Drains(),
+                     since, job.last_run < since))
+      Fail("a scheduled job makes no progress\n", name);
   }
 }
 

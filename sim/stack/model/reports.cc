@@ -34,6 +34,13 @@ std::optional<json::Value::Array> ReadHistory(Terminal& mesos,
   return events;
 }
 
+int64_t CountSuccesses(const Stack& stack, const std::string& job) {
+  return std::ranges::count_if(
+      stack.instances.history(), [&](const auto& each) {
+        return each.app == job && each.wait_status == 0;
+      });
+}
+
 bool IsKept(const json::Value& old, const json::Value::Array& events) {
   size_t alike = 0;
   for (const json::Value& event : events) {
@@ -95,9 +102,14 @@ void Model::CheckHistory() {
                      !IsKept(old, *events)))
       Fail("the history has lost events\n", json::ToText(old));
   }
-  std::map<std::string, int64_t> successes;
-  for (const Instance& each : stack.instances.history())
-    successes["job:" + each.app] += each.wait_status == 0 ? 1 : 0;
+  for (const auto& [name, job] : jobs) {
+    const auto stored =
+        stack.mesos.Chronos({.target = "/v1/scheduler/job/" + name});
+    if (stored.ok() &&
+        (*stored)["successCount"].AsInt() > CountSuccesses(stack, name))
+      Fail("a job reports more successes than it has had\n", name);
+  }
+  std::map<std::string, int64_t> finished;
   for (const json::Value& event : *events) {
     const std::string name(event["name"].AsString());
     const absl::string_view kind = event["kind"].AsString();
@@ -106,7 +118,8 @@ void Model::CheckHistory() {
         !absl::StrContains(name, "@"))
       Fail("the history does not say who has created an object\n", name);
     if (kind == "finished" && name.starts_with("job:") &&
-        (successes[name] -= event["count"].AsInt()) < 0)
+        (finished[name] += event["count"].AsInt()) >
+            CountSuccesses(stack, name.substr(name.find(':') + 1)))
       Fail("the history has more runs than there were\n", name);
   }
   for (const json::Value& event :

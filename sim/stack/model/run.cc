@@ -59,6 +59,7 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-stranger", Kind::kOption, 10 * (random.Below(4) / 3), 0, 100});
   add({"steps-group", Kind::kOption, random.Split("group")->Below(4) / 3, 0,
        1});
+  add({"steps-primaries", Kind::kOption, 15, 0, 100});
   add({"steps-attributes", Kind::kOption, 1, 0, 1});
   for (const Subject& subject : kSubjects) {
     const bool is_on = random.Split(subject.name)->Below(100) < subject.percent;
@@ -77,8 +78,10 @@ bool RaiseSteps(std::span<const FormerScript> scripts, const Plan& plan,
   for (const FormerScript& script : scripts) {
     if (plan.at(script.knob) == 0) continue;
     has_script = true;
-    for (const absl::string_view knob : absl::StrSplit(script.steps, ' '))
-      CHECK(steps.Set(knob, std::max(steps.at(knob), kWeight)).ok());
+    for (const absl::string_view knob : absl::StrSplit(script.steps, ' ')) {
+      const uint64_t least = knob == "steps-primaries" ? 100 : kWeight;
+      CHECK(steps.Set(knob, std::max(steps.at(knob), least)).ok());
+    }
   }
   if (has_script && steps.at("steps") == 0) {
     CHECK(steps.Set("steps", kAllSteps >> 18).ok());

@@ -20,6 +20,10 @@ bool Listens(const Project& project, const Instance& instance,
          now >= instance.started + kTimeToListen;
 }
 
+std::string FullName(const Project& project, const std::string& name) {
+  return absl::StrCat(name, ".default.", project.name, ".quorate.internal.");
+}
+
 std::string Mismatch(const std::string& name,
                      const std::set<std::string>& wanted,
                      const std::string& where,
@@ -92,6 +96,7 @@ void Traffic::Tick(bool is_obstructed) {
   for (Project& project : projects_) {
     if (project.is_group) continue;
     if (project.has_primary) Elect(project);
+    CheckAddresses(project);
     for (const char* service : {"api", "web"}) {
       if (project.storage.empty() ||
           project.storage.at(service) != Storage::kNone)
@@ -128,6 +133,21 @@ void Traffic::Call(const Project& project, const std::string& service) {
       BreaksPlan("a planned change refuses no call", app, is_refused))
     stack_.transcript.Fail("a planned change refuses a call\n", app, " is at [",
                            absl::StrJoin(backends, " "), "]");
+}
+
+void Traffic::CheckAddresses(const Project& project) {
+  const auto planned = planned_.find(project.IdOf("db"));
+  if (planned == planned_.end()) return;
+  for (const Instance* each : stack_.instances.Running(planned->first)) {
+    const int index = NumberIn(each->Variable("QUORATE_INSTANCE_INDEX"));
+    const std::set<std::string> found =
+        stack_.product.remote.kernels.at(each->host->name())
+            .Resolve(FullName(project, absl::StrCat("db-", index)));
+    if (!found.empty() &&
+        planned->second.addresses.emplace(index, found).first->second != found)
+      stack_.transcript.Fail("the address of a replica changes\n",
+                             each->ToString());
+  }
 }
 
 void Traffic::Elect(Project& project) {
@@ -174,8 +194,7 @@ std::set<std::string> Traffic::Resolve(const Project& project,
   const KernelNetwork& kernel =
       stack_.product.remote.kernels.at(caller.host->name());
   std::set<std::string> found;
-  for (const std::string& address : kernel.Resolve(
-           absl::StrCat(name, ".default.", project.name, ".quorate.internal.")))
+  for (const std::string& address : kernel.Resolve(FullName(project, name)))
     found.merge(kernel.BackendsOf(address));
   return found;
 }

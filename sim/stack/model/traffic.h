@@ -1,7 +1,7 @@
 // The calls between the services of a Compose project.
 //
 // * Names and ports lead to the instances that serve, or to the primary. Each
-//   replica has a name of its own.
+//   replica has a name of its own, whose address no planned change alters.
 // * A planned change stops one instance of a service at a time. It sends no
 //   call to an instance that does not listen, and cuts no request.
 // * An instance without data is replaced soon after its host is lost.
@@ -44,6 +44,7 @@ class Traffic {
   struct Planned {
     io::Instant since;
     int replicas = 0;  // The lower of the counts before and after.
+    std::map<int, std::set<std::string>> addresses = {};  // By replica.
   };
 
   io::Instant now() const { return stack_.world.now(); }
@@ -54,6 +55,7 @@ class Traffic {
                               const Instances::List& replicas);
   bool BreaksPlan(const char* check, const std::string& app, bool has_failed);
   void Call(const Project& project, const std::string& service);
+  void CheckAddresses(const Project& project);
   void Elect(Project& project);
   void CheckLoss(const Project& project, const std::string& service,
                  bool is_obstructed);
