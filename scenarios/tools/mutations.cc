@@ -368,7 +368,7 @@ const Mutation kMutations[] = {
             "a certificate expires", {"https"}),
     InStack(NamedBug("marathon.acme_back_off_forgotten"),
             "each new leader repeats the orders that have failed",
-            "is ordered too often", {"https", "fail-over"}),
+            "is ordered too often", {"https"}),
     InStack(NamedBug("marathon.ignores_failed_step"),
             "an upgrade goes on after its one-shot app has failed",
             "without its migration", {"step-migrate"}),

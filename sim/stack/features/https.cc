@@ -51,6 +51,11 @@ class Https final : public Feature {
                                   hosts, "\"}}")});
     has_served_ = stack_.world.RunUntil([&] { return AllServe(); }, 1min);
     if (!has_served_) Fail("the first certificates are not served");
+    // The next leader must keep the pauses between orders.
+    stack_.outages.NoteMarathonFailover();
+    AsAdmin({.method = "DELETE", .target = "/v2/leader"});
+    stack_.outages.NoteMarathonFailover();
+    stack_.world.RunFor(Outages::kRecovery);
   }
 
   void Tick() override {

@@ -47,7 +47,16 @@ bool CrashProcess(Model& m) {
   m.Disturb(process->app);
   Kiosk::Crash(*process);
   if (!was_steady || project.is_group) return true;
-  const bool is_back = Kiosk(m.stack).ComesBack(*process, 5s);
+  // The pause of a backup holds a restart up.
+  const auto may_be_paused = [&](const auto& each) {
+    return each.second.app == process->app &&
+           (each.second.unfinished ||
+            m.data.backed_up_at.contains(process->app));
+  };
+  Kiosk kiosk(m.stack);
+  const bool is_back = kiosk.ComesBack(*process, 5s) ||
+                       (std::ranges::any_of(m.data.volumes, may_be_paused) &&
+                        kiosk.ComesBack(*process, 25s));
   if (m.stack.Breaks(
           "a crashed process restarts in place, even without leaders",
           Path().Program(*process->host), began,
@@ -56,7 +65,7 @@ bool CrashProcess(Model& m) {
            process->ToString());
   if (!is_back || !m.Has("show", 50)) return true;
   m.stack.world.RunFor(2s);
-  const bool is_shown = Kiosk(m.stack).Says("show " + process->app, " restart");
+  const bool is_shown = kiosk.Says("show " + process->app, " restart");
   if (m.stack.Breaks("a restart is shown", Path::Command().App(process->app),
                      began, !is_shown))
     m.Fail("the restart of a process is not shown\n", process->ToString());
@@ -103,6 +112,9 @@ bool CutPower(Model& m) {
   const io::Duration time = ShortOrLong(m);
   m.Note(host.name() + " has no power" + For(time));
   m.Disturb(host);
+  // An agent may notice the loss of its master only after the next one has
+  // suspected it.
+  if (m.stack.product.hosts.Beside(host).size() > 1) m.DisturbAll();
   m.stack.faults.PowerOff(host, time);
   return true;
 }

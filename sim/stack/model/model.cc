@@ -26,6 +26,9 @@ Path CommandPath() {
       .Clocks();
 }
 
+const Instance& ProcessOf(const Instance& process) { return process; }
+const Instance& ProcessOf(const Volume& volume) { return *volume.writer; }
+
 }  // namespace
 
 Model::Model(Stack& cluster)
@@ -132,18 +135,26 @@ std::string Model::AnyService(const Project& project) {
 
 template <typename T>
 T* Model::Choose(std::vector<T*> all) {
-  const auto is_other = [this](T* each) { return each->app != chosen_app_; };
+  const auto is_other = [this](T* each) {
+    const Instance& process = ProcessOf(*each);
+    return chosen_ == nullptr || process.app != chosen_->app ||
+           process.host != chosen_->host;
+  };
   if (Has("same app", 50) && !std::ranges::all_of(all, is_other))
     std::erase_if(all, is_other);
   if (all.empty()) return nullptr;
   T* const chosen = OneOf(all);
-  chosen_app_ = chosen->app;
+  chosen_ = &ProcessOf(*chosen);
   return chosen;
 }
 
 Volume* Model::AnyVolume(const std::function<bool(const Volume&)>& fits) {
   std::vector<Volume*> all;
   for (auto& [name, volume] : data.volumes) {
+    // Only their service ties two volumes together.
+    if (volume.has_log &&
+        std::ranges::any_of(ProjectOf(name).possible, &State::empty))
+      continue;
     if (fits == nullptr || fits(volume)) all.push_back(&volume);
   }
   return Choose(all);
@@ -387,11 +398,26 @@ std::vector<json::Value> Model::Copies(const std::string& volume) {
   return copies;
 }
 
+// A drain moves the volumes of a project that is down one by one.
+bool Model::AreVolumesApart(const Project& project) {
+  if (!project.state.empty() || !data.volumes.contains(project.IdOf("db")))
+    return false;
+  std::set<std::string> hosts;
+  for (const char* volume : {"db", "db-log"}) {
+    for (const json::Value& copy : Copies(project.IdOf(volume))) {
+      if (copy["state"].AsString() == "idle")
+        hosts.emplace(copy["host"].AsString());
+    }
+  }
+  return hosts.size() > 1;
+}
+
 const char* Model::Obstacle(Project& project) {
   if (is_obstructed_) return "the user has broken something else";
   if (project.open_commands > 0) return "an earlier command has not ended";
   if (project.IsDefective(project.state)) return "a service has a defect";
   if (HasTransfer(project)) return "a transfer has not ended";
+  if (AreVolumesApart(project)) return "its volumes have moved apart";
   const bool runs = std::ranges::all_of(project.state, [&](const auto& each) {
     return CompareProcesses(project, each.first).empty();
   });

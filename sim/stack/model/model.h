@@ -184,12 +184,14 @@ class Model {
 
  private:
   void SetUp(Project& project);
-  // Half of the choices prefer the app that an earlier one has taken, so that
+  // Half of the choices prefer the app and the host of the one before, so that
   // steps meet.
   template <typename T>
   T* Choose(std::vector<T*> all);
   Exit RunAs(const std::string& user, const std::string& line,
              const std::string& input);
+
+  bool AreVolumesApart(const Project& project);
 
   // These are in promises.cc.
   void Tick();
@@ -212,6 +214,7 @@ class Model {
 
   bool HasTransfer(const Project& project);
   void CheckCopies(Volume& volume);
+  void CancelEndlessRollback(Project& project);
   void CheckJobs();
   void CheckSchedules();
   // These are in reports.cc.
@@ -219,7 +222,7 @@ class Model {
   void CheckNotifications();
 
   std::unique_ptr<io::Random> random_;
-  std::string chosen_app_;
+  const Instance* chosen_ = nullptr;
   bool overlaps_ = false;
   bool is_authorized_ = true;
   int last_release_ = 0;

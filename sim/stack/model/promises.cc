@@ -363,6 +363,29 @@ void Model::CheckSchedules() {
   });
 }
 
+// A replica may take any time to become healthy, so a rollback to a version
+// that never does waits until the user ends it.
+void Model::CancelEndlessRollback(Project& project) {
+  const auto never_heals = [&](const auto& each) {
+    return project.storage.at(each.first) == Storage::kVolumePerReplica &&
+           project.releases.at(each.second.release).defect ==
+               Defect::kUnhealthy;
+  };
+  if (std::ranges::none_of(project.earlier_states, [&](const State& each) {
+        return std::ranges::any_of(each, never_heals);
+      }))
+    return;
+  for (int i = 0; i < 60 && !Observe(project); ++i) stack.world.RunFor(10s);
+  if (std::ranges::none_of(StateOf(project, Ask("/v2/apps")["apps"]),
+                           never_heals))
+    return;
+  for (const std::string& id :
+       Deployments(project).value_or(std::vector<std::string>())) {
+    project.may_be_halfway = true;
+    Ask("/v2/deployments/" + id + "?force=true", "DELETE");
+  }
+}
+
 void Model::Checkpoint() {
   Note("checkpoint");
   stack.transcript.Add("a checkpoint begins");
@@ -376,6 +399,7 @@ void Model::Checkpoint() {
     project.may_be_halfway |= is_obstructed_ || HasFaultSince(checked_at_);
   checked_at_ = now();
   for (const auto& repair : std::exchange(repairs_, {})) repair();
+  for (Project& project : projects) CancelEndlessRollback(project);
   Await("all deployments and transfers end", 15min,
         [this] { return FindUnfinishedWork(); });
   for (Project& project : projects) {
