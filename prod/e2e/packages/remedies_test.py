@@ -30,7 +30,8 @@ services:
     <<: *service
     command: cat /data/row
     profiles: [tools]
-    volumes: [{{type: bind, source: ./data, target: /data, x-import: true}}]
+    volumes:
+      - {{type: bind, source: ./data, target: /data, x-import: true}}
 """
 OTHER_FILES = {
     "shop/conf": "old",
