@@ -1,8 +1,8 @@
 // Hosts die, and instances of the shop crash or hang.
 //
 // * Whatever has ended an instance of a settled app, it has a successor soon
-// after the cluster can know of the loss. One with a volume
-//   waits for its host.
+//   after the cluster can know of the loss. One with a volume waits for its
+//   host.
 
 #include <map>
 #include <string>

@@ -101,9 +101,9 @@ bool ReplaceHost(Model& m) {
   if (m.stack.drained != nullptr || !m.is_authorized() ||
       m.stack.product.hosts.Beside(host).size() > 1)
     return false;
-  const char* excuse = m.IsAtRest() ? nullptr : "other work has not ended";
+  const char* exemption = m.IsAtRest() ? nullptr : "other work has not ended";
   for (const auto& [name, volume] : m.data.volumes) {
-    if (volume.replica > 0) excuse = "another replica may have that host";
+    if (volume.replica > 0) exemption = "another replica may have that host";
   }
   const std::string id = host.id();
   const bool has_data = std::ranges::any_of(m.data.volumes, [&](auto& each) {
@@ -138,7 +138,7 @@ bool ReplaceHost(Model& m) {
     m.on_tick = nullptr;
     m.stack.drained = nullptr;
   });
-  m.Succeeds("drain --mark_gone --move_volumes " + host.ip(), excuse);
+  m.Succeeds("drain --mark_gone --move_volumes " + host.ip(), exemption);
   return true;
 }
 

@@ -26,8 +26,8 @@ bool DeployJob(Model& m) {
   const std::string name = AnyJobName(m);
   const int release = m.Draw(1, 999999);
   m.stack.mesos.files["/job.json"] = absl::Substitute(
-      R"({"name": "$0", "schedule": "R//PT$1S", "command": "echo $2; sleep 3", )"
-      R"("environmentVariables": [$3]})",
+      R"({"name": "$0", "schedule": "R//PT$1S", )"
+      R"("command": "echo $2; sleep 3", "environmentVariables": [$3]})",
       name, kPeriod / 1s, release,
       m.Has("secret", 50) && m.stack.plan.at("step-delete-secret") == 0
           ? absl::Substitute(R"({"name": "KEY", "secret": "$0/key"})",
@@ -67,9 +67,9 @@ bool RunJobByHand(Model& m) {
 // The user kills `mesos run` just after it has made its one-off app.
 bool AbandonRun(Model& m) {
   static constexpr char kApp[] = "/v2/apps/tools/shell-run-1";
-  m.Ask(
-      kApp, "PUT",
-      R"({"cmd": "true", "instances": 0, "labels": {"QUORATE_ONE_OFF": "true"}})");
+  m.Ask(kApp, "PUT",
+        R"({"cmd": "true", "instances": 0, )"
+        R"("labels": {"QUORATE_ONE_OFF": "true"}})");
   m.RepairLater([&m] {
     m.Await("an abandoned one-off app is deleted", 150s,
             [&m] { return m.Ask(kApp).is_null() ? "" : kApp; });

@@ -242,22 +242,23 @@ Exit Model::Run(const std::string& line, const std::string& input) {
   return exit;
 }
 
-bool Model::Judge(const Exit& exit, const char* excuse) {
+bool Model::Judge(const Exit& exit, const char* exemption) {
   if (is_authorized_ &&
       stack.Breaks("a command succeeds",
-                   CommandPath().Unless(excuse != nullptr, excuse), exit.began,
-                   !exit.status.ok()))
+                   CommandPath().Unless(exemption != nullptr, exemption),
+                   exit.began, !exit.status.ok()))
     Fail("a command fails without a cause\n", exit.command, ": ", exit.output);
   return exit.status.ok();
 }
 
-bool Model::Succeeds(const std::string& line, const char* excuse,
+bool Model::Succeeds(const std::string& line, const char* exemption,
                      const std::string& input) {
-  return Judge(Run(line, input), excuse);
+  return Judge(Run(line, input), exemption);
 }
 
-bool Model::Completes(const std::string& line, const char* excuse) {
-  return Succeeds(line + (overlaps_ ? " --detach" : ""), excuse) && !overlaps_;
+bool Model::Completes(const std::string& line, const char* exemption) {
+  return Succeeds(line + (overlaps_ ? " --detach" : ""), exemption) &&
+         !overlaps_;
 }
 
 bool Model::Apply(Project& project, const Change& change) {
@@ -277,12 +278,12 @@ bool Model::Apply(Project& project, const Change& change) {
   if (!was_known) project.steady.clear();
   const std::set<std::string> unfinished = project.changing;
   project.changing.insert(change.services.begin(), change.services.end());
-  project.may_be_halfway |=
-      forces || change.excuse != nullptr || project.IsDefective(project.state);
+  project.may_be_halfway |= forces || change.exemption != nullptr ||
+                            project.IsDefective(project.state);
   const io::Instant began = now();
   const bool has_succeeded =
       Completes(change.line + (forces ? " --force" : ""),
-                change.excuse != nullptr ? change.excuse : obstacle);
+                change.exemption != nullptr ? change.exemption : obstacle);
 
   const Project before = project;
   if (overlaps_ || !Observe(project) || !has_succeeded) return false;

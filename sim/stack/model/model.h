@@ -69,7 +69,7 @@ struct Change {
   // The services whose processes it may start or end.
   std::set<std::string> services;
   // Why it may fail although the cluster is sound, or null.
-  const char* excuse = nullptr;
+  const char* exemption = nullptr;
 };
 
 class Model {
@@ -110,15 +110,15 @@ class Model {
   // Runs `mesos LINE`. In some steps the user has no rights, and it must then
   // fail.
   Exit Run(const std::string& line, const std::string& input = "");
-  // The same, but it must succeed unless a fault or `excuse` explains the
+  // The same, but it must succeed unless a fault or `exemption` explains the
   // failure. Returns whether it has.
-  bool Succeeds(const std::string& line, const char* excuse = nullptr,
+  bool Succeeds(const std::string& line, const char* exemption = nullptr,
                 const std::string& input = "");
   // The same, for a command that Run has already run.
-  bool Judge(const Exit& exit, const char* excuse);
+  bool Judge(const Exit& exit, const char* exemption);
   // Like Succeeds, for a command that waits for a server. If the step overlaps
   // the next one, the user does not wait, and the result is false.
-  bool Completes(const std::string& line, const char* excuse);
+  bool Completes(const std::string& line, const char* exemption);
   // Like Completes. If it returns true, no other command was open, and the
   // project is known to be in the new state.
   bool Apply(Project& project, const Change& change);

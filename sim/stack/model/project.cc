@@ -52,13 +52,13 @@ std::string JsonOfMember(const Project& project, const std::string& name,
   if (!has_volume) return text + (is_pod ? "}]}" : "}");
   return text +
          absl::Substitute(
-             is_pod
-                 ? R"(, "volumeMounts": [{"name": "data", "mountPath": "data"}]}], )"
-                   R"("volumes": [{"name": "data", $0}], "role": "$1", )"
-                   R"("scheduling": {"upgrade": $2}})"
-                 : R"(, "container": {"type": "MESOS", "volumes": [{"mode": "RW", )"
-                   R"("containerPath": "data", $0}]}, "role": "$1", )"
-                   R"("upgradeStrategy": $2})",
+             is_pod ? R"(, "volumeMounts": [{"name": "data", )"
+                      R"("mountPath": "data"}]}], )"
+                      R"("volumes": [{"name": "data", $0}], "role": "$1", )"
+                      R"("scheduling": {"upgrade": $2}})"
+                    : R"(, "container": {"type": "MESOS", "volumes": [{)"
+                      R"("mode": "RW", "containerPath": "data", $0}]}, )"
+                      R"("role": "$1", "upgradeStrategy": $2})",
              R"("persistent": {"size": 8})", project.name,
              R"({"minimumHealthCapacity": 0, "maximumOverCapacity": 0})");
 }
@@ -74,24 +74,23 @@ std::string JsonOfGroup(const Project& project, const State& file) {
                           absl::StrJoin(pods, ",\n"));
 }
 
+std::string YamlOfOptional(const std::string& name, const Service& service) {
+  std::string keys = name == kGlobal ? ", deploy: {mode: global}" : "";
+  if (name == kScheduled) {
+    keys = absl::StrCat(
+        ", command: [/bin/sh, -c, sleep 3], scale: ", service.replicas,
+        ", x-schedule: {cron: '* * * * *', timezone: UTC}");
+  }
+  return absl::Substitute(
+      "\n  $0: {image: 'registry.test/app:$1', environment: {REVISION: "
+      "'$1'}$2}",
+      name, service.release, keys);
+}
+
 std::string YamlOfService(const Project& project, const State& file,
                           const std::string& name) {
   const Service& service = file.at(name);
-  if (name == kMigration || name == kGlobal) {
-    return absl::Substitute(
-        "\n  $0: {image: 'registry.test/app:$1', environment: {REVISION: "
-        "'$1'}$2}",
-        name, service.release,
-        name == kGlobal ? ", deploy: {mode: global}" : "");
-  }
-  if (name == kScheduled) {
-    return absl::Substitute(
-        "\n  $0: {image: 'registry.test/app:$1', environment: {REVISION: "
-        "'$1'}, "
-        "command: [/bin/sh, -c, sleep 3], scale: $2, "
-        "x-schedule: {cron: '* * * * *', timezone: UTC}}",
-        name, service.release, service.replicas);
-  }
+  if (IsOptional(name)) return YamlOfOptional(name, service);
   const Release& release = project.releases.at(service.release);
   const Storage storage = project.storage.at(name);
   std::string text;

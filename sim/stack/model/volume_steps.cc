@@ -98,7 +98,7 @@ bool BackUpProject(Model& m) {
 
 // Runs a command that gives the volume one of `rows`.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
-             const char* excuse) {
+             const char* exemption) {
   const bool is_latest = absl::StrContains(flags, "latest");
   const size_t backups = volume.backups.size();
   const size_t findings = volume.found.size();
@@ -110,7 +110,7 @@ void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
   }
   if (!m.Completes(absl::StrCat("volume restore ", volume.name, flags,
                                 volume.replica > 0 ? " --force" : ""),
-                   excuse))
+                   exemption))
     return;
   m.Inspect(volume);
   for (size_t i = backups; is_latest && i < volume.backups.size(); ++i)
