@@ -527,6 +527,7 @@ class LogsCommand {
   // The names of all hosts are known by now, so HostName sends no request.
   void OnLate(const std::string& host) {
     if (!prefixes_) return;
+    late_hosts_.insert(host);
     session_.Note(cli::Printable(
         absl::StrCat(session_.HostName(host),
                      " does not answer; going on without its lines")));
@@ -558,6 +559,9 @@ class LogsCommand {
         !(IsStarting(copy.task) ||
           (filters() && copy.task.has_ended() && absl::IsNotFound(result))))
       ++failures_;
+    // OnLate has named the host once for all its tasks.
+    if (late_hosts_.contains(copy.task.host) && absl::IsUnavailable(result))
+      return true;
     session_.Note(cli::Printable(absl::StrCat(
         "cannot read the output of task ", copy.task.id, ": ", result.message(),
         " (on ", session_.HostName(copy.task.host), ")",
@@ -639,6 +643,7 @@ class LogsCommand {
   bool uses_frameworks_ = false;
   bool prefixes_ = false;
   std::set<std::string> seen_;
+  std::set<std::string> late_hosts_;
   std::map<std::string, AgentLogin> logins_;  // By agent id.
   std::map<std::string, absl::Status> login_errors_;
   std::set<std::string> estimated_;  // Tasks whose lack of times was noted.

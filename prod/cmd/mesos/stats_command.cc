@@ -252,19 +252,22 @@ class StatsCommand {
   void Show(bool sums_hosts) {
     cli::UsageTotal sum;
     std::map<std::string, absl::Status> errors;
+    std::vector<cli::UsageTotal*> partial;
     for (const auto& [host, questions] : questions_) {
       for (const Question& each : questions) {
         if (!each.answer->ok()) {
           errors.emplace(session_.HostName(host), each.answer->status());
-          // The instances on that host are unknown, so 0 would be wrong.
-          if (each.total->now["instances"] == 0)
-            each.total->now.erase("instances");
+          partial.push_back(each.total);
           continue;
         }
         each.total->Add(**each.answer, until_ms_);
         if (sums_hosts == (**each.answer)["total"].is_object())
           sum.Add(**each.answer, until_ms_);
       }
+    }
+    // A missing host may have instances, so 0 would be wrong.
+    for (cli::UsageTotal* total : partial) {
+      if (total->now["instances"] == 0) total->now.erase("instances");
     }
     std::vector<std::string> lines;
     if (since_ms_) {

@@ -97,7 +97,9 @@ class OutputTest(unittest.TestCase):
                 stderr=subprocess.PIPE) as logs:
             self.assertRegex(logs.stdout.readline(), r"^\[web .*\] request 1")
             self.assertLess(time.monotonic() - began, 6)
-            self.assertIn(HOST + " does not answer", logs.communicate()[1])
+            notes = logs.communicate()[1]
+            self.assertIn(HOST + " does not answer", notes)
+            self.assertNotIn("cannot read", notes)
         self.assertEqual(logs.returncode, 1)
 
     def test_times_are_rotated_with_their_lines(self):
