@@ -12,12 +12,15 @@ namespace quorate::master {
 namespace {
 
 void CloseMetadata(mesos::v1::ContainerInfo& container) {
-  const bool is_on_bridge =
+  // A container of type DOCKER can name its network in two more places.
+  bool has_own_network =
       container.docker().network() == container.docker().BRIDGE;
-  if (is_on_bridge && container.network_infos().empty())
+  for (const mesos::v1::Parameter& each : container.docker().parameters())
+    has_own_network |= each.key() == "network" || each.key() == "net";
+  if (has_own_network && container.network_infos().empty())
     container.add_network_infos();
   for (mesos::v1::NetworkInfo& network : *container.mutable_network_infos()) {
-    if (is_on_bridge || !network.name().empty())
+    if (has_own_network || !network.name().empty())
       network.mutable_labels()->add_labels()->set_key(
           overlay::kNoMetadataLabel);
   }
