@@ -444,11 +444,17 @@ SCENARIO(Plan, ARestartSaysThatAMovedTagCostsTheFiles) {
 SCENARIO(Plan, ADrainThatLeavesAServiceDownFails) {
   Stall s(world);
   const std::string ip = s.stack.product.cluster.agents()[0]->ip();
-  s.Expect(s.Run(absl::StrCat("deploy: {update_config: {order: stop-first}, "
-                              "placement: {constraints: [node.hostname == ",
-                              ip, "]}}"),
-                 {}),
-           true, "succeeded");
+  const std::string keys = absl::StrCat(
+      "{image: registry.test/a:1, mem_reservation: 32m, deploy: "
+      "{update_config: {order: stop-first}, placement: {constraints: "
+      "[node.hostname == ",
+      ip, "]}}");
+  std::string& file = s.stack.mesos.files["/stall/compose.yaml"];
+  file = absl::StrCat("services:\n  web: ", keys, "}\n");
+  // These give the drain more notes than it keeps.
+  for (int i = 0; i < 26; ++i)
+    absl::StrAppend(&file, "  db", i, ": ", keys, ", volumes: [/data]}\n");
+  s.Expect(s.stack.mesos.Run("deploy /stall"), true, "succeeded");
   s.Expect(s.stack.mesos.Run("drain " + ip), false,
            "is drained, but a service is down");
   s.Expect(s.stack.mesos.Run("operations follow drain-1"), false,

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/client/operations.h"
 #include "core/hosts/endpoints.h"
@@ -430,8 +431,10 @@ void HostStep::RememberApps(const std::string& marathon,
 }
 
 void HostStep::Note(const std::string& text) {
-  changed_ |=
-      AddOnce(text, *operation_.mutable_notes(), wire::kMaxEvacuationLines);
+  // No other note may crowd out one that decides the command's exit status.
+  const int limit = wire::kMaxEvacuationLines *
+                    (absl::StrContains(text, client::kLeftDown) ? 2 : 1);
+  changed_ |= AddOnce(text, *operation_.mutable_notes(), limit);
 }
 
 }  // namespace quorate::master
