@@ -158,6 +158,12 @@ class DisasterTest(unittest.TestCase):
             host.run("systemctl is-active mesos-backup.timer; "
                      "systemctl start mesos-backup")
         self.assertGreater(last(), schedule["lastSuccess"])
+        # Such a gap may come from a wrong clock, so this one displaces none.
+        snapshots = json.loads(self.shell(
+            "restic snapshots --json --no-cache -p backup-password -r "
+            f"s3:http://{hosts.OPERATOR_IP}:{S3_PORT}/backups/_cluster"))
+        self.assertEqual(["spare" in each["tags"] for each in snapshots],
+                         [False, True])
 
     def test_everything_comes_back(self):
         self.join(self.shell("mesos init"))

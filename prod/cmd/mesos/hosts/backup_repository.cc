@@ -180,7 +180,7 @@ std::string LocalImageStore() {
 }
 
 // A master that has just joined or returned is still copying the images.
-void RequireImagesInUse(Session& session) {
+absl::Status CheckImagesInUse(Session& session) {
   const json::Value list =
       session.Check(session.Marathon({.target = "/v2/apps"}));
   for (const json::Value& app : list["apps"].items()) {
@@ -194,22 +194,22 @@ void RequireImagesInUse(Session& session) {
     const std::string id(app["id"].AsString());
     const std::string route =
         absl::StrCat("/v2/", image->project, "/manifests/", image->digest);
-    if (session.Master({.target = route}).ok()) {
-      session.Fail(absl::StrCat(
-          "this host has not copied the built image of ", id,
-          " yet; see 'mesos status', and try again in a few minutes"));
+    if (!absl::IsNotFound(session.Master({.target = route}).status())) {
+      return absl::UnavailableError(absl::StrCat(
+          "it lacks the built image of ", id,
+          ", which this host has not copied yet; see 'mesos status'"));
     }
     session.Note(absl::StrCat(
         "warning: no master has the built image of ", id,
         ", so the backup lacks it; deploy its project again from its sources"));
   }
+  return absl::OkStatus();
 }
 
 // Returns the paths to back up, relative to `directory`. The list of images is
 // copied first, so that it names none whose blobs restic has missed.
 std::vector<std::string> StageImages(Session& session,
                                      const std::string& directory) {
-  RequireImagesInUse(session);
   if (!HasBuiltImages()) return {};
   const std::string staged = absl::StrCat(directory, "/", kImageStore);
   RequireOk(session, MakePrivateDirectory(staged));
@@ -229,8 +229,9 @@ class ClusterRepository {
   enum class Kind {
     kScheduled,
     kExtra,  // It was made by hand.
-    // A wrong clock may have made it due, or the repository is damaged. It goes
-    // once it is older than the scheduled ones that are kept.
+    // A wrong clock may have made it due, it lacks an image, or the repository
+    // is damaged. It goes once it is older than the scheduled ones that are
+    // kept.
     kSpare,
   };
   struct Snapshot {
@@ -283,12 +284,19 @@ class ClusterRepository {
   }
 
   // Older backups are removed only after `bytes` were read back, and none if
-  // `keep` is 0. A damaged repository gets the backup before the command fails.
+  // `keep` is 0. A backup with a flaw is written before the command fails.
   void Add(const std::string& bytes, Kind kind, int64_t keep) {
     Run({"unlock"});
     const std::vector<Snapshot> earlier = List();
     const ToolResult check = Check(earlier);
-    if (!check.status.ok()) kind = Kind::kSpare;
+    const absl::Status flaw =
+        check.status.ok()
+            ? CheckImagesInUse(session_)
+            : absl::DataLossError(absl::StrCat(
+                  "the repository has failed its check; if this recurs, use "
+                  "another --repository: ",
+                  check.status.message()));
+    if (!flaw.ok()) kind = Kind::kSpare;
     if (kind == Kind::kSpare) keep = std::min(keep, kMaxSpareBackups);
     Upload(bytes, kind, earlier);
     Run({"dump", "--no-lock", List().at(0).id,
@@ -307,11 +315,9 @@ class ClusterRepository {
       if (check.status.ok()) words.emplace_back("--prune");
       Run(std::move(words));
     }
-    if (check.status.ok()) return;
-    session_.Fail(absl::StrCat(
-        "the backup was written, but the repository has failed its check; if "
-        "this recurs, use another --repository: ",
-        check.status.message()));
+    if (!flaw.ok())
+      session_.Fail(
+          absl::StrCat("the backup was written, but ", flaw.message()));
   }
 
  private:
