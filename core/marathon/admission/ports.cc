@@ -197,9 +197,12 @@ void CheckTunnelPorts(Review& review, const RunSpecPtr& before,
     if ((port != kTunnelPort && port != kTunnelPort + 1) ||
         (before && UdpPortsOf(*before).contains(port)))
       continue;
-    review.Object(after.id, absl::StrCat("UDP port ", port,
-                                         " belongs to the cluster network; "
-                                         "publish another port"));
+    const std::string clause =
+        absl::StrCat("UDP port ", port,
+                     " belongs to the cluster network; publish another port");
+    // Release 3.2 serves such a port if --cluster_network_port has freed it.
+    everywhere ? review.Lint(after.id, clause)
+               : review.Object(after.id, clause);
   }
 }
 
