@@ -22,6 +22,8 @@ const Backup& LatestOf(const Volume& volume) {
 }
 
 const char* ObstacleFor(Model& m, const Volume& volume) {
+  if (volume.replica > 0 && volume.requested.contains(0))
+    return "its replica may be starting anew";
   return m.Obstacle(m.ProjectOf(volume.app));
 }
 

@@ -109,10 +109,13 @@ const Workload* UnsettledService(const State& state, const DeploymentPlan& plan,
     const Workload& workload = *state.FindWorkload(id);
     if (!MustSettle(plan, entry, workload)) continue;
     for (const auto& [key, instance] : workload.instances.all()) {
-      // Versions stay in the future long after a clock that was ahead.
+      // Versions and starts stay in the future long after a clock that was
+      // ahead.
+      const io::WallTime start =
+          instance.tasks.front().started_at.value_or(now);
       const auto since = std::max<io::WallTime>(
           plan.change->version <= now ? plan.change->version : Version(),
-          instance.tasks.front().started_at.value_or(now));
+          start <= now + kTimeToSettle ? start : io::WallTime());
       if (now - since >= kTimeToSettle &&
           workload.instances.IsCurrent(instance) && IsUnsettled(instance))
         return &workload;
