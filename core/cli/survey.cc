@@ -46,6 +46,9 @@ absl::StatusOr<json::Value> ParseAnswer(
   if (response->status != 200 && response->status != 503) {
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
+  if (response->status == 503 &&
+      absl::StrContains(response->body, "cannot check tokens"))
+    return absl::UnavailableError("cannot check the login without a leader");
   auto quorum = json::Parse(response->body);
   client::Quorum decoded;
   const std::string problem =

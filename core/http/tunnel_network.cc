@@ -12,6 +12,9 @@
 namespace quorate::http {
 namespace {
 
+// Behind a load balancer's one address, the next attempt meets another server.
+constexpr size_t kMaxRepeatedAttempts = 4;
+
 absl::StatusCode CodeOfTunnelRefusal(int status) {
   if (status == 401) return absl::StatusCode::kUnauthenticated;
   if (status == 403) return absl::StatusCode::kPermissionDenied;
@@ -82,6 +85,9 @@ class TunnelNetwork::Race final : public io::Connector {
       }
       // Another server may be able to check the login, or have room.
       race.is_refused_ |= status != 503 && status != 429;
+      if (status == 503 &&
+          race.limit_ < race.servers_.size() + kMaxRepeatedAttempts)
+        ++race.limit_;
       Fail(absl::Status(CodeOfTunnelRefusal(status),
                         absl::StripAsciiWhitespace(reason)));
     }
@@ -112,11 +118,11 @@ class TunnelNetwork::Race final : public io::Connector {
   };
 
   void TryNextAfter(io::Duration delay) {
-    if (is_refused_ || attempts_.size() == servers_.size())
-      return next_.Cancel();
+    if (is_refused_ || attempts_.size() == limit_) return next_.Cancel();
+    if (attempts_.size() >= servers_.size()) delay = kPatience;
     next_ = network_.clock_.RunAfter(delay, [this] {
-      Attempt& attempt =
-          attempts_.emplace_back(*this, servers_[attempts_.size()]);
+      Attempt& attempt = attempts_.emplace_back(
+          *this, servers_[attempts_.size() % servers_.size()]);
       attempt.connector = network_.to_servers_.Connect(
           attempt.server, timeout_,
           std::bind_front(&Attempt::OnConnected, &attempt));
@@ -144,7 +150,7 @@ class TunnelNetwork::Race final : public io::Connector {
 
   void OnFailure() {
     const bool awaits_direct = direct_ && direct_error_.ok();
-    if (!awaits_direct && (is_refused_ || failures_ == servers_.size()))
+    if (!awaits_direct && (is_refused_ || failures_ == limit_))
       return Fail(error_);
     TryNextAfter(io::Duration::zero());
   }
@@ -170,6 +176,7 @@ class TunnelNetwork::Race final : public io::Connector {
   std::unique_ptr<io::Connector> direct_;
   absl::Status direct_error_;
   std::list<Attempt> attempts_;
+  size_t limit_ = servers_.size();  // Of attempts.
   size_t failures_ = 0;
   bool is_refused_ = false;  // The other servers would answer the same.
   absl::Status error_;

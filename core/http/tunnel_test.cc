@@ -60,10 +60,12 @@ class TunnelTest : public ::testing::Test {
   const io::Endpoint dead_{"203.0.113.3", 5050};
   const io::Endpoint target_{"10.0.0.2", 8080};
   std::string login_ = "right";
+  int unready_ = 0;  // This many requests get status 503.
   testing::FakeClock clock_;
   testing::FakeNetwork network_{&clock_};
   TunnelServer server_{
-      clock_, network_, [](const Request& request, Responder responder) {
+      clock_, network_, [this](const Request& request, Responder responder) {
+        if (unready_-- > 0) return responder.Send(Response::Text(503, "later"));
         responder.Send(request.headers.Get("Authorization") != "wrong"
                            ? Response()
                            : Response::Text(401, "wrong login"));
@@ -109,6 +111,14 @@ TEST_F(TunnelTest, ReportsARefusalWithoutWaitingForOtherServers) {
       absl::UnauthenticatedError("through 203.0.113.1:5050: wrong login"));
   EXPECT_FALSE(far_end_.has_value());
   EXPECT_TRUE(held_.empty());
+}
+
+TEST_F(TunnelTest, AsksOneAddressAgainIfItsServerIsNotReady) {
+  unready_ = 2;
+  EXPECT_EQ(Connect({{entry_}}, target_), absl::OkStatus());
+  unready_ = 100;
+  EXPECT_EQ(Connect({{entry_}}, target_),
+            absl::UnavailableError("through 203.0.113.1:5050: later"));
 }
 
 TEST_F(TunnelTest, TwoLoginsCannotLockOutAThird) {
