@@ -48,8 +48,12 @@ class ErrorsTest(BackupTest):
                 "volume", "backup", "db/store", *self.flags, status=FAILED))
         self.await_log("+")
 
+
+class NoPauseTest(BackupTest):
+    AGENT_FLAGS = ("--launcher=posix",)
+
     def test_a_command_neither_tears_the_files_nor_hides_its_limits(self):
-        """These agents have no cgroups, and the app finds no bash."""
+        """The app finds no bash."""
         if subprocess.run(["sh", "-c", "set -o pipefail"],
                           stderr=subprocess.DEVNULL).returncode == 0:
             self.skipTest("this sh has pipefail")
