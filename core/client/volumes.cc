@@ -13,6 +13,8 @@ void VolumeRecord::Read(const Field& in) {
   in.Required("kind", kind);
   in.Required("name", name);
   in.Required("host", host);
+  // The masters no longer know the name of a host that has left.
+  in.Optional("hostName", host);
   in.Required("agentId", agent_id);
   in.RequiredIf(kind == "persistent", "agentGone", agent_gone);
   in.Required("state", state);

@@ -102,7 +102,7 @@ std::optional<Problem> ProblemOfVolume(const client::VolumeRecord& volume) {
 }
 
 std::string DiskReporter(const client::VolumeRecord& volume) {
-  return "disk:" + volume.host;
+  return "disk:" + volume.agent_id;
 }
 
 bool NeedsAttention(const client::VolumeRecord& volume) {

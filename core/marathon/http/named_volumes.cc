@@ -194,7 +194,7 @@ void PutVolumeUsage(const Call& call, const Agent& agent, const std::string& id,
   const KnownAgent* known = agents.Find(agent.id);
   if (agents.IsSuspected(agent.id) ||
       (agents.detailed() && !agent.id.empty() && !(known && known->listed)))
-    out.Put("hostSilent", true);
+    out.Put("hostSilent", true).Put("hostName", agent.name());
 }
 
 void WriteVolumeCopy(const Call& call, const VolumeCopy& copy,

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/haproxy/problems.h"
@@ -350,14 +349,7 @@ void AddVolumeProblems(const Call& call, io::Duration tenure,
          "see 'mesos volume list'"});
   }
   for (const client::VolumeRecord& each : volumes->volumes) {
-    std::optional<problems::Problem> problem = problems::ProblemOfVolume(each);
-    // The masters no longer know the name of a host that has left.
-    if (const auto copy = call.state().volume_copies.find(each.copy_id);
-        problem && copy != call.state().volume_copies.end()) {
-      absl::StrReplaceAll({{" on " + each.host + ",",
-                            " on " + copy->second.agent->name() + ","}},
-                          &problem->summary);
-    }
+    const auto problem = problems::ProblemOfVolume(each);
     // The masters list a disk that is full.
     if (problem && problems::NeedsAttention(each) &&
         (problem->kind != "volume_fills_disk" || each.fills_disk_percent < 100))

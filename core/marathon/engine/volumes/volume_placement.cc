@@ -102,7 +102,15 @@ void TieSidecar(const Catalog& catalog, const RunSpecPtr& spec,
 
 std::string AdviceForSilentHost(const State& state, const RunSpec& spec,
                                 int index, const VolumeCopy& copy) {
-  if (HasLostAllReplicas(state, spec)) return AdviceForLostReplicas(spec.id);
+  if (HasLostAllReplicas(state, spec)) {
+    if (!std::ranges::all_of(CopiesOfReplicas(state, spec),
+                             [&](const auto* each) {
+                               return state.agents.IsRemoved(each->agent->id);
+                             }))
+      return AdviceForLostReplicas(spec.id);
+    return "no replica's host is in the cluster, so run " +
+           problems::Advice(problems::Remedy::kRestoreLostVolume, spec.id);
+  }
   const std::string command =
       index > 0
           ? problems::Advice(problems::Remedy::kReplaceReplica,
