@@ -151,6 +151,8 @@ bool HandOver(Model& m) {
 
 bool RestartAndCompare(Model& m) {
   if (!m.IsAtRest()) return false;
+  // A process that has just started is not yet shown as ready.
+  m.stack.world.RunFor(10s);
   m.Note("a program restarts, and all routes are compared");
   CompareAfterRestart(m.stack, m.client, m.random());
   return true;
