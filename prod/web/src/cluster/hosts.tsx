@@ -62,7 +62,7 @@ const COLUMNS: Column<Row>[] = [
   {
     key: "use",
     title: "In use",
-    width: 17,
+    width: 18.5,
     minor: true,
     unsortable: true,
     cell: ({ agent }) => agent && <InUse key={agent.id} agent={agent.id} />,
