@@ -147,13 +147,16 @@ bool ReturnOutdated(Model& m) {
   m.DisturbAll();
   m.stack.faults.Stall(outdated, time);
   const int choice = m.Draw(0, 2);
-  m.stack.world.After(time - m.Draw(0, 1000) * 1ms, "a restart", [&m, choice] {
-    Product& product = m.stack.product;
-    Node* const node = choice == 0
-                           ? product.cluster.Leader()
-                           : static_cast<Node*>(product.marathon.Leader());
-    if (node != nullptr) RestartProgram(m, *node);
-  });
+  m.stack.world.After(
+      time - m.Draw(0, 1000) * 1ms, "a restart", [&m, &outdated, choice] {
+        // The end of the random faults has released it early.
+        if (!outdated.paused()) return;
+        Product& product = m.stack.product;
+        Node* const node = choice == 0
+                               ? product.cluster.Leader()
+                               : static_cast<Node*>(product.marathon.Leader());
+        if (node != nullptr) RestartProgram(m, *node);
+      });
   return true;
 }
 
