@@ -71,7 +71,8 @@ bool ShutDown(Model& m) {
   const bool has_ended =
       m.stack.world.RunUntil([&] { return !host.running(); }, 4min);
   m.stack.drained = nullptr;
-  if (m.stack.Breaks("a shutdown ends", Path().Program(host), began,
+  if (m.stack.Breaks("a shutdown ends",
+                     has_ended ? Path() : Path().Program(host), began,
                      !has_ended))
     m.Fail("a shutdown does not end");
   if (has_ended && host.ended()->message.ends_with("shut down now"))

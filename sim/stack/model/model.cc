@@ -289,8 +289,7 @@ bool Model::Apply(Project& project, const Change& change) {
   if (overlaps_ || !Observe(project) || !has_succeeded) return false;
   State predicted = project.state;
   effect(predicted);
-  if (stack.Breaks("after exit status 0, the change is in effect",
-                   Path().Unless(!was_known, "another command was open"), now(),
+  if (stack.Breaks("after exit status 0, the change is in effect", {}, now(),
                    !Matches(predicted, project.state))) {
     Fail("a command exits with 0 without its effect\n", project.name, " has ",
          ToString(project.state), " instead of ", ToString(predicted));
