@@ -49,9 +49,9 @@ bool IsResticRefused(absl::string_view errors) {
   for (const absl::string_view line : absl::StrSplit(errors, '\n')) {
     const size_t at = line.find("retrying after");
     for (const char* text :
-         {"400 Bad Request", "401 Unauthorized", "403 Forbidden",
-          "Access Denied", "signature we calculated", "Key Id you provided",
-          "provided token", "Bucket name", "x509: "}) {
+         {"Bad Request", "Unauthorized", "Forbidden", "Access Denied",
+          "signature we calculated", "Key Id you provided", "provided token",
+          "Bucket name", "x509: "}) {
       if (line.find(text, at) == line.npos) continue;
       ++refusals;
       break;

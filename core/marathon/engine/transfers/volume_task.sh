@@ -437,7 +437,7 @@ action_snapshot() {
 # errors up to the second refusal, so that the third ends it with SIGPIPE. The
 # texts are those of IsResticRefused.
 copy_until_refused() {
-  local line count=0 texts='400 Bad Request|401 Unauthorized|403 Forbidden'
+  local line count=0 texts='Bad Request|Unauthorized|Forbidden'
   texts+='|Access Denied|signature we calculated|Key Id you provided'
   texts+='|provided token|Bucket name|x509: '
   while IFS= read -r line || [[ -n $line ]]; do
