@@ -59,6 +59,20 @@ TEST_F(ContainerPlanTest, DockerPassesTheCommandToTheEntrypoint) {
   EXPECT_THAT(Plan()->oci.arguments, ElementsAre("value", "argument"));
 }
 
+TEST_F(ContainerPlanTest, AContainerThatReachesIntoTheHostHasNoProfile) {
+  const auto profile = [this] {
+    io::RuntimeHost host{"amd64", ~uint64_t{0}, "/init"};
+    host.apparmor_profile = "ours";
+    return PlanContainer(launch_, {}, host).value().oci.apparmor_profile;
+  };
+  EXPECT_EQ(profile(), "ours");
+  launch_.config.container.mutable_docker()->set_privileged(true);
+  EXPECT_EQ(profile(), "");
+  launch_.config.container.mutable_docker()->set_privileged(false);
+  AddParameter("pid", "host");
+  EXPECT_EQ(profile(), "");
+}
+
 TEST_F(ContainerPlanTest, AnEntrypointParameterDropsTheImagesCmd) {
   AddParameter("entrypoint", "own");
   EXPECT_THAT(Plan()->oci.arguments, ElementsAre("own"));
