@@ -231,7 +231,11 @@ class Requests final : public Feature {
       path.Program(*oldest->host);
     // The listed servers may have died without the cluster's knowledge.
     path.Launches();
-    if (Breaks(kHasCause, path, now() - kPublishTime,
+    // An idle agent may take half a minute to notice that its master's host has
+    // rebooted, and the kill of a withdrawn instance is repeated only after
+    // that.
+    const int times = stack_.shop.promises[route.app].may_stop ? 3 : 1;
+    if (Breaks(kHasCause, path, now() - times * kPublishTime,
                now() > std::max(route.last_success, *oldest->listening_since) +
                            kPublishTime))
       Fail("requests to ", route.name, " keep failing at ", route.entry->name(),

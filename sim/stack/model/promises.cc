@@ -363,10 +363,11 @@ void Model::CheckSchedules() {
   });
 }
 
-// A replica may take any time to become healthy, so a rollback to a version
-// that never does waits until the user ends it.
+// A rollback has no deadline. One to replicas that never become healthy, or to
+// an app or pod with a defect, waits until the user ends it.
 void Model::CancelEndlessRollback(Project& project) {
   const auto never_heals = [&](const auto& each) {
+    if (project.is_group) return project.IsDefective(each.second);
     return project.storage.at(each.first) == Storage::kVolumePerReplica &&
            project.releases.at(each.second.release).defect ==
                Defect::kUnhealthy;
@@ -376,9 +377,9 @@ void Model::CancelEndlessRollback(Project& project) {
       }))
     return;
   for (int i = 0; i < 60 && !Observe(project); ++i) stack.world.RunFor(10s);
-  if (std::ranges::none_of(StateOf(project, Ask("/v2/apps")["apps"]),
-                           never_heals))
-    return;
+  State stored = StateOf(project, Ask("/v2/apps")["apps"]);
+  stored.merge(StateOf(project, Ask("/v2/pods")));
+  if (std::ranges::none_of(stored, never_heals)) return;
   for (const std::string& id :
        Deployments(project).value_or(std::vector<std::string>())) {
     project.may_be_halfway = true;
