@@ -473,20 +473,12 @@ SCENARIO(Plan, ADrainNamesAReplacementThatLacksItsPort) {
     Stall::Sockets(instance).listening = {81};
   };
   const std::string drain = "drain " + old.host->ip();
-  s.Expect(s.stack.mesos.Run(drain + " --wait=330secs"), false,
+  s.Expect(s.stack.mesos.Run(drain + " --wait=1secs"), false, "goes on");
+  world.RunFor(330s);
+  s.Expect(s.stack.mesos.Run("operations follow drain-1 --wait=1secs"), false,
            "warning: /stall/web: its replacement does not listen on port 80");
   s.Require(!old.ended, "the old instance keeps serving");
   s.Expect(s.stack.mesos.Run(drain + " --now"), true, "is drained");
-}
-
-SCENARIO(Plan, TheHostsNetworkHasPortsThatTheClusterKeeps) {
-  Stall s(world);
-  const std::string text = "is stopped if it takes one of the cluster's ports";
-  s.Expect(s.Run("network_mode: host", {}), true, text);
-  s.Require(
-      !absl::StrContains(
-          s.Run("network_mode: host, environment: [N=2]", {}).output, text),
-      "the plan says that only once");
 }
 
 SCENARIO(Plan, ADrainStopsAServiceThatKeepsCrashing) {

@@ -291,7 +291,8 @@ void FollowAdviceOnOperations(AdvisedUser& u) {
        {Remedy::kCancelOperation, Remedy::kFollowOperation}) {
     const std::string host = u.HostOf("/api").ip();
     u.Follows(remedy, u.Fails("drain --wait=0secs " + host, "goes on"));
-    u.Does("drain --reactivate " + host);
+    if (remedy == Remedy::kFollowOperation)
+      u.Does("drain --reactivate " + host);
   }
   u.Does("delete api");
 }
@@ -343,30 +344,32 @@ void FollowAdviceOnSources(AdvisedUser& u) {
 void FollowAdviceOnKeptData(AdvisedUser& u) {
   const auto app = [&](const char* path) {
     return u.WritesApp(
-        "/kept",
-        absl::StrCat(R"("container":{"type":"MESOS","volumes":[{"mode":"RW",)"
+        "/g/kept",
+        absl::StrCat(R"("role":"g",)"
+                     R"("container":{"type":"MESOS","volumes":[{"mode":"RW",)"
                      R"("persistent":{"size":8},"containerPath":")",
                      path, R"("}]})"));
   };
   u.Does(app("data"));
-  u.Follows(Remedy::kShowVolume, u.Fails("volume move /kept --instance=x", ""));
-  u.Follows(Remedy::kUndeleteApp, u.Does("delete kept"));
-  u.Does("delete kept");
+  u.Follows(Remedy::kShowVolume,
+            u.Fails("volume move /g/kept --instance=x", ""));
+  u.Follows(Remedy::kUndeleteApp, u.Does("delete g/kept"));
+  u.Does("delete g/kept");
   for (const auto& [path, remedy] :
        {std::pair("other", Remedy::kUndeleteInstance),
         std::pair("data", Remedy::kDestroyKeptData)}) {
     const std::string warning = u.Does(app(path));
-    u.Does("delete kept");
+    u.Does("delete g/kept");
     u.Follows(remedy, warning);
-    if (remedy == Remedy::kUndeleteInstance) u.Does("delete kept");
+    if (remedy == Remedy::kUndeleteInstance) u.Does("delete g/kept");
   }
   u.Does(app("data"));
-  u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/kept").ip());
+  u.Does("drain --mark_gone --leave_volumes --now " + u.HostOf("/g/kept").ip());
   u.stack.world.RunFor(20s);
-  u.Follows(Remedy::kDestroyInstanceData, u.Sees("volume show /kept"));
+  u.Follows(Remedy::kDestroyInstanceData, u.Sees("volume show /g/kept"));
   u.stack.world.RunFor(30s);
-  u.HostOf("/kept");
-  u.Does("delete kept");
+  u.HostOf("/g/kept");
+  u.Does("delete g/kept");
 }
 
 void FollowAdviceOnBackups(AdvisedUser& u) {
@@ -444,20 +447,20 @@ SCENARIO(Remedies, TheFlagsThatMessagesNameHelp) {
 
 SCENARIO(Remedies, APurgeOfASecretNeedsEveryFramework) {
   AdvisedUser u(world);
-  u.Does("secret set key");
-  u.Does("secret set leaked");
+  u.Does("secret set c/key");
+  u.Does("secret set c/leaked");
   for (auto* marathon : u.stack.product.marathon.instances()) marathon->Kill();
-  u.Fails("secret delete --purge key", "may be in use");
+  u.Fails("secret delete --purge c/key", "may be in use");
   EXPECT_NOW(absl::StrContains(
       u.stack.mesos
           .Master({.method = "DELETE",
-                   .target = "/secrets/key?purge=true&unless_used=true"})
+                   .target = "/secrets/c/key?purge=true&unless_used=true"})
           .status()
           .message(),
       "marathon does not answer"));
-  u.Does("secret delete key");
-  u.Does("secret restore key");
-  u.Does("secret delete --purge --force leaked");
+  u.Does("secret delete c/key");
+  u.Does("secret restore c/key");
+  u.Does("secret delete --purge --force c/leaked");
 }
 
 SCENARIO(Remedies, TheApiWarnsThatItDestroysAVolume) {

@@ -38,6 +38,7 @@ OTHER_FILES = {
     "shop/data/row": "first row",
     "shop/volume.yaml": "services: {web: {volumes: ['kept:/kept']}}\n"
                         "volumes: {kept: }",
+    "shop/host.yaml": "services: {web: {network_mode: host}}",
     "shop/port.yaml": "services: {web: {command: httpd -f, ports: ['$PORT:80']}}"}
 JOB = {"name": "report", "schedule": "R/2100-01-01T00:00:00Z/P1D",
        "command": "echo the-cause; exit 1", "retries": 0}
@@ -111,6 +112,8 @@ class RemediesTest(unittest.TestCase):
         eventually(lambda: script("ps", status=ANY_FAILURE))
 
     def free_a_port(self):
+        self.assertIn("takes one of the cluster's ports, such as 8080",
+                      self.mesos("deploy compose.yaml host.yaml --dry-run"))
         deploy = "deploy compose.yaml port.yaml"
         refusal = self.mesos(deploy, PORT="53", status=ANY_FAILURE)
         self.follow("kChangeSetting", refusal)
