@@ -401,7 +401,7 @@ SCENARIO(Replicas, NobodyIsToldToStartAHostThatWasRemoved) {
       json::Parse(db.Run("volume list --json /ledger/db-2").output).value();
   REQUIRE_NOW(site.Does(
       absl::StrCat("drain ", list["volumes"][size_t{0}]["agentId"].AsString(),
-                   " --mark_gone --now")));
+                   " --mark_gone --leave_volumes --now")));
   world.RunFor(1min);
   for (const char* command : {"status", "replicas ledger/db"}) {
     const Exit exit = db.Run(command);
