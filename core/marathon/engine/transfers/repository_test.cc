@@ -41,7 +41,8 @@ TEST(Repository, RetentionKeepsTheNewBackupAndOtherSeries) {
   };
   EXPECT_EQ(forgotten("2", 0), (Ids{"b", "d", "e"}));
   EXPECT_EQ(forgotten("2", 1), (Ids{"a", "b", "d", "e"}));
-  EXPECT_EQ(forgotten("1", 1), (Ids{"b", "c", "d", "e"}));
+  // Backup 1 is torn, so the whole backup 2 stays beside it.
+  EXPECT_EQ(forgotten("1", 1), (Ids{"b", "d", "e"}));
 }
 
 TEST(Repository, ABackupFromAWrongClockIsNotTheLatestForGood) {
