@@ -272,6 +272,10 @@ bool Model::Apply(Project& project, const Change& change) {
     if (state.contains(kMigration)) state[kMigration].replicas = 1;
   };
   project.Allow(effect);
+  // A start that fails spares the services that it has started.
+  project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
+    return each.second.replicas == 0;
+  });
   for (const std::string& service : change.services)
     project.steady.erase(service);
   // A forced change takes over from the deployments that it meets.
