@@ -55,6 +55,7 @@ constexpr SwarmRun kRuns[] = {
     {kStack, "steps=1,step-drain=1"},
     {kStack, "steps=3,step-stop=1,step-start=20"},
     {kStack, "steps=1,step-migrate=1"},
+    {kStack, "steps=63,steps-group=1,step-deploy=1"},
     {kStack, "steps=127,steps-projects=2,step-restart=1"},
     {kStack, "steps=7,step-deploy-job=1,step-run-job=20"},
     {kStack, "steps=4095,step-import=1,step-cancel-transfer=20"},

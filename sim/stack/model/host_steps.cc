@@ -48,7 +48,10 @@ bool Drain(Model& m) {
     });
   }
   const bool is_at_once = m.Has("now", 25);
-  if (is_at_once) m.traffic.EndPlans();
+  if (is_at_once) {
+    m.traffic.EndPlans();
+    m.Succeeds("drain --deactivate " + host.ip());
+  }
   const int seconds = m.Draw(1, 60);
   if (m.Run(is_at_once
                 ? "drain --now " + host.ip()
