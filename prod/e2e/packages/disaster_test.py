@@ -185,8 +185,9 @@ class DisasterTest(unittest.TestCase):
         self.join(self.shell(restore))
         eventually(lambda: self.assertIn(
             restore_volumes.strip(), self.shell("mesos status || true")), 60)
-        self.assertNotRegex(self.shell("mesos status || true"),
-                            r"is on 10\.|start their|by operator|NoCorresponding")
+        self.assertNotRegex(
+            self.shell("mesos status || true"),
+            r"is on 10\.|start their|by operator|NoCorresponding")
         self.shell(restore_volumes)
         self.assert_rows(1361)
         self.assert_built_project()

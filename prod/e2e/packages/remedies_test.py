@@ -39,7 +39,8 @@ OTHER_FILES = {
     "shop/volume.yaml": "services: {web: {volumes: ['kept:/kept']}}\n"
                         "volumes: {kept: }",
     "shop/host.yaml": "services: {web: {network_mode: host}}",
-    "shop/port.yaml": "services: {web: {command: httpd -f, ports: ['$PORT:80']}}"}
+    "shop/port.yaml":
+        "services: {web: {command: httpd -f, ports: ['$PORT:80']}}"}
 JOB = {"name": "report", "schedule": "R/2100-01-01T00:00:00Z/P1D",
        "command": "echo the-cause; exit 1", "retries": 0}
 
