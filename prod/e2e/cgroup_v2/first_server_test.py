@@ -96,7 +96,7 @@ class FirstServerTest(unittest.TestCase):
                 # The guest's time counts instructions, so that its time limits
                 # hold on a busy machine.
                 "-icount", "shift=0", "-rtc", "clock=vm",
-                # A root shell, for whoever investigates a run.
+                # This socket gives a root shell for debugging.
                 "-serial", f"unix:{folder}/shell,server,nowait",
                 "-nic", "user,restrict=on,model=virtio,net=203.0.113.0/24",
                 "-kernel", next(tree.root.glob("boot/vmlinuz-*")),
