@@ -52,6 +52,13 @@ class DrainTest(fixture.BrowserTest):
         self.assertEqual(load.failures(), [])
         self.assertNotEqual(self.task_of("/web")["slaveId"], task["slaveId"])
 
+    def test_a_drain_that_leaves_a_service_down_is_shown_as_failed(self):
+        task = self.deploy(
+            "/pinned", cmd="exec sleep 600", constraints=[["rack", "IS", "r1"]],
+            upgradeStrategy={"minimumHealthCapacity": 0,
+                             "maximumOverCapacity": 0})
+        self.walk("drainLeavesServiceDown", agent=self.page_of(task))
+
     def test_a_host_with_a_volume_is_not_retired(self):
         task = self.deploy(
             "/db/store", cmd="exec sleep 600", role="db",

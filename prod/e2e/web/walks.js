@@ -701,6 +701,16 @@ const walks = {
     await seeStatus(/^Active/);
   },
 
+  async drainLeavesServiceDown({ agent }) {
+    await page.goto(agent);
+    await confirm("Drain");
+    const failure = main.getByRole("alert").filter({ hasText: "has left a service down" });
+    await see(/\/pinned: 0 of 1 instances are up.*which leaves it down/, failure);
+    assert.equal(await main.getByText("This agent is drained").count(), 0);
+    await press("Reactivate");
+    await seeStatus(/^Active/);
+  },
+
   async retirementIsRefused({ agent }) {
     await page.goto(agent);
     await press("Drain");

@@ -44,6 +44,8 @@ export const DRAINS = "maintenance/drains";
 /** What an operation waits for changes without an event. */
 export const PROGRESS_MS = 1000;
 const CHECK_MS = 200;
+/** Marks a note for which `mesos drain` fails; see kLeftDown in core/client/operations.h. */
+const LEFT_DOWN = ", which leaves it down";
 
 export const runs = ({ state }: Operation) => state === "running" || state === "cancelling";
 
@@ -206,13 +208,24 @@ export function DrainProgress({ agent }: { agent: string }) {
       {shown.map((each) => (
         <OperationNotice key={each.id} operation={each} />
       ))}
-      <KillProgress drain={data?.agents[0]} />
+      <KillProgress drain={data?.agents[0]} last={all[all.length - 1]} />
     </>
   );
 }
 
-function KillProgress({ drain }: { drain?: Drain }) {
+function KillProgress({ drain, last }: { drain?: Drain; last?: Operation }) {
   if (drain?.state === "DRAINED") {
+    const down = last?.notes.filter((note) => note.includes(LEFT_DOWN)) ?? [];
+    if (down.length > 0) {
+      return (
+        <Notice tone="bad" title="The drain has left a service down">
+          {down.map((note) => (
+            <p key={note}>{note.replace(/^warning: /, "")}</p>
+          ))}
+          <p>The agent runs no tasks. Add a host, or reactivate this one.</p>
+        </Notice>
+      );
+    }
     return (
       <Notice tone="good" title="This agent is drained">
         <p>It runs no tasks and can be shut down. Reactivate it to use it again.</p>
