@@ -320,7 +320,15 @@ class Watcher::Session {
   void OnPauseEnded() {
     if (HasWork()) return Read();
     idle_ = true;
-    next_read_ = clock_.RunAfter(ProbeInterval(), [this] { Read(); });
+    next_read_ = clock_.RunAfter(ProbeInterval(), [this] {
+      // A load balancer must learn of the end of a deployment, which has no
+      // event here. Name servers, which read the instances, need not.
+      for (const auto& [id, service] : watcher_.services_) {
+        if (!service.deploying.empty() && !watcher_.options_.with_instances)
+          changed_.insert(id);
+      }
+      Read();
+    });
   }
 
   io::Duration ProbeInterval() const {

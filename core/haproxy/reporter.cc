@@ -11,6 +11,12 @@
 #include "core/json/writer.h"
 
 namespace quorate::haproxy {
+namespace {
+
+constexpr io::Duration kProbeReportDelay = std::chrono::milliseconds(50);
+constexpr io::Duration kProbeReportInterval = std::chrono::seconds(1);
+
+}  // namespace
 
 Reporter::Reporter(io::Clock& clock, Watcher& watcher, const std::string& name)
     : clock_(clock),
@@ -56,6 +62,13 @@ void Reporter::OnSettled(const Services& services) {
   if (has_more && body_) SendSoon(io::Duration::zero());
 }
 
+void Reporter::SetProbes(std::string probes, bool holds_deployment) {
+  if (probes == probes_ && holds_deployment == holds_deployment_) return;
+  probes_ = std::move(probes);
+  holds_deployment_ = holds_deployment;
+  if (body_) SendSoon(kProbeReportDelay);
+}
+
 void Reporter::SetHttps(bool has_https) {
   if (std::exchange(has_https_, has_https) != has_https && body_) SendSoon();
 }
@@ -75,7 +88,9 @@ void Reporter::SendSoon(io::Duration delay) {
 
 void Reporter::Send() {
   changed_ = false;
-  next_ = clock_.RunAfter(kRepeatInterval, [this] { Send(); });
+  next_ = clock_.RunAfter(
+      holds_deployment_ ? kProbeReportInterval : kRepeatInterval,
+      [this] { Send(); });
   std::string report;
   json::JsonWriter out(&report);
   out.StartObject().Key("problems").Raw(*body_);
@@ -88,6 +103,7 @@ void Reporter::Send() {
   out.Key("https").Bool(has_https_).Key("loaded").StartObject();
   for (const auto& [id, version] : loaded_) out.Key(id).String(version);
   out.EndObject();
+  if (!probes_.empty()) out.Key("probes").Raw(probes_);
   if (!address_.empty())
     out.Key("address").String(address_).Key("floating").String(floating_);
   out.EndObject();

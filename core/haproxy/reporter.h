@@ -1,6 +1,7 @@
 // Sends Marathon the problems that only this load balancer can know, so that
 // users see them beside their apps; the stopping tasks that it has dropped, so
-// that they need not wait for it; and the new versions that it has loaded.
+// that they need not wait for it; the new versions that it has loaded; and the
+// new instances that it can reach.
 
 #ifndef QUORATE_CORE_HAPROXY_REPORTER_H_
 #define QUORATE_CORE_HAPROXY_REPORTER_H_
@@ -37,6 +38,10 @@ class Reporter {
   // HAProxy has exactly the servers of `services`.
   void OnSettled(const Services& services);
 
+  // `probes` is the Prober's JSON object, or empty. A deployment fails only on
+  // current reports, so one that `holds_deployment` is repeated every second.
+  void SetProbes(std::string probes, bool holds_deployment);
+
   // Takes Updater::has_https().
   void SetHttps(bool has_https);
 
@@ -64,6 +69,8 @@ class Reporter {
   bool down_ = false;
   std::map<std::string, std::string> loaded_;  // Versions, by app id.
   bool has_https_ = true;
+  std::string probes_;
+  bool holds_deployment_ = false;
 };
 
 }  // namespace quorate::haproxy

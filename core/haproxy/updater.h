@@ -66,6 +66,8 @@ class Updater {
     int64_t failed_reloads = 0;
   };
   const Counters& counters() const { return counters_; }
+  // The configuration that HAProxy has. Call it only from `on_settled`.
+  const Config& running() const { return *running_; }
   // True if the latest reload failed.
   bool reload_failed() const { return reload_failed_; }
   // True if it serves HTTPS, or stands behind proxies that may.

@@ -19,12 +19,13 @@ namespace {
 
 using StallInstance = sim::stack::Instance;
 
-sim::Plan PlanWithoutFaults() {
+sim::Plan PlanWithoutFaults(int master_hosts) {
   const sim::Plan drawn = sim::stack::DrawStackPlan(1);
   sim::Plan plan;
   for (sim::Plan::Knob knob : drawn.knobs()) {
     knob.value = knob.name == std::string("init-settings") ? 1 : knob.tame;
     if (knob.name == std::string("agents")) knob.value = 3;
+    if (knob.name == std::string("master-hosts")) knob.value = master_hosts;
     plan.Add(knob);
   }
   return plan;
@@ -32,7 +33,8 @@ sim::Plan PlanWithoutFaults() {
 
 // The project "stall", whose sockets the scenario opens and closes.
 struct Stall {
-  explicit Stall(sim::World& world) : stack(world, plan) {
+  explicit Stall(sim::World& world, int master_hosts = 0)
+      : plan(PlanWithoutFaults(master_hosts)), stack(world, plan) {
     // Only the first instance opens its ports by itself.
     stack.instances.on_started = [this](const StallInstance& instance) {
       if (release > 1) Sockets(instance).listening.clear();
@@ -98,7 +100,7 @@ struct Stall {
     return host;
   }
 
-  const sim::Plan plan = PlanWithoutFaults();
+  const sim::Plan plan;
   sim::stack::Stack stack;
   int release = 0;
 };
@@ -289,6 +291,48 @@ SCENARIO(Routes, AClosedPortRollsNoDatabaseBack) {
   const io::Instant began = world.now();
   s.Expect(s.Run(keys + "[A=2]", {4369}), false, "nothing is rolled back");
   s.Require(world.now() > began + 5min, "its health check shortens no wait");
+}
+
+SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
+  Stall s(world);
+  const std::string keys = "ports: ['8094:80'], environment: ";
+  const std::string fault = "no load balancer can connect to it";
+  sim::HaproxyNode& balancer = s.stack.product.balancer;
+  world.RunFor(25s);  // The load balancer has reported by then.
+  balancer.reaches = [](const auto&) { return false; };
+  s.Expect(s.Run(keys + "[A=1]", {80}), false, fault);
+  s.Expect(s.stack.mesos.Run("status"), false, fault);
+  s.Expect(s.Run(keys + "[A=1]", {80}), false, "is not in effect");
+  balancer.reaches = nullptr;
+  world.RunFor(10s);
+  s.Expect(s.Run(keys + "[A=1]", {80}), true, "");
+
+  const io::Endpoint old = *balancer.Servers().at(8094).begin();
+  balancer.reaches = [old](const auto& server) { return server == old; };
+  const sim::stack::Exit upgrade = s.Run(keys + "[A=2]", {80});
+  s.Expect(upgrade, false, fault);
+  s.Expect(upgrade, false, "the rollback succeeded");
+
+  balancer.reaches = [](const auto&) { return false; };
+  world.After(15s, "the load balancer dies", [&] { balancer.LosePower(); });
+  s.Expect(s.Run(keys + "[A=3]", {80}), true, "succeeded");
+}
+
+SCENARIO(Routes, ALoadBalancerThatAloneCannotConnectIsNamed) {
+  Stall s(world, /*master_hosts=*/3);
+  const std::string keys = "ports: ['8094:80']";
+  sim::HaproxyNode& cut_off = *s.stack.product.balancers.at(1);
+  world.RunFor(25s);  // All load balancers have reported by then.
+  cut_off.reaches = [](const auto&) { return false; };
+  const sim::stack::Exit warned = s.Run(keys, {80});
+  s.Expect(warned, true, cut_off.name() + " cannot connect to it");
+  s.Require(!absl::StrContains(warned.output,
+                               s.stack.product.balancer.name() + " cannot"),
+            "the others are not named");
+  cut_off.reaches = nullptr;
+  world.RunFor(10s);
+  s.Require(!s.Says("/v2/quorate/apps", "cannot connect"),
+            "the warning ends with its cause");
 }
 
 SCENARIO(Routes, ARedirectionWithoutCertificateEndsNoSite) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
+#include "core/haproxy/prober.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/haproxy/watcher.h"
@@ -47,6 +48,38 @@ Words RoutedHosts(const Words& words) {
   return Words(match + 1, words.end() - 1);
 }
 
+// Simulated containers have no sockets, so HaproxyNode::reaches decides.
+class ProbedNetwork final : public io::Network {
+ public:
+  ProbedNetwork(const HaproxyNode& node, io::Clock& clock)
+      : node_(node), clock_(clock) {}
+
+  absl::StatusOr<std::unique_ptr<io::Acceptor>> Listen(const io::Endpoint&,
+                                                       OnAccepted) override {
+    return absl::UnimplementedError("probes do not listen");
+  }
+
+  std::unique_ptr<io::Connector> Connect(const io::Endpoint& to,
+                                         io::Duration timeout,
+                                         OnConnected done) override {
+    const bool reaches = !node_.reaches || node_.reaches(to);
+    auto attempt = std::make_unique<Attempt>();
+    attempt->end = clock_.RunAfter(reaches ? milliseconds(1) : timeout, [=] {
+      if (reaches) return done(std::unique_ptr<io::Connection>());
+      done(absl::DeadlineExceededError("the server does not answer"));
+    });
+    return attempt;
+  }
+
+ private:
+  struct Attempt : io::Connector {
+    io::Timer end;
+  };
+
+  const HaproxyNode& node_;
+  io::Clock& clock_;
+};
+
 }  // namespace
 
 class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
@@ -65,7 +98,9 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
                    Update(ClusterUnion::kCurrent, all);
                    if (certificates_) certificates_->Update(watcher_);
                  }),
-        reporter_(clock_, watcher_, node.name()) {
+        reporter_(clock_, watcher_, node.name()),
+        probed_(node, clock_),
+        prober_(clock_, probed_, reporter_) {
     updater_.RestoreHolders(node.saved_);
     updater_.on_problems = [this](const auto&, const auto& problems) {
       reporter_.Update(watcher_.services(), problems);
@@ -73,6 +108,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
     updater_.on_settled = [this](const auto& all) {
       reporter_.SetHttps(updater_.has_https());
       reporter_.OnSettled(all);
+      prober_.OnSettled(all, updater_.running());
     };
     if (node.https) {
       challenges_.emplace(environment, *node.https);
@@ -162,6 +198,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
   haproxy::Watcher watcher_;
   std::optional<haproxy::Watcher> old_watcher_;
   haproxy::Reporter reporter_;
+  ProbedNetwork probed_;
+  haproxy::Prober prober_;
   std::optional<ChallengePort> challenges_;
   std::optional<haproxy::CertificateCopy> certificates_;
 };

@@ -45,6 +45,8 @@ class HaproxyNode final : public Node {
   double failure_chance = 0;
   // Called after each reload and each command.
   std::function<void()> on_change;
+  // Whether a probe of this server succeeds. If unset, all do.
+  std::function<bool(const io::Endpoint&)> reaches;
 
  private:
   class Bridge;

@@ -121,6 +121,16 @@ void NoteUnusedPorts(const Call& call, const std::string& id,
                    "; if that stays so, correct 'ports' or 'expose'."));
 }
 
+void NoteCutOffBalancers(const Call& call, const std::string& id,
+                         WarningsById& warnings) {
+  const Workload& workload = *call.state().FindWorkload(id);
+  for (const std::string& name : call.engine.routes().CutOffBalancers(workload))
+    warnings[id].notes.push_back(
+        absl::StrCat("The load balancer ", name,
+                     " cannot connect to it, so its clients there get no "
+                     "answer; check the network between the hosts."));
+}
+
 // The warnings of admission come first, because only this answer has them.
 WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
   for (const auto& [id, sentences] : of_admission) {
@@ -329,6 +339,7 @@ WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
     if (!spec) continue;
     NoteClosedPort(call, id, warnings);
     NoteUnusedPorts(call, id, warnings);
+    NoteCutOffBalancers(call, id, warnings);
     if (!call.balancers.empty())
       call.balancers.AddNotes(id, warnings[id].notes);
     if (call.issuer != nullptr && !CertifiedNamesOf(*spec).empty()) {

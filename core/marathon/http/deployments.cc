@@ -41,6 +41,21 @@ std::set<std::string> DroppedTasksIn(const Call& call) {
   return ids;
 }
 
+void ReadProbes(const Call& call, RouteWatch::BalancerReport& report) {
+  constexpr size_t kMaxServers = 1000;
+  constexpr size_t kMaxAddressBytes = 21;
+  size_t count = 0;
+  for (const auto& [id, servers] : call.body["probes"].members()) {
+    if (call.state().FindWorkload(id) == nullptr) continue;
+    auto& probes = report.probes[id];
+    for (const auto& [address, connected] : servers.members()) {
+      if (address.size() > kMaxAddressBytes || ++count > kMaxServers) continue;
+      probes[address] = connected.is_bool() ? std::optional(connected.AsBool())
+                                            : std::nullopt;
+    }
+  }
+}
+
 void NoteLoadedRoutes(const Call& call) {
   if (!call.caller.CheckFetchKeys().ok()) return;
   const auto is_deploying = [&](const std::string& id) {
@@ -61,6 +76,7 @@ void NoteLoadedRoutes(const Call& call) {
       report.faults.emplace(
           id, Abbreviate(text, BalancerReports::kMaxMessageBytes));
   }
+  ReadProbes(call, report);
   call.engine.routes().OnBalancerReport(call.name, std::move(report));
 }
 

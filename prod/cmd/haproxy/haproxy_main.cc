@@ -20,6 +20,7 @@
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/prober.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
 #include "core/hosts/files.h"
@@ -207,6 +208,7 @@ struct Lifecycle {
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
+    prober.emplace(loop, environment.network(), *reporter);
     // Before the first services are loaded, an empty HAProxy is not fit.
     health.emplace(&loop, *process, [this, &watcher] {
       return has_settled && watcher.following();
@@ -227,6 +229,7 @@ struct Lifecycle {
     has_settled = true;
     reporter->SetHttps(updater.has_https());
     reporter->OnSettled(services);
+    prober->OnSettled(services, updater.running());
     if (health) health->Wake();
   }
 
@@ -253,6 +256,7 @@ struct Lifecycle {
   std::optional<SystemdNotifier> systemd;
   std::optional<ManagedHaproxy> process;
   std::optional<haproxy::Reporter> reporter;
+  std::optional<haproxy::Prober> prober;
   std::optional<HealthFlag> health;
   std::optional<FloatingAddress> floating;
 };

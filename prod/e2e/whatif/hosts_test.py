@@ -42,6 +42,15 @@ volumes:
   rows:
     name: 'db-{{{{.Task.Slot}}}}'
 """
+# Linux lets a program listen on a multicast address, which no client can call.
+UNREACHABLE = f"""
+services:
+  web:
+    image: {founded.BUSYBOX}
+    init: true
+    command: httpd -f -p 224.0.0.1:80
+    ports: ['8003:80']
+"""
 SECRET = """
 services: {db: {secrets: [key]}}
 secrets: {key: {external: true}}
@@ -57,9 +66,10 @@ class HostsTest(unittest.TestCase):
         self.mesos = self.hosts[0].mesos
         founded.write(self.hosts[0], {"shop/compose.yaml": FILE,
                                       "shop/secret.yaml": SECRET})
-        for step in (self.deploy_a_dead_port, self.deploy_without_a_secret,
-                     self.upgrade, self.scale, self.rehearse_a_lost_replica,
-                     self.drain, self.lose_a_host):
+        for step in (self.deploy_a_dead_port, self.deploy_an_unreachable_port,
+                     self.deploy_without_a_secret, self.upgrade, self.scale,
+                     self.rehearse_a_lost_replica, self.drain,
+                     self.lose_a_host):
             step()
 
     def set(self, **variables):
@@ -107,7 +117,13 @@ class HostsTest(unittest.TestCase):
         eventually(lambda: self.assertIn(
             fault, self.mesos("status", status=FAILED)))
         self.set()
-        self.mesos("deploy shop")
+        self.assertNotIn("cannot connect", self.mesos("deploy shop"))
+
+    def deploy_an_unreachable_port(self):
+        founded.write(self.hosts[0], {"island/compose.yaml": UNREACHABLE})
+        self.assertIn("no load balancer can connect to it",
+                      self.mesos("deploy island", status=FAILED))
+        founded.run(self.hosts[0], "cd island; mesos down")
 
     def deploy_without_a_secret(self):
         deploy = "deploy shop/compose.yaml shop/secret.yaml"

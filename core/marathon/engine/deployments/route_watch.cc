@@ -15,6 +15,8 @@
 #include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/service_policies.h"
+#include "core/marathon/state/ports.h"
+#include "core/marathon/state/replicas.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 
@@ -32,6 +34,10 @@ constexpr int64_t kAnswersOfOldInstance = std::chrono::seconds(10) / kRoutePoll;
 constexpr int64_t kAnswersAfterDeadline = std::chrono::seconds(1) / kRoutePoll;
 constexpr int64_t kPollsOfSilentAgent = std::chrono::seconds(30) / kRoutePoll;
 constexpr int64_t kPollsOfSilentBalancer = std::chrono::seconds(5) / kRoutePoll;
+constexpr int64_t kAnswersIfSomeReach = std::chrono::seconds(5) / kRoutePoll;
+constexpr int64_t kAnswersIfNoneReaches = std::chrono::seconds(30) / kRoutePoll;
+// A load balancer whose failed probes hold a deployment reports every second.
+constexpr io::Duration kMaxAgeOfProbes = std::chrono::seconds(5);
 constexpr io::Duration kRouteReportLifetime = std::chrono::seconds(60);
 constexpr size_t kMaxAskedBalancers = 256;
 constexpr size_t kMaxNamedPorts = 10;
@@ -69,6 +75,39 @@ bool CanWitness(const Workload& workload, const Instance* instance) {
 bool HasLoaded(const RouteWatch::BalancerReport& report, const std::string& id,
                Version version) {
   return report.loaded.contains(id) && report.loaded.at(id) == version;
+}
+
+// The addresses, as "IP:PORT", that the load balancers get for the current
+// instances. Each has the port on which the program must listen for it.
+std::map<std::string, int> RoutedAddressesOf(const Workload& workload) {
+  const bool has_primary = RoutesToPrimary(workload.instances);
+  const Instance* primary =
+      has_primary ? PrimaryOf(workload.instances) : nullptr;
+  std::map<std::string, int> addresses;
+  for (const auto& [id, instance] : workload.instances.all()) {
+    const Task& task = instance.tasks.front();
+    if (!CanWitness(workload, &instance) || !task.process.is_up() ||
+        (has_primary ? &instance != primary : !instance.PassesChecks()))
+      continue;
+    for (const BoundPort& port : BoundPorts(instance)) {
+      const auto add = [&](const std::string& ip) {
+        addresses[absl::StrCat(ip, ":", port.published())] = port.container;
+      };
+      if (port.host) {
+        add(instance.agent->ip);
+      } else {
+        std::ranges::for_each(task.ip_addresses, add);
+      }
+    }
+  }
+  return addresses;
+}
+
+std::string UnreachedText(const std::set<std::string>& balancers) {
+  return absl::StrCat(
+      "it listens on a published port, but no load balancer can connect to it "
+      "(tried by ",
+      absl::StrJoin(balancers, ", "), ")");
 }
 
 // "port 80" or "ports 80, 443".
@@ -157,7 +196,10 @@ bool RouteWatch::IsClosed(const Workload& workload) const {
 }
 
 bool RouteWatch::MayBeConverting(const Workload& workload) const {
-  if (!IsHeldBy(workload) || !checks_.at(workload.id).was_closed) return false;
+  if (!IsHeldBy(workload)) return false;
+  const Check& check = checks_.at(workload.id);
+  if (!check.was_closed && check.unreached < kAnswersIfNoneReaches)
+    return false;
   return std::ranges::any_of(
       context_.state.deployments.at(workload.deployment_id).plan->change->specs,
       [](const auto& each) {
@@ -168,11 +210,63 @@ bool RouteWatch::MayBeConverting(const Workload& workload) const {
 
 bool RouteWatch::HasFailedDeployment(const Workload& workload) const {
   const Sighting* seen = SightingOf(workload);
-  return seen != nullptr && seen->has_failed_deployment && IsClosed(workload);
+  if (seen == nullptr || !seen->has_failed_deployment) return false;
+  return IsClosed(workload) ||
+         (!seen->cut_off.empty() &&
+          std::ranges::includes(ReachOf(workload, kRouteReportLifetime).failing,
+                                seen->cut_off));
+}
+
+std::set<std::string> RouteWatch::CutOffBalancers(
+    const Workload& workload) const {
+  const Sighting* seen = SightingOf(workload);
+  if (seen == nullptr || seen->cut_off.empty() ||
+      !workload.deployment_id.empty())
+    return {};
+  std::set<std::string> names = ReachOf(workload, kRouteReportLifetime).failing;
+  std::erase_if(
+      names, [&](const auto& name) { return !seen->cut_off.contains(name); });
+  return names;
+}
+
+// A failure counts only in a report that is younger than `max_age`, and only on
+// a port that is known to be open: the program may still be starting.
+RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
+                                      io::Duration max_age) const {
+  Reach reach;
+  const Sighting* seen = SightingOf(workload);
+  if (seen == nullptr || !seen->open || PublishesUdp(*workload.active))
+    return reach;
+  const std::map<std::string, int> addresses = RoutedAddressesOf(workload);
+  for (const auto& [name, balancer] : balancers_) {
+    const auto probes = balancer.report.probes.find(workload.id);
+    if (probes == balancer.report.probes.end()) continue;
+    bool knows_instance = false;
+    std::set<std::optional<bool>> results;
+    for (const auto& [address, connected] : probes->second) {
+      if (!addresses.contains(address)) continue;
+      knows_instance = true;
+      if (seen->open->contains(addresses.at(address)))
+        results.insert(connected);
+    }
+    if (results.contains(true)) {
+      reach.is_reached = true;
+    } else if (results.contains(false)) {
+      if (context_.clock.Now() - balancer.reported_at < max_age)
+        reach.failing.insert(name);
+    } else if (!knows_instance || !results.empty()) {
+      // In the end there may be nothing to try, as when no replica is primary.
+      reach.is_awaited |= !addresses.empty() || !IsHeldBy(workload);
+    }
+  }
+  return reach;
 }
 
 std::string RouteWatch::FaultOf(const Workload& workload) const {
-  if (!IsClosed(workload)) return "";
+  if (!IsClosed(workload))
+    return workload.deployment_id.empty() && HasFailedDeployment(workload)
+               ? UnreachedText(SightingOf(workload)->cut_off)
+               : "";
   const Sighting& seen = *SightingOf(workload);
   const Task& task = WitnessOf(workload)->tasks.front();
   const io::WallTime now = context_.clock.WallNow();
@@ -288,10 +382,14 @@ void RouteWatch::OnAnswer(const std::string& agent_id,
     const auto& ports = answer.sockets().listening();
     seen.open.emplace(ports.begin(), ports.end());
   }
-  seen.has_failed_deployment &= IsClosed(workload);
+  seen.has_failed_deployment = HasFailedDeployment(workload);
   if (IsHeldBy(workload)) {
-    ++checks_.at(workload.id).answers;
-    if (seen.open) checks_.at(workload.id).unanswered = 0;
+    Check& check = checks_.at(workload.id);
+    ++check.answers;
+    if (seen.open) check.unanswered = 0;
+    check.unreached = ReachOf(workload, kMaxAgeOfProbes).failing.empty()
+                          ? 0
+                          : check.unreached + 1;
   }
   Judge(workload);
 }
@@ -366,8 +464,37 @@ void RouteWatch::Judge(Workload& workload) {
       !HaveBalancersLoaded(workload.id, check) &&
       check.polls < kPollsOfSilentBalancer)
     return;
-  check.passed = true;
-  context_.Touch(workload);
+  JudgeReach(workload, check);
+}
+
+// Only the agent's answers use up the patience, so the loss of a host does not
+// count against its service. A rollback would not help a load balancer that
+// fails while another one connects, so that case only warns.
+void RouteWatch::JudgeReach(Workload& workload, Check& check) {
+  const Reach reach = ReachOf(workload, kMaxAgeOfProbes);
+  if (reach.is_awaited && check.polls < kPollsOfSilentBalancer) return;
+  const bool is_failing =
+      !reach.failing.empty() && check.unanswered < kPollsOfSilentAgent;
+  if (is_failing &&
+      check.unreached <
+          (reach.is_reached ? kAnswersIfSomeReach : kAnswersIfNoneReaches))
+    return;
+  const bool passes = !is_failing || reach.is_reached;
+  if (SightingOf(workload) != nullptr) {
+    Sighting& seen = sightings_.at(workload.id);
+    seen.cut_off = reach.failing;
+    seen.has_failed_deployment = !passes;
+  }
+  if (passes) {
+    check.passed = true;
+    return context_.Touch(workload);
+  }
+  const Instance& witness = *WitnessOf(workload);
+  RejectDefinition(
+      context_, witness, witness.tasks.front(),
+      absl::StrCat(UnreachedText(reach.failing),
+                   "; let the program listen on 0.0.0.0, and check the "
+                   "firewalls in its container and between the hosts"));
 }
 
 void RouteWatch::JudgeClosedPorts(Workload& workload, const Check& check) {

@@ -1,10 +1,12 @@
 // Finds out whether clients can reach a service. An agent tells on which ports
 // an instance listens, and each load balancer whether it serves the routes of
-// the new version. No request is sent to the service itself.
+// the new version and can connect to a new instance. No request is sent to the
+// service itself.
 //
-// A verified deployment waits for both before its last stops, and fails if a
-// route is not served, or if none of the published ports is open. The ports are
-// also watched between deployments, for `mesos why` and the list of problems.
+// A verified deployment waits for both before its last stops. It fails if a
+// route is not served, if none of the published ports is open, or if no load
+// balancer can connect to an open one. The ports are also watched between
+// deployments, for `mesos why` and the list of problems.
 //
 // An agent or a load balancer that cannot tell holds up nothing for long.
 // Nothing is stored; a new leader asks again.
@@ -39,6 +41,10 @@ class RouteWatch {
     // Whether a redirection to HTTPS can lead anywhere.
     bool has_https = true;
     bool lists_loaded = false;  // One of 3.2 does not, and is not awaited.
+    // By app id and then by "IP:PORT", whether it could connect to that server.
+    // There is no value until its first attempt ends.
+    std::map<std::string, std::map<std::string, std::optional<bool>>> probes =
+        {};
   };
 
   RouteWatch(Context& context, CallQueue& calls)
@@ -49,18 +55,22 @@ class RouteWatch {
   // True if `deployment` must not leave its step, because it has launched all
   // that it will, and a service has yet to prove reachable.
   bool Holds(const Deployment& deployment) const;
-  // True if the closed ports of `workload` hold a deployment that upgrades a
-  // writer of a volume. That one may be converting its data, which a rollback
-  // must not interrupt.
+  // True if the closed or unreachable ports of `workload` hold a deployment
+  // that upgrades a writer of a volume. That one may be converting its data,
+  // which a rollback must not interrupt.
   bool MayBeConverting(const Workload& workload) const;
 
   // A clause about a service that listens on none of its published ports, once
-  // that delays a deployment or has lasted for minutes. Otherwise empty.
+  // that delays a deployment or has lasted for minutes, or about one that no
+  // load balancer has reached since its deployment failed. Otherwise empty.
   std::string FaultOf(const Workload& workload) const;
   // True if that fault has made a deployment fail.
   bool HasFailedDeployment(const Workload& workload) const;
   // The published TCP ports that are closed although another port is open.
   std::set<int> UnusedPortsOf(const Workload& workload) const;
+  // The load balancers that could not connect to the service at the end of its
+  // deployment, and still cannot.
+  std::set<std::string> CutOffBalancers(const Workload& workload) const;
   // True if load balancers report, and none of them has HTTPS.
   bool LacksHttps() const;
   size_t balancer_count() const { return balancers_.size(); }
@@ -74,6 +84,13 @@ class RouteWatch {
     std::string task_id;
     std::optional<std::set<int>> open;  // No value if the agent cannot tell.
     bool has_failed_deployment = false;
+    std::set<std::string> cut_off = {};  // Reach::failing when its check ended.
+  };
+  // What the load balancers say about the open ports of the current instances.
+  struct Reach {
+    bool is_reached = false;        // One of them has connected.
+    bool is_awaited = false;        // One of them has yet to try.
+    std::set<std::string> failing;  // The names of those that cannot connect.
   };
   // The progress of one service in one deployment.
   struct Check {
@@ -85,6 +102,7 @@ class RouteWatch {
     int polls = 0;
     int answers = 0;
     int unanswered = 0;  // In a row.
+    int unreached = 0;   // Answers in a row while Reach::failing has a name.
   };
   struct Balancer {
     BalancerReport report;
@@ -98,6 +116,8 @@ class RouteWatch {
   void Ask(const Instance& instance);
   void Judge(Workload& workload);
   void JudgeClosedPorts(Workload& workload, const Check& check);
+  void JudgeReach(Workload& workload, Check& check);
+  Reach ReachOf(const Workload& workload, io::Duration max_age) const;
   bool HaveBalancersLoaded(const std::string& id, const Check& check) const;
   std::string BalancerFault(const std::string& id, const Check& check) const;
   bool HasPassed(const RunSpec& spec) const;
