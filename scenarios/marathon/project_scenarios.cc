@@ -353,6 +353,11 @@ SCENARIO(Rollback, ItReturnsToAnInterruptedVersionThatARestartHasCompleted) {
   };
   c.Finish(c.Deploy({{"web", 1}}));
   c.Cancel(c.Deploy({{"web", 2}}));
+  // Neither an unfinished restart nor a rollback shows that the version works.
+  c.Cancel(c.Call("POST", "/v2/apps/shop/web/restart"));
+  c.Finish(c.Post("rollback/shop?deployment=" +
+                  c.IdIn(c.Deploy({{"web", 9, ",'disk':1e7"}}))));
+  EXPECT_NOW(c.Shop()["versions"][size_t{0}]["interrupted"].AsBool());
   c.Finish(c.Call("POST", "/v2/apps/shop/web/restart"));
   const marathon::Version restarted = config();  // Images are pinned to it.
   c.Finish(c.Deploy({{"web", 3}}));

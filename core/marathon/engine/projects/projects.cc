@@ -461,7 +461,8 @@ void Projects::Settle(const std::string& id, bool interrupted) {
       project.current = number;
       if (IsProposed(project, known->services))
         AdoptFiles(project.proposed->source, project.versions.at(number));
-      if (!interrupted && !HasUnfinished(project, known->services))
+      // A restart gives a definition another key than it has in `known`.
+      if (!interrupted && !HasUnfinished(project, services))
         ConfirmVersion(context_.state, project.versions.at(number));
       return;
     }
