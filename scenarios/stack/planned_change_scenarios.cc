@@ -314,6 +314,11 @@ SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
   s.Expect(upgrade, false, "the rollback succeeded");
 
   balancer.reaches = [](const auto&) { return false; };
+  world.After(15s, "the load balancer restarts", [&] {
+    balancer.Kill();
+    balancer.Restart();
+  });
+  s.Expect(s.Run(keys + "[A=4]", {80}), false, fault);
   world.After(15s, "the load balancer dies", [&] { balancer.LosePower(); });
   s.Expect(s.Run(keys + "[A=3]", {80}), true, "succeeded");
 }

@@ -211,10 +211,9 @@ bool RouteWatch::MayBeConverting(const Workload& workload) const {
 bool RouteWatch::HasFailedDeployment(const Workload& workload) const {
   const Sighting* seen = SightingOf(workload);
   if (seen == nullptr || !seen->has_failed_deployment) return false;
-  return IsClosed(workload) ||
-         (!seen->cut_off.empty() &&
-          std::ranges::includes(ReachOf(workload, kRouteReportLifetime).failing,
-                                seen->cut_off));
+  if (IsClosed(workload)) return true;
+  const Reach reach = ReachOf(workload, kRouteReportLifetime);
+  return !seen->cut_off.empty() && !reach.is_reached && !reach.failing.empty();
 }
 
 std::set<std::string> RouteWatch::CutOffBalancers(
@@ -239,6 +238,8 @@ RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
     return reach;
   const std::map<std::string, int> addresses = RoutedAddressesOf(workload);
   for (const auto& [name, balancer] : balancers_) {
+    // A load balancer of 3.2 tries no connection, and may well be serving.
+    reach.is_reached |= !balancer.report.lists_loaded;
     const auto probes = balancer.report.probes.find(workload.id);
     if (probes == balancer.report.probes.end()) continue;
     bool knows_instance = false;
@@ -256,7 +257,9 @@ RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
         reach.failing.insert(name);
     } else if (!knows_instance || !results.empty()) {
       // In the end there may be nothing to try, as when no replica is primary.
-      reach.is_awaited |= !addresses.empty() || !IsHeldBy(workload);
+      reach.is_awaited |=
+          !addresses.empty() || !IsHeldBy(workload) ||
+          (workload.Wanted() > 0 && !RoutesToPrimary(workload.instances));
     }
   }
   return reach;
@@ -383,7 +386,7 @@ void RouteWatch::OnAnswer(const std::string& agent_id,
     seen.open.emplace(ports.begin(), ports.end());
   }
   seen.has_failed_deployment = HasFailedDeployment(workload);
-  if (IsHeldBy(workload)) {
+  if (IsHeldBy(workload) && workload.rejection.empty()) {
     Check& check = checks_.at(workload.id);
     ++check.answers;
     if (seen.open) check.unanswered = 0;
@@ -477,8 +480,11 @@ void RouteWatch::JudgeReach(Workload& workload, Check& check) {
       !reach.failing.empty() && check.unanswered < kPollsOfSilentAgent;
   if (is_failing &&
       check.unreached <
-          (reach.is_reached ? kAnswersIfSomeReach : kAnswersIfNoneReaches))
+          (reach.is_reached ? kAnswersIfSomeReach : kAnswersIfNoneReaches)) {
+    // A load balancer or an instance that restarts now is awaited anew.
+    check.polls = 0;
     return;
+  }
   const bool passes = !is_failing || reach.is_reached;
   if (SightingOf(workload) != nullptr) {
     Sighting& seen = sightings_.at(workload.id);
