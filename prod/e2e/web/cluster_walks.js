@@ -325,6 +325,8 @@ export const clusterWalks = {
   async untimedLogs({ master }) {
     await page.goto(`${master}#/apps/web?tab=logs`);
     for (const line of ["request", "Error"]) await seeOutput(line);
+    await fill("Since", "2000-01-01T00:00");
+    await page.getByText("Clear Since and Until").first().waitFor();
     await page.goto("about:blank");
   },
 

@@ -32,6 +32,8 @@ interface Answer {
 const READ_BYTES = 256 * 1024;
 /** A follower that has fallen further behind skips to the end. */
 const MAX_BACKLOG_BYTES = 4 * READ_BYTES;
+const NO_TIMES =
+  "This output has no times until Marathon and the host are upgraded. Clear Since and Until to read it.";
 
 export class LogStream {
   /** Undefined until the first read. Each change makes a new array. */
@@ -102,6 +104,9 @@ export class LogStream {
 
   /** Until Marathon and the host are upgraded from 3.2, only the end of the file is read. */
   private async readUntimed(): Promise<void> {
+    if (this.query.since !== undefined || this.query.until !== undefined) {
+      throw new HttpError(NO_TIMES, 400);
+    }
     const { offset: end, begin = 0 } = await this.request<Partial<Answer>>({ offset: -1 });
     const offset = Math.max(begin, (end ?? 0) - READ_BYTES / 4);
     const { data } = await this.request<{ data: string }>({ offset, length: READ_BYTES / 4 });
