@@ -11,6 +11,7 @@
 #include "core/json/copy.h"
 #include "scenarios/scenario.h"
 #include "sim/containers/containers.h"
+#include "sim/stack/kiosk.h"
 #include "sim/stack/stack.h"
 #include "sim/stack/stack_swarm.h"
 
@@ -338,6 +339,27 @@ SCENARIO(Routes, ALoadBalancerThatAloneCannotConnectIsNamed) {
   world.RunFor(10s);
   s.Require(!s.Says("/v2/quorate/apps", "cannot connect"),
             "the warning ends with its cause");
+}
+
+SCENARIO(Readiness, AnEarlierCrashKeepsNoVersionInterrupted) {
+  Stall s(world);
+  s.Run("restart: always", {}, " --detach");
+  const auto running = s.stack.mesos.Marathon({.target = "/v2/deployments"});
+  CHECK(running.ok());
+  const std::string cancel =
+      absl::StrCat("/v2/deployments/", (*running)[size_t{0}]["id"].AsString(),
+                   "?force=true");
+  // The answer has no JSON.
+  s.stack.mesos.Marathon({.method = "DELETE", .target = cancel}).IgnoreError();
+  world.RunFor(20s);
+  sim::stack::Kiosk::Crash(s.stack.instances.history().back());
+  world.RunFor(20s);
+  const auto is_interrupted = [&] {
+    return s.Says("/v2/quorate/projects/stall", R"("interrupted":true)");
+  };
+  s.Require(is_interrupted(), "the cancellation has interrupted the version");
+  s.Expect(s.Run("restart: always", {}), true, "");
+  s.Require(!is_interrupted(), "the next deployment confirms it");
 }
 
 SCENARIO(Routes, ARedirectionWithoutCertificateEndsNoSite) {

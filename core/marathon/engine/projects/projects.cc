@@ -11,6 +11,7 @@
 #include "core/marathon/json/stored.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::marathon {
@@ -18,6 +19,7 @@ namespace {
 
 constexpr absl::string_view kProjectPrefix = "project:";
 constexpr absl::string_view kVersionPrefix = "project-version:";
+constexpr io::Duration kRunAfterFailure = std::chrono::seconds(10);
 
 std::string VersionKey(const std::string& id, int64_t number) {
   return absl::StrCat(kVersionPrefix, id, "@", number);
@@ -120,18 +122,30 @@ bool HasUnfinished(const Project& project, const Catalog::Specs& services) {
   });
 }
 
+// The count of failures stays until the process exits again, however long it
+// has been up since.
+bool MayKeepFailing(const Instance& instance, io::WallTime now) {
+  const io::Duration proof =
+      std::max(kRunAfterFailure, MinUptimeOf(*instance.spec));
+  return std::ranges::any_of(instance.tasks, [&](const Task& task) {
+    const TaskProcess& process = task.process;
+    return process.failures > 0 &&
+           (!process.is_up() ||
+            std::chrono::abs(now - process.restarted_at.value_or(now)) < proof);
+  });
+}
+
 // Call this when a deployment has succeeded, unless it was a rollback. That is
 // not verified, and may have restarted a definition that is about to fail.
-void ForgetUnfinishedThatRun(const State& state, const std::string& id,
+void ForgetUnfinishedThatRun(Context& context, const std::string& id,
                              Project& project) {
   if (project.unfinished.empty()) return;
+  const State& state = context.state;
   for (const auto& [service, spec] : ServicesOf(state.catalog, id)) {
     const Workload& workload = *state.FindWorkload(service);
     const bool keeps_failing =
-        std::ranges::any_of(workload.instances.all(), [](const auto& each) {
-          return std::ranges::any_of(each.second.tasks, [](const Task& task) {
-            return task.process.failures > 0;
-          });
+        std::ranges::any_of(workload.instances.all(), [&](const auto& each) {
+          return MayKeepFailing(each.second, context.clock.WallNow());
         });
     if (workload.deployment_id.empty() && !keeps_failing &&
         RunsAsDefined(state, service, 1))
@@ -373,7 +387,7 @@ void Projects::OnDeploy(const std::string& id, const Change& change,
     projects_[id].requested[service] = entry.after->instances;
   }
   if (change.specs.empty())
-    ForgetUnfinishedThatRun(context_.state, id, projects_[id]);
+    ForgetUnfinishedThatRun(context_, id, projects_[id]);
   due_.try_emplace(id);
 }
 
@@ -383,6 +397,8 @@ void Projects::OnSameFiles(const std::string& id, VersionFiles source) {
     return;
   Project& project = projects_.at(id);
   AdoptFiles(source, project.versions.at(project.current));
+  ForgetUnfinishedThatRun(context_, id, project);
+  due_.try_emplace(id);
   DropVersions(id);
   Save(id);
 }
@@ -415,7 +431,7 @@ void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
   }
   if (!has_succeeded || !plan.rollback_of.empty()) return;
   for (const std::string& id : ids)
-    ForgetUnfinishedThatRun(context_.state, id, projects_[id]);
+    ForgetUnfinishedThatRun(context_, id, projects_[id]);
 }
 
 void Projects::Flush() {
