@@ -93,14 +93,24 @@ class NestedContainer final : public TaskContainer {
       return listener_->OnLaunchFailed(why);
     }
     started_ = true;
+    Wait();
+    // The signal may have aborted an earlier attempt to launch, not this one.
+    if (signal_ != 0) SendSignal();
+    listener_->OnStarted();
+  }
+
+  void Wait() {
     lifecycle_ = Send(api::WaitContainerCall(id_), [this](const auto& answer) {
+      // While the agent restarts, another program may have its port.
+      if (answer.status == 404 && !answer.body.starts_with("Container ")) {
+        next_wait_ = context_.environment.clock().RunAfter(
+            AgentCall::kRetryInterval, [this] { Wait(); });
+        return;
+      }
       const TaskExit exit = ToExit(answer);
       Stop();
       listener_->OnExited(exit);
     });
-    // The signal may have aborted an earlier attempt to launch, not this one.
-    if (signal_ != 0) SendSignal();
-    listener_->OnStarted();
   }
 
   void Signal(int signal) {
@@ -130,6 +140,7 @@ class NestedContainer final : public TaskContainer {
     lifecycle_.reset();
     kill_.reset();
     retry_.Cancel();
+    next_wait_.Cancel();
   }
 
   const ContainerContext& context_;
@@ -141,6 +152,7 @@ class NestedContainer final : public TaskContainer {
   std::unique_ptr<AgentCall> lifecycle_;  // The launch, then the wait.
   std::unique_ptr<AgentCall> kill_;
   io::Timer retry_;
+  io::Timer next_wait_;
 };
 
 }  // namespace
