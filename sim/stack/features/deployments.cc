@@ -294,14 +294,15 @@ class Deployments final : public Feature {
       FailExit(exit, Difference(id, app));
   }
 
-  // An old instance may run on only if its own agent is out of reach.
+  // An old instance may run on only if its own agent is out of reach. An idle
+  // agent is so for up to 30 s after its master's host has rebooted.
   void CheckNoneLeft(const Exit& exit, const std::string& id,
                      const std::function<bool(const Instance&)>& is_old) {
     Instances::List old = stack_.instances.Running(id);
     std::erase_if(old, [&](const Instance* each) { return !is_old(*each); });
     if (old.empty()) Breaks(kNoneIsLeft, false);
     for (const Instance* each : old) {
-      if (Breaks(kNoneIsLeft, Path().Program(*each->host),
+      if (Breaks(kNoneIsLeft, Path().Program(*each->host).Masters(),
                  now() - Outages::kReplacement, true))
         FailExit(exit, each->ToString() + " still runs");
     }

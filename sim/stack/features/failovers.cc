@@ -90,6 +90,13 @@ class Failovers final : public AdminFeature {
           each.ended.value_or(now()) >= since - 2s)
         jobs.insert(each.app);
     }
+    // The missed runs of a job without room displace its older history.
+    const json::Value summary =
+        Call("GET /v1/scheduler/jobs/summary").value_or(json::Value());
+    for (const json::Value& job : summary["jobs"].items()) {
+      if (job["state"].AsString() == "queued")
+        jobs.emplace(job["name"].AsString());
+    }
     for (const std::string& job : jobs) shown.Disregard(job);
   }
 

@@ -98,9 +98,12 @@ class Hosts final : public Feature {
       }
     }
     exit.began = began;
-    ExpectSuccess(
-        exit,
-        PathOfMoves().Program(*stack_.drained).Unless(!was_sound, kUnsound));
+    ExpectSuccess(exit,
+                  PathOfMoves()
+                      .Program(*stack_.drained)
+                      .Unless(!was_sound, kUnsound)
+                      .Unless(!stack_.instances.Running("/frugal/app").empty(),
+                              "a quota left no room for a replacement"));
     if (random.Below(3) != 0) Reactivate();
   }
 

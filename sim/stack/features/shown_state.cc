@@ -31,6 +31,7 @@ constexpr const char* kMayDiffer[][2] = {
      "leader leader_info hostname pid start_time elected_time master_hostname "
      "webui_url mesos_leader_ui_url marathonIp master barrier"},
     {"/state", "id"},
+    {"/ui/backup-schedule", "host"},
     {"/state /frameworks /slaves /ui/frameworks /ui/agents /ui/summary",
      "registered_time reregistered_time since elected"},
     // Masters and agents keep ended tasks only in memory, as in Mesos.
@@ -39,6 +40,7 @@ constexpr const char* kMayDiffer[][2] = {
      "TASK_FINISHED TASK_FAILED TASK_KILLED TASK_LOST TASK_GONE"},
     // Offers, checks and the latest updates of tasks are repeated.
     {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
+    {"/ui/tasks", "total"},
     {"/containers", "used_bytes"},
     {"/v2/queue", "processedOffersSummary since"},
     {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess"},
@@ -248,6 +250,10 @@ void ShownState::Disregard(const std::string& name) {
 
 void ShownState::DisregardNumbers() {
   for (Page& page : pages_) {
+    // A resource of which nothing is used any more is not listed.
+    std::erase_if(page.missing, [](const auto& each) {
+      return absl::StrContains(each.first, ".used_resources");
+    });
     for (auto& [path, values] : page.missing) {
       std::erase_if(values, [](const std::string& value) {
         return absl::ascii_isdigit(value[0]);

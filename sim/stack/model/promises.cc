@@ -216,6 +216,11 @@ void Model::CheckVersions(const Project& project) {
 }
 
 void Model::MarkSteady(Project& project) {
+  // An instance that a cancelled deployment was stopping still ends.
+  if (project.may_be_halfway &&
+      absl::StrContains(json::ToText(Ask("/v2/quorate/apps/" + project.name)),
+                        " stopping"))
+    return;
   const bool is_at_rest = !is_obstructed_ && !HasTransfer(project);
   for (const auto& [name, storage] : project.storage) {
     if (!CompareProcesses(project, name).empty()) continue;
