@@ -67,7 +67,9 @@ class HabitsTest(project_test.ProjectCase):
         rows = self.on_terminal("deploy -f compose.yaml", RELEASE="two")
         self.assertFalse([row for row in rows if row.startswith("step")], rows)
         for command in "ps", "events", "show", "show web", "stats", "volume ls":
-            rows = self.on_terminal(command)
+            # A path is never broken, however long it is.
+            rows = [row for row in self.on_terminal(command)
+                    if str(self.folder) not in row]
             self.assertLessEqual(max(map(len, rows)), 100, rows)
         self.assertIn(self.image, self.mesos("ps"))
         for command in "ps web", "why web":
