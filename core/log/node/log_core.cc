@@ -278,6 +278,12 @@ void LogNode::Core::Tick() {
 void LogNode::Core::CheckMajority() {
   if (!on_majority_ || !replica_.active()) return;
   const io::Instant now = running_time_.Now();
+  // A link that is cut closes only once something has been sent on it.
+  if (applier_.config().members_size() > 1 &&
+      std::ranges::all_of(applier_.members(), [this](const MemberId& id) {
+        return id == replica_.me() || peer_table_.IsSilent(id);
+      }))
+    hellos_.SendIfDue();
   if (!last_majority_ || reporter_.ReachesMajority()) last_majority_ = now;
   const bool has_majority = now - *last_majority_ < kMajorityLostAfter;
   if (std::exchange(has_majority_, has_majority) != has_majority)
