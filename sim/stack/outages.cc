@@ -129,11 +129,6 @@ void Outages::NoteDrain(const Host& agent) {
 
 void Outages::NoteMarathonFailover() { FailOver(Path::kMarathon); }
 
-void Outages::NoteFullAgents() {
-  for (const Path::Part part : {Path::kLaunches, Path::kAgents})
-    Impair(parts_[part], "the agents have no room", kRecovery);
-}
-
 void Outages::NoteLoss(const Host& agent) {
   Impair(nodes_[agent.name()].loss, "an instance has just failed", 1s);
 }
@@ -200,14 +195,9 @@ void Outages::Assess() {
   if (outages_.empty()) return;
   for (int i = Path::kMasters; i <= Path::kChronos; ++i) AssessService(i);
   for (const Outage& outage : outages_) AssessPrograms(outage);
-  size_t impaired = 0;
   for (const AgentNode* agent : product_.cluster.agents()) {
-    bool is_impaired = now <= nodes_[agent->name()].drain.until;
-    for (Outage& outage : outages_) is_impaired |= AssessAgent(outage, *agent);
-    impaired += is_impaired ? 1 : 0;
+    for (Outage& outage : outages_) AssessAgent(outage, *agent);
   }
-  if (impaired == product_.cluster.agents().size())
-    Impair(parts_[Path::kLaunches], "no agent is sound", kInstant);
 }
 
 void Outages::AssessService(int i) {
@@ -256,7 +246,7 @@ void Outages::AssessPrograms(const Outage& outage) {
   }
 }
 
-bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
+void Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   const io::Instant now = world_.now();
   const auto parts_from = [&](int service) {
     const Node* const leader = services_[service].leader;
@@ -265,7 +255,7 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (!outage.Touches(agent) ||
       (outage.peer != nullptr && !parts_from(Path::kMasters) &&
        !parts_from(Path::kMarathon)))
-    return false;
+    return;
   NodeExemptions& exemptions = nodes_[agent.name()];
   const Harm harm = outage.IsSilence() ? kDelays : kBreaks;
   // Only working leaders can notice a silence, or replace an instance.
@@ -290,13 +280,12 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (now <= outage.replaced)
     Impair(exemptions.loss, "an instance's host has just failed", kInstant,
            kDelays);
-  if (!Lasts(outage)) return false;
+  if (!Lasts(outage)) return;
   const char* const reason = outage.peer != nullptr
                                  ? "an agent on the path is cut from a leader"
                                  : "an agent on the path has a fault";
   Impair(exemptions.program, reason, kInstant, harm);
   Impair(parts_[Path::kAgents], reason, kInstant, harm);
-  return true;
 }
 
 bool Outages::Lasts(const Outage& outage) const {

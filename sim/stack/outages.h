@@ -67,7 +67,6 @@ class Outages {
   void NoteDrain(const Host& agent);
 
   void NoteMarathonFailover();
-  void NoteFullAgents();
   // An instance on `agent` has been made to fail.
   void NoteLoss(const Host& agent);
 
@@ -141,8 +140,7 @@ class Outages {
   void AssessOnset(const Outage& outage);
   void AssessService(int service);
   void AssessPrograms(const Outage& outage);
-  // Returns whether the outage impairs that agent.
-  bool AssessAgent(Outage& outage, const AgentNode& agent);
+  void AssessAgent(Outage& outage, const AgentNode& agent);
   // Whether the outage, or the recovery from it, goes on.
   bool Lasts(const Outage& outage) const;
   void FailOver(int service);

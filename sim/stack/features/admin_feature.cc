@@ -61,10 +61,7 @@ void AdminFeature::WriteProject(const std::string& project,
   stack_.mesos.files[absl::StrCat("/", project, "/compose.yaml")] = yaml;
 }
 
-Path AdminFeature::FullPath() const {
-  return path().Drains().Unless(stack_.plan.at("disk-hog") != 0,
-                                "an app may have filled a disk");
-}
+Path AdminFeature::FullPath() const { return path().Drains(); }
 
 bool AdminFeature::Await(const char* check, io::Instant since,
                          io::Duration within,

@@ -29,9 +29,6 @@ class Crowding final : public AdminFeature {
     return {{"crowd", [this](io::Random& random) { Run(random); }}};
   }
 
-  void Tick() override {
-    if (is_crowded_) stack_.outages.NoteFullAgents();
-  }
   void EndFaults() override { Disperse(); }
 
  private:
@@ -42,7 +39,6 @@ class Crowding final : public AdminFeature {
     const std::string id = kIds[random.Below(std::size(kIds))];
     if (!stack_.IsSound()) return;
     const io::Instant began = now();
-    // The lack of room is on most paths, so only faults exempt these checks.
     const char* const earlier =
         stack_.outages.ExemptionFor(Path::Everything().Drains(), began);
     const auto breaks = [&](const char* check, bool has_failed) {

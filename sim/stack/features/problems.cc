@@ -52,10 +52,7 @@ class Problems final : public Feature {
     expect_none("log_", Path().Servers());
     expect_none("network", Path().Agents().Links());
     for (const auto& [id, app] : apps) {
-      const Path path = Path().Marathon().App(id).Unless(
-          stack_.instances.last_change() > began - kAlertTime,
-          "an instance has just started or ended");
-
+      const Path path = Path().Marathon().App(id);
       const bool down =
           app.instances > 0 && stack_.instances.Healthy(id).empty();
       if (Breaks("an app is listed while it is down", path, began - kAlertTime,
