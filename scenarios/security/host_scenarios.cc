@@ -264,6 +264,11 @@ SCENARIO(Hosts, ARemovalGoesOnAfterAFailoverAtEachStep) {
     leader->process(JoinedHost::kMaster)->Kill();
     leader->StartUnits();
   }
+  EXPECT_SOON(master::HasEnded(StoredRemoval(c)), 5min);
+  // To a leader whose clock is ahead, the removal looks abandoned.
+  if (world.faults().of(sim::Fault::kClockJump) > 0 &&
+      absl::StrContains(StoredRemoval(c).error(), "request it again"))
+    EXPECT_NOW(c.Ask(RemovalOf(host)).status == 200);
   EXPECT_SOON(StoredRemoval(c).state() == HostOperation::SUCCEEDED, 5min);
   EXPECT_NOW(c.Ask(RemovalOf(host)).status == 404);
   c.Remove(host);
@@ -284,6 +289,8 @@ SCENARIO(Hosts, ARemovalCanBeCancelledUntilItChangesALog) {
     EXPECT_SOON(master::HasEnded(StoredRemoval(c)), 5min);
     // The last step that can be cancelled may be over when the request arrives.
     if (status == 409 && step >= HostOperation::AWAIT_HOSTS) break;
+    // A console that an extra fault has suspended sends nothing.
+    if (status == 503 && world.faults().of(sim::Fault::kSuspend) > 0) break;
     REQUIRE_NOW(StoredRemoval(c).state() == HostOperation::CANCELLED);
     EXPECT_NOW(LeadingHost(c)->master()->registry().deactivations().empty());
   }

@@ -36,7 +36,8 @@ struct BuiltBlog {
                   const char* user = "bea") {
     const sim::stack::Exit exit = stack.mesos.Run(line, {.user = user});
     if (exit.status.ok() != succeeds)
-      stack.transcript.Fail("unexpected end of ", line, ": ", exit.output);
+      stack.transcript.FailExpectation("unexpected end of ", line, ": ",
+                                       exit.output);
     return exit.output;
   }
   // The simulated Dockerfile is the script of the image's command.
@@ -48,7 +49,7 @@ struct BuiltBlog {
   }
   void Expect(const std::string& text, const std::string& part) {
     if (!absl::StrContains(text, part))
-      stack.transcript.Fail("'", part, "' is not in: ", text);
+      stack.transcript.FailExpectation("'", part, "' is not in: ", text);
   }
   // The numbers of the images of /blog on the masters, in ascending order.
   std::string Copies() {

@@ -52,8 +52,12 @@ struct Stall {
     stack.mesos.files["/stall/compose.yaml"] = absl::StrCat(
         "services:\n  web: {image: registry.test/a:1, environment: [N=",
         ++release, "], ", web, "}\n  ", rest);
-    stack.mesos.Run("deploy /stall", {.interrupt_after = 5s});
-    stack.world.RunFor(10s);
+    // An extra fault may keep the first attempts from starting anything.
+    for (int i = 0; i == 0 || (i < 20 && stack.instances.history().empty());
+         ++i) {
+      stack.mesos.Run("deploy /stall", {.interrupt_after = 5s});
+      stack.world.RunFor(10s);
+    }
     CHECK(!stack.instances.history().empty());
     return stack.instances.history().back();
   }
@@ -75,11 +79,12 @@ struct Stall {
   void Expect(const sim::stack::Exit& exit, bool succeeds,
               const std::string& text) {
     if (exit.status.ok() != succeeds || !absl::StrContains(exit.output, text))
-      stack.transcript.Fail("expected ", succeeds ? "success" : "failure",
-                            " with '", text, "', but got: ", exit.output);
+      stack.transcript.FailExpectation(
+          "expected ", succeeds ? "success" : "failure", " with '", text,
+          "', but got: ", exit.output);
   }
   void Require(bool condition, const char* what) {
-    if (!condition) stack.transcript.Fail("expected that ", what);
+    if (!condition) stack.transcript.FailExpectation("expected that ", what);
   }
   bool Ends(const StallInstance& instance, io::Duration within) {
     return stack.world.RunUntil([&] { return instance.ended.has_value(); },
@@ -345,14 +350,15 @@ SCENARIO(Readiness, AnEarlierCrashKeepsNoVersionInterrupted) {
   Stall s(world);
   s.Run("restart: always", {}, " --detach");
   const auto running = s.stack.mesos.Marathon({.target = "/v2/deployments"});
-  CHECK(running.ok());
+  REQUIRE_NOW(running.ok() && !running->items().empty());
   const std::string cancel =
       absl::StrCat("/v2/deployments/", (*running)[size_t{0}]["id"].AsString(),
                    "?force=true");
   // The answer has no JSON.
   s.stack.mesos.Marathon({.method = "DELETE", .target = cancel}).IgnoreError();
   world.RunFor(20s);
-  sim::stack::Kiosk::Crash(s.stack.instances.history().back());
+  REQUIRE_NOW(!s.stack.instances.Running("/stall/web").empty());
+  sim::stack::Kiosk::Crash(*s.stack.instances.Running("/stall/web").front());
   world.RunFor(20s);
   const auto is_interrupted = [&] {
     return s.Says("/v2/quorate/projects/stall", R"("interrupted":true)");

@@ -34,8 +34,8 @@ struct WatchedSite {
     const bool matches =
         exit.code == code && absl::StrContains(exit.output, text);
     if (!matches)
-      stack.transcript.Fail(command, " exits with ", exit.code, ": ",
-                            exit.output);
+      stack.transcript.FailExpectation(command, " exits with ", exit.code, ": ",
+                                       exit.output);
     return matches;
   }
 

@@ -48,13 +48,14 @@ struct NightlySite {
 
   void Check(const sim::stack::Exit& exit, bool succeeds = true) {
     if (exit.status.ok() != succeeds)
-      stack.transcript.Fail("unexpected end of ", exit.command, ": ",
-                            exit.output);
+      stack.transcript.FailExpectation("unexpected end of ", exit.command, ": ",
+                                       exit.output);
   }
   void Shows(const std::string& line, const std::string& text) {
     const std::string output = kiosk.Run(line).output;
     if (!absl::StrContains(output, text))
-      stack.transcript.Fail("'", line, "' lacks '", text, "': ", output);
+      stack.transcript.FailExpectation("'", line, "' lacks '", text,
+                                       "': ", output);
   }
   // The releases in which the job starts during the next two and a half
   // minutes.
@@ -68,7 +69,8 @@ struct NightlySite {
         releases.insert(each.revision);
     }
     if (const auto found = absl::StrJoin(releases, " "); found != expected)
-      stack.transcript.Fail("the job runs '", found, "', not '", expected, "'");
+      stack.transcript.FailExpectation("the job runs '", found, "', not '",
+                                       expected, "'");
   }
 
   const sim::Plan plan;

@@ -65,7 +65,7 @@ class AdvisedUser {
   }
   // One run names all advice that fails.
   ~AdvisedUser() {
-    if (!errors_.empty()) stack.transcript.Fail(errors_);
+    if (!errors_.empty()) stack.transcript.FailExpectation(errors_);
   }
 
   const std::string& ip(int agent) {

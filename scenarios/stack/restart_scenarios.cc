@@ -48,7 +48,7 @@ struct KioskSite {
   }
 
   bool Holds(bool condition, const char* what) {
-    if (!condition) stack.transcript.Fail("expected that ", what);
+    if (!condition) stack.transcript.FailExpectation("expected that ", what);
     return !stack.world.failure();
   }
   bool Deploys(const std::string& keys,

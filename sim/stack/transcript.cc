@@ -16,9 +16,9 @@ void Transcript::AddLine(const std::string& line) {
   if (lines_.size() > kMaxLines) lines_.pop_front();
 }
 
-void Transcript::FailWith(const std::string& cause) {
+std::string Transcript::WithLines(const std::string& cause) {
   AddLine("the check fails");
-  world_.Fail(absl::StrCat(cause, "\n", absl::StrJoin(lines_, "\n")));
+  return absl::StrCat(cause, "\n", absl::StrJoin(lines_, "\n"));
 }
 
 }  // namespace quorate::sim::stack

@@ -28,12 +28,17 @@ class Transcript {
   // Fails the run with this cause, followed by the latest lines.
   template <typename... Words>
   void Fail(const Words&... words) {
-    FailWith(absl::StrCat(words...));
+    world_.Fail(WithLines(absl::StrCat(words...)));
+  }
+  // The same for a scenario's expectation, which an extra fault may waive.
+  template <typename... Words>
+  void FailExpectation(const Words&... words) {
+    world_.FailExpectation(WithLines(absl::StrCat(words...)));
   }
 
  private:
   void AddLine(const std::string& line);
-  void FailWith(const std::string& cause);
+  std::string WithLines(const std::string& cause);
 
   World& world_;
   std::deque<std::string> lines_;

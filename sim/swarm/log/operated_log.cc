@@ -260,6 +260,9 @@ void OperatedLog::CheckStatus(int i, bool writes) {
 
 void OperatedLog::Check() {
   network_.ClearAllFaults();
+  // An extra fault may cut a link as the wait begins.
+  world_.After(std::chrono::milliseconds(1), "all links work",
+               [this] { network_.ClearAllFaults(); });
   world_.RunFor(kSettlingTime);
   const std::set<int> writers = Writers();
   for (int i = 0; i < kHosts && !world_.failure(); ++i) {
