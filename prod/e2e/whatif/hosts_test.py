@@ -152,7 +152,7 @@ class HostsTest(unittest.TestCase):
         _, after = self.predict("--lose=host3", DEGRADED)
         self.assertEqual(after["/ledger/db"], 2)
         founded.run(self.hosts[0], "cd ledger; mesos down; " + "; ".join(
-            f"mesos volume delete --purge /ledger/db-{n}" for n in (1, 2, 3)))
+            f"mesos volume delete --purge /db-{n}" for n in (1, 2, 3)))
 
     def drain(self):
         self.compare("--drain=host2", "drain host2", {"/shop/db"})
