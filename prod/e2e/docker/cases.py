@@ -183,7 +183,7 @@ CASES = [
     _case("restart-on-failure", restart="on-failure", use="alone"),
     _case("restart-success", restart="on-failure", EXIT="0", use="alone"),
     _case("restart-unless", restart="unless-stopped", EXIT="0"),
-    _case(stop_grace_period="1s", LINGER="8"),
+    _case(stop_grace_period="4s", LINGER="9"),
     _case("lingering", LINGER="1"),
     _case(tmpfs=["/scratch:size=1m,mode=1777"], KEEP="/scratch"),
     _case("anonymous", volumes=["/seeded"], KEEP="/seeded"),
