@@ -195,9 +195,14 @@ void Outages::Assess() {
   if (outages_.empty()) return;
   for (int i = Path::kMasters; i <= Path::kChronos; ++i) AssessService(i);
   for (const Outage& outage : outages_) AssessPrograms(outage);
+  size_t impaired = 0;
   for (const AgentNode* agent : product_.cluster.agents()) {
-    for (Outage& outage : outages_) AssessAgent(outage, *agent);
+    bool is_impaired = now <= nodes_[agent->name()].drain.until;
+    for (Outage& outage : outages_) is_impaired |= AssessAgent(outage, *agent);
+    impaired += is_impaired ? 1 : 0;
   }
+  if (impaired == product_.cluster.agents().size())
+    Impair(parts_[Path::kLaunches], "no agent is sound", kInstant);
 }
 
 void Outages::AssessService(int i) {
@@ -246,7 +251,7 @@ void Outages::AssessPrograms(const Outage& outage) {
   }
 }
 
-void Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
+bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   const io::Instant now = world_.now();
   const auto parts_from = [&](int service) {
     const Node* const leader = services_[service].leader;
@@ -255,7 +260,7 @@ void Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (!outage.Touches(agent) ||
       (outage.peer != nullptr && !parts_from(Path::kMasters) &&
        !parts_from(Path::kMarathon)))
-    return;
+    return false;
   NodeExemptions& exemptions = nodes_[agent.name()];
   const Harm harm = outage.IsSilence() ? kDelays : kBreaks;
   // Only working leaders can notice a silence, or replace an instance.
@@ -280,12 +285,13 @@ void Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (now <= outage.replaced)
     Impair(exemptions.loss, "an instance's host has just failed", kInstant,
            kDelays);
-  if (!Lasts(outage)) return;
+  if (!Lasts(outage)) return false;
   const char* const reason = outage.peer != nullptr
                                  ? "an agent on the path is cut from a leader"
                                  : "an agent on the path has a fault";
   Impair(exemptions.program, reason, kInstant, harm);
   Impair(parts_[Path::kAgents], reason, kInstant, harm);
+  return true;
 }
 
 bool Outages::Lasts(const Outage& outage) const {

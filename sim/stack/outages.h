@@ -140,7 +140,8 @@ class Outages {
   void AssessOnset(const Outage& outage);
   void AssessService(int service);
   void AssessPrograms(const Outage& outage);
-  void AssessAgent(Outage& outage, const AgentNode& agent);
+  // Returns whether the outage impairs that agent.
+  bool AssessAgent(Outage& outage, const AgentNode& agent);
   // Whether the outage, or the recovery from it, goes on.
   bool Lasts(const Outage& outage) const;
   void FailOver(int service);

@@ -56,6 +56,9 @@ class Failovers final : public AdminFeature {
       if (each.app.starts_with('/') && each.wait_status > 0 &&
           WIFEXITED(*each.wait_status) && *each.ended > now() - 6min)
         busy.insert(each.app);
+      // A pod's executor outlasts its tasks by a second.
+      if (each.app.starts_with('/') && each.ended > now() - 2s)
+        busy.insert(each.app);
     }
     const json::Value apps = Call("GET /v2/apps").value_or(json::Value());
     for (const json::Value& app : apps["apps"].items()) {

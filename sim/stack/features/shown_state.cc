@@ -250,9 +250,10 @@ void ShownState::Disregard(const std::string& name) {
 
 void ShownState::DisregardNumbers() {
   for (Page& page : pages_) {
-    // A resource of which nothing is used any more is not listed.
+    // Ports are listed as text, and a resource that is unused is not listed.
     std::erase_if(page.missing, [](const auto& each) {
-      return absl::StrContains(each.first, ".used_resources");
+      return absl::StrContains(each.first, ".used_resources") ||
+             absl::EndsWith(each.first, "resources.ports");
     });
     for (auto& [path, values] : page.missing) {
       std::erase_if(values, [](const std::string& value) {
