@@ -253,7 +253,8 @@ void ShownState::DisregardNumbers() {
     // Ports are listed as text, and a resource that is unused is not listed.
     std::erase_if(page.missing, [](const auto& each) {
       return absl::StrContains(each.first, ".used_resources") ||
-             absl::EndsWith(each.first, "resources.ports");
+             (absl::StrContains(each.first, "resources") &&
+              absl::EndsWith(each.first, ".ports"));
     });
     for (auto& [path, values] : page.missing) {
       std::erase_if(values, [](const std::string& value) {
