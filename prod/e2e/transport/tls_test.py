@@ -215,10 +215,11 @@ class ClusterTest(TlsCase):
         agent = self.agent(f"--master={HOST}:{free_base_port(1)}", *self.tls,
                            "--ssl_allow_plain_executors")
         self.await_serving(agent)
+        # The agent refuses executors until it has recovered.
+        await_true("the executor API answers", lambda: (
+            "Missing required fields" in self.curl(
+                f"http://{agent.address}/api/v1/executor", "--json", "{}").stdout))
         self.assertIn("403", self.curl(f"http://{agent.address}/state").stderr)
-        answer = self.curl(f"http://{agent.address}/api/v1/executor",
-                           "--json", "{}")
-        self.assertIn("Missing required fields", answer.stdout)
         # A path that is built from MESOS_SLAVE_PID may hold a token.
         refused = self.curl(f"http://{agent.address}/slave(1)~TOKEN1/state")
         self.assertIn("403", refused.stderr)
