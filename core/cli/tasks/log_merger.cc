@@ -4,6 +4,7 @@
 #include <array>
 #include <deque>
 #include <queue>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -333,19 +334,23 @@ void LogMerger::Emit() {
       if (!cursor.lines.empty()) ready.push_back(&cursor);
     }
   }
-  using Head = std::pair<int64_t, size_t>;  // A time, and a place in `ready`.
+  // A section, a time, and a place in `ready`.
+  using Head = std::tuple<absl::string_view, int64_t, size_t>;
   std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
-  for (size_t i = 0; i < ready.size(); ++i)
-    heads.emplace(ready[i]->lines.front().second.time_ms, i);
+  const auto enqueue = [&](size_t i) {
+    heads.emplace(ready[i]->task->source.section,
+                  ready[i]->lines.front().second.time_ms, i);
+  };
+  for (size_t i = 0; i < ready.size(); ++i) enqueue(i);
   while (!heads.empty()) {
-    const size_t i = heads.top().second;
+    const size_t i = std::get<size_t>(heads.top());
     heads.pop();
     Cursor& cursor = *ready[i];
     const auto& [stream, lines] = cursor.lines.front();
     cursor.task->source.on_lines(stream, lines);
     cursor.lines.pop_front();
     if (!cursor.lines.empty()) {
-      heads.emplace(cursor.lines.front().second.time_ms, i);
+      enqueue(i);
     } else if (cursor.state == Cursor::State::kBehind) {
       // Writing the lines may block for longer than the request's timeout.
       callbacks_.on_batch_end();

@@ -46,7 +46,8 @@ output and standard error. That is the output of each instance and of a recent
 failure, or of a job's last run. Lines are merged by their times, and begin with
 their instance and host if there may be several. With --json, each line is an
 object. NAME may also be a replica or a Compose project, and is by default the
-project of this directory.
+project of this directory. In a pipe or a file, a project's services follow each
+other, unless -f, -t or a filter is given.
 
   -f, --follow      goes on, also with instances that start later; for a task,
                     until it has ended
@@ -182,6 +183,12 @@ class LogsCommand {
 
  private:
   bool filters() const { return range_.since_ms || range_.until_ms || search_; }
+
+  // Scripts that use none of the flags for times rely on this order.
+  bool SeparatesServices() const {
+    return !services_.names.empty() && words_.size() <= 1 && !follow_ &&
+           !timestamps_ && !filters() && !session_.ShowsToPerson();
+  }
 
   void ReplaceServiceByItsJob(cli::Selection& selection) {
     if (!selection.owner.starts_with('/') ||
@@ -461,7 +468,8 @@ class LogsCommand {
                         Stream stream,
                         const auto& lines) { OnLines(copy, stream, lines); },
         .on_done =
-            [&copy](const absl::Status& status) { copy.result = status; }};
+            [&copy](const absl::Status& status) { copy.result = status; },
+        .section = SeparatesServices() ? cli::OriginOf(task.id).owner : ""};
     if (task.location) {
       const absl::StatusOr<AgentLogin*> login = LogInAt(task.agent_id);
       if (!login.ok()) {

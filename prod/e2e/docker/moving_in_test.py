@@ -241,9 +241,8 @@ class HabitsTest(Case):
 
     def test_whole_project(self):
         self.assertRegex(self.sh("mesos ps"), "/app/web .* up .* 8090->80/tcp")
-        logs = self.sh("mesos logs")
-        for name in "web", "worker":
-            self.assertRegex(logs, rf"\[{name} .*\] {name} is up")
+        self.assertRegex(self.sh("mesos logs"),
+                         r"(?s)\[web .*\] web is up.*\[worker .*\] worker is")
         starts = "mesos exec web cat /data/starts | wc -l"
         before = int(self.sh(starts))
         self.sh("mesos restart; mesos stop")

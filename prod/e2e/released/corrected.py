@@ -75,9 +75,5 @@ UNRELIABLE: dict[str, tuple[str, ...]] = {
         "prod.e2e.security.agents_test.AgentsTest."
         "test_outputs_stay_valid_whatever_bytes_a_name_holds",
     ),
-    "3.2": (
-        # It expects the logs of two services in the order of their names,
-        # whichever has written first. They are now in the order of time.
-        "prod.e2e.docker.moving_in_test.HabitsTest.test_whole_project",
-    ),
+    "3.2": (),
 }
