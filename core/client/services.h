@@ -67,7 +67,7 @@ struct ServedApp {
   Routes routes;
   std::vector<Routes> versions;
   std::vector<ServiceInstance> instances;  // Only on request.
-  std::string deploying = {};  // The version, while a service is deployed.
+  std::string deploying = {};  // The version, until its routes are confirmed.
 
   void Read(const Field& in);
 };

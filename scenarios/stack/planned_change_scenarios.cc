@@ -308,6 +308,10 @@ SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
   balancer.reaches = [](const auto&) { return false; };
   s.Expect(s.Run(keys + "[A=1]", {80}), false, fault);
   s.Expect(s.stack.mesos.Run("status"), false, fault);
+  balancer.Kill();
+  balancer.Restart();
+  world.RunFor(70s);
+  s.Expect(s.stack.mesos.Run("status"), false, fault);
   s.Expect(s.Run(keys + "[A=1]", {80}), false, "is not in effect");
   balancer.reaches = nullptr;
   world.RunFor(10s);
@@ -326,7 +330,43 @@ SCENARIO(Routes, ADeploymentFailsUnlessALoadBalancerConnects) {
   });
   s.Expect(s.Run(keys + "[A=4]", {80}), false, fault);
   world.After(15s, "the load balancer dies", [&] { balancer.LosePower(); });
-  s.Expect(s.Run(keys + "[A=3]", {80}), true, "succeeded");
+  s.Expect(s.Run(keys + "[A=3]", {80}), false, "no report from");
+}
+
+SCENARIO(Routes, ADeploymentFailsIfAllLoadBalancersAreSilent) {
+  Stall s(world);
+  const std::string keys = "ports: ['8094:80'], environment: ";
+  const std::string fault = "no load balancer has confirmed its routes";
+  sim::HaproxyNode& balancer = s.stack.product.balancer;
+  world.RunFor(25s);  // The load balancer has reported by then.
+  s.Expect(s.Run(keys + "[A=1]", {80}), true, "succeeded");
+  balancer.LosePower();
+  world.After(40s, "the load balancer returns", [&] { balancer.Restart(); });
+  s.Expect(s.Run(keys + "[A=2]", {80}), true, "succeeded");
+
+  // The next leader knows the load balancer only from its store.
+  balancer.LosePower();
+  s.stack.product.marathon.Leader()->LosePower();
+  world.RunFor(20s);
+  const sim::stack::Exit failed = s.Run(keys + "[A=3]", {80});
+  s.Expect(failed, false, fault);
+  s.Expect(failed, false, "nothing is rolled back");
+  s.Expect(s.Run(keys + "[A=3]", {80}), false, fault);
+  balancer.Restart();
+  world.RunFor(10s);
+  s.Expect(s.Run(keys + "[A=3]", {80}), true, "");
+
+  balancer.LosePower();
+  s.Expect(s.Run("environment: [A=4]", {80}), true, "succeeded");
+  s.Expect(s.stack.mesos.Run("balancer --forget=" + balancer.name()), true, "");
+  s.Expect(s.Run(keys + "[A=5]", {80}), true, "succeeded");
+}
+
+SCENARIO(Routes, OneSilentLoadBalancerOfSeveralFailsNothing) {
+  Stall s(world, /*master_hosts=*/3);
+  world.RunFor(25s);  // All load balancers have reported by then.
+  s.stack.product.balancers.at(1)->Kill();
+  s.Expect(s.Run("ports: ['8094:80']", {80}), true, "succeeded");
 }
 
 SCENARIO(Routes, ALoadBalancerThatAloneCannotConnectIsNamed) {

@@ -15,6 +15,7 @@
 #include "core/framework_host/framework_host.h"
 #include "core/framework_host/request_audit.h"
 #include "core/http/url.h"
+#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/engine/operations/evacuations.h"
 #include "core/marathon/engine/transfers/transfers.h"
@@ -193,9 +194,18 @@ Api::Api(Engine& engine, framework_host::FrameworkHost& host, io::Clock& clock,
            status.Update(name_servers_->Retire(name));
          return status;
        }});
+  engine_.routes().set_list_balancers([this] {
+    RouteWatch::Silences silences;
+    for (const BalancerReports::Balancer& each : balancers_->List())
+      silences[each.name] = each.silence;
+    for (const std::string& name : balancers_->Awaited())
+      silences[name] = BalancerReports::kLifetime;
+    return silences;
+  });
 }
 
 Api::~Api() {
+  engine_.routes().set_list_balancers(nullptr);
   if (events_->subscribers() > 0) engine_.SetObserver(nullptr);
 }
 

@@ -14,6 +14,7 @@
 #include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/name_servers.h"
+#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -178,6 +179,14 @@ absl::Status NoteNameServer(const Call& call) {
   return absl::OkStatus();
 }
 
+// A load balancer that starts later must also try a service that none reached.
+void AskForProbes(const Call& call, const RunSpec& app, ObjectWriter& out) {
+  const Workload* workload = call.state().FindWorkload(app.id);
+  if (workload != nullptr && workload->deployment_id.empty() &&
+      call.engine.routes().IsUnreached(*workload))
+    out.Put("deploying", app.version);
+}
+
 }  // namespace
 
 http::Response ListTasks(const Call& call) {
@@ -275,6 +284,7 @@ http::Response ListServices(const Call& call) {
     out.PutEach("services", apps,
                 [&](const RunSpecPtr& app, ObjectWriter& item) {
                   WriteService(call.state(), *app, item);
+                  AskForProbes(call, *app, item);
                   if (!with_instances) return;
                   PutServiceInstances(call.state(), *app, item);
                 });

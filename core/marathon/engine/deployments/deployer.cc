@@ -467,14 +467,14 @@ void Deployer::OnEvaluated(Workload& workload) {
       context_.state.deployments.at(workload.deployment_id);
   const DeploymentPlanPtr plan = deployment.plan;
   if (!workload.rejection.empty()) {
-    const bool converts =
-        routes_ != nullptr && routes_->MayBeConverting(workload);
+    const std::string against =
+        routes_ == nullptr ? "" : routes_->ReasonAgainstRollback(workload);
     return Fail(plan->id,
-                absl::StrCat(workload.id, ": ", workload.rejection,
-                             converts ? "; nothing is rolled back, because a "
-                                        "service may be converting its data"
-                                      : ""),
-                RollsBack(*workload.active) && !converts);
+                absl::StrCat(
+                    workload.id, ": ", workload.rejection,
+                    against.empty() ? "" : "; nothing is rolled back, because ",
+                    against),
+                RollsBack(*workload.active) && against.empty());
   }
   if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
     return Fail(

@@ -17,6 +17,7 @@
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/ports.h"
 #include "core/marathon/state/replicas.h"
+#include "core/problems/remedies.h"
 #include "core/volume_protocol/inquiry/channel.h"
 #include "core/volume_protocol/inquiry/inquiry.pb.h"
 
@@ -39,6 +40,7 @@ constexpr int64_t kAnswersIfNoneReaches = std::chrono::seconds(30) / kRoutePoll;
 // A load balancer whose failed probes hold a deployment reports every second.
 constexpr io::Duration kMaxAgeOfProbes = std::chrono::seconds(5);
 constexpr io::Duration kRouteReportLifetime = std::chrono::seconds(60);
+constexpr int64_t kPollsIfAllAreSilent = kRouteReportLifetime / kRoutePoll;
 constexpr size_t kMaxAskedBalancers = 256;
 constexpr size_t kMaxNamedPorts = 10;
 
@@ -108,6 +110,15 @@ std::string UnreachedText(const std::set<std::string>& balancers) {
       "it listens on a published port, but no load balancer can connect to it "
       "(tried by ",
       absl::StrJoin(balancers, ", "), ")");
+}
+
+std::string UnconfirmedText(const RouteWatch::Silences& silences) {
+  return absl::StrCat(
+      "no load balancer has confirmed its routes (no report from ",
+      absl::StrJoin(
+          silences, ", ",
+          [](std::string* out, const auto& each) { out->append(each.first); }),
+      ")");
 }
 
 // "port 80" or "ports 80, 443".
@@ -195,6 +206,17 @@ bool RouteWatch::IsClosed(const Workload& workload) const {
          std::ranges::find_first_of(published, *seen->open) == published.end();
 }
 
+std::string RouteWatch::ReasonAgainstRollback(const Workload& workload) const {
+  if (MayBeConverting(workload)) return "a service may be converting its data";
+  return IsHeldBy(workload) && checks_.at(workload.id).is_unconfirmed &&
+                 checks_.at(workload.id).polls >= kPollsIfAllAreSilent
+             ? "the definition is not at fault"
+             : "";
+}
+
+// True if the closed or unreachable ports of `workload` hold a deployment that
+// upgrades a writer of a volume. A rollback must not interrupt that one while
+// it converts its data.
 bool RouteWatch::MayBeConverting(const Workload& workload) const {
   if (!IsHeldBy(workload)) return false;
   const Check& check = checks_.at(workload.id);
@@ -211,9 +233,27 @@ bool RouteWatch::MayBeConverting(const Workload& workload) const {
 bool RouteWatch::HasFailedDeployment(const Workload& workload) const {
   const Sighting* seen = SightingOf(workload);
   if (seen == nullptr || !seen->has_failed_deployment) return false;
-  if (IsClosed(workload)) return true;
-  const Reach reach = ReachOf(workload, kRouteReportLifetime);
-  return !seen->cut_off.empty() && !reach.is_reached && !reach.failing.empty();
+  if (IsClosed(workload) || IsUnreached(workload)) return true;
+  if (!seen->unconfirmed_at) return false;
+  const Silences silences = SilencesOfBalancers();
+  return !silences.empty() &&
+         std::ranges::all_of(silences, [&](const auto& each) {
+           return each.second >= kRouteReportLifetime ||
+                  each.second > context_.clock.Now() - *seen->unconfirmed_at;
+         });
+}
+
+// A load balancer that restarts has forgotten its probes, which proves nothing.
+bool RouteWatch::IsUnreached(const Workload& workload) const {
+  const Sighting* seen = SightingOf(workload);
+  return seen != nullptr && seen->has_failed_deployment &&
+         !seen->cut_off.empty() &&
+         !ReachOf(workload, kRouteReportLifetime).is_reached &&
+         !SilencesOfBalancers().empty();
+}
+
+RouteWatch::Silences RouteWatch::SilencesOfBalancers() const {
+  return list_balancers_ ? list_balancers_() : Silences();
 }
 
 std::set<std::string> RouteWatch::CutOffBalancers(
@@ -237,6 +277,10 @@ RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
   if (seen == nullptr || !seen->open || PublishesUdp(*workload.active))
     return reach;
   const std::map<std::string, int> addresses = RoutedAddressesOf(workload);
+  // In the end there may be nothing to try, as when no replica is primary.
+  const bool has_something_to_try =
+      !addresses.empty() || !IsHeldBy(workload) ||
+      (workload.Wanted() > 0 && !RoutesToPrimary(workload.instances));
   for (const auto& [name, balancer] : balancers_) {
     // A load balancer of 3.2 tries no connection, and may well be serving.
     reach.is_reached |= !balancer.report.lists_loaded;
@@ -253,23 +297,32 @@ RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
     if (results.contains(true)) {
       reach.is_reached = true;
     } else if (results.contains(false)) {
-      if (context_.clock.Now() - balancer.reported_at < max_age)
-        reach.failing.insert(name);
-    } else if (!knows_instance || !results.empty()) {
-      // In the end there may be nothing to try, as when no replica is primary.
-      reach.is_awaited |=
-          !addresses.empty() || !IsHeldBy(workload) ||
-          (workload.Wanted() > 0 && !RoutesToPrimary(workload.instances));
+      const bool is_current =
+          context_.clock.Now() - balancer.reported_at < max_age;
+      (is_current ? reach.failing : reach.undecided).insert(name);
+    } else if ((!knows_instance || !results.empty()) && has_something_to_try) {
+      reach.is_awaited = true;
+      reach.undecided.insert(name);
     }
   }
   return reach;
 }
 
 std::string RouteWatch::FaultOf(const Workload& workload) const {
-  if (!IsClosed(workload))
-    return workload.deployment_id.empty() && HasFailedDeployment(workload)
-               ? UnreachedText(SightingOf(workload)->cut_off)
+  if (!IsClosed(workload)) {
+    if (!workload.deployment_id.empty()) {
+      // A load balancer with nothing new to say reports every 20 s.
+      return IsHeldBy(workload) && checks_.at(workload.id).is_unconfirmed &&
+                     checks_.at(workload.id).polls > kPollsIfAllAreSilent / 2
+                 ? UnconfirmedText(SilencesOfBalancers())
+                 : "";
+    }
+    if (IsUnreached(workload))
+      return UnreachedText(SightingOf(workload)->cut_off);
+    return HasFailedDeployment(workload)
+               ? UnconfirmedText(SilencesOfBalancers())
                : "";
+  }
   const Sighting& seen = *SightingOf(workload);
   const Task& task = WitnessOf(workload)->tasks.front();
   const io::WallTime now = context_.clock.WallNow();
@@ -406,6 +459,11 @@ void RouteWatch::OnBalancerReport(const std::string& name,
       context_.clock.RunAfter(kRouteReportLifetime, [this, name] {
         balancers_.erase(balancers_.find(name));
       })};
+  for (const auto& [id, servers] : balancers_.at(name).report.probes) {
+    const Workload* workload = context_.state.FindWorkload(id);
+    if (workload != nullptr && SightingOf(*workload) != nullptr)
+      sightings_.at(id).has_failed_deployment = HasFailedDeployment(*workload);
+  }
   for (const auto& [id, version] : balancers_.at(name).report.loaded) {
     if (Workload* workload = context_.state.FindWorkload(id)) Judge(*workload);
   }
@@ -446,6 +504,7 @@ void RouteWatch::Judge(Workload& workload) {
     return;
   Check& check = found->second;
   if (check.passed || workload.active->version != check.version) return;
+  check.is_unconfirmed = false;
   if (std::string fault = BalancerFault(workload.id, check); !fault.empty())
     return RejectDefinition(context_, workload, std::move(fault));
   const Sighting* seen = SightingOf(workload);
@@ -485,11 +544,14 @@ void RouteWatch::JudgeReach(Workload& workload, Check& check) {
     check.polls = 0;
     return;
   }
+  check.is_unconfirmed = !is_failing && !IsConfirmed(workload, reach);
+  if (check.is_unconfirmed) return JudgeSilence(workload, check);
   const bool passes = !is_failing || reach.is_reached;
   if (SightingOf(workload) != nullptr) {
     Sighting& seen = sightings_.at(workload.id);
     seen.cut_off = reach.failing;
     seen.has_failed_deployment = !passes;
+    seen.unconfirmed_at.reset();
   }
   if (passes) {
     check.passed = true;
@@ -501,6 +563,45 @@ void RouteWatch::JudgeReach(Workload& workload, Check& check) {
       absl::StrCat(UnreachedText(reach.failing),
                    "; let the program listen on 0.0.0.0, and check the "
                    "firewalls in its container and between the hosts"));
+}
+
+// A load balancer need not connect: it may belong to another group, or the
+// service may have only UDP ports. It must then at least be at work.
+bool RouteWatch::IsConfirmed(const Workload& workload,
+                             const Reach& reach) const {
+  if (reach.is_reached || workload.Wanted() == 0 ||
+      !UsesBalancers(*workload.active))
+    return true;
+  const Silences silences = SilencesOfBalancers();
+  return silences.empty() ||
+         std::ranges::any_of(silences, [&](const auto& each) {
+           const auto& [name, silence] = each;
+           if (silence < kMaxAgeOfProbes) return true;
+           if (silence >= kRouteReportLifetime || !balancers_.contains(name))
+             return false;
+           const BalancerReport& report = balancers_.at(name).report;
+           return !report.lists_loaded ||
+                  (HasLoaded(report, workload.id, workload.active->version) &&
+                   !reach.undecided.contains(name));
+         });
+}
+
+void RouteWatch::JudgeSilence(Workload& workload, const Check& check) {
+  if (check.polls < kPollsIfAllAreSilent) return;
+  if (SightingOf(workload) != nullptr) {
+    Sighting& seen = sightings_.at(workload.id);
+    seen.cut_off.clear();
+    seen.has_failed_deployment = true;
+    seen.unconfirmed_at = context_.clock.Now();
+  }
+  const Silences silences = SilencesOfBalancers();
+  RejectDefinition(
+      context_, workload,
+      absl::StrCat(
+          UnconfirmedText(silences),
+          "; start marathon-haproxy there, or if it is gone for good, run ",
+          problems::Advice(problems::Remedy::kForgetBalancer,
+                           silences.begin()->first)));
 }
 
 void RouteWatch::JudgeClosedPorts(Workload& workload, const Check& check) {
