@@ -47,6 +47,23 @@ def sliced_sim_test(name, first_seed, seeds, args = [], program = "//scenarios")
         tags = ["slow"],
     )
 
+def scenario_slice_test(name, args):
+    """Runs the slice of all scenarios that the commit chooses.
+
+    Args:
+      name: the test, which only `./dev test --all` runs.
+      args: the flags of //scenarios.
+    """
+    inputs = ["//scenarios", "//scenarios/runner:commits"]
+    native.sh_test(
+        name = name,
+        size = "enormous",
+        srcs = ["//scenarios/runner:scenario_slice.sh"],
+        args = ["$(location %s)" % each for each in inputs] + args,
+        data = inputs,
+        tags = ["slow"],
+    )
+
 def scenario_suites(name, suites):
     """Declares a program with the suites that --define=PACKAGE=chosen names.
 

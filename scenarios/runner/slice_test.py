@@ -1,4 +1,4 @@
-"""Successive commits run every seed of a sliced test."""
+"""Successive commits run every seed or scenario of a sliced test."""
 
 import pathlib
 import subprocess
@@ -29,6 +29,21 @@ class SliceTest(unittest.TestCase):
 
     def test_one_slice_is_everything(self):
         self.assertEqual(self.seeds(1013, 37, QUORATE_SLICES="1"), range(7, 44))
+
+    def test_twenty_commits_run_each_scenario_once(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        program = folder / "program"
+        program.write_text('#!/bin/sh\n[ "$1" != --list ] || exec seq 100\n'
+                           'echo "$1"\n')
+        program.chmod(0o755)
+        seen = []
+        for commits in range(1013, 1033):
+            (folder / "commits").write_text(f"{commits}\n")
+            flag = subprocess.check_output(
+                ["scenarios/runner/scenario_slice.sh", program,
+                 folder / "commits"], text=True).splitlines()[-1]
+            seen += filter(None, flag.removeprefix("--scenario=").split(","))
+        self.assertEqual(sorted(map(int, seen)), list(range(1, 101)))
 
 
 if __name__ == "__main__":
