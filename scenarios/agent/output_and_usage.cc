@@ -90,9 +90,8 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
   if (random.Below(2) == 0) options.search = "pANIC";
   std::optional<uint64_t> tail;
   if (random.Below(2) == 0) tail = random.Below(500);
-  const bool has_sections = random.Below(2) == 0;
-  TimedLines written;
-  std::vector<std::pair<int64_t, std::string>> seen;
+  TimedLines expected;
+  std::vector<std::pair<const int64_t, std::string>> seen;
   std::map<std::string, absl::Status> results;
   io::Environment& environment = w.master().environment();
   cli::LogMerger merger(environment.clock(), options,
@@ -110,7 +109,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
         return w.world.Fail(id + " does not start");
       for (const char* stream : {"stdout", "stderr"})
         SelectLines(WriteRandomLog(w, random, id, stream), options, tail,
-                    written);
+                    expected);
     }
     merger.Add({.environment = &environment,
                 .place = task,
@@ -123,8 +122,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
                         seen.emplace_back(lines.time_ms,
                                           absl::StrCat(line, "\n"));
                     },
-                .on_done = [&, id](const auto& end) { results[id] = end; },
-                .section = has_sections ? id : ""});
+                .on_done = [&, id](const auto& end) { results[id] = end; }});
   }
   for (int i = 0; i < 100 && results.size() <= kLoggingTasks; ++i) {
     merger.Resume();
@@ -133,13 +131,7 @@ void CheckMergedLogs(sim::AgentWorld& w, io::Random& random) {
   if (results.size() <= kLoggingTasks || !results["log0"].ok() ||
       !results["log1"].ok() || results["log2"].ok())
     return w.world.Fail("the logs end wrongly: " + results["log0"].ToString());
-  decltype(seen) expected(written.begin(), written.end());
-  // Each line begins with the id of its task.
-  if (has_sections)
-    std::ranges::stable_sort(expected, {}, [](const auto& line) {
-      return line.second.substr(0, 4);
-    });
-  if (seen != expected)
+  if (!std::ranges::equal(seen, expected))
     w.world.Fail(absl::StrCat("the merged logs differ: ", seen.size(),
                               " lines for ", expected.size()));
 }

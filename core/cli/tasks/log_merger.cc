@@ -4,7 +4,6 @@
 #include <array>
 #include <deque>
 #include <queue>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -334,23 +333,19 @@ void LogMerger::Emit() {
       if (!cursor.lines.empty()) ready.push_back(&cursor);
     }
   }
-  // A section, a time, and a place in `ready`.
-  using Head = std::tuple<absl::string_view, int64_t, size_t>;
+  using Head = std::pair<int64_t, size_t>;  // A time, and a place in `ready`.
   std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
-  const auto enqueue = [&](size_t i) {
-    heads.emplace(ready[i]->task->source.section,
-                  ready[i]->lines.front().second.time_ms, i);
-  };
-  for (size_t i = 0; i < ready.size(); ++i) enqueue(i);
+  for (size_t i = 0; i < ready.size(); ++i)
+    heads.emplace(ready[i]->lines.front().second.time_ms, i);
   while (!heads.empty()) {
-    const size_t i = std::get<size_t>(heads.top());
+    const size_t i = heads.top().second;
     heads.pop();
     Cursor& cursor = *ready[i];
     const auto& [stream, lines] = cursor.lines.front();
     cursor.task->source.on_lines(stream, lines);
     cursor.lines.pop_front();
     if (!cursor.lines.empty()) {
-      enqueue(i);
+      heads.emplace(cursor.lines.front().second.time_ms, i);
     } else if (cursor.state == Cursor::State::kBehind) {
       // Writing the lines may block for longer than the request's timeout.
       callbacks_.on_batch_end();

@@ -66,9 +66,6 @@ class LogMerger {
     // The last callback. Unimplemented means that a server is of release 3.2 or
     // earlier, and NotFound that the task has no sandbox.
     std::function<void(const absl::Status&)> on_done;
-    // Only the lines of one section are merged. Sections follow each other in
-    // the order of their names.
-    std::string section = {};
   };
 
   // `clock` outlives the merger. No callback may call it.

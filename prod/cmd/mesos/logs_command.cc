@@ -291,11 +291,14 @@ class LogsCommand {
   // `tasks` are those of `selection` to begin with.
   void CopyTasks(const std::vector<cli::TaskSummary>& tasks,
                  const cli::Selection& selection) {
-    for (const cli::TaskSummary& task : tasks) Start(task, tail_);
-    while (Reap() && !follow_) {
-      session_.loop().RunOnce();
-      RenewTickets();
+    for (size_t i = 0; i < tasks.size(); ++i) {
+      Start(tasks[i], tail_);
+      if (SeparatesServices() && i + 1 < tasks.size() &&
+          cli::OriginOf(tasks[i + 1].id).owner !=
+              cli::OriginOf(tasks[i].id).owner)
+        AwaitCopies();
     }
+    AwaitCopies();
     // A prefix may come to match other tasks.
     if (owner_.empty() && !tasks.empty()) query_.task = tasks.front().id;
     for (const cli::TaskSummary& task : selection.tasks) {
@@ -303,6 +306,13 @@ class LogsCommand {
     }
     if (follow_) Follow();
     if (failures_ > 0) session_.Exit(Session::kError);
+  }
+
+  void AwaitCopies() {
+    while (Reap() && !follow_) {
+      session_.loop().RunOnce();
+      RenewTickets();
+    }
   }
 
   using Stream = io::Stdio::Stream;
@@ -455,6 +465,11 @@ class LogsCommand {
   void Read(Copy& copy) {
     const cli::TaskSummary& task = copy.task;
     copy.origin = {task.id, task.host, PrefixOf(task)};
+    // Each of the following services would wait for that host again.
+    if (SeparatesServices() && lost_hosts_.contains(task.host)) {
+      copy.result = absl::UnavailableError("its host does not answer");
+      return;
+    }
     const client::JoinedHost* host = session_.FindHost(task.host);
     cli::LogMerger::Source source = {
         .environment = &session_.environment(),
@@ -468,8 +483,7 @@ class LogsCommand {
                         Stream stream,
                         const auto& lines) { OnLines(copy, stream, lines); },
         .on_done =
-            [&copy](const absl::Status& status) { copy.result = status; },
-        .section = SeparatesServices() ? cli::OriginOf(task.id).owner : ""};
+            [&copy](const absl::Status& status) { copy.result = status; }};
     if (task.location) {
       const absl::StatusOr<AgentLogin*> login = LogInAt(task.agent_id);
       if (!login.ok()) {
@@ -568,8 +582,10 @@ class LogsCommand {
           (filters() && copy.task.has_ended() && absl::IsNotFound(result))))
       ++failures_;
     // OnLate has named the host once for all its tasks.
-    if (late_hosts_.contains(copy.task.host) && absl::IsUnavailable(result))
+    if (late_hosts_.contains(copy.task.host) && absl::IsUnavailable(result)) {
+      lost_hosts_.insert(copy.task.host);
       return true;
+    }
     session_.Note(cli::Printable(absl::StrCat(
         "cannot read the output of task ", copy.task.id, ": ", result.message(),
         " (on ", session_.HostName(copy.task.host), ")",
@@ -652,6 +668,7 @@ class LogsCommand {
   bool prefixes_ = false;
   std::set<std::string> seen_;
   std::set<std::string> late_hosts_;
+  std::set<std::string> lost_hosts_;  // The late ones that never answered.
   std::map<std::string, AgentLogin> logins_;  // By agent id.
   std::map<std::string, absl::Status> login_errors_;
   std::set<std::string> estimated_;  // Tasks whose lack of times was noted.
