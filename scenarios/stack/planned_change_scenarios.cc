@@ -362,6 +362,29 @@ SCENARIO(Routes, ADeploymentFailsIfAllLoadBalancersAreSilent) {
   s.Expect(s.Run(keys + "[A=5]", {80}), true, "succeeded");
 }
 
+SCENARIO(Routes, ASlowStartShortensNoWaitForTheLoadBalancer) {
+  Stall s(world);
+  sim::HaproxyNode& balancer = s.stack.product.balancer;
+  world.RunFor(25s);  // The load balancer has reported by then.
+  balancer.LosePower();
+  world.After(65s, "it listens", [&] {
+    Stall::Sockets(s.stack.instances.history().back()).listening = {80};
+  });
+  world.After(69s, "the load balancer returns", [&] { balancer.Restart(); });
+  s.Expect(s.Run("ports: ['8094:80']", {}), true, "succeeded");
+}
+
+SCENARIO(Routes, AnUnreachableRouteIsNoProblemAfterItsRollback) {
+  Stall s(world);
+  world.RunFor(25s);  // The load balancer has reported by then.
+  s.stack.product.balancer.reaches = [](const auto&) { return false; };
+  s.Expect(s.Run("expose: [80]", {80}), true, "succeeded");
+  s.Expect(s.Run("expose: [80], ports: ['8094:80']", {80}), false,
+           "the rollback succeeded");
+  world.RunFor(30s);
+  s.Expect(s.stack.mesos.Run("status"), true, "problems   none");
+}
+
 SCENARIO(Routes, OneSilentLoadBalancerOfSeveralFailsNothing) {
   Stall s(world, /*master_hosts=*/3);
   world.RunFor(25s);  // All load balancers have reported by then.

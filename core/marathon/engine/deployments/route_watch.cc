@@ -39,6 +39,7 @@ constexpr int64_t kAnswersIfSomeReach = std::chrono::seconds(5) / kRoutePoll;
 constexpr int64_t kAnswersIfNoneReaches = std::chrono::seconds(30) / kRoutePoll;
 // A load balancer whose failed probes hold a deployment reports every second.
 constexpr io::Duration kMaxAgeOfProbes = std::chrono::seconds(5);
+constexpr io::Duration kMaxPauseOfReports = std::chrono::seconds(25);
 constexpr io::Duration kRouteReportLifetime = std::chrono::seconds(60);
 constexpr int64_t kPollsIfAllAreSilent = kRouteReportLifetime / kRoutePoll;
 constexpr size_t kMaxAskedBalancers = 256;
@@ -208,8 +209,8 @@ bool RouteWatch::IsClosed(const Workload& workload) const {
 
 std::string RouteWatch::ReasonAgainstRollback(const Workload& workload) const {
   if (MayBeConverting(workload)) return "a service may be converting its data";
-  return IsHeldBy(workload) && checks_.at(workload.id).is_unconfirmed &&
-                 checks_.at(workload.id).polls >= kPollsIfAllAreSilent
+  return IsHeldBy(workload) &&
+                 checks_.at(workload.id).unconfirmed >= kPollsIfAllAreSilent
              ? "the definition is not at fault"
              : "";
 }
@@ -246,10 +247,13 @@ bool RouteWatch::HasFailedDeployment(const Workload& workload) const {
 // A load balancer that restarts has forgotten its probes, which proves nothing.
 bool RouteWatch::IsUnreached(const Workload& workload) const {
   const Sighting* seen = SightingOf(workload);
-  return seen != nullptr && seen->has_failed_deployment &&
-         !seen->cut_off.empty() &&
-         !ReachOf(workload, kRouteReportLifetime).is_reached &&
-         !SilencesOfBalancers().empty();
+  if (seen == nullptr || !seen->has_failed_deployment || seen->cut_off.empty())
+    return false;
+  const Reach reach = ReachOf(workload, kRouteReportLifetime);
+  if (reach.is_reached || SilencesOfBalancers().empty()) return false;
+  // A rollback may have removed the route, and kept the instance.
+  return !reach.failing.empty() ||
+         !ConfigDiffers(*seen->checked, *workload.active);
 }
 
 RouteWatch::Silences RouteWatch::SilencesOfBalancers() const {
@@ -295,7 +299,7 @@ RouteWatch::Reach RouteWatch::ReachOf(const Workload& workload,
         results.insert(connected);
     }
     if (results.contains(true)) {
-      reach.is_reached = true;
+      reach.has_connected = reach.is_reached = true;
     } else if (results.contains(false)) {
       const bool is_current =
           context_.clock.Now() - balancer.reported_at < max_age;
@@ -312,8 +316,8 @@ std::string RouteWatch::FaultOf(const Workload& workload) const {
   if (!IsClosed(workload)) {
     if (!workload.deployment_id.empty()) {
       // A load balancer with nothing new to say reports every 20 s.
-      return IsHeldBy(workload) && checks_.at(workload.id).is_unconfirmed &&
-                     checks_.at(workload.id).polls > kPollsIfAllAreSilent / 2
+      return IsHeldBy(workload) && checks_.at(workload.id).unconfirmed >
+                                       kPollsIfAllAreSilent / 2
                  ? UnconfirmedText(SilencesOfBalancers())
                  : "";
     }
@@ -384,6 +388,7 @@ void RouteWatch::PollService(Workload& workload, Check& check) {
   if (witness != nullptr && !workload.deploying) Ask(*witness);
   if (IsHeldBy(workload)) {
     ++check.polls;
+    check.unconfirmed = check.is_unconfirmed ? check.unconfirmed + 1 : 0;
     // The deployer judges a process that keeps crashing.
     if (witness == nullptr || witness->tasks.front().process.is_up())
       ++check.unanswered;
@@ -550,6 +555,7 @@ void RouteWatch::JudgeReach(Workload& workload, Check& check) {
   if (SightingOf(workload) != nullptr) {
     Sighting& seen = sightings_.at(workload.id);
     seen.cut_off = reach.failing;
+    seen.checked = workload.active;
     seen.has_failed_deployment = !passes;
     seen.unconfirmed_at.reset();
   }
@@ -569,7 +575,7 @@ void RouteWatch::JudgeReach(Workload& workload, Check& check) {
 // service may have only UDP ports. It must then at least be at work.
 bool RouteWatch::IsConfirmed(const Workload& workload,
                              const Reach& reach) const {
-  if (reach.is_reached || workload.Wanted() == 0 ||
+  if (reach.has_connected || workload.Wanted() == 0 ||
       !UsesBalancers(*workload.active))
     return true;
   const Silences silences = SilencesOfBalancers();
@@ -577,17 +583,19 @@ bool RouteWatch::IsConfirmed(const Workload& workload,
          std::ranges::any_of(silences, [&](const auto& each) {
            const auto& [name, silence] = each;
            if (silence < kMaxAgeOfProbes) return true;
-           if (silence >= kRouteReportLifetime || !balancers_.contains(name))
-             return false;
-           const BalancerReport& report = balancers_.at(name).report;
-           return !report.lists_loaded ||
-                  (HasLoaded(report, workload.id, workload.active->version) &&
-                   !reach.undecided.contains(name));
+           const auto known = balancers_.find(name);
+           // Its release or its rights allow only the periodic report.
+           if (known == balancers_.end() || !known->second.report.lists_loaded)
+             return silence < kMaxPauseOfReports;
+           return silence < kRouteReportLifetime &&
+                  HasLoaded(known->second.report, workload.id,
+                            workload.active->version) &&
+                  !reach.undecided.contains(name);
          });
 }
 
 void RouteWatch::JudgeSilence(Workload& workload, const Check& check) {
-  if (check.polls < kPollsIfAllAreSilent) return;
+  if (check.unconfirmed < kPollsIfAllAreSilent) return;
   if (SightingOf(workload) != nullptr) {
     Sighting& seen = sightings_.at(workload.id);
     seen.cut_off.clear();

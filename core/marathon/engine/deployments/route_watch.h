@@ -101,13 +101,15 @@ class RouteWatch {
     std::optional<std::set<int>> open;  // No value if the agent cannot tell.
     bool has_failed_deployment = false;
     std::set<std::string> cut_off = {};  // Reach::failing when its check ended.
+    RunSpecPtr checked = {};  // The definition that `cut_off` is about.
     // When its deployment failed because all load balancers were silent.
     std::optional<io::Instant> unconfirmed_at = {};
   };
   // What the load balancers say about the open ports of the current instances.
   struct Reach {
-    bool is_reached = false;        // One of them has connected.
-    bool is_awaited = false;        // One of them has yet to try.
+    bool has_connected = false;  // One of them has.
+    bool is_reached = false;     // That, or one of them tries no connections.
+    bool is_awaited = false;     // One of them has yet to try.
     std::set<std::string> failing;  // The names of those that cannot connect.
     // Those that have yet to try, or whose failure is out of date.
     std::set<std::string> undecided;
@@ -122,8 +124,9 @@ class RouteWatch {
     // These count only while the check holds its deployment.
     int polls = 0;
     int answers = 0;
-    int unanswered = 0;  // In a row.
-    int unreached = 0;   // Answers in a row while Reach::failing has a name.
+    int unanswered = 0;   // In a row.
+    int unconfirmed = 0;  // Polls in a row while `is_unconfirmed`.
+    int unreached = 0;    // Answers in a row while Reach::failing has a name.
   };
   struct Balancer {
     BalancerReport report;
