@@ -14,6 +14,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli {
 namespace {
@@ -95,11 +96,18 @@ bool MayDefineMore(const DefinitionFile& file, const client::DryRun& dry_run) {
          });
 }
 
+bool IsOfInstances(const client::FieldChange& field) {
+  return field.path == "/instances" || field.path == "/scaling/instances";
+}
+
 bool ChangesInstances(const client::Change& change) {
-  return std::ranges::any_of(
-      change.fields, [](const client::FieldChange& field) {
-        return field.path == "/instances" || field.path == "/scaling/instances";
-      });
+  return std::ranges::any_of(change.fields, IsOfInstances);
+}
+
+bool ChangesDefinition(const client::Change& change) {
+  return change.kind == "scale"
+             ? !std::ranges::all_of(change.fields, IsOfInstances)
+             : change.kind != "delete";
 }
 
 struct FileRoom {
@@ -357,9 +365,33 @@ void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
                                  ObstacleLine(app)));
     }
   }
-  if (!success_.empty()) return Finish(Kind::kSucceeded, success_);
-  Finish(Kind::kSucceeded,
-         submitted_ ? "the deployment has ended" : "nothing to change");
+  if (success_.empty()) {
+    return Finish(Kind::kSucceeded, submitted_ ? "the deployment has ended"
+                                               : "nothing to change");
+  }
+  if (file_.method == "PUT" && options_.follow.empty()) return Recheck();
+  Finish(Kind::kSucceeded, success_);
+}
+
+void Deployer::Recheck() {
+  client_.Read(
+      Put(file_, {.keep_instances = options_.keep_instances}, "dryRun=true"),
+      Then(&Deployer::OnRechecked, &Deployer::Recheck));
+}
+
+void Deployer::OnRechecked(const client::Answer<client::DryRun>& dry_run) {
+  for (const client::Change& change : dry_run.changes) {
+    if (!ChangesDefinition(change) || Changes(preview_, change.id)) continue;
+    return Finish(
+        Kind::kFailed,
+        absl::StrCat(Printable(change.id),
+                     " does not have the file's definition, because another "
+                     "deployment has changed it or rolled it back; ",
+                     problems::Advice(problems::Remedy::kExplainApp,
+                                      Printable(change.id)),
+                     " tells more"));
+  }
+  Finish(Kind::kSucceeded, success_);
 }
 
 void Deployer::Poll() {

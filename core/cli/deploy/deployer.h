@@ -101,6 +101,9 @@ class Deployer {
   void OnSubmitted(const client::Answer<client::AcceptedChange>& answer);
   void Inspect();
   void OnInspected(const client::Answer<client::AppList>& answer);
+  // Fails if another deployment has undone the file's unchanged definitions.
+  void Recheck();
+  void OnRechecked(const client::Answer<client::DryRun>& dry_run);
   void Poll();
   void OnProgress(const client::Answer<client::DeploymentProgress>& progress);
   void ReportCrash(const client::AppSummary& app, absl::string_view since);

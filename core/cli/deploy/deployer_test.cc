@@ -107,6 +107,23 @@ TEST_F(DeployerTest, AForcedDeployAnswersForTheRestOfItsGroup) {
   EXPECT_EQ(result.message, "deployment e failed");
 }
 
+TEST_F(DeployerTest, ARollbackOfAnUnchangedAppIsNoSuccess) {
+  const auto deploy = [&](const char* last_dry_run) {
+    return Deploy(
+        {{kDryRun, 200, R"({"changes":[{"id":"/a/db","change":"restart"}]})"},
+         {kPut, 200, R"({"deploymentId":"d"})"},
+         {kPoll, 200, R"({"state":"succeeded"})"},
+         {"/v2/quorate/apps/a", 200, R"({"apps":[]})"},
+         {kDryRun, 200, last_dry_run}});
+  };
+  const DeployResult undone =
+      deploy(R"({"changes":[{"id":"/a/web","change":"restart"}]})");
+  EXPECT_EQ(undone.kind, Kind::kFailed);
+  EXPECT_TRUE(absl::StrContains(undone.message, "/a/web does not have"));
+  EXPECT_EQ(deploy(R"({"changes":[{"id":"/a/web","change":"scale"}]})").kind,
+            Kind::kSucceeded);
+}
+
 TEST_F(DeployerTest, AMarathonThatCannotKeepTheInstancesGetsNoChange) {
   const DeployResult result = Deploy(
       {{"/v2/apps/a?partialUpdate=false&keepInstances=true&dryRun=true", 200,
