@@ -187,6 +187,14 @@ class Requests final : public Feature {
     for (const Instance* instance : stack_.instances.Running(route.app)) {
       if (!Claims(route, *instance)) return;
     }
+    // A scaling may have chosen the instance that outlives the other's host.
+    const auto was_just_lost = [&](const Instance& each) {
+      return each.app == route.app && each.ended && !each.wait_status &&
+             now() < *each.ended + kPublishTime;
+    };
+    if (!stack_.shop.promises[route.app].steady &&
+        std::ranges::any_of(stack_.instances.history(), was_just_lost))
+      return;
     for (const Instance* instance : withdrawn) {
       if (!Answers(route, *instance) ||
           !route.last_served.contains(instance->spec.id) ||

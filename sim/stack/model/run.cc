@@ -101,6 +101,11 @@ void RunSteps(World& world, const Plan& knobs) {
       world.now() + std::chrono::milliseconds(plan.at("fault-phase-ms"));
   bool has_faults = world.now() < end_of_faults;
   if (has_faults) stack.faults.Begin();
+  // A fault's effects outlast it, as with a health check that it has failed.
+  const auto end_faults = [&] {
+    stack.faults.End();
+    model.DisturbAll();
+  };
   for (int number = 0; number < kMaxSteps && !world.failure(); ++number) {
     if ((plan.at("steps") >> number & 1) == 0) continue;
     if (has_faults) stack.faults.BeginOperation();
@@ -109,12 +114,12 @@ void RunSteps(World& world, const Plan& knobs) {
     stack.faults.EndOperation();
     if (has_faults && world.now() >= end_of_faults) {
       has_faults = false;
-      stack.faults.End();
+      end_faults();
     }
     if (!has_faults && !model.overlaps() && model.Chance(30))
       model.Checkpoint();
   }
-  if (has_faults) stack.faults.End();
+  if (has_faults) end_faults();
   model.Finish();
 }
 
