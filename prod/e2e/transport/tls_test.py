@@ -216,9 +216,9 @@ class ClusterTest(TlsCase):
                            "--ssl_allow_plain_executors")
         self.await_serving(agent)
         # The agent refuses executors until it has recovered.
+        api = f"http://{agent.address}/api/v1/executor"
         await_true("the executor API answers", lambda: (
-            "Missing required fields" in self.curl(
-                f"http://{agent.address}/api/v1/executor", "--json", "{}").stdout))
+            "Missing required fields" in self.curl(api, "--json", "{}").stdout))
         self.assertIn("403", self.curl(f"http://{agent.address}/state").stderr)
         # A path that is built from MESOS_SLAVE_PID may hold a token.
         refused = self.curl(f"http://{agent.address}/slave(1)~TOKEN1/state")
