@@ -318,7 +318,10 @@ bool Model::Apply(Project& project, const Change& change) {
   return true;
 }
 
-bool Model::Deploy(Project& project, const State& file) {
+bool Model::Deploy(Project& project, const State& edited) {
+  // A file cannot say that a global service is stopped.
+  State file = edited;
+  if (file.contains(kGlobal)) file[kGlobal].replicas = 1;
   const std::string path = Write(project, file);
   const bool was_sound = Obstacle(project) == nullptr;
   const State before = project.state;

@@ -122,7 +122,7 @@ class Model {
   // Like Completes. If it returns true, no other command was open, and the
   // project is known to be in the new state.
   bool Apply(Project& project, const Change& change);
-  bool Deploy(Project& project, const State& file);
+  bool Deploy(Project& project, const State& edited);
   // Pushes the file's images, and writes it. Returns its path.
   std::string Write(Project& project, const State& file);
   // A request to Marathon. The result is null if it fails.

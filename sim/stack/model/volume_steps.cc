@@ -236,17 +236,24 @@ bool ReturnToCopy(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
   const char* const obstacle = ObstacleFor(m, *volume);
-  std::vector<json::Value> copies = m.Copies(volume->name);
-  std::erase_if(copies, [](const json::Value& each) {
-    return each["state"].AsString() != "replaced" ||
-           each["hostSilent"].AsBool();
-  });
+  const auto list_copies = [&] {
+    std::vector<json::Value> all = m.Copies(volume->name);
+    std::erase_if(all, [](const json::Value& each) {
+      return each["state"].AsString() != "replaced" ||
+             each["hostSilent"].AsBool();
+    });
+    return all;
+  };
+  const std::vector<json::Value> copies = list_copies();
   if (copies.empty()) return false;
   const json::Value copy = m.OneOf(copies);
   const std::string id = IdOfCopy(copy);
   const std::optional<Row> row = m.data.RowOfCopy(copy);
   if (!row) {
-    m.Fail("Marathon lists a copy that no host has\n", id);
+    // Marathon learns that a host is gone with its next list of the agents.
+    m.stack.world.RunFor(15s);
+    if (std::ranges::count(list_copies(), id, IdOfCopy) > 0)
+      m.Fail("Marathon lists a copy that no host has\n", id);
     return true;
   }
   SetBack(
