@@ -436,7 +436,7 @@ const Mutation kMutations[] = {
      "KeepsServingFor"},
     InStack(NamedBug("framework.leads_without_master"),
             "a leader that is cut from the master blocks all work",
-            "a command fails without a cause", {"cut-marathon-master"}),
+            "no deployment is listed", {"cut-marathon-master"}),
     InStack(NamedBug("marathon.uptime_withholds_traffic"),
             "requests fail during the minimum uptime",
             "requests to port 10002 keep failing", {"long-uptime"}),
