@@ -262,7 +262,7 @@ def boot_peer(site: founded.Site, release: str | None) -> systems.System:
 
 def main() -> None:
     flags = parse()
-    image = debian_trees.image("nginx-light").read_bytes()
+    image = debian_trees.image("nginx-light", declared_as="nginx").read_bytes()
     with founded.Site(founded.layers("docker")) as site:
         # Behind a proxy the client closes first, and would run out of ports.
         # This process is in the site's own network namespace.

@@ -2,11 +2,11 @@
 
 load("//third_party:python.bzl", "python_test")
 
-def process_test(name, data, size = "medium", tags = [], **kwargs):
+def process_test(name, data, size = "medium", tags = [], downloads = [], src = None, env = {}, **kwargs):
     """Runs NAME.py with the end-to-end harness.
 
     The test gets a network namespace of its own, and runs beside others, so
-    prod/e2e/packages/downloads.py must fetch what it needs. One with the tag
+    `./dev test` fetches its downloads beforehand. One with the tag
     "requires-network" uses the host's network, and runs alone; that is for
     tests that build an earlier release. All are `local`, because the sandbox
     hides what pidfds and /proc show.
@@ -16,15 +16,21 @@ def process_test(name, data, size = "medium", tags = [], **kwargs):
       data: the programs and files that it needs.
       size: as for any test.
       tags: further tags; "slow" moves the test to `./dev test --all`.
+      downloads: the names of all that it takes from the download cache; see
+        DOWNLOADS in prod/e2e/packages/downloads.py.
+      src: its source file, if that is not NAME.py.
+      env: as for any test.
       **kwargs: as for python_test.
     """
     on_host = "requires-network" in tags
     python_test(
         name = name,
         size = size,
-        src = name + ".py",
+        src = src or name + ".py",
         data = data + ["//prod/e2e/harness"],
-        tags = tags + ["local"] + (["exclusive"] if on_host else []),
+        env = dict(env, QUORATE_DOWNLOADS = ",".join(downloads)),
+        tags = tags + ["local"] + (["exclusive"] if on_host else []) +
+               ["downloads:" + each for each in downloads],
         wrapper = None if on_host else "//prod/e2e/harness:own_network.sh",
         **kwargs
     )

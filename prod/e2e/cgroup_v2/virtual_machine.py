@@ -53,7 +53,7 @@ def kernel() -> pathlib.Path:
         next(scratch.glob("boot/vmlinuz-*")).rename(kept / "vmlinuz")
         next(scratch.rglob("overlay.ko")).rename(kept / "overlay.ko")
 
-    return cache.download("kernels/" + package, package, make)
+    return cache.download("vmlinuz", "kernels/" + package, package, make)
 
 
 def make_disk(root: pathlib.Path, disk: pathlib.Path, size: str) -> None:

@@ -93,7 +93,7 @@ def main() -> None:
     os.environ["TEST_UNDECLARED_OUTPUTS_DIR"] = logs
     say(f"seed {flags.seed}; the hosts' journals go to {logs}")
     layers = founded.layers("keepalived")
-    image = debian_trees.image(*debian_trees.SITE_IMAGE).read_bytes()
+    image = debian_trees.site_image().read_bytes()
     patroni = postgres.layer()
     say("founding the cluster")
     with founded.Site(layers) as site:

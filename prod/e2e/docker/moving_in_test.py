@@ -44,7 +44,7 @@ LISTING = r"find . -printf '%p %y %U:%G %m %n %Ts %l\n' | sort | cat -v"
 def setUpModule():
     global HOST
     site = unittest.enterModuleContext(founded.Site(founded.layers("docker")))
-    postgres = debian_trees.image(*debian_trees.SITE_IMAGE).read_bytes()
+    postgres = debian_trees.site_image().read_bytes()
     site.registry.push("postgres", [postgres], Cmd=["sh", "-ec", POSTGRES],
                        Volumes={"/var/lib/postgresql/data": {}})
     site.registry.push(

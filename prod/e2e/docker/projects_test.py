@@ -211,7 +211,7 @@ class ServersTest(unittest.TestCase):
             if re.fullmatch(os.environ.get("PROJECTS", ".*"), each.name)]
         self.assertTrue(projects, "PROJECTS matches no project")
         SITE.registry.push("servers", [
-            debian_trees.image(*debian_trees.SERVERS_IMAGE).read_bytes()])
+            debian_trees.servers_image().read_bytes()])
         for project in projects:
             with self.subTest("start", project=project.name):
                 project.prepare()

@@ -22,6 +22,10 @@ class DownloadError(AssertionError):
     """Something is not in the cache, and could not be fetched."""
 
 
+class UndeclaredError(AssertionError):
+    """A test has asked for a download that its rule does not list."""
+
+
 @contextlib.contextmanager
 def _locked(directory: pathlib.Path) -> Iterator[None]:
     descriptor = os.open(directory, os.O_RDONLY)
@@ -49,16 +53,26 @@ def entry(name: str, make: Maker) -> pathlib.Path:
     return path
 
 
-def download(name: str, description: str, make: Maker) -> pathlib.Path:
-    """An entry that needs the network. downloads.py must fetch it."""
+def download(declared_as: str, name: str, description: str,
+             make: Maker) -> pathlib.Path:
+    """An entry that needs the network, and belongs to one of the DOWNLOADS of
+    downloads.py. A test that does not declare that one is refused even if the
+    entry exists, because it would fail on a fresh machine."""
+    test = os.environ.get("TEST_TARGET")
+    declared = os.environ.get("QUORATE_DOWNLOADS", "").split(",")
+    if test and declared_as not in declared:
+        raise UndeclaredError(
+            f"{test} uses a download that it does not declare. "
+            f'Add "{declared_as}" to its `downloads` in BUILD.bazel.')
+
     def fetch(path: pathlib.Path) -> None:
         print("Downloading, once: " + description, file=sys.stderr)
         try:
             make(path)
-        except (AssertionError, subprocess.SubprocessError) as error:
+        except (AssertionError, OSError, subprocess.SubprocessError) as error:
+            remedy = (f"Tests have no network; ./dev test {test} fetches it."
+                      if test else "Check the access to Debian's mirror.")
             raise DownloadError(
-                f"{error}\nCannot download {description}. Tests have no "
-                "network, so fill their cache first: "
-                "python3 -m prod.e2e.packages.downloads --all") from None
+                f"{error}\nCannot download {description}. {remedy}") from None
 
     return entry(name, fetch)

@@ -50,12 +50,12 @@ TREES = {
     DEBIAN_13: (DEBIAN_13, _DECLARED),
 }
 # The packages of an image that can run a whole site.
-SITE_IMAGE = "busybox", "nginx", "postgresql", "python3"
+_SITE_IMAGE = "busybox", "nginx", "postgresql", "python3"
 # The servers of prod/e2e/docker/projects.
-SERVERS_IMAGE = ("apache2", "busybox", "libapache2-mod-php", "mariadb-server",
-                 "mosquitto", "mosquitto-clients", "prometheus",
-                 "rabbitmq-server", "redis-sentinel", "redis-server",
-                 "wordpress", "wordpress-theme-twentytwentythree")
+_SERVERS_IMAGE = ("apache2", "busybox", "libapache2-mod-php", "mariadb-server",
+                  "mosquitto", "mosquitto-clients", "prometheus",
+                  "rabbitmq-server", "redis-sentinel", "redis-server",
+                  "wordpress", "wordpress-theme-twentytwentythree")
 
 
 @contextlib.contextmanager
@@ -91,8 +91,10 @@ def _name(content: str) -> str:
     return "debian/" + hashlib.sha256(content.encode()).hexdigest()[:16]
 
 
-def fresh(suite: str = DEBIAN_12) -> list[pathlib.Path]:
-    """A minimal system that boots."""
+def fresh(name: str = DEBIAN_12) -> list[pathlib.Path]:
+    """The lowest layer of one of TREES: a minimal system that boots."""
+    suite = TREES[name][0]
+
     def make(root: pathlib.Path) -> None:
         subprocess.run(
             ["unshare", "--mount", "/usr/sbin/debootstrap", "--variant=minbase",
@@ -103,11 +105,12 @@ def fresh(suite: str = DEBIAN_12) -> list[pathlib.Path]:
         (root / "etc/machine-id").write_text("")
         (root / "var/lib/dbus/machine-id").unlink(missing_ok=True)
 
-    return [cache.download("debian/" + suite, "Debian " + suite, make)]
+    return [cache.download(name, "debian/" + suite, "Debian " + suite, make)]
 
 
-def _layer(below: list[pathlib.Path], relations: list[str]) -> pathlib.Path:
-    """A layer in which these dependencies are satisfied."""
+def _layer(name: str, below: list[pathlib.Path],
+           relations: list[str]) -> pathlib.Path:
+    """A layer of that tree, in which these dependencies are satisfied."""
     wanted = ", ".join(sorted(set(relations)))
 
     def make(layer: pathlib.Path) -> None:
@@ -121,7 +124,8 @@ def _layer(below: list[pathlib.Path], relations: list[str]) -> pathlib.Path:
                 % shlex.quote(wanted), seconds=1800)
         builder.disk.rename(layer)
 
-    return cache.download(_name(f"{below[-1].name} {wanted}"), wanted, make)
+    return cache.download(name, _name(f"{below[-1].name} {wanted}"), wanted,
+                          make)
 
 
 def declared_relations() -> list[str]:
@@ -135,16 +139,15 @@ def declared_relations() -> list[str]:
 
 def tree(name: str) -> list[pathlib.Path]:
     """The layers of one of TREES, from the lowest."""
-    suite, *additions = TREES[name]
-    layers = fresh(suite)
-    for packages in additions:
+    layers = fresh(name)
+    for packages in TREES[name][1:]:
         relations = (["busybox", *declared_relations()]
                      if packages == _DECLARED else packages.split(", "))
-        layers.append(_layer(layers, relations))
+        layers.append(_layer(name, layers, relations))
     return layers
 
 
-def image(*packages: str) -> pathlib.Path:
+def image(*packages: str, declared_as: str) -> pathlib.Path:
     """A root file system with these packages, as a tar file for an image."""
     wanted = ",".join(sorted(packages))
 
@@ -156,7 +159,16 @@ def image(*packages: str) -> pathlib.Path:
                for name in ("doc", "info", "locale", "man")),
              DEBIAN_12, file], check=True)
 
-    return cache.download(_name(wanted) + ".tar", "an image of " + wanted, make)
+    return cache.download(declared_as, _name(wanted) + ".tar",
+                          "an image of " + wanted, make)
+
+
+def site_image() -> pathlib.Path:
+    return image(*_SITE_IMAGE, declared_as="site image")
+
+
+def servers_image() -> pathlib.Path:
+    return image(*_SERVERS_IMAGE, declared_as="servers image")
 
 
 def stack_images() -> pathlib.Path:
@@ -168,4 +180,5 @@ def stack_images() -> pathlib.Path:
         subprocess.run(["unshare", "--mount", script, f"oci:{directory}"],
                        check=True)
 
-    return cache.download(_name(script.read_text()), "the stack's images", make)
+    return cache.download("stack images", _name(script.read_text()),
+                          "the stack's images", make)

@@ -29,7 +29,8 @@ def image() -> pathlib.Path:
     """Has the packages that image.sh lists."""
     [packages] = re.findall(r"^packages=(.*)",
                             (EXAMPLE / "image.sh").read_text(), re.M)
-    return debian_trees.image(*packages.split(","))
+    return debian_trees.image(*packages.split(","),
+                              declared_as="postgres image")
 
 
 def layer() -> bytes:
