@@ -496,4 +496,48 @@ SCENARIO(Provisioning, CrashesLeakNothing) {
   EXPECT_SOON(site.Idle() && site.StoreIsEmpty(), 3min);
 }
 
+SCENARIO(Provisioning, TheNextAgentFinishesAFailedCleanup) {
+  const std::string configs = "/run/mesos/secret-configs";
+  Site site(world);
+  sim::FileSystem& files = site.agent.files();
+  std::string directory;  // That of the latest task.
+  // Each task gets its own entry there, and that of an ended check.
+  const auto launch = [&](const std::string& id) {
+    site.framework.Launch(OnBridge(WithImage(ScriptTask(id, kForever), kApp)));
+    EXPECT_SOON(site.Runs(id), 60s);
+    const std::string container =
+        site.framework.Latest(id).container_status().container_id().value();
+    directory = absl::StrCat(configs, "/", container);
+    for (const char* suffix : {"", ".check"})
+      EXPECT_NOW(files
+                     .MakeDirectories(
+                         absl::StrCat(directory, "/", container, suffix), {})
+                     .ok());
+  };
+  launch("ends");
+  launch("stays");
+  const std::string kept = directory;
+  files.SetFaults({.under = "/run/mesos", .write_fails = 1});
+  site.framework.KillTask("ends");
+  EXPECT_SOON(site.framework.Ended("ends"), 60s);
+  world.RunFor(10s);
+  files.EndFaults();
+  REQUIRE_NOW(site.FilesIn(configs) == 2);
+
+  launch("hangs");
+  site.remote.runtime_delete.delay = 1h;
+  site.framework.KillTask("hangs");
+  EXPECT_SOON(site.framework.Ended("hangs"), 3min);
+  world.RunFor(2min);
+  site.remote.runtime_delete = {};
+
+  site.agent.Kill();
+  site.agent.Restart();
+  site.cluster.AwaitRegistered(60s);
+  EXPECT_SOON(site.FilesIn(configs) == 1, 10s);
+  EXPECT_NOW(site.FilesIn(kept) == 1);
+  site.framework.KillTask("stays");
+  EXPECT_SOON(site.Idle(), 60s);
+}
+
 }  // namespace quorate::scenarios

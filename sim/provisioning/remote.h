@@ -60,6 +60,7 @@ struct Remote {
   std::map<std::string, KernelNetwork> kernels;
   absl::Status registry_error;  // Every request for an image fails with this.
   std::map<std::string, std::string> passwords;  // By registry.
+  Behavior runtime_delete;
 };
 
 }  // namespace quorate::sim

@@ -177,7 +177,7 @@ class Runtime final : public io::ContainerRuntime, private Backend {
   std::unique_ptr<io::Job> Delete(const std::string& bundle,
                                   io::Job::Done done) override {
     return Start(
-        {},
+        remote_.runtime_delete,
         [this, bundle] {
           host_.containers().Release(BaseName(bundle), kRuntimeState);
           return absl::OkStatus();

@@ -199,14 +199,7 @@ void GpuStep::Cleanup(const Launch& launch, Done done) {
 void GpuStep::Recover(const std::vector<Launch*>& live, Done done) {
   queue_.Run(
       [this, live = IdsOf(live)](io::Disk& disk) {
-        const auto holders = ListIfPresent(disk, options_.state_dir);
-        RETURN_IF_ERROR(holders.status());
-        for (const std::string& id : *holders) {
-          if (live.contains(id)) continue;
-          RETURN_IF_ERROR(
-              RemoveIfPresent(disk, absl::StrCat(options_.state_dir, "/", id)));
-        }
-        return absl::OkStatus();
+        return RemoveAllBut(live, disk, options_.state_dir);
       },
       std::move(done));
 }

@@ -12,6 +12,7 @@
 #include "core/agent/containerizer/launch_step.h"
 #include "core/launch_spec/docker_parameters.h"
 #include "core/launch_spec/values.h"
+#include "io/disk.h"
 #include "io/sandbox_path.h"
 
 namespace quorate::agent {
@@ -25,6 +26,11 @@ bool HasImage(const mesos::v1::ContainerInfo& container);
 io::SandboxPath SandboxOf(const Launch& launch);
 
 std::set<std::string> IdsOf(const std::vector<Launch*>& launches);
+
+// Removes each entry of `directory` whose name is not in `live`. An error with
+// one entry does not spare the others.
+absl::Status RemoveAllBut(const std::set<std::string>& live, io::Disk& disk,
+                          const std::string& directory);
 
 }  // namespace quorate::agent
 

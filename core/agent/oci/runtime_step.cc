@@ -1,6 +1,7 @@
 #include "core/agent/oci/runtime_step.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -20,6 +21,7 @@ namespace quorate::agent {
 namespace {
 
 constexpr io::Duration kDeleteTimeout = std::chrono::minutes(1);
+constexpr char kSecretConfigs[] = "/secret-configs";
 constexpr char kProcessFile[] = "/process.json";
 // Only a container that can be restarted has this file.
 constexpr char kCallFile[] = "/runtime-call";
@@ -66,7 +68,7 @@ bool HasSecretVariables(const Launch& launch) {
 // keeps them off the disk.
 std::string SecretConfigsDir(const ProvisioningOptions& options,
                              const std::string& container_id) {
-  return absl::StrCat(options.runtime_dir, "/secret-configs/", container_id);
+  return absl::StrCat(options.runtime_dir, kSecretConfigs, "/", container_id);
 }
 
 // The link's target. Empty if `launch` needs no link.
@@ -344,11 +346,14 @@ void RuntimeStep::Delete(const std::string& id, Done done) {
       id, [this, id, done = std::move(done)](const absl::Status& deleted) {
         queue_.Run(
             [this, id, deleted](io::Disk& disk) {
-              RETURN_IF_ERROR(
+              const std::string configs = SecretConfigsDir(options_, id);
+              absl::Status status = deleted;
+              status.Update(
                   RemoveIfPresent(disk, options_.BundleDir(id) + kCallFile));
-              RETURN_IF_ERROR(
-                  RemoveIfPresent(disk, SecretConfigsDir(options_, id)));
-              return deleted;
+              status.Update(RemoveIfPresent(disk, configs));
+              // The empty directory makes the next Recover try again.
+              if (!deleted.ok()) status.Update(disk.MakeDirectories(configs));
+              return status;
             },
             done);
       });
@@ -367,16 +372,30 @@ void RuntimeStep::DeleteState(const std::string& id, Done done) {
   });
 }
 
+// A cleanup removes the bundle even after this step has failed, so the bundles
+// alone do not tell what is left.
 void RuntimeStep::Recover(const std::vector<Launch*>& live, Done done) {
   queue_.Run(
-      [this](io::Disk& disk) {
-        return ListIfPresent(disk, options_.BundlesDir());
+      [this, live = IdsOf(live)](io::Disk& disk) {
+        absl::Status status;
+        std::set<std::string> ids;
+        for (const std::string& directory :
+             {options_.BundlesDir(), options_.runtime_dir + kSecretConfigs}) {
+          const auto names = ListIfPresent(disk, directory);
+          status.Update(names.status());
+          if (names.ok()) ids.insert(names->begin(), names->end());
+        }
+        // A live container may have the files of ended checks and sessions.
+        for (const std::string& id : live) {
+          if (ids.erase(id) == 0) continue;
+          status.Update(
+              RemoveAllBut(live, disk, SecretConfigsDir(options_, id)));
+        }
+        return std::pair(ids, status);
       },
-      [this, live = IdsOf(live),
-       done = std::move(done)](absl::StatusOr<std::vector<std::string>> ids) {
-        if (!ids.ok()) return done(ids.status());
-        std::erase_if(*ids, [&](const auto& id) { return live.contains(id); });
-        DeleteAll(*std::move(ids), absl::OkStatus(), done);
+      [this, done = std::move(done)](const auto& found) {
+        const auto& [ended, status] = found;
+        DeleteAll({ended.begin(), ended.end()}, status, done);
       });
 }
 

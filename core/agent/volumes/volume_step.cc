@@ -249,17 +249,6 @@ absl::Status CheckMountPoints(io::Disk& disk,
   return absl::OkStatus();
 }
 
-absl::Status RemoveAllBut(const std::set<std::string>& live, io::Disk& disk,
-                          const std::string& directory) {
-  ASSIGN_OR_RETURN(const auto ids, ListIfPresent(disk, directory));
-  absl::Status status;
-  for (const std::string& id : ids) {
-    if (!live.contains(id))
-      status.Update(disk.RemoveTree(absl::StrCat(directory, "/", id)));
-  }
-  return status;
-}
-
 }  // namespace
 
 VolumeStep::VolumeStep(io::Environment& environment,

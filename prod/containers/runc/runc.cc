@@ -251,6 +251,14 @@ class Runc final : public io::ContainerRuntime {
   std::unique_ptr<io::Job> Delete(const std::string& bundle,
                                   io::Job::Done done) override {
     reported_.erase(bundle);
+    // After a failed deletion, only crun's state outlasts the bundle.
+    if (access(bundle.c_str(), F_OK) != 0 && errno == ENOENT) {
+      const absl::Status removed =
+          PosixDisk().RemoveTree(crun_root_ + bundle.substr(bundle.rfind('/')));
+      return tools_.Report(
+          absl::IsNotFound(removed) ? absl::OkStatus() : removed,
+          std::move(done));
+    }
     const auto [root, name] = StateOf(bundle);
     if (access(absl::StrCat(root, "/", name).c_str(), F_OK) != 0) {
       return tools_.Report(
