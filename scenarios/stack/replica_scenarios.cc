@@ -101,6 +101,18 @@ struct LedgerSite {
     return ids;
   }
 
+  // The latest transfer of that kind.
+  json::Value Latest(const std::string& kind) {
+    const json::Value list =
+        json::Parse(db.Run("volume transfers --json /ledger").output)
+            .value_or(json::Value());
+    json::Value latest;
+    for (const json::Value& each : list["transfers"].items()) {
+      if (each["kind"].AsString() == kind) latest = each;
+    }
+    return latest;
+  }
+
   const sim::Plan plan;
   sim::stack::Stack stack;
   Ledger db{stack};
@@ -289,6 +301,54 @@ SCENARIO(Replicas, AProjectsScheduleTakesAHealthyOneAndEachNewVolume) {
   const std::vector<std::string> last = site.BackupIds("/ledger/db");
   world.RunFor(11min);
   EXPECT_NOW(site.BackupIds("/ledger/db") == last);
+}
+
+SCENARIO(Replicas, ABrokenOneDoesNotHoldUpTheBackupsOfAnother) {
+  LedgerSite site(world, 4);
+  REQUIRE_NOW(site.Start());
+  const bool all = world.NewRandom(kScenarioStream)->Below(2) == 0;
+  const std::string plan = all ? "/ledger/db-1" : "/ledger/db";
+  REQUIRE_NOW(site.Does(absl::StrCat(kLedgerBackup, "--every=1mins --keep=50",
+                                     all ? " --all" : "")));
+  const auto backups_in = [&](io::Duration time) {
+    const size_t before = site.BackupIds(plan).size();
+    world.RunFor(time);
+    return site.BackupIds(plan).size() - before;
+  };
+  site.stack.faults.PowerOff(site.HostOf(2), 9min);
+  world.RunFor(30s);
+  EXPECT_NOW(backups_in(200s) >= 3);
+
+  REQUIRE_NOW(site.Does("volume move /ledger/db-1 --detach"));
+  EXPECT_NOW(backups_in(200s) >= 3);
+  EXPECT_NOW(site.Does("volume backup " + plan));
+  EXPECT_NOW(site.Latest("move")["step"].AsString() ==
+             "waiting for the other instances");
+  world.RunFor(3min);
+  EXPECT_NOW(site.Latest("move")["state"].AsString() == "succeeded");
+}
+
+SCENARIO(Replicas, ABackupAndAMoveOfOneBothSucceed) {
+  LedgerSite site(world, 4);
+  REQUIRE_NOW(site.Start());
+  // Both want to stop the first replica as soon as the second is back.
+  site.stack.faults.PowerOff(site.HostOf(2), 90s);
+  world.RunFor(30s);
+  REQUIRE_NOW(site.Does("volume move /ledger/db-1 --detach"));
+  world.RunFor(30s);
+  EXPECT_NOW(site.Does(absl::StrCat(kLedgerBackup, "--stop")));
+  EXPECT_NOW(site.Latest("backup")["from"].AsString() ==
+             site.Latest("move")["from"].AsString());
+  world.RunFor(1min);
+  EXPECT_NOW(site.Latest("move")["state"].AsString() == "succeeded");
+
+  // A move that works goes first, and the backup then reads its target.
+  site.db.Promote(site.db.Member(1));
+  world.RunFor(10s);
+  REQUIRE_NOW(site.Does("volume move /ledger/db-1 --detach"));
+  EXPECT_NOW(site.Does(kLedgerBackup));
+  EXPECT_NOW(site.Latest("backup")["from"].AsString() ==
+             site.Latest("move")["to"].AsString());
 }
 
 SCENARIO(Replicas, OnlyAGoodBackupDisplacesAGoodOne) {

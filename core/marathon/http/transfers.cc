@@ -366,7 +366,8 @@ absl::StatusOr<std::vector<VolumeSeries>> SelectSeries(
         " instances with volumes, so give --instance or --all", hint));
   }
   for (const VolumeSeries& each : all) {
-    const TransferRecord* other = call.engine.transfers().UnfinishedOf(each.id);
+    const TransferRecord* other =
+        call.engine.transfers().InTheWayOf(record.kind(), each.id);
     if (other != nullptr && !GivesWay(*other) &&
         (PlanOf(*other) == call.id || other->kind() != other->BACKUP))
       return TransferIsInTheWay(*other, call.id);
@@ -641,7 +642,8 @@ http::Response PostTransfers(const Call& call) {
   if (!status.ok()) return ErrorResponse(status);
   Transfers& transfers = call.engine.transfers();
   for (const auto& [record, series] : wanted.transfers) {
-    const TransferRecord* other = transfers.UnfinishedOf(series.id);
+    const TransferRecord* other =
+        transfers.InTheWayOf(record.kind(), series.id);
     if (other != nullptr && GivesWay(*other)) transfers.Cancel(*other);
   }
   std::vector<const TransferRecord*> added;

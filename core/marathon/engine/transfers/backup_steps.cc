@@ -23,7 +23,9 @@ namespace {
 constexpr io::Duration kLockPollInterval = std::chrono::seconds(20);
 constexpr int kMaxLockPolls = kAbandonedLockSeconds / 20 + 3;
 // After this time, a short pause is better than having no backup.
-constexpr io::Duration kWaitBeforePause = std::chrono::minutes(5);
+constexpr io::Duration kWaitBeforePause = std::chrono::seconds(30);
+// The backups of the other replicas have had their pauses within this time.
+constexpr io::Duration kWaitForOtherPauses = std::chrono::minutes(5);
 // A probe that the pause has delayed may fail a little later.
 constexpr int kExcusedAfterPauseSeconds = 3;
 constexpr int kMaxPauses = 3;
@@ -296,9 +298,24 @@ Transfer::Done Transfer::CopyAhead() {
                 &Transfer::TakeSnapshot, "snapshot"}});
 }
 
+// A replica that is down may be broken, and then this one has the only good
+// data. So the pause waits only for a quick restart, and never so long
+// that a schedule misses a period.
+io::Duration Transfer::WaitBeforePause() const {
+  for (const Workload* user : volume_->Workloads()) {
+    for (const auto& [id, instance] : user->instances.all()) {
+      if (instance.paused) return kWaitForOtherPauses;
+    }
+  }
+  if (!record_.scheduled()) return kWaitBeforePause;
+  return std::min<io::Duration>(
+      kWaitBeforePause,
+      std::chrono::seconds(record_.settings().every_seconds() / 4));
+}
+
 Transfer::Done Transfer::AnnouncePause() {
   if (IsNamedSeries(record_.series()) && volume_->CoversForAnother() &&
-      !record_.force() && !Lasts(kWaitBeforePause))
+      !record_.force() && !Lasts(WaitBeforePause()))
     return false;
   Done is_healthy = AwaitReplica();
   if (!is_healthy.ok() || !*is_healthy) return is_healthy;

@@ -482,8 +482,14 @@ Transfer::Done Transfer::RunTask(const Place& place, Variables variables) {
   return task_->Poll();
 }
 
+bool Transfer::OnlyWaits() const {
+  return record_.kind() == record_.MOVE && step_ < steps_.size() &&
+         steps_[step_].run == &Transfer::AwaitOthers && CheckCopies().ok() &&
+         volume_->CoversForAnother();
+}
+
 Transfer::Done Transfer::AwaitOthers() {
-  if (record_.force() || !volume_->CoversForAnother()) return true;
+  if (record_.force() || !volume_->CoversForAnother()) return !is_passed_;
   if (!Lasts(kWaitForUsers)) return false;
   return absl::FailedPreconditionError(
       "another instance of the app is down; repair it, or add --force");

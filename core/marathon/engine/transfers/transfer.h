@@ -56,6 +56,10 @@ class Transfer {
   bool should_be_undone() const { return should_be_undone_; }
   // Forgets the failures of its users so far, which have another cause.
   void ExcuseUsers() { watch_.reset(); }
+  // True for a move that can do nothing until another instance is available.
+  bool OnlyWaits() const;
+  // While a backup passes such a move, the move does not stop its users.
+  void set_is_passed(bool is_passed) { is_passed_ = is_passed; }
 
   void OnOffer(OfferSlot& slot, const MatchContext& match);
   // False for the status of another task.
@@ -114,6 +118,7 @@ class Transfer {
   Done RunCommand();
   Done BeginSnapshot();
   Done CopyAhead();
+  io::Duration WaitBeforePause() const;
   Done AnnouncePause();
   Done TakeSnapshot();
   Done Upload();
@@ -176,6 +181,7 @@ class Transfer {
   std::unique_ptr<VolumeTask> server_;
   std::map<std::string, std::string> unfit_;  // The reasons, by host.
   bool holds_ = false;
+  bool is_passed_ = false;
   io::Instant quiet_since_;
   std::optional<UserWatch> watch_;
   bool should_be_undone_ = false;

@@ -87,7 +87,13 @@ void Transfers::Recover() {
 
 const records::Transfer* Transfers::UnfinishedOf(
     const std::string& series) const {
+  return InTheWayOf(records::Transfer::MOVE, series);  // It passes nothing.
+}
+
+const records::Transfer* Transfers::InTheWayOf(
+    records::Transfer::Kind kind, const std::string& series) const {
   for (const auto& [number, record] : records_) {
+    if (kind == record.BACKUP && OnlyWaits(record)) continue;
     if (IsUnfinished(record) &&
         (record.series() == series ||
          (IsNamedSeries(record.series()) && ClaimsOf(record).contains(series))))
@@ -96,7 +102,30 @@ const records::Transfer* Transfers::UnfinishedOf(
   return nullptr;
 }
 
-// No two transfers run with the same volume or repository.
+// True for a move that waits for another instance, and for the moves that are
+// queued behind it.
+bool Transfers::OnlyWaits(const records::Transfer& record) const {
+  return record.kind() == record.MOVE && IsUnfinished(record) &&
+         std::ranges::any_of(running_, [&](const auto& each) {
+           return records_.at(each.first).volume() == record.volume() &&
+                  each.second->OnlyWaits();
+         });
+}
+
+// True while a later transfer runs with one of its volumes.
+bool Transfers::IsPassed(const records::Transfer& record) const {
+  if (record.kind() != record.MOVE) return false;
+  const std::set<std::string> claims = ClaimsOf(record);
+  for (auto it = running_.upper_bound(record.number()); it != running_.end();
+       ++it) {
+    for (const std::string& name : ClaimsOf(records_.at(it->first))) {
+      if (claims.contains(name)) return true;
+    }
+  }
+  return false;
+}
+
+// No two transfers work with the same volume or repository.
 std::set<std::string> Transfers::ClaimsOf(
     const records::Transfer& record) const {
   std::set<std::string> names = {record.volume(), PlanOf(record)};
@@ -199,12 +228,18 @@ void Transfers::AdvanceAfter(io::Duration delay) {
 void Transfers::Advance() {
   if (!context_.calls.subscribed())
     restart_at_ = context_.Now() + kTransferRestartDelay;
-  std::set<std::string> busy;
+  std::set<std::string> busy, busy_for_backups;
   for (auto& [number, record] : records_) {
     if (!IsUnfinished(record)) continue;
     bool is_first = true;
-    for (const std::string& name : ClaimsOf(record))
-      is_first &= busy.insert(name).second;
+    const bool only_waits = OnlyWaits(record);
+    const auto& taken =
+        record.kind() == record.BACKUP ? busy_for_backups : busy;
+    for (const std::string& name : ClaimsOf(record)) {
+      is_first &= !taken.contains(name);
+      busy.insert(name);
+      if (!only_waits) busy_for_backups.insert(name);
+    }
     if (is_first && record.state() == record.QUEUED && MayBegin(record))
       Begin(record);
     if (record.state() != record.RUNNING) continue;
@@ -212,6 +247,7 @@ void Transfers::Advance() {
       running_.at(number)->ExcuseUsers();
       continue;
     }
+    running_.at(number)->set_is_passed(IsPassed(record));
     const absl::StatusOr<bool> done = running_.at(number)->Advance();
     if (running_.at(number)->should_be_undone()) Undo(record);
     if (!done.ok() || *done) Finish(record, done.status());
@@ -222,8 +258,10 @@ void Transfers::Advance() {
 
 bool Transfers::MayBegin(const records::Transfer& record) const {
   if (record.restarts() > 0 && context_.Now() < restart_at_) return false;
+  if (IsPassed(record)) return false;
   const size_t copying = std::ranges::count_if(running_, [&](const auto& each) {
-    return !records_.at(each.first).switched();
+    return !records_.at(each.first).switched() &&
+           !(record.kind() == record.BACKUP && each.second->OnlyWaits());
   });
   // Scheduled backups leave room for what an operator waits for.
   return copying < (record.scheduled() ? kMaxRunning / 2 : kMaxRunning);
@@ -294,9 +332,28 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   if (record.kind() == record.RESTORE && record.switched() &&
       !record.has_undone_by())
     plans_.OnRestored(record);
+  if (record.kind() == record.MOVE && record.switched())
+    RedirectBackups(record);
   record.clear_kept_backups();
   record.clear_settings();
   SaveTransfer(context_, record);
+}
+
+// A backup that is still queued behind `move` reads the new copy.
+void Transfers::RedirectBackups(const records::Transfer& move) {
+  const std::set<std::string> moved = ClaimsOf(move);
+  for (auto& [number, next] : records_) {
+    if (next.state() != next.QUEUED || next.kind() != next.BACKUP ||
+        !moved.contains(next.volume()))
+      continue;
+    for (const VolumeSeries& series :
+         SeriesOf(context_.engine.state, next.volume())) {
+      if (series.id != next.series()) continue;
+      next.set_source(series.copy);
+      next.set_from(series.agent->hostname);
+      SaveTransfer(context_, next);
+    }
+  }
 }
 
 records::Transfer Transfers::ReversalOf(
@@ -370,7 +427,9 @@ void Transfers::StartDueBackups() {
         !IsReplicaVolume(context_.engine.state, volume))
       plans_.Unschedule(volume);
     for (const VolumeSeries& series : all) {
-      if (!plans_.IsDue(volume, series) || UnfinishedOf(series.id)) continue;
+      if (!plans_.IsDue(volume, series) ||
+          InTheWayOf(records::Transfer::BACKUP, series.id))
+        continue;
       records::Transfer backup;
       backup.set_kind(backup.BACKUP);
       backup.set_volume(volume);

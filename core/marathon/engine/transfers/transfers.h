@@ -1,6 +1,7 @@
 // Queues and runs the moves, backups and restores of volumes. Those of one app
-// or named volume run one after the other. A new leader verifies those that
-// have switched, and begins the others again.
+// or named volume run one after the other, except that a backup passes a move
+// that only waits. A new leader verifies those that have switched, and begins
+// the others again.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_TRANSFERS_H_
@@ -34,6 +35,9 @@ class Transfers {
   BackupPlans& plans() { return plans_; }
   // Null unless the series has a transfer that is queued or runs.
   const records::Transfer* UnfinishedOf(const std::string& series) const;
+  // The same, without the transfers that a new one of this kind would pass.
+  const records::Transfer* InTheWayOf(records::Transfer::Kind kind,
+                                      const std::string& series) const;
 
   // `request` has its kind, the key of a plan as its volume, and what the user
   // has chosen. `series` is one of BackupPlans::SeriesOf.
@@ -59,10 +63,13 @@ class Transfers {
   void Advance();
   int64_t NextOrderOf(const records::Transfer& backup) const;
   std::set<std::string> ClaimsOf(const records::Transfer& record) const;
+  bool OnlyWaits(const records::Transfer& record) const;
+  bool IsPassed(const records::Transfer& record) const;
   bool MayBegin(const records::Transfer& record) const;
   bool AwaitsOtherRestores(const records::Transfer& record) const;
   void Begin(records::Transfer& record);
   void Finish(records::Transfer& record, const absl::Status& status);
+  void RedirectBackups(const records::Transfer& move);
   void Undo(records::Transfer& failed);
   void ForgetOldest();
   void StartDueBackups();
