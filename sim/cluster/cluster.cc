@@ -103,7 +103,7 @@ void Cluster::Begin(Node& node) {
   node.on_ended = [this](Node& ending, const Process::Ended& ended) {
     OnEnded(ending, ended);
   };
-  node.Restart();
+  if (options_.starts_programs) node.Restart();
 }
 
 std::string Cluster::UpcomingIp(int index) const {

@@ -70,6 +70,7 @@ void Node::Restart() {
   }
   seen_turns_ = 0;
   if (process_ != nullptr) CountRestart();
+  other_flags_ = false;
   last_protocol_ = protocol_;
   process_ = &Start(name(), MakeFactory());
   process_->on_ended = [this](const Process::Ended& ended) {
@@ -86,9 +87,7 @@ Process& Node::StartBeside(ProgramFactory factory) {
 }
 
 void Node::CountRestart() {
-  if (std::exchange(other_flags_, false)) {
-    world().Took(Fault::kOtherFlags, name());
-  }
+  if (other_flags_) world().Took(Fault::kOtherFlags, name());
   if (protocol_ != last_protocol_) world().Took(Fault::kUpgrade, name());
 }
 

@@ -167,10 +167,11 @@ ClusterOptions ClusterOptionsOf(const Plan& plan) {
           .quorum = ServersOf(plan) / 2 + 1,
           .agents =
               std::max(static_cast<int>(plan.at("agents")), MasterHosts(plan)),
-          .zookeepers = 1,
+          .zookeepers = 0,
           .builtin_election = true,
           .frameworks = 0,
-          .shared_addresses = MasterHosts(plan) != 0};
+          .shared_addresses = MasterHosts(plan) != 0,
+          .starts_programs = false};
 }
 
 template <typename Bridge>
@@ -204,6 +205,13 @@ std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
     addresses.push_back(node->address());
   }
   return addresses;
+}
+
+void AddHeldSecretsDirectory(AgentNode& agent) {
+  FileSystem& files = agent.files();
+  CHECK(files.MakeDirectories("/held", {}).ok() &&
+        files.SyncDirectory(*files.root()).ok());
+  agent.ChangeFlags([](auto& flags) { flags.held_secrets_dir = "/held"; });
 }
 
 Product::Product(World& world, const Plan& plan)
@@ -249,11 +257,9 @@ Product::Product(World& world, const Plan& plan)
       ConfigureAgent(SettingsOf("agent", plan), flags);
       AddProvisioningSteps(*agent, remote, {}, &flags);
     });
+    if (plan.at("steps") != 0) AddHeldSecretsDirectory(*agent);
   }
-  for (Node* node : nodes) {
-    node->process()->Terminate();
-    node->Restart();
-  }
+  for (Node* node : nodes) node->Restart();
   cluster.AwaitRegistered(Cluster::kAgentsBound);
   marathon.AwaitLeader();
   chronos.AwaitLeader();

@@ -35,6 +35,10 @@ inline constexpr size_t kSmallFileBytes = 200 << 10;
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 
+// Without this directory, an agent gives no image a stored secret. The agents
+// of a plan with steps start with it, and a new disk needs it again.
+void AddHeldSecretsDirectory(AgentNode& agent);
+
 struct Product {
   // Returns when the agents are registered and both frameworks have a leader.
   Product(World& world, const Plan& plan);

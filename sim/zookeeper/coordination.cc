@@ -54,7 +54,7 @@ Ensemble::Ensemble(World& world, std::vector<Host*> servers)
       random_(world.NewRandom(kName)),
       state_(servers_.size()),
       leader_(servers_.empty() ? nullptr : servers_.back()) {
-  CheckSessions();
+  if (!servers_.empty()) CheckSessions();
 }
 Ensemble::~Ensemble() = default;
 
