@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <cstdlib>
+#include <ctime>
 #include <optional>
 #include <vector>
 
@@ -194,6 +195,7 @@ Result RunJob(const Job& job, const Options& options, bool shown,
   std::optional<Show> show;
   if (shown) show.emplace(job, options, observers);
   running = Running{job, &options, show ? &*show : nullptr};
+  const std::clock_t began = std::clock();
   const Varied varied = RunVaried(job, options, &observers);
   const Outcome& outcome = varied.outcome;
   running.reset();
@@ -209,6 +211,8 @@ Result RunJob(const Job& job, const Options& options, bool shown,
   result.simulated = outcome.simulated;
   result.faults = outcome.faults;
   result.tolerated = outcome.tolerated;
+  result.cpu_seconds =
+      static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
   result.marks = marks.TakeNew();
   if (show) show->Write(outcome, result.ending);
   if (options.check_determinism) CheckAgain(options, result);
@@ -250,7 +254,7 @@ bool ParseTolerated(absl::string_view field,
   return true;
 }
 
-constexpr size_t kFields = 12;  // and the marks
+constexpr size_t kFields = 13;  // and the marks
 
 }  // namespace
 
@@ -268,6 +272,7 @@ std::string ToLine(const Result& result) {
       absl::StrCat(result.simulated.count()),
       FaultsText(result.faults),
       ToleratedText(result.tolerated),
+      absl::StrCat(result.cpu_seconds),
   };
   std::string line = absl::StrJoin(fields, "\t");
   for (const std::string& mark : result.marks) {
@@ -292,7 +297,8 @@ absl::StatusOr<Result> FromLine(absl::string_view line) {
                     absl::SimpleAtoi(fields[7], &result.events) &&
                     absl::SimpleAtoi(fields[8], &result.steps) &&
                     absl::SimpleAtoi(fields[9], &simulated) &&
-                    ParseTolerated(fields[11], &result.tolerated);
+                    ParseTolerated(fields[11], &result.tolerated) &&
+                    absl::SimpleAtod(fields[12], &result.cpu_seconds);
   if (!read) {
     return absl::InvalidArgumentError(absl::StrCat("not a result: ", line));
   }

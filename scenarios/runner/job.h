@@ -52,6 +52,7 @@ struct Result {
   std::map<std::string, uint64_t> tolerated;  // Tolerated failures, by reason.
   // The marks that the process which ran the job had not reached before.
   std::set<std::string> marks;
+  double cpu_seconds = 0;
 };
 
 // Encode and decode a result as one line, for the pipe from a worker.

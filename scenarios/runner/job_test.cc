@@ -30,6 +30,7 @@ Result SomeResult() {
   result.faults.Add(sim::Fault::kKill, 4);
   result.tolerated = {{"a reason", 3}, {"another: one", 1}};
   result.marks = {"a\tmark", "b"};
+  result.cpu_seconds = 0.25;
   return result;
 }
 
@@ -63,8 +64,9 @@ TEST(JobTest, MalformedLinesAreRefused) {
   EXPECT_TRUE(refused(10, fields[10] + " "));
   EXPECT_TRUE(refused(11, "\\"));
   EXPECT_TRUE(refused(11, "many reasons"));
-  EXPECT_TRUE(refused(12, "\\"));
-  EXPECT_FALSE(refused(12, "c"));
+  EXPECT_TRUE(refused(12, "x"));
+  EXPECT_TRUE(refused(13, "\\"));
+  EXPECT_FALSE(refused(13, "c"));
   EXPECT_FALSE(FromLine("").ok());
 }
 

@@ -203,6 +203,21 @@ class PagesTest(unittest.TestCase):
         self.assertGreater(max(self.color_at(*term)[:3]) -
                            min(self.color_at(*term)[:3]), 20, "no colour")
 
+    def test_the_users_steps_have_labels(self):
+        page = self.folder / "model.html"
+        run(SCENARIOS, "--scenario=Swarm.Engine", "--seed=48", f"--html={page}")
+        self.browser.events = []
+        self.browser.open(page)
+        labels = self.browser.evaluate("""(() => {
+            const step = spans.find((s) => s.name.startsWith("mesos deploy"));
+            const labels = [];
+            stage.getContext("2d").fillText = (text) => labels.push(text);
+            show(step.t, step.ends);
+            draw();
+            return labels.join();
+        })()""")
+        self.assertIn("deploy", labels)
+
     def test_a_click_shows_details(self):
         self.assertIn("Click on anything", self.details())
         at = self.place("spans.find((s) => s.class === 'term')")

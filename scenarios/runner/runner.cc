@@ -230,6 +230,7 @@ class Runner {
       return;
     }
     std::printf("%s", totals_.ToleratedTable().c_str());
+    std::printf("%s", totals_.StepsLine().c_str());
     if (!options_.one_run()) {
       std::printf("%s\n", totals_.Line(Elapsed()).c_str());
     }

@@ -32,8 +32,13 @@ void Totals::Add(const Result& result) {
   ++runs_;
   simulated_seconds_ += Seconds(result.simulated);
   faults_.Add(result.faults);
+  const uint64_t earlier_steps = checks_.steps();
   for (const auto& [reason, count] : result.tolerated) {
     if (!checks_.Add(reason, count)) tolerated_[reason] += count;
+  }
+  if (checks_.steps() > earlier_steps) {
+    ++runs_with_steps_;
+    cpu_seconds_with_steps_ += result.cpu_seconds;
   }
   marks_.insert(result.marks.begin(), result.marks.end());
   worst_ = std::max(worst_, result.ending);
@@ -91,6 +96,18 @@ std::string Totals::ToleratedTable() const {
   return table;
 }
 
+double Totals::StepsPerCpuSecond() const {
+  return static_cast<double>(checks_.steps()) /
+         std::max(cpu_seconds_with_steps_, 0.001);
+}
+
+std::string Totals::StepsLine() const {
+  if (runs_with_steps_ == 0) return "";
+  return absl::StrFormat("%d steps in %d run%s, %.1f per CPU second\n",
+                         checks_.steps(), runs_with_steps_,
+                         runs_with_steps_ == 1 ? "" : "s", StepsPerCpuSecond());
+}
+
 std::string Totals::Json(double real_seconds, uint64_t first_seed,
                          const Options& options) const {
   std::string text;
@@ -100,6 +117,9 @@ std::string Totals::Json(double real_seconds, uint64_t first_seed,
   json.Key("first_seed").Uint(first_seed).Key("runs").Uint(runs_);
   json.Key("seconds").Double(real_seconds);
   json.Key("simulated_seconds").Double(simulated_seconds_);
+  json.Key("steps").Uint(checks_.steps());
+  json.Key("runs_with_steps").Uint(runs_with_steps_);
+  json.Key("steps_per_cpu_second").Double(StepsPerCpuSecond());
   json.Key("scenarios").StartObject();
   for (const auto& [scenario, totals] : by_scenario_) {
     json.Key(All()[scenario].name).StartObject();

@@ -56,11 +56,16 @@ class Totals {
   // Tables of the checks' exemptions and of the tolerated failures, by reason.
   // Empty if there were none.
   std::string ToleratedTable() const;
+  // Returns "60 steps in 3 runs, 30.0 per CPU second" and a newline. It counts
+  // only the runs in which the model took steps, and is empty without any.
+  std::string StepsLine() const;
   // Returns all totals as one JSON object, for scripts.
   std::string Json(double real_seconds, uint64_t first_seed,
                    const Options& options) const;
 
  private:
+  double StepsPerCpuSecond() const;
+
   std::map<size_t, ScenarioTotals> by_scenario_;
   std::vector<Result> failures_;
   std::set<std::string> marks_;
@@ -68,6 +73,8 @@ class Totals {
   std::map<std::string, uint64_t> tolerated_;
   sim::CheckCounts checks_;
   uint64_t runs_ = 0;
+  uint64_t runs_with_steps_ = 0;
+  double cpu_seconds_with_steps_ = 0;
   double simulated_seconds_ = 0;
   Ending worst_ = Ending::kPassed;
 };

@@ -25,6 +25,26 @@ TEST(TotalsTest, CountsAThousandSimulatedYears) {
   EXPECT_EQ(totals.by_scenario().at(0).simulated, io::Duration::max());
 }
 
+TEST(TotalsTest, RatesOnlyTheRunsThatTookSteps) {
+  Result result;
+  result.cpu_seconds = 0.5;
+  Totals totals;
+  totals.Add(result);
+  EXPECT_EQ(totals.StepsLine(), "");
+  sim::World world(1);
+  for (const char* check : {sim::kStepIsTaken, sim::kStepIsTaken, "it works"})
+    sim::CountJudged(world, check, false);
+  result.tolerated = world.tolerated();
+  totals.Add(result);
+
+  EXPECT_EQ(totals.StepsLine(), "2 steps in 1 run, 4.0 per CPU second\n");
+  EXPECT_EQ(totals.ToleratedTable(),
+            "    judged  under faults  check\n"
+            "         1             0  it works\n");
+  const std::string json = totals.Json(1, 1, Options());
+  EXPECT_TRUE(absl::StrContains(json, R"("steps_per_cpu_second":4)")) << json;
+}
+
 TEST(TotalsTest, ListsEachCheckWithItsExemptions) {
   sim::World world(1);
   for (const bool under_faults : {false, true, true, true})

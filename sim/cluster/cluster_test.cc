@@ -32,6 +32,27 @@ TEST(ClusterTest, AcceptsCorrectBehavior) {
   EXPECT_EQ(After([](Cluster&) {}), "");
 }
 
+TEST(ClusterTest, FlagsThatPrecedeTheFirstStartAreNoFault) {
+  World world(1);
+  Cluster cluster(world, {.starts_programs = false});
+  AgentNode& agent = *cluster.agents()[0];
+  EXPECT_FALSE(agent.running());
+  agent.ChangeFlags([](auto&) {});
+  agent.Restart();
+  agent.Kill();
+  agent.Restart();
+  EXPECT_EQ(world.faults().of(Fault::kOtherFlags), 0);
+}
+
+TEST(ClusterTest, TheLastEventsHaveTheReasonOfAnExit) {
+  World world(1);
+  Cluster cluster(world, {});
+  Process& agent = *cluster.agents()[0]->process();
+  agent.Run([&] { agent.Exit(0, "tired\nof it"); });
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "exits with 0 (tired)",
+                      ::testing::PrintToString(world.LastNotes()));
+}
+
 TEST(ClusterTest, AProgramThatEndsWithoutAReason) {
   EXPECT_EQ(After([](Cluster& cluster) {
               cluster.agents()[0]->process()->Exit(1, "tired");

@@ -37,6 +37,10 @@ void CountCovered(World& world, absl::string_view check,
 bool CheckCounts::Add(absl::string_view entry, uint64_t count) {
   const std::vector<std::string> fields = absl::StrSplit(entry, kSeparator);
   if (fields.size() != 3) return false;
+  if (fields[1] == kStepIsTaken) {
+    steps_ += count;
+    return true;
+  }
   Counts& counts = checks_[fields[1]];
   if (fields[0] == kCovered || fields[0] == kNeedless) {
     counts.covered[fields[2]] += fields[0] == kCovered ? count : 0;
@@ -52,11 +56,20 @@ bool CheckCounts::Add(absl::string_view entry, uint64_t count) {
 }
 
 std::string CheckCounts::Table() const {
-  if (checks_.empty()) return "";
-  std::string table =
-      "    judged   exempted   failures  judged under faults  check, and its "
-      "exemptions\n";
+  std::string plain;
+  std::string table;
   for (const auto& [check, counts] : checks_) {
+    if (counts.exempted.empty()) {
+      if (plain.empty()) plain = "    judged  under faults  check\n";
+      absl::StrAppendFormat(&plain, "%10d %13d  %s\n", counts.judged,
+                            counts.judged_under_faults, check);
+      continue;
+    }
+    if (table.empty()) {
+      table =
+          "    judged   exempted   failures  judged under faults  check, and "
+          "its exemptions\n";
+    }
     uint64_t exempted = 0;
     std::string reasons;
     for (const auto& [reason, count] : counts.exempted) {
@@ -75,7 +88,7 @@ std::string CheckCounts::Table() const {
     absl::StrAppendFormat(&table, "%10d %10d %31s  %s\n%s", counts.judged,
                           exempted, share, check, reasons);
   }
-  return table;
+  return plain + table;
 }
 
 void CheckCounts::Write(json::JsonWriter& json) const {

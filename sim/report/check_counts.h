@@ -18,6 +18,9 @@
 
 namespace quorate::sim {
 
+// The model counts its steps under this name. It is not listed as a check.
+inline constexpr char kStepIsTaken[] = "a step is taken";
+
 // `under_faults` is true from a run's first fault until its faults are healed.
 void CountJudged(World& world, absl::string_view check, bool under_faults);
 void CountExempted(World& world, absl::string_view check,
@@ -33,7 +36,10 @@ class CheckCounts {
   // Adds an entry of World::tolerated. Returns false if it is not such a count.
   bool Add(absl::string_view entry, uint64_t count);
 
-  // A row for each check and each of its reasons. Empty without counts.
+  uint64_t steps() const { return steps_; }
+
+  // A table of the checks that were never exempted, and one of the others with
+  // their reasons. Empty without counts.
   std::string Table() const;
   // Writes an object with a member for each check.
   void Write(json::JsonWriter& json) const;
@@ -49,6 +55,7 @@ class CheckCounts {
   };
 
   std::map<std::string, Counts> checks_;
+  uint64_t steps_ = 0;
 };
 
 }  // namespace quorate::sim

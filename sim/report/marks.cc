@@ -39,8 +39,11 @@ void Marks::OnNote(const Note& note) {
   const uint64_t hash = Mix(Mix(AddressOf(note.what), StableHash(note.who)),
                             StableHash(note.whom));
   if (!seen_.insert(hash).second) return;
-  Add(absl::StrCat(KindOf(note.who), " ", note.what,
-                   note.whom.empty() ? "" : " ", KindOf(note.whom)));
+  // The reason of an exit names objects, so there is no end of them.
+  const absl::string_view whom =
+      absl::string_view(note.what) == "exits" ? "" : note.whom;
+  Add(absl::StrCat(KindOf(note.who), " ", note.what, whom.empty() ? "" : " ",
+                   KindOf(whom)));
 }
 
 void Marks::OnSpan(io::Instant, absl::string_view subject,

@@ -18,7 +18,8 @@ void Narrator::OnNote(const Note& note) {
       (what != "is killed" && what != "exits"))
     return;
   TellCut();
-  Tell(note.when, absl::StrCat(note.who, " ", what));
+  Tell(note.when, absl::StrCat(note.who, " ", what,
+                               note.whom.empty() ? "" : " ", note.whom));
 }
 
 void Narrator::OnSpan(io::Instant when, absl::string_view subject,

@@ -164,9 +164,21 @@ function drawTerm(pen, span, left, width, top) {
   pen.fillRect(left, top + 9, width, 22);
   pen.fillStyle = color.edge;
   pen.fillRect(left, top + 9, Math.min(3, width), 22);
-  const text = width > 90 ? span.name : "epoch " + span.epoch;
+  drawLabel(pen, width > 90 ? span.name : "epoch " + span.epoch, left, width,
+    top);
+}
+
+function drawStep(pen, span, left, width, top) {
+  pen.fillStyle = colors.runs;
+  pen.fillRect(left, top + 9, width, 22);
+  pen.fillStyle = colors.dim;
+  pen.fillRect(left, top + 9, 1, 22);
+  drawLabel(pen, span.name.replace(/^mesos /, ""), left, width, top);
+}
+
+function drawLabel(pen, text, left, width, top) {
   const visible = Math.max(left, 0);
-  if (left + width - visible < 58) return;
+  if (left + width - visible < 30) return;
   pen.save();
   pen.beginPath();
   pen.rect(left, top, width - 2, 40);
@@ -182,7 +194,7 @@ function drawTerm(pen, span, left, width, top) {
 function placeOf(track, span) {
   const below = track.main - 3;
   switch (span.class) {
-    case "term": return [9, 22];
+    case "term": case "step": return [9, 22];
     case "vote": return [6, 2];
     case "cut": return [below + (track.inside + span.row) * ROW, ROW - 2];
     case "fault":
@@ -200,13 +212,14 @@ function drawSpan(pen, track, span, top) {
   const [offset, height] = placeOf(track, span);
   if (span.class === "term") {
     drawTerm(pen, span, left, width, top);
+  } else if (span.class === "step") {
+    drawStep(pen, span, left, width, top);
   } else if (span.class === "paused") {
     pen.fillStyle = colors.panel;
     pen.fillRect(left, top + offset, width, height);
     hatch(pen, left, top + offset, width, height, colors.paused);
   } else {
     pen.fillStyle = {runs: colors.runs, cut: colors.cut, vote: colors.text,
-      step: colors.runs,
       power: colors.power, fault: colors.fault}[span.class];
     if (shown[span.class] === false) return;
     pen.fillRect(left, top + offset, width, height);

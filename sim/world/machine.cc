@@ -442,8 +442,15 @@ void Process::Exit(int code, absl::string_view message) {
 
 void Process::End(Ended ended) {
   if (!alive_) return;
-  world().Note(name_, ended.killed ? "is killed" : "exits",
-               static_cast<uint64_t>(ended.code));
+  if (ended.killed || ended.message.empty()) {
+    world().Note(name_, ended.killed ? "is killed" : "exits",
+                 static_cast<uint64_t>(ended.code));
+  } else {
+    const std::string reason =
+        ended.message.substr(0, ended.message.find_first_of("\t\n"));
+    world().Note(name_, "exits", "",
+                 absl::StrCat("with ", ended.code, " (", reason, ")"));
+  }
   if (paused_) world().Span(name_, "paused", false);
   world().Span(name_, "slow", false);
   world().Span(name_, "runs", false);
