@@ -2,12 +2,14 @@
 
 import dataclasses
 import hashlib
+import json
 import random
 from typing import Callable
 
-from scenarios.mutate.mutant import Mutant, Site
+from scenarios.mutate.mutant import Error, Mutant, Operator, Site
 
-MAX_MUTANTS = 10000  # switches.h has the same limit.
+MAX_MUTANTS = 10000
+_MAX_SWITCHES = 60000  # They must fit into the table of switches.cc.
 
 # Returns the sites of each of these files. It is slow, so it gets only those
 # that a draw needs.
@@ -27,7 +29,8 @@ def _draw_sites(files: dict[str, bytes], count: int, rng: random.Random,
     while len(drawn) < count and weights:
         paths = rng.choices(list(weights), list(weights.values()),
                             k=count - len(drawn))
-        left |= parse(sorted(set(paths) - set(left)))
+        for path, sites in parse(sorted(set(paths) - set(left))).items():
+            left[path] = [s for s in sites if s.operator != Operator.PROBE]
         for path in paths:
             if left[path]:
                 drawn.append(left[path].pop(rng.randrange(len(left[path]))))
@@ -50,6 +53,35 @@ def draw(directories: dict[str, dict[str, bytes]], count: int, seed: int,
             mutants.append(Mutant(len(mutants) + 1, directory, site,
                                   _digest(files[site.file])))
     return mutants
+
+
+def number_all(directories: dict[str, dict[str, bytes]],
+               sites: dict[str, list[Site]]) -> list[Mutant]:
+    """Gives each site a switch.
+
+    Its number is a hash, so that an edit recompiles no other file.
+    """
+    switches: dict[int, Mutant] = {}
+    for directory, files in directories.items():
+        for path in sorted(files.keys() & sites.keys()):
+            digest = _digest(files[path])
+            for site in sites[path]:
+                name = json.dumps([path, site.identity()]).encode()
+                number = 10**8 + int(_digest(name), 16) % (9 * 10**8)
+                while number in switches:
+                    number += 1
+                switches[number] = Mutant(number, directory, site, digest)
+    if len(switches) > _MAX_SWITCHES:
+        raise Error(f"the added lines need more than {_MAX_SWITCHES} switches; "
+                    "name a later commit or fewer directories")
+    return list(switches.values())
+
+
+def draw_uniformly(switches: list[Mutant], count: int,
+                   seed: int) -> list[Mutant]:
+    mutable = [s for s in switches if s.site.operator != Operator.PROBE]
+    drawn = random.Random(seed).sample(mutable, min(count, len(mutable)))
+    return sorted(drawn, key=lambda each: (each.site.file, each.site.begin))
 
 
 def relocate(mutants: list[Mutant], files: dict[str, bytes],

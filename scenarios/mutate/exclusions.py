@@ -52,6 +52,13 @@ def excludes_expression(expression: Node) -> bool:
         _MESSAGE_CALL.match(expression.text))
 
 
+def excludes_choice(choice: Node) -> bool:
+    """Whether a `?:` is part of a macro, or chooses between two texts."""
+    condition, first, second = choice.children
+    return (choice.code(condition.end, first.begin) != "?" or
+            first.text.startswith('"') and second.text.startswith('"'))
+
+
 def names_mutation(expression: Node) -> bool:
     return "Mutated(" in expression.text
 

@@ -2,6 +2,7 @@
 
 import dataclasses
 import enum
+from typing import Any
 
 
 class Error(Exception):
@@ -19,6 +20,8 @@ class Operator(str, enum.Enum):
     OR = "or"
     # This swaps < and <=, or > and >=, between integers.
     BOUNDARY = "boundary"
+    # This only observes a condition without && or ||, and is never drawn.
+    PROBE = "probe"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,6 +42,14 @@ class Site:
     # How many earlier sites of the file have the same function, operator and
     # text.
     repeat: int = 0
+    # Whether it is a PROBE, or an operand without further && or ||.
+    is_condition: bool = False
+    variable: str = ""  # What the condition of a PROBE declares, if anything.
+
+    @staticmethod
+    def from_json(fields: dict[str, Any]) -> "Site":
+        site = Site(**fields)
+        return dataclasses.replace(site, operator=Operator(site.operator))
 
     def identity(self) -> tuple[str, Operator, str, int]:
         """Returns what finds the site again after its file was edited."""

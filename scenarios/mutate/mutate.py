@@ -5,16 +5,19 @@ docs/internals/simulator.md describes the method.
 
 import argparse
 import fcntl
+import hashlib
+import json
 import pathlib
 import subprocess
 import sys
 import time
 
-from scenarios.mutate import report
-from scenarios.mutate.draw import draw, relocate
+from scenarios.mutate import reach, report
+from scenarios.mutate.added_lines import added_lines, commit_hash, is_on
+from scenarios.mutate.draw import draw, draw_uniformly, number_all, relocate
 from scenarios.mutate.mutant import Error, Mutant
 from scenarios.mutate.options import parse_options
-from scenarios.mutate.saved_draw import SavedDraw, read_draw
+from scenarios.mutate.saved_draw import SavedDraw, read_draw, write_json
 from scenarios.mutate.simulator import Simulator
 from scenarios.mutate.sources import Sources
 from scenarios.mutate.survey import survey
@@ -35,9 +38,45 @@ def _draw_file(seed: int) -> pathlib.Path:
     return _WORK / f"draw-{seed}.json"
 
 
+def _save(mutants: list[Mutant], caught: list[int],
+          options: argparse.Namespace) -> None:
+    SavedDraw(mutants, caught, options.since,
+              options.directories).write(_draw_file(options.seed))
+
+
+def _write_added(tree: TreeCopy, since: str, directories: list[str],
+                 jobs: int) -> list[Mutant]:
+    """Writes a switch for every site on the added lines, and returns them.
+
+    The reach and all draws therefore share their objects in the cache.
+    """
+    added = added_lines(pathlib.Path.cwd(), tree.root, since)
+    sources = Sources(tree, directories, jobs)
+    files = {name: sources.under(name) for name in directories}
+    paths = [path for each in files.values() for path in each if path in added]
+    _say(f"Finding the sites of {len(paths)} files")
+    switches = number_all(files, {
+        path: [s for s in sites if is_on(s, sources.files[path], added[path])]
+        for path, sites in sources.parse(paths).items()})
+    if not switches:
+        raise Error(f"{' '.join(directories)} has no new code to mutate; give "
+                    "--since an earlier commit")
+    _say(f"Writing {len(switches)} switches")
+    sources.write_mutants(switches)
+    return switches
+
+
 def _write_new_draw(tree: TreeCopy,
                     options: argparse.Namespace) -> list[Mutant]:
     """Writes a new draw into the tree, and returns it."""
+    if options.since:
+        mutants = _write_added(tree, options.since, options.directories,
+                               options.jobs)
+        if not options.reach:
+            _say(f"Drawing up to {options.mutants} with --seed={options.seed}")
+            mutants = draw_uniformly(mutants, options.mutants, options.seed)
+            _save(mutants, [], options)
+        return mutants
     sources = Sources(tree, options.directories, options.jobs)
     _say(f"Drawing {options.mutants} mutants with --seed={options.seed}")
     mutants = draw({name: sources.under(name) for name in options.directories},
@@ -46,7 +85,7 @@ def _write_new_draw(tree: TreeCopy,
         if not any(mutant.directory == name for mutant in mutants):
             raise Error(f"{name} has nothing to mutate; name .cc files of a "
                         "library that is not only for tests")
-    SavedDraw(mutants, []).write(_draw_file(options.seed))
+    _save(mutants, [], options)
     sources.write_mutants(mutants)
     return mutants
 
@@ -61,14 +100,18 @@ def _write_saved_draw(tree: TreeCopy,
     numbers = {mutant.number for mutant in saved.mutants}
     wanted = set(options.only or numbers - set(saved.caught))
     if unknown := wanted - numbers:
-        raise Error(f"the draw has no mutant {min(unknown)}; its numbers are "
-                    f"1 to {len(numbers)}")
-    directories = sorted({mutant.directory for mutant in saved.mutants})
-    sources = Sources(tree, directories, options.jobs)
-    mutants = relocate(saved.mutants, sources.files, sources.parse)
+        raise Error(f"the draw has no mutant {min(unknown)}; take a number "
+                    "from its report")
+    if saved.since:
+        mutants = _write_added(tree, saved.since, saved.directories,
+                               options.jobs)
+    else:
+        directories = sorted({mutant.directory for mutant in saved.mutants})
+        sources = Sources(tree, directories, options.jobs)
+        mutants = relocate(saved.mutants, sources.files, sources.parse)
+        sources.write_mutants(mutants)
     for number in sorted(wanted - {mutant.number for mutant in mutants}):
         _say(f"The code of mutant {number} was removed or changed")
-    sources.write_mutants(mutants)
     return [mutant for mutant in mutants if mutant.number in wanted]
 
 
@@ -96,7 +139,7 @@ def _list_swarms(names: str) -> list[str]:
 def _measure(mutants: list[Mutant], options: argparse.Namespace) -> bool:
     """Prints and stores the report, and returns whether all were caught."""
     results: report.Results = []
-    with Simulator(_PROGRAM, options.jobs) as simulator:
+    with Simulator(_PROGRAM, options.jobs, mutants) as simulator:
         _say(f"Running seeds without mutants for {options.survey} CPU seconds")
         runs = survey(simulator, _list_swarms(options.scenario),
                       [mutant.number for mutant in mutants],
@@ -111,7 +154,7 @@ def _measure(mutants: list[Mutant], options: argparse.Namespace) -> bool:
             print(report.describe(*result), flush=True)
     caught = [m.number for m, verdict in results if verdict.fate == Fate.CAUGHT]
     if not options.again:
-        SavedDraw(mutants, caught).write(_draw_file(options.seed))
+        _save(mutants, caught, options)
     # The first report is the score, so a repetition does not replace it.
     path = _WORK / f"draw-{options.seed}{'-again' * options.again}.txt"
     path.write_text(report.full_report(runs, results), encoding="utf-8")
@@ -120,8 +163,29 @@ def _measure(mutants: list[Mutant], options: argparse.Namespace) -> bool:
     return len(caught) == len(mutants)
 
 
+def _report_reach(options: argparse.Namespace) -> None:
+    waivers = reach.parse_waivers(reach.WAIVERS.read_text(encoding="utf-8"),
+                                  options.directories)
+    switches = _build(options)
+    # Runs are deterministic, so an edit of the waivers need not repeat them.
+    program = hashlib.sha256(_PROGRAM.read_bytes()).hexdigest()[:16]
+    saved = _WORK / f"reach-{program}-{options.seed}-{options.runs}.json"
+    if not saved.exists():
+        _say(f"Running {options.runs} seeds of {reach.SWARM}")
+        with Simulator(_PROGRAM, options.jobs, switches) as simulator:
+            write_json(saved, reach.measure(
+                simulator, reach.SWARM, options.seed * _SEEDS_PER_DRAW,
+                options.runs))
+    text = reach.describe(
+        switches, reach.Reach(*json.loads(saved.read_bytes())), waivers)
+    (_WORK / "reach.txt").write_text(text + "\n", encoding="utf-8")
+    print(f"{text}\nThe report is in {_WORK}/reach.txt.")
+
+
 def main(arguments: list[str]) -> int:
     options = parse_options(arguments)
+    if options.since:
+        options.since = commit_hash(pathlib.Path.cwd(), options.since)
     _WORK.mkdir(parents=True, exist_ok=True)
     with open(_WORK / "lock", "w", encoding="utf-8") as lock:
         try:
@@ -129,6 +193,9 @@ def main(arguments: list[str]) -> int:
         except BlockingIOError:
             raise Error("it is already running in this checkout; wait for it "
                         "to end") from None
+        if options.reach:
+            _report_reach(options)
+            return 0
         all_caught = _measure(_build(options), options)
     return 1 if options.again and not all_caught else 0
 

@@ -8,15 +8,16 @@ import subprocess
 import tempfile
 import unittest
 
-from scenarios.mutate import report
-from scenarios.mutate.draw import draw, relocate
+from scenarios.mutate import reach, report
+from scenarios.mutate.added_lines import added_lines, is_on
+from scenarios.mutate.draw import draw, draw_uniformly, number_all, relocate
 from scenarios.mutate.mutant import Error
 from scenarios.mutate.options import parse_options
 from scenarios.mutate.rewrite import rewrite
 from scenarios.mutate.saved_draw import SavedDraw, read_draw
 from scenarios.mutate.simulator import Simulator
 from scenarios.mutate.sites import find_sites
-from scenarios.mutate.sources import find_sites_in_unit
+from scenarios.mutate.sources import SiteCache, find_sites_in_unit
 from scenarios.mutate.survey import survey
 from scenarios.mutate.trial import Fate, try_mutant
 
@@ -32,6 +33,10 @@ def parser_of(files):
 
 def draw_sample(count, seed=1):
     return draw({"sample": FILES}, count, seed, parser_of(FILES))
+
+
+def switches_of(files):
+    return number_all({"sample": files}, find_sites(files, FLAGS))
 
 
 class DrawTest(unittest.TestCase):
@@ -102,10 +107,57 @@ class DrawTest(unittest.TestCase):
 
     def test_wrong_command_lines_are_refused(self):
         for line in ("--survivors", "--seed=1 --only=1 core/log", "--budget=0",
-                     "core core/log", "../core", "--mutants=10001"):
+                     "core core/log", "../core", "--mutants=10001", "--reach",
+                     "--runs=5", "--seed=1 --survivors --since=HEAD"):
             with self.subTest(line), self.assertRaises(SystemExit), \
                     contextlib.redirect_stderr(io.StringIO()):
                 parse_options(line.split())
+
+
+class SinceTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_moved_and_renamed_code_is_not_added(self):
+        lines = [f"int a_variable_with_the_number_{i};\n" for i in range(20)]
+        (self.root / "old.cc").write_text("".join(lines))
+        for command in ("init", "add .", "commit -m old"):
+            subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@b",
+                            *command.split()], cwd=self.root, check=True,
+                           capture_output=True)
+        (self.root / "old.cc").unlink()
+        (self.root / "a.cc").write_text("".join(["int a;\n ", *lines[4:]]))
+        (self.root / "b.cc").write_text(" ".join([*lines[:4], "int b;\n"]))
+        self.assertEqual(added_lines(self.root, self.root, "HEAD"),
+                         {"a.cc": {1}, "b.cc": {5}})
+
+    def test_a_line_selects_its_sites(self):
+        self.assertEqual({s.site.text for s in switches_of(FILES)
+                          if is_on(s.site, FILES[SAMPLE], {25, 44})},
+                         {"amount > balance_", "Audit()"})
+
+    def test_numbers_do_not_depend_on_other_files(self):
+        more = {"a.cc": b"void F(int& x) { x = 1; }\n"} | FILES
+        self.assertEqual(switches_of(more)[1:], switches_of(FILES))
+
+    def test_each_form_of_a_condition_counts_once_and_compiles(self):
+        code = b"""int F(int* p, int a, int b) {
+          if (int* q = a ? p : nullptr) return *q;
+          if (int c = a; c < b) return 1;
+          while (true) if (!(a == 1 && (b == 2 || b == 3))) return 2;
+        }"""
+        switches = switches_of({"a.cc": code})
+        self.assertEqual([s.site.text for s in switches if s.site.is_condition],
+                         ["int* q = a ? p : nullptr", "a", "c < b", "a == 1",
+                          "b == 2", "b == 3"])
+        find_sites({"a.cc": rewrite(code, switches)}, FLAGS)
+
+    def test_sites_are_cached_until_their_file_changes(self):
+        sites = find_sites(FILES, FLAGS)
+        SiteCache(self.root).write(SAMPLE, FILES[SAMPLE], sites[SAMPLE])
+        self.assertEqual(SiteCache(self.root).read(FILES), sites)
+        self.assertEqual(SiteCache(self.root).read({SAMPLE: b""}), {})
 
 
 class ScoreTest(unittest.TestCase):
@@ -113,13 +165,17 @@ class ScoreTest(unittest.TestCase):
     def setUpClass(cls):
         directory = pathlib.Path(
             cls.enterClassContext(tempfile.TemporaryDirectory()))
-        mutants = draw_sample(1000)
-        (directory / "account.cc").write_bytes(rewrite(FILES[SAMPLE], mutants))
+        cls.switches = switches_of(FILES)
+        mutants = draw_uniformly(cls.switches, 1000, seed=1)
+        (directory / "account.cc").write_bytes(
+            rewrite(FILES[SAMPLE], cls.switches))
         subprocess.run(
             ["clang++-19", *FLAGS, "-w", "-o", directory / "sim",
              directory / "account.cc", f"{HERE}/testdata/account_main.cc",
              f"{HERE}/fork_server.cc", f"{HERE}/switches.cc"], check=True)
-        with Simulator(directory / "sim", jobs=2) as simulator:
+        with Simulator(directory / "sim", 2, cls.switches) as simulator:
+            cls.reach = reach.measure(simulator, "Account", 0, 3)
+            cls.broken = reach.measure(simulator, "Broken", 7, 2)
             cls.runs = survey(simulator, ["Account", "Broken"],
                               [m.number for m in mutants], 0, cpu_seconds=0.05)
             cls.results = [(m, try_mutant(simulator, m.number, cls.runs, 10))
@@ -132,6 +188,28 @@ class ScoreTest(unittest.TestCase):
     def find(cls, change):
         (result,) = [r for r in cls.results if r[0].site.change() == change]
         return result
+
+    def test_the_reach_lists_conditions_that_lack_a_value(self):
+        lines = reach.describe(self.switches, self.reach, []).splitlines()
+        self.assertEqual(lines[:-2], [f"{SAMPLE} Withdraw",
+                                      "    24 never true: amount < 0",
+                                      f"{SAMPLE} Close",
+                                      "    38 never true: fee != nullptr",
+                                      "    38 never evaluated: *fee != 0",
+                                      "    41 never false: closed"])
+
+    def test_a_waiver_needs_a_reason_and_an_unreached_condition(self):
+        entries = (f"  {SAMPLE} Close\n  {SAMPLE} Withdraw amount > balance_\n"
+                   "  elsewhere\n")
+        text = reach.describe(self.switches, self.reach,
+                              reach.parse_waivers("Why.\n" + entries, [HERE]))
+        self.assertRegex(text, r"< 0\n.*nothing: .* > balance_\n3 runs")
+        self.assertRegex(text, "6 conditions: 2 .*, 3 listed .*, 1 unlisted")
+        with self.assertRaisesRegex(Error, ":3 has no reason"):
+            reach.parse_waivers("Why.\n\n" + entries, [HERE])
+
+    def test_the_reach_names_failures_and_skips_scripted_seeds(self):
+        self.assertRegex(self.broken.summary, "seed=7.*\n.*seed=9.*\n2 runs")
 
     def test_the_switches_alone_change_nothing(self):
         self.assertEqual({(run.swarm, run.passed) for run in self.runs},

@@ -32,7 +32,8 @@ def _parser() -> argparse.ArgumentParser:
     add("--mutants", type=_positive, metavar="N",
         help="the size of the draw (default: 150)")
     add("--seed", type=_positive, metavar="N",
-        help="fixes the draw and the swarms' seeds (default: a new one)")
+        help="fixes the draw and the swarms' seeds (default: a new one, or 1 "
+        "with --reach)")
     add("--budget", type=_positive, default=60, metavar="SECONDS",
         help="CPU time for each mutant (default: 60)")
     add("--survey", type=_positive, default=600, metavar="SECONDS",
@@ -40,6 +41,10 @@ def _parser() -> argparse.ArgumentParser:
     add("--scenario", default="Swarm.", metavar="NAMES",
         help="the swarms to run, as for ./dev sim (default: all)")
     add("--commit", help="copies this commit instead of the working tree")
+    add("--since", metavar="COMMIT",
+        help="draws uniformly from the lines added since this commit")
+    add("--runs", type=_positive, metavar="N",
+        help="the drawn runs of --reach (default: 300)")
     add("--jobs", type=_positive, default=os.cpu_count() or 1, metavar="N",
         help="the cores to use (default: all)")
     again = parser.add_mutually_exclusive_group().add_argument
@@ -47,6 +52,10 @@ def _parser() -> argparse.ArgumentParser:
           metavar="N,N", help="tries these mutants of the draw --seed again")
     again("--survivors", action="store_true",
           help="tries those again that the draw --seed did not catch")
+    again("--reach", action="store_true",
+          help="draws no mutants, and lists the conditions added --since that "
+          "were not both true and false in the drawn runs of Swarm.Stack, "
+          "except those in scenarios/mutate/unreached.txt")
     return parser
 
 
@@ -55,10 +64,15 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
     options = parser.parse_args(arguments)
     options.again = bool(options.only or options.survivors)
     if options.again and (not options.seed or options.directories or
-                          options.mutants):
+                          options.mutants or options.since):
         parser.error("--only and --survivors repeat a draw: give its --seed, "
-                     "and neither directories nor --mutants")
-    options.seed = options.seed or int(time.time())
+                     "and no directories, --mutants or --since")
+    if options.reach and (not options.since or options.mutants):
+        parser.error("--reach needs --since, and takes no --mutants")
+    if options.runs and not options.reach:
+        parser.error("--runs needs --reach")
+    options.runs = options.runs or 300
+    options.seed = options.seed or (1 if options.reach else int(time.time()))
     options.mutants = options.mutants or 150
     options.directories = [os.path.normpath(each)
                            for each in options.directories or _DIRECTORIES]

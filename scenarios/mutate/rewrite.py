@@ -6,7 +6,7 @@ from scenarios.mutate.mutant import Mutant, Operator
 
 # See switches.h. All lines keep their numbers.
 _DECLARATION = b'extern "C" bool QuorateSwitch(int, bool, bool);\n#line 1\n'
-_EXPRESSIONS = (Operator.AND, Operator.OR, Operator.BOUNDARY)
+_EXPRESSIONS = (Operator.AND, Operator.OR, Operator.BOUNDARY, Operator.PROBE)
 
 
 class _Edit(NamedTuple):
@@ -22,6 +22,9 @@ def _edits(mutant: Mutant, depth: int, data: bytes) -> list[_Edit]:
     if site.operator not in _EXPRESSIONS:
         # With an `else` of its own, this cannot take that of an outer `if`.
         return [_Edit(site.begin, depth, f"if ({switch}, 1, 0)) {{}} else ")]
+    if site.variable:
+        return [_Edit(site.end, -depth,
+                      f"; {switch}, 0, bool({site.variable}))")]
     if site.operator != Operator.BOUNDARY:
         # The operand is still evaluated, to learn whether it decides anything.
         neutral = int(site.operator == Operator.AND)

@@ -8,7 +8,7 @@ import queue
 import subprocess
 from typing import Callable, Iterable, Iterator, TypeVar
 
-from scenarios.mutate.mutant import Error
+from scenarios.mutate.mutant import Error, Mutant
 
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")
@@ -24,6 +24,7 @@ class Run:
     # For each switch that the run reached: how often its mutant would have
     # decided otherwise than the original.
     switches: dict[int, int]
+    agreed: list[int]  # The switches whose mutant has ever decided the same.
     cause: str
 
     @property
@@ -32,10 +33,15 @@ class Run:
 
 
 class Simulator:
-    """A pool of `jobs` servers. Use it in a `with` statement."""
+    """A pool of `jobs` servers. Use it in a `with` statement.
 
-    def __init__(self, program: pathlib.Path, jobs: int) -> None:
+    Its runs report only the switches in `watched`.
+    """
+
+    def __init__(self, program: pathlib.Path, jobs: int,
+                 watched: Iterable[Mutant] = ()) -> None:
         self.jobs = jobs
+        self._watched = {str(each.number) for each in watched}
         self._servers = [
             subprocess.Popen([program, "--serve"], stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE, encoding="utf-8",
@@ -73,6 +79,8 @@ class Simulator:
         if not answer:
             raise Error(f"the simulator ended during {swarm}, seed {seed}")
         cpu, ending, trace, reached, cause = answer.rstrip("\n").split("\t")
-        pairs = (word.split(":") for word in reached.split())
+        uses = [list(map(int, word.split(":"))) for word in reached.split()
+                if word.partition(":")[0] in self._watched]
         return Run(swarm, seed, max(float(cpu), 0.001), ending, int(trace),
-                   {int(number): int(count) for number, count in pairs}, cause)
+                   {number: count for number, count, _ in uses},
+                   [number for number, _, agreed in uses if agreed], cause)

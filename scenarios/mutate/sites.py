@@ -15,8 +15,9 @@ _ASSIGNMENTS = {"BINARY_OPERATOR", "COMPOUND_ASSIGNMENT_OPERATOR",
 _ASSIGNING_CALL = re.compile(r"operator(\W?=|\+\+|--)$")
 _SETS_FIELD = re.compile(r"[^ ,]*?(\.|->)(set|add|mutable|clear)_\w+\(")
 # An expression without any of these has no site, and need not be visited.
-_MAY_HAVE_SITES = re.compile(r"&&|\|\||[<>]=? |\{")
+_MAY_HAVE_SITES = re.compile(r"&&|\|\||[<>]=? |\{| \? ")
 _LOGICAL = {"&&": Operator.AND, "||": Operator.OR}
+_WRAPPERS = {"UNEXPOSED_EXPR", "PAREN_EXPR", "UNARY_OPERATOR"}
 
 
 def _operator_of(node: Node) -> str:
@@ -25,6 +26,13 @@ def _operator_of(node: Node) -> str:
         return ""
     left, right = node.children
     return node.code(left.end, right.begin)
+
+
+def _has_operands(node: Node) -> bool:
+    """Whether it is && or ||, perhaps negated or in parentheses."""
+    while node.kind in _WRAPPERS and len(node.children) == 1:
+        node = node.children[0]
+    return _operator_of(node) in _LOGICAL
 
 
 def _statement_operator(statement: Node) -> Operator | None:
@@ -52,6 +60,13 @@ class _Finder:
         line = source.data.count(b"\n", 0, node.begin) + 1
         return Site(source.path, line, self._name, operator, node.text,
                     node.begin, node.end)
+
+    def _probe(self, node: Node) -> None:
+        if (node.text not in ("", "true") and not _has_operands(node) and
+                not exclusions.names_mutation(node)):
+            self.sites.add(dataclasses.replace(
+                self._site(node, Operator.PROBE), is_condition=True,
+                variable=node.name if node.kind == "VAR_DECL" else ""))
 
     def _statement(self, node: Node, followed: bool, guarded: bool) -> None:
         """`followed`: code comes after it. `guarded`: it is in an `if`."""
@@ -87,6 +102,10 @@ class _Finder:
             head, branches = [], branches[1:]
         if all(map(exclusions.excludes_statement, branches)):
             return
+        if head and head[0].kind != "VAR_DECL":
+            self._probe(head[-1])
+        elif len(head) == 2:  # The declaration can become an init-statement.
+            self._probe(head[0])
         for child in head:
             self._expression(child)
         for branch in branches:
@@ -96,6 +115,8 @@ class _Finder:
         body = node.children[0 if node.kind == "DO_STMT" else -1]
         # Another bound of a `for` would only read past the end of an array.
         if node.kind == "WHILE_STMT":
+            if node.children[0].kind != "VAR_DECL":
+                self._probe(node.children[0])
             self._expression(node.children[0])
         self._statement(body, followed=True, guarded=False)
 
@@ -113,6 +134,9 @@ class _Finder:
             self._operands(node, operator)
         elif operator in ("<", "<=", ">", ">="):
             self._boundary(node, operator)
+        elif (node.kind == "CONDITIONAL_OPERATOR" and
+              not exclusions.excludes_choice(node)):
+            self._probe(node.children[0])
         for child in node.children:
             self._expression(child)
 
@@ -120,7 +144,9 @@ class _Finder:
         for operand in node.children:
             is_chain = _operator_of(operand) == operator
             if not is_chain and not exclusions.names_mutation(operand):
-                self.sites.add(self._site(operand, _LOGICAL[operator]))
+                self.sites.add(dataclasses.replace(
+                    self._site(operand, _LOGICAL[operator]),
+                    is_condition=not _has_operands(operand)))
 
     def _boundary(self, node: Node, comparison: str) -> None:
         # Two times are almost never equal, so their boundary is left alone.

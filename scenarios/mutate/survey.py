@@ -16,7 +16,7 @@ from scenarios.mutate.simulator import Run, Simulator
 # Every swarm runs this many seeds, whatever they cost.
 _FIRST_SEEDS = 3
 # A run without a mutant that takes more CPU seconds is a hang.
-_RUN_LIMIT = 120
+RUN_LIMIT = 120
 # The votes that each swarm has in any case, as a share of all.
 _BASE_VOTE = 0.02
 
@@ -71,7 +71,7 @@ class _Survey:
                     return
                 seed = first_seed + swarm.begun
                 swarm.begun += 1
-            run = simulator.run(swarm.name, seed, 0, _RUN_LIMIT)
+            run = simulator.run(swarm.name, seed, 0, RUN_LIMIT)
             with self._lock:
                 self.runs.append(run)
                 swarm.finished += 1

@@ -12,15 +12,12 @@ extern "C" bool QuorateSwitch(int number, bool mutant, bool original);
 
 namespace quorate::mutate {
 
-// Mutants are numbered from 1 to this; draw.py has the same limit.
-inline constexpr int kMaxMutants = 10000;
-
 // Enables one mutant, or none with 0.
 void EnableMutant(int number);
 
-// Lists the switches that this process has reached, as "NUMBER:COUNT" separated
-// by spaces. COUNT is how often the mutant would have decided otherwise than
-// the original; it may be 0.
+// Lists the switches that this process has reached, as "NUMBER:COUNT:AGREED"
+// separated by spaces. COUNT is how often the mutant would have decided
+// otherwise than the original. AGREED is 1 if it ever decided the same, or 0.
 std::string ReachedSwitches();
 
 }  // namespace quorate::mutate

@@ -22,7 +22,7 @@ _LINE_MARKER = re.compile(r'^#line 1 "(.*)"$', re.MULTILINE)
 _OUTPUT_FLAGS = {"-MF", "-o", "-c"}
 
 
-def _output(command: list[str], directory: pathlib.Path) -> bytes:
+def output_of(command: list[str], directory: pathlib.Path) -> bytes:
     done = subprocess.run(command, cwd=directory, capture_output=True,
                           check=False)
     if done.returncode:
@@ -61,7 +61,7 @@ class TreeCopy:
 
     def _bazel(self, *arguments: str) -> str:
         self._has_server = True
-        return _output(["bazel", *arguments], self.root).decode()
+        return output_of(["bazel", *arguments], self.root).decode()
 
     def fill(self, checkout: pathlib.Path, commit: str | None) -> None:
         """Copies a commit, or else the files as they are now."""
@@ -70,12 +70,13 @@ class TreeCopy:
         self.root.mkdir(parents=True)
         names = [_LOCAL_SETTINGS]
         if commit:
-            archive = _output(["git", "archive", commit], checkout)
+            archive = output_of(["git", "archive", commit], checkout)
             with tarfile.open(fileobj=io.BytesIO(archive)) as files:
                 files.extractall(self.root)
         else:
-            names += _output(["git", "ls-files", "-zco", "--exclude-standard"],
-                             checkout).decode().split("\0")
+            names += output_of(
+                ["git", "ls-files", "-zco", "--exclude-standard"],
+                checkout).decode().split("\0")
         for name in names:
             if (checkout / name).is_file():
                 (self.root / name).parent.mkdir(parents=True, exist_ok=True)
