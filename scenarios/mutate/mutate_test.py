@@ -64,6 +64,11 @@ class DrawTest(unittest.TestCase):
         self.assertEqual(
             [site.text for site in find_sites(files, FLAGS)["a.cc"]], ["x = 1"])
 
+    def test_a_generic_lambda_has_its_sites_once(self):
+        files = {"a.cc": b"int F(int x) { return [&](auto) { return x > 0; }"
+                         b"(1); }\n"}
+        self.assertEqual([s.site.function for s in switches_of(files)], ["F"])
+
     def test_the_seed_fixes_the_draw(self):
         self.assertEqual(draw_sample(4, seed=1), draw_sample(4, seed=1))
         self.assertNotEqual(draw_sample(4, seed=1), draw_sample(4, seed=2))

@@ -84,7 +84,10 @@ def _functions_in(scope: Any, sources: list[Source]) -> Iterator[Node]:
             yield from _functions_in(cursor, sources)
         elif cursor.kind.name in _FUNCTIONS and cursor.is_definition():
             before = [each for each in sources if each.start <= place.offset]
-            yield Node(cursor, before[-1])
+            node = Node(cursor, before[-1])
+            # An instance of a generic lambda would repeat the lambda's sites.
+            if node.name != "operator()" or node.name in node.text:
+                yield node
 
 
 def parse_functions(files: dict[str, bytes], flags: list[str]) -> list[Node]:
