@@ -133,10 +133,12 @@ bool Channel::RetryWithNewLogin(const http::Response& response) {
 void Channel::OnUnavailable(absl::StatusOr<http::Response> response) {
   constexpr io::Duration kRetryDelay = std::chrono::milliseconds(500);
   const Origin failed = origin_;
-  // A change may go to the next instance if this one has not got a byte of it.
-  const bool may_have_acted = retry_ == Retry::kNever &&
-                              connection_ != nullptr &&
-                              connection_->has_connected();
+  // A change may go to the next instance if this one has not got a byte of it,
+  // or says that it has found no leader for it.
+  const bool may_have_acted =
+      retry_ == Retry::kNever && connection_ != nullptr &&
+      connection_->has_connected() &&
+      !(response.ok() && response->headers.Has("X-Quorate-Not-Executed"));
   if (response.ok() ||
       (!last_refusal_ && absl::IsDeadlineExceeded(response.status())))
     last_refusal_.emplace(failed, response);

@@ -97,13 +97,17 @@ void Dispatcher::Advance(uint64_t id) {
     return StartRelay(id, *leader);
   }
   if (left > io::Duration::zero()) return AdvanceAfter(id, left);
-  if (leader) {
-    return Fail(id, absl::StrCat(pending.last_error, ". Try again later."));
-  }
   const std::string problem = delegate_->election_problem();
-  Fail(id, absl::StrCat("Could not determine the current leader",
-                        problem.empty() ? "" : ": ", problem,
-                        ". Try again later."));
+  const std::string cause =
+      leader ? pending.last_error
+             : absl::StrCat("Could not determine the current leader",
+                            problem.empty() ? "" : ": ", problem);
+  http::Response refusal = delegate_->Error(502, cause + ". Try again later.");
+  // No leader has seen a change that fails here, so the client may send it to
+  // another instance.
+  refusal.headers.Set("X-Quorate-Not-Executed", "true");
+  ++failed_;
+  pending_.extract(id).mapped().responder.Send(std::move(refusal));
 }
 
 void Dispatcher::StartRelay(uint64_t id, const store::Instance& leader) {

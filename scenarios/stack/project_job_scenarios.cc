@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
@@ -119,6 +120,21 @@ SCENARIO(ProjectJobs, CatchUpWithWhatChronosHasMissed) {
   s.Shows("files kiosk", "note 2");
   for (sim::Node* node : s.stack.product.chronos.instances()) node->Restart();
   world.RunFor(1min);
+  s.Runs("2");
+}
+
+SCENARIO(ProjectJobs, WaitForThePromotionOfCanaries) {
+  NightlySite s(world);
+  const auto release = [&](int number) {
+    return absl::StrReplaceAll(
+        s.Release(number),
+        {{"{failure_action: pause}}",
+          "{order: start-first}}, labels: [QUORATE_CANARY_INSTANCES=1]"}});
+  };
+  s.Check(s.kiosk.Deploy(release(1)));
+  s.Check(s.kiosk.Deploy(release(2)));
+  s.Runs("1");
+  s.Check(s.kiosk.Run("promote kiosk/web"));
   s.Runs("2");
 }
 

@@ -320,6 +320,15 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
                               stored.status().message()));
 }
 
+// Whether a deployment that the command has left as successful still runs, and
+// so waits at its canaries.
+bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
+  if (deployment_id.empty()) return false;
+  const auto progress = session.AskMarathon<client::DeploymentProgress>(
+      {.target = "/v2/quorate/deployments/" + deployment_id});
+  return progress.ok() && progress->is_running();
+}
+
 [[noreturn]] void DeployProject(Session& session, const DefinitionFile& project,
                                 const DeployOptions& options,
                                 const std::vector<std::string>& warnings,
@@ -329,7 +338,8 @@ void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
       result.deployment_id.empty())
     StoreUnchangedProject(session, project);
   if (has_jobs && result.kind == DeployResult::Kind::kSucceeded &&
-      !options.dry_run && !options.detach) {
+      !options.dry_run && !options.detach &&
+      !AwaitsItsPromotion(session, result.deployment_id)) {
     if (const std::string obstacle = AwaitProjectJobs(session, project.ids);
         !obstacle.empty()) {
       result.kind = DeployResult::Kind::kFailed;

@@ -12,11 +12,12 @@ namespace {
 
 bool HasCheckOnPort(const TaskTemplate& task) {
   using enum HealthCheckSpec::Protocol;
-  return task.check || !task.readiness_checks.empty() ||
-         std::ranges::any_of(
-             task.health_checks, [](const HealthCheckSpec& check) {
-               return check.protocol != kCommand && check.protocol != kImage;
-             });
+  const auto uses_port = [](const HealthCheckSpec& check) {
+    return check.protocol != kCommand && check.protocol != kImage;
+  };
+  return (task.check && uses_port(*task.check)) ||
+         !task.readiness_checks.empty() ||
+         std::ranges::any_of(task.health_checks, uses_port);
 }
 
 // The ports that agents map. A load balancer reaches any other

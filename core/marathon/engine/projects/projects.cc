@@ -185,14 +185,28 @@ void ConfirmVersion(const State& state, ProjectVersion& version) {
 }
 
 // Whether one of `services` has been rolled back from its definition in
-// `version`. A rollback restores the time of the earlier configuration.
-bool IsUndone(const ProjectVersion& version, const Catalog::Specs& services) {
+// `version`. A rollback restores the time of the earlier configuration. A
+// change that keeps the containers also keeps that time, so it counts as undone
+// if the service has returned to an earlier definition without a new file.
+bool IsUndone(const Project& project, const ProjectVersion& version,
+              const Catalog::Specs& services) {
+  const auto was_earlier = [&](const RunSpec& live) {
+    for (const ProjectVersion* each = project.Find(version.previous);
+         each != nullptr; each = project.Find(each->previous)) {
+      if (each->services.contains(live.id) &&
+          !ConfigDiffers(*each->services.at(live.id), live))
+        return true;
+    }
+    return false;
+  };
   return std::ranges::any_of(version.services, [&](const auto& each) {
-    const auto live = services.find(each.first);
-    return live != services.end() &&
-           each.second->last_config_change_at >
-               live->second->last_config_change_at &&
-           ConfigDiffers(*each.second, *live->second);
+    const auto& [id, spec] = each;
+    if (!services.contains(id)) return false;
+    const RunSpec& live = *services.at(id);
+    return spec->last_config_change_at >= live.last_config_change_at &&
+           ConfigDiffers(*spec, live) &&
+           (spec->last_config_change_at > live.last_config_change_at ||
+            (!project.proposed && was_earlier(live)));
   });
 }
 
@@ -202,7 +216,7 @@ int64_t PredecessorOf(const Project& project, const Catalog::Specs& services) {
   int64_t number = project.current;
   for (const ProjectVersion* version = project.Find(number);
        version != nullptr &&
-       (version->interrupted || IsUndone(*version, services));
+       (version->interrupted || IsUndone(project, *version, services));
        version = project.Find(number))
     number = version->previous;
   return number;

@@ -1,0 +1,56 @@
+// What commands do after edits that keep the containers, and beside a lost
+// server.
+
+#include "absl/strings/str_cat.h"
+#include "scenarios/scenario.h"
+#include "sim/stack/kiosk.h"
+#include "sim/stack/stack_swarm.h"
+
+namespace quorate::scenarios {
+namespace {
+
+struct CommandSite {
+  CommandSite(sim::World& world, int master_hosts)
+      : plan(sim::stack::CalmStackPlan(3, master_hosts)), stack(world, plan) {
+    stack.instances.on_started = stack.instances.on_ended = [](const auto&) {};
+  }
+
+  bool Deploys(const std::string& keys) {
+    return kiosk.Deploy(kiosk.Service("web", kiosk.kForever, keys)).status.ok();
+  }
+  bool Does(const std::string& line) { return kiosk.Run(line).status.ok(); }
+
+  const sim::Plan plan;
+  sim::stack::Stack stack;
+  sim::stack::Kiosk kiosk{stack};
+};
+
+SCENARIO(Commands, ARollbackPassesOverALabelThatWasRolledBack) {
+  CommandSite s(world, 1);
+  for (const char* label : {"one", "two", "three"})
+    REQUIRE_NOW(s.Deploys(absl::StrCat("labels: [edit=", label, "]")));
+  REQUIRE_NOW(s.Does("rollback kiosk/web"));
+  REQUIRE_NOW(s.Does("rollback kiosk"));
+  EXPECT_NOW(s.kiosk.Says("show kiosk/web --json", R"("edit":"one")"));
+}
+
+SCENARIO(Commands, ANewPublishedPortKeepsThePrimary) {
+  CommandSite s(world, 1);
+  const std::string keys = "x-primary: {command: 'true'}, ports: ";
+  REQUIRE_NOW(s.Deploys(keys + "['8101:80']"));
+  const sim::stack::Instance* const primary = s.kiosk.Only("web");
+  REQUIRE_NOW(s.Deploys(keys + "['8102:80']"));
+  EXPECT_NOW(s.kiosk.Only("web") == primary);
+  EXPECT_SOON(s.stack.product.balancer.Servers()[8102].size() == 1, 10s);
+}
+
+// The user still reaches the first Marathon of the profile.
+SCENARIO(Commands, AChangePassesAServerWithoutALeader) {
+  CommandSite s(world, 3);
+  s.stack.faults.Isolate(*s.stack.product.marathon.instances()[0], 5min);
+  world.RunFor(1min);
+  EXPECT_NOW(s.Does("volume restore --lost"));
+}
+
+}  // namespace
+}  // namespace quorate::scenarios
