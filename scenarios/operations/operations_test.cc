@@ -37,6 +37,7 @@ constexpr char kStack[] = "Swarm.Stack";
 // The smallest cluster in which a volume can move.
 constexpr char kStackSettings[] =
     "master-hosts=1,agents=2,init-settings=1,force=1,fault-phase-ms=0,steps=0,"
+    "steps-short=1,steps-freeze=0,detach=0,"
     "steps-projects=1,steps-overlap=0,steps-stranger=0,steps-group=0,"
     "steps-attributes=1,steps-primaries=0,";
 
@@ -46,12 +47,13 @@ struct SwarmRun {
   const char* settings;
 };
 constexpr SwarmRun kRuns[] = {
+    {kStack, "fault-phase-ms=200000,pod=1,canaries=1,long-uptime=1,https=1"},
     {kStack,
-     "fault-phase-ms=300000,deploy=2,scale=2,restart-app=2,promote=2,"
-     "roll-back=1,delete-app=1,restore-volume=1,pod=1,canaries=1,"
-     "named-volume=0,long-uptime=1,https=1"},
+     "steps=65535,canaries=1,steps-group=0,step-deploy=4,step-promote=20,step-"
+     "scale=2,step-roll-back-service=2,step-deploy-defect=1"},
+    {kStack, "steps=4095,steps-group=1,step-delete=2,step-deploy=1"},
     {kStack, "fault-phase-ms=100000,release=1"},
-    {kStack, "fault-phase-ms=300000,drain=5,interrupt-drain=1,rebalance=1"},
+    {kStack, "steps=255,step-drain=5,interrupt-drain=1,step-rebalance=1"},
     {kStack, "steps=1,step-drain=1"},
     {kStack, "steps=3,step-stop=1,step-start=20"},
     {kStack, "steps=1,step-migrate=1"},
@@ -71,7 +73,8 @@ constexpr SwarmRun kRuns[] = {
     {kStack, "master-hosts=3,steps=7,step-build=9"},
     {kStack, "steps=3,step-restore-all-lost=9"},
     {kStack, "steps=1,step-project-job=9"},
-    {kStack, "fault-phase-ms=200000,chores=3,quotas=2"},
+    {kStack, "steps=1073741823,step-entry=1"},
+    {kStack, "fault-phase-ms=100000,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},
     {kStack, "fault-phase-ms=420000,policies=9,readiness=1"},
     {kStack, "fault-phase-ms=1000,readiness=1,names=1"},

@@ -137,7 +137,10 @@ void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
     const io::Instant trouble =
         std::max(agent.node->last_trouble(),
                  world_.network->LastTrouble(master.ip(), agent.node->ip()));
-    return !agent.node->running() ||
+    // A cut link has no recent trouble while both ends back off.
+    return !agent.node->running() || agent.node->paused() ||
+           !world_.network->Reaches(master.ip(), agent.node->ip()) ||
+           !world_.network->Reaches(agent.node->ip(), master.ip()) ||
            world_.now() - trouble <= SteadyLeader::kPatience;
   };
   const size_t lost = std::ranges::count_if(agents_, is_lost);

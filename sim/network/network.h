@@ -22,6 +22,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -106,6 +107,11 @@ class Network {
   // Closes the ends on the host `forgets` silently. The other ends notice when
   // they send, or through TCP keep-alive.
   int HalfOpenConnections(const std::string& forgets, const std::string& other);
+
+  // If set, it is asked before each segment of data arrives. If it returns
+  // true, the segment is lost and its connection is reset, also within a host.
+  std::function<bool(Process& from, Process& to, absl::string_view bytes)>
+      loses_segment;
 
   // Returns the largest number of unsent bytes at any connection end.
   size_t LongestQueue() const;

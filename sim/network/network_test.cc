@@ -518,6 +518,19 @@ TEST(ConnectionTest, TheFirstBytesOfTheNextConnectionAreLostWithIt) {
   EXPECT_EQ(talk.Count(Fault::kFirstBytesLost), 1);
 }
 
+TEST(ConnectionTest, AChosenSegmentIsLostWithItsConnection) {
+  Talk talk(1, Steady());
+  talk.network.loses_segment = [](Process&, Process&, absl::string_view bytes) {
+    return bytes == "b";
+  };
+  for (const char* bytes : {"a", "b"}) {
+    talk.client_end->Write(bytes);
+    talk.world.RunFor(1s);
+  }
+  EXPECT_EQ(talk.server_sink.received, "a");
+  EXPECT_TRUE(talk.client_sink.closed);
+}
+
 // A connection to a port of the server's own, from its SYN on.
 struct Call {
   explicit Call(Talk& talk)

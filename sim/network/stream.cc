@@ -216,6 +216,12 @@ void Stream::Land(int from) {
       world.Took(Fault::kFirstBytesLost, end.process->name());
       return TearDown();
     }
+    if (network_.loses_segment && packet.packet == Packet::kData &&
+        network_.loses_segment(*end.process, *other(from).process,
+                               packet.bytes)) {
+      world.Took(Fault::kConnectionReset, ends_[0].process->name());
+      return TearDown();
+    }
     Arrive(1 - from, packet, std::exchange(first, false));
     if (packet.packet != Packet::kReset) Acknowledge(from, packet.sent);
   }

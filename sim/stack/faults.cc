@@ -2,11 +2,16 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
+
 namespace quorate::sim::stack {
 namespace {
 
 // RestartSec of the systemd units.
 constexpr io::Duration kRestartDelay = 1s;
+// An idle connection notices within this time that its peer has rebooted.
+constexpr io::Duration kKeepAlive = 30s;
+constexpr io::Duration kLongestBackOff = 60s;
 
 // A kind is listed as often as its weight says.
 constexpr const char* kAimedFaults[] = {
@@ -51,7 +56,6 @@ Faults::Faults(World& world, const Plan& plan, Product& product,
       aim_random_(world.NewRandom("stack aimed faults")),
       sound_network_(product.cluster.network().options()) {
   for (Node* node : product.nodes) {
-    last_running_[node->name()] = world.now();
     injector_.Add(VictimOf(*node));
   }
   injector_.KeepCompatible();
@@ -61,7 +65,10 @@ Faults::Faults(World& world, const Plan& plan, Product& product,
   AddAgentFaults();
 }
 
-Faults::~Faults() { product_.hosts.on_ended = nullptr; }
+Faults::~Faults() {
+  product_.hosts.on_ended = nullptr;
+  product_.cluster.network().loses_segment = nullptr;
+}
 
 FaultInjector::Victim Faults::VictimOf(Node& node) {
   FaultInjector::Victim victim = {
@@ -82,6 +89,9 @@ FaultInjector::Victim Faults::VictimOf(Node& node) {
 // for a machine without power.
 void Faults::Start(Node& node) {
   if (powered_off_.contains(node.ip()) || node.asleep()) return;
+  if (IsLost(node) && ((lasting_->way == Lasting::kDead && node.has_power()) ||
+                       lasting_->way == Lasting::kPowerOff))
+    return;
   if (node.has_power()) return node.Restart();
   if (&node != product_.hosts.Beside(node).front()) return;
   transcript_.Add(node.name(), " boots");
@@ -95,22 +105,41 @@ void Faults::Begin() {
   if (plan_.at("latency-ms") + plan_.at("spike-permille") != 0) {
     latest_ += 1ms;
     outages_.AddSlowNetwork();
+    on_fault(nullptr, Outages::Effect::kBadLink);
   }
-  injector_.Begin();
+  injector_.Resume();
+  if (++phases_ == 1) injector_.Begin();
 }
 
 void Faults::End() {
-  injector_.BeginAbsence(std::chrono::seconds(plan_.at("absence-s")));
-  injector_.AwaitAbsence();
-  product_.cluster.network().SetOptions(sound_network_);
+  if (is_phase_ && phases_ == 1) {
+    injector_.BeginAbsence(std::chrono::seconds(plan_.at("absence-s")));
+    injector_.AwaitAbsence();
+  }
+  Network& network = product_.cluster.network();
+  network.SetOptions(sound_network_);
+  network.loses_segment = nullptr;
   injector_.End();
+  if (lasting_) Enforce(true);
+  const io::Duration back_off = std::clamp<io::Duration>(
+      world_.now() - silent_since_, kKeepAlive, kLongestBackOff);
+  quiet_at_ = std::min(quiet_at_, world_.now() + back_off);
   injector_.AwaitDisks();
   outages_.Heal();
   transcript_.Add("all faults have ended");
   is_phase_ = false;
 }
 
+// A back-off adds at most as long as the silence has lasted.
+void Faults::NoteSilence(io::Duration time) {
+  if (quiet_at_ < world_.now()) silent_since_ = world_.now();
+  quiet_at_ = std::max(quiet_at_, world_.now() + 2 * time);
+}
+
 void Faults::OnFault(const FaultInjector::Report& fault) {
+  if (fault.effect != Outages::Effect::kBadClock) NoteSilence(fault.time);
+  on_fault(fault.host, fault.effect);
+  if (fault.peer != nullptr) on_fault(fault.peer, fault.effect);
   latest_ = world_.now();
   outages_.Add(fault);
   // One line stands for a whole machine, and a few for a partition.
@@ -130,6 +159,8 @@ void Faults::OnExit(Node& node) {
   outages_.AddExit(node);
   exited_at_[node.name()] = world_.now();
   const Process::Ended ended = *node.ended();
+  if (!node.has_power()) NoteSilence(kKeepAlive / 2);
+  if (ended.killed) on_fault(&node, Outages::Effect::kStopped);
   if (!ended.killed)
     return transcript_.Add(node.name(), " exits: ", ended.message);
   latest_ = world_.now();
@@ -141,17 +172,12 @@ void Faults::OnExit(Node& node) {
 }
 
 void Faults::Tick() {
+  if (lasting_) Enforce(true);
   for (Node* node : product_.nodes) {
-    if (node->running() && !node->paused())
-      last_running_.at(node->name()) = world_.now();
     if (node->up() && !node->running() && !node->ended()->killed &&
         world_.now() >= exited_at_[node->name()] + kRestartDelay)
-      node->Restart();
+      Start(*node);
   }
-}
-
-io::Duration Faults::Downtime(const Node& node) const {
-  return world_.now() - last_running_.at(node.name());
 }
 
 void Faults::PowerOff(const Host& node, io::Duration time) {
@@ -159,8 +185,7 @@ void Faults::PowerOff(const Host& node, io::Duration time) {
   product_.hosts.PowerOff(node);
   injector_.For(time, {}, [this, &node] {
     powered_off_.erase(node.ip());
-    transcript_.Add(node.name(), " boots");
-    product_.hosts.Boot(node);
+    Start(*product_.hosts.Beside(node).front());
   });
 }
 
@@ -203,7 +228,89 @@ void Faults::SilenceRegistry(io::Duration time) {
   set(true, {time, absl::UnavailableError("i/o timeout")});
   injector_.For(time, {}, [set] { set(false, {}); });
   transcript_.Add("fault: the registry is silent for ", time / 1ms, " ms");
-  outages_.NoteSilentRegistry(2 * time);
+
+  NoteSilence(time);
+}
+
+void Faults::Slow(Node& node, io::Duration late, io::Duration time) {
+  node.SetSlowLoop(late);
+  injector_.For(time, {}, [&node] { node.SetSlowLoop({}); });
+  OnFault({Outages::Effect::kSlow, &node, time});
+}
+
+// Only the answers to requests that change something count.
+void Faults::LoseAnswer(const Host* client, int nth) {
+  product_.cluster.network().loses_segment =
+      [=, this, server = static_cast<Process*>(nullptr)](
+          Process& from, Process& to, absl::string_view bytes) mutable {
+        const auto is_client = [&](Process& process) {
+          return client == nullptr
+                     ? std::ranges::count(product_.nodes, &process.host()) == 0
+                     : &process.host() == client;
+        };
+        if (nth == 0) return false;
+        if (is_client(from) && !absl::StartsWith(bytes, "GET ") &&
+            !absl::StartsWith(bytes, "HTTP/"))
+          server = &to;
+        if (&from != server || !is_client(to)) return false;
+        server = nullptr;
+        if (--nth > 0) return false;
+        transcript_.Add("fault: an answer of ", from.name(), " to ", to.name(),
+                        " is lost");
+        on_fault(&to.host(), Outages::Effect::kNextLink);
+        return true;
+      };
+}
+
+void Faults::Hold(const Lasting& fault) {
+  constexpr const char* kTexts[] = {"has no power", "is cut off",
+                                    "is dead",      "is stalled",
+                                    "is slow",      "is cut from the masters"};
+  transcript_.Add("fault: ", fault.node->name(), " ", kTexts[fault.way],
+                  " from now on");
+  lasting_ = fault;
+  NoteSilence(kKeepAlive / 2);
+  on_fault(fault.node, fault.way == Lasting::kCutOff
+                           ? Outages::Effect::kCut
+                           : Outages::Effect::kStopped);
+  Enforce(true);
+}
+
+void Faults::Release() {
+  if (!lasting_) return;
+  Enforce(false);
+  const Lasting fault = *std::exchange(lasting_, std::nullopt);
+  if (fault.way != Lasting::kDead && fault.way != Lasting::kSlow)
+    NoteSilence(kKeepAlive / 2);
+  on_fault(fault.node, Outages::Effect::kStopped);
+}
+
+bool Faults::IsLost(const Host& node) const {
+  if (!lasting_ || lasting_->way == Lasting::kSlow) return false;
+  return lasting_->way <= Lasting::kCutOff ? node.ip() == lasting_->node->ip()
+                                           : &node == lasting_->node;
+}
+
+void Faults::Enforce(bool lasts) {
+  const auto [node, way] = *lasting_;
+  if (way == Lasting::kPowerOff && lasts) product_.hosts.PowerOff(*node);
+  if (way == Lasting::kDead && lasts) node->Kill();
+  if (way == Lasting::kStalled && node->paused() != lasts)
+    lasts ? node->Pause() : node->Resume();
+  if (way == Lasting::kSlow) node->SetSlowLoop(lasts ? 5ms : 0ms);
+  Network& network = product_.cluster.network();
+  for (Node* other : product_.nodes) {
+    const bool is_cut = way == Lasting::kCutOff ||
+                        (way == Lasting::kCutFromMasters &&
+                         dynamic_cast<MasterNode*>(other) != nullptr);
+    if (!is_cut || other->ip() == node->ip()) continue;
+    for (const auto& [from, to] :
+         {std::pair(node, other), std::pair(other, node)}) {
+      if (network.Reaches(from->ip(), to->ip()) != lasts) continue;
+      lasts ? network.Cut(from->ip(), to->ip())
+            : network.ClearFaults(from->ip(), to->ip());
+    }
+  }
 }
 
 // Early steps are likelier, since every operation has them.
@@ -300,6 +407,8 @@ void Faults::CutRoles(const Nodes& side, const Nodes& other,
   Network& network = product_.cluster.network();
   for (const auto& [from, to] : role_cut_) network.Cut(from, to);
   latest_ = world_.now();
+  NoteSilence(time);
+  on_fault(side[0], Outages::Effect::kCut);
   if (!has_standby) outages_.AddGeneral("no leader reaches the agents", time);
   outages_.SetRoleCut(
       true, other[0] == product_.cluster.Leader() ? side[0] : nullptr);

@@ -7,8 +7,10 @@
 #define QUORATE_SIM_STACK_FAULTS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -23,14 +25,28 @@ namespace quorate::sim::stack {
 
 class Faults {
  public:
+  // A fault that outlasts End.
+  struct Lasting {
+    enum Way { kPowerOff, kCutOff, kDead, kStalled, kSlow, kCutFromMasters };
+    Node* node;
+    Way way;  // The first two affect its whole machine.
+  };
+
   // All arguments outlive this object.
   Faults(World& world, const Plan& plan, Product& product, Outages& outages,
          Transcript& transcript);
   ~Faults();
 
+  // Starts the random faults, also after End.
   void Begin();
-  // Runs the plan's long absence, if it has one, and heals all faults.
+  // Runs the plan's long absence, if it has one that is yet to come, and heals
+  // all faults.
   void End();
+  // When the retransmissions and back-offs of the healed faults are over.
+  io::Instant quiet_at() const { return quiet_at_; }
+  // Called for each fault. The first argument is null if it affects all hosts.
+  std::function<void(const Host*, Outages::Effect)> on_fault =
+      [](const Host*, Outages::Effect) {};
   // Restarts the programs that have exited by themselves.
   void Tick();
 
@@ -51,12 +67,23 @@ class Faults {
   // Requests for the images that exist now get no answer before `time` is over.
   void SilenceRegistry(io::Duration time);
 
+  // Its callbacks run up to `late` too late.
+  void Slow(Node& node, io::Duration late, io::Duration time);
+  // The `nth` answer from now to `client` is lost with its connection. Null
+  // stands for the user.
+  void LoseAnswer(const Host* client, int nth);
+
+  // There is at most one lasting fault. The End after Release heals it.
+  void Hold(const Lasting& fault);
+  void Release();
+  const std::optional<Lasting>& lasting() const { return lasting_; }
+  // Whether the lasting fault keeps this program from taking part.
+  bool IsLost(const Host& node) const;
+
   // True from the first fault until End.
   bool active() const { return is_phase_ && latest_ > began_; }
   // When the latest fault began.
   io::Instant latest() const { return latest_; }
-  // For how long the node's program has not run.
-  io::Duration Downtime(const Node& node) const;
 
  private:
   using Nodes = std::vector<const Node*>;
@@ -69,6 +96,9 @@ class Faults {
   void AddRoleCuts();
   void CutRoles(const Nodes& side, const Nodes& other, io::Random& random);
   void Aim();
+  // Another fault's end may have undone a part of the lasting one.
+  void Enforce(bool lasts);
+  void NoteSilence(io::Duration time);
 
   World& world_;
   const Plan& plan_;
@@ -80,14 +110,17 @@ class Faults {
   const NetworkOptions sound_network_;
 
   bool is_phase_ = false;
+  int phases_ = 0;
+  std::optional<Lasting> lasting_;
+  io::Instant quiet_at_;
+  io::Instant silent_since_;
   io::Instant began_;
   io::Instant latest_;
   io::Instant reported_at_;
   int reports_ = 0;  // The faults of links that began at that instant.
   uint64_t steps_to_fault_ = 0;      // Zero if no fault is to be aimed.
   std::vector<const Host*> agents_;  // Those of the operation's steps so far.
-  std::map<std::string, io::Instant> last_running_;  // By name.
-  std::map<std::string, io::Instant> exited_at_;
+  std::map<std::string, io::Instant> exited_at_;  // By name.
   std::set<std::string> powered_off_;  // The addresses that PowerOff holds.
   // The addresses of the links of the current cut by role, in both directions.
   std::set<std::pair<std::string, std::string>> role_cut_;

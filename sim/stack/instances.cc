@@ -150,24 +150,6 @@ void Instances::Crash(const Instance& instance) {
   if (!killed.ok()) transcript_.Fail("cannot kill it: ", killed.message());
 }
 
-void Instances::Hang(const Instance& instance) {
-  running_.at(instance.spec.id)->sick_since = world_.now();
-  transcript_.Add(instance.ToString(), " hangs");
-  instance.server->Pause();
-}
-
-io::Duration Instances::LongestGap(const std::string& app,
-                                   io::Instant since) const {
-  io::Duration longest{};
-  io::Instant served_until = since;
-  for (const Instance& each : history_) {
-    if (each.app != app || !each.listening_since) continue;
-    longest = std::max(longest, *each.listening_since - served_until);
-    served_until = std::max(served_until, each.ended.value_or(world_.now()));
-  }
-  return std::max(longest, world_.now() - served_until);
-}
-
 Instances::List Instances::Running(const std::string& app) const {
   List list;
   for (const auto& [container, instance] : running_) {
@@ -180,13 +162,6 @@ Instances::List Instances::Healthy(const std::string& app) const {
   List list = Running(app);
   std::erase_if(list, [](const Instance* each) { return !each->healthy(); });
   return list;
-}
-
-const Instance* Instances::At(const io::Endpoint& address) const {
-  for (const auto& [container, instance] : running_) {
-    if (instance->healthy() && instance->address == address) return instance;
-  }
-  return nullptr;
 }
 
 }  // namespace quorate::sim::stack

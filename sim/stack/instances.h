@@ -38,7 +38,7 @@ struct Instance {
   io::ContainerSpec spec;
   io::Instant started;
   std::optional<io::Instant> listening_since;
-  std::optional<io::Instant> sick_since;  // See Instances::Crash and Hang.
+  std::optional<io::Instant> sick_since;  // See Instances::Crash.
   std::optional<io::Instant> ended;
   // An instance that has ended has no status if its host lost power.
   std::optional<int> wait_status;
@@ -60,18 +60,14 @@ class Instances {
   std::function<void(const Instance&)> on_started;
   std::function<void(const Instance&)> on_ended;
 
-  // Both need a healthy instance. After Hang, its port answers no request.
+  // Needs a healthy instance.
   void Crash(const Instance& instance);
-  void Hang(const Instance& instance);
 
   // All instances that ever started, oldest first. Their addresses are stable.
   const std::deque<Instance>& history() const { return history_; }
   List Running(const std::string& app) const;
   List Healthy(const std::string& app) const;
-  // The instance that listens there, or null.
-  const Instance* At(const io::Endpoint& address) const;
-  // The longest time since `since` in which no instance of `app` listened.
-  io::Duration LongestGap(const std::string& app, io::Instant since) const;
+
   // When an instance of an app last started or ended.
   io::Instant last_change() const { return last_change_; }
 

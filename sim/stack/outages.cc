@@ -92,14 +92,8 @@ void Outages::AddGeneral(const char* reason, io::Duration time) {
   Impair(parts_[Path::kLaunches], reason, time + kRecovery);
 }
 
-void Outages::NoteSilentRegistry(io::Duration time) {
-  Impair(parts_[Path::kLaunches], "the registry is silent", time + kRecovery);
-}
-
 void Outages::AddSlowNetwork() {
-  static constexpr char kReason[] = "all links are slow";
-  Impair(slow_network_, kReason, 24 * 60min);
-  Impair(general_, kReason, 24 * 60min);
+  Impair(general_, "all links are slow", 24 * 60min);
 }
 
 void Outages::SetRoleCut(bool lasts, const Node* without_master) {
@@ -114,17 +108,8 @@ void Outages::Heal() {
       outage.ends = std::min(outage.ends, world_.now());
   }
   const io::Instant end = world_.now() + kLongestBackOff + kRecovery;
-  for (Exemption* each : {&general_, &slow_network_}) {
-    each->until = std::min(each->until, end);
-    each->breaks_until = std::min(each->breaks_until, end);
-  }
-}
-
-void Outages::NoteDrain(const Host& agent) {
-  static constexpr char kReason[] =
-      "a host on the path is drained or shut down";
-  Impair(nodes_[agent.name()].drain, kReason, 1s);
-  Impair(parts_[Path::kDrains], kReason, 1s);
+  general_.until = std::min(general_.until, end);
+  general_.breaks_until = std::min(general_.breaks_until, end);
 }
 
 void Outages::NoteMarathonFailover() { FailOver(Path::kMarathon); }
@@ -197,7 +182,7 @@ void Outages::Assess() {
   for (const Outage& outage : outages_) AssessPrograms(outage);
   size_t impaired = 0;
   for (const AgentNode* agent : product_.cluster.agents()) {
-    bool is_impaired = now <= nodes_[agent->name()].drain.until;
+    bool is_impaired = false;
     for (Outage& outage : outages_) is_impaired |= AssessAgent(outage, *agent);
     impaired += is_impaired ? 1 : 0;
   }
@@ -239,10 +224,7 @@ void Outages::AssessPrograms(const Outage& outage) {
   for (const Node* node : product_.nodes) {
     if (!outage.Touches(*node)) continue;
     NodeExemptions& exemptions = nodes_[node->name()];
-    if (is_link || !node->up())
-      Impair(exemptions.links, kLinkReason, outage.Recovery(world_.now()));
-    if (outage.effect == Effect::kBadLink)
-      Impair(exemptions.bad_links, kLinkReason, kInstant);
+
     if (dynamic_cast<const AgentNode*>(node) != nullptr) continue;
     const char* const reason =
         is_link ? kLinkReason : "a server on the path has a fault";
@@ -277,7 +259,6 @@ bool Outages::AssessAgent(Outage& outage, const AgentNode& agent) {
   if (is_unnoticed) {
     Impair(parts_[Path::kLaunches],
            "an agent that may get a launch has a fault", kInstant, harm);
-    exemptions.unnoticed_until = now + kInstant;
   }
   if (is_unnoticed || (now <= outage.replaced && (IsImpaired(Path::kMarathon) ||
                                                   IsImpaired(Path::kLaunches))))
@@ -339,8 +320,7 @@ void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
     if ((path.with_delays_ ? exemption.until : exemption.breaks_until) >= since)
       visit(exemption);
   };
-  if (!path.poorly_linked_.empty() || !path.linked_.empty())
-    offer(slow_network_);
+
   if (path.parts_.any() || !path.apps_.empty() || !path.programs_.empty())
     offer(general_);
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -353,9 +333,7 @@ void Outages::Visit(const Path& path, io::Instant since, const Visitor& visit) {
     exemption.break_reason = exemption.reason;
     offer(exemption);
   }
-  for (const Host* node : path.linked_) offer(nodes_[node->name()].links);
-  for (const Host* node : path.poorly_linked_)
-    offer(nodes_[node->name()].bad_links);
+
   for (const std::string& prefix : path.apps_) VisitApp(prefix, since, offer);
 }
 
@@ -371,7 +349,6 @@ void Outages::VisitApp(const std::string& prefix, io::Instant since,
         seen.insert(each->app).second && each->wait_status != 0;
     if (!each->ended || *each->ended >= since || is_awaited) {
       visit(exemptions.program);
-      visit(exemptions.drain);
     }
     if (!each->ended || *each->ended + kInstant >= exemptions.loss.from)
       visit(exemptions.loss);
@@ -393,14 +370,6 @@ io::Instant Outages::HeldUpSince(const Path& path, io::Instant time) {
     earliest = std::min(earliest, exemption.from);
   });
   return earliest;
-}
-
-bool Outages::MayNotKnow(const Host& agent, io::Instant lost_at,
-                         io::Instant time) {
-  const NodeExemptions& exemptions = nodes_[agent.name()];
-  return time <= lost_at + kSuspicion ||
-         (time <= exemptions.unnoticed_until &&
-          lost_at + kInstant >= exemptions.loss.from);
 }
 
 }  // namespace quorate::sim::stack

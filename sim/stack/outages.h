@@ -1,4 +1,5 @@
-// The record of a run's faults, and of what each of them exempts.
+// The record of a run's faults, and of what each of them exempts in the
+// scripts.
 //
 // A fault impairs some parts of the cluster (path.h), while it lasts and for
 // the time in which the manual lets them recover. Which parts depends on who
@@ -52,8 +53,7 @@ class Outages {
   void AddExit(Node& node);
   // Delays all parts for `time`, and then for the longest back-off.
   void AddGeneral(const char* reason, io::Duration time);
-  // Launches may wait or fail for that long.
-  void NoteSilentRegistry(io::Duration time);
+
   // All links are slow until Heal.
   void AddSlowNetwork();
   // A cut between roles impairs all parts only while a leader has to hand over:
@@ -63,8 +63,7 @@ class Outages {
   // All faults have been healed.
   void Heal();
 
-  // These are the operator's own doing. A drain holds for a second.
-  void NoteDrain(const Host& agent);
+  // The operator has made Marathon hand over.
 
   void NoteMarathonFailover();
   // An instance on `agent` has been made to fail.
@@ -82,9 +81,6 @@ class Outages {
   }
   // When work on `path` may have been decided that took effect after `time`.
   io::Instant HeldUpSince(const Path& path, io::Instant time);
-  // Whether at `time` the cluster may have counted on an instance that `agent`
-  // had lost.
-  bool MayNotKnow(const Host& agent, io::Instant lost_at, io::Instant time);
 
   // The time in which the cluster notices that an agent is silent.
   io::Duration detection() const {
@@ -121,11 +117,8 @@ class Outages {
   enum Harm { kDelays, kBreaks };
   struct NodeExemptions {
     Exemption program;
-    Exemption links;
-    Exemption bad_links;
-    Exemption drain;
+
     Exemption loss;  // Instances that have ended there may not be replaced yet.
-    io::Instant unnoticed_until;
   };
   struct Service {
     std::vector<const Node*> members;
@@ -168,7 +161,7 @@ class Outages {
   const Node* without_master_ = nullptr;
 
   Exemption general_;
-  Exemption slow_network_;
+
   std::array<Exemption, Path::kParts> parts_;
   std::map<std::string, NodeExemptions> nodes_;  // By name.
 };

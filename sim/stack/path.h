@@ -54,23 +54,11 @@ class Path {
     programs_.push_back(&node);
     return *this;
   }
-  // The ability of other hosts to reach this one.
-  Path& LinksOf(const Host& node) {
-    linked_.push_back(&node);
-    return *this;
-  }
-  // The same, but only where the host still answers, if poorly.
-  Path& BadLinksOf(const Host& node) {
-    poorly_linked_.push_back(&node);
-    return *this;
-  }
-
   // Each of these stands for all of its kind.
   Path& Agents() { return Add(kAgents); }
   Path& Servers() { return Add(kServers); }  // Also balancers and name servers.
   Path& Links() { return Add(kLinks); }
   Path& Clocks() { return Add(kClocks); }
-  Path& Drains() { return Add(kDrains); }  // They include shutdowns.
 
   // Leaves out the faults that only delay work, such as a silent agent or a
   // failover of the masters below a framework. Those stay that can lose a
@@ -79,14 +67,7 @@ class Path {
     with_delays_ = false;
     return *this;
   }
-  Path& And(const Path& other) {
-    parts_ |= other.parts_;
-    for (const std::string& prefix : other.apps_) App(prefix);
-    for (const Host* node : other.programs_) Program(*node);
-    for (const Host* node : other.linked_) LinksOf(*node);
-    for (const Host* node : other.poorly_linked_) BadLinksOf(*node);
-    return Unless(other.reason_ != nullptr, other.reason_);
-  }
+
   // An exemption that the caller knows of. `reason` is a literal.
   Path& Unless(bool applies, const char* reason) {
     if (applies && reason_ == nullptr) reason_ = reason;
@@ -108,7 +89,7 @@ class Path {
     kServers,
     kLinks,
     kClocks,
-    kDrains,
+
     kParts,
   };
 
@@ -120,8 +101,7 @@ class Path {
   std::bitset<kParts> parts_;
   std::vector<std::string> apps_;
   std::vector<const Host*> programs_;
-  std::vector<const Host*> linked_;
-  std::vector<const Host*> poorly_linked_;
+
   const char* reason_ = nullptr;
   bool with_delays_ = true;
 };

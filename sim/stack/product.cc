@@ -149,6 +149,8 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   }
   options.new_acme_backend = std::bind_front(&AcmeServer::NewBackend, &acme);
   options.engine.max_file_bytes = kSmallFileBytes;
+  if (plan.at("steps") != 0 && plan.at("master-hosts") != 0)
+    options.engine.port_beside_balancers = 8080;
   options.engine.principal = "marathon";
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;
@@ -238,13 +240,15 @@ Product::Product(World& world, const Plan& plan)
     for (FrameworkHostNode* node : group->instances())
       node->ChangeFlags([node](auto& flags) { flags.hostname = node->ip(); });
   }
+  const bool is_short = plan.at("steps-short") != 0;
   const Settings masters = SettingsOf("master", plan);
   for (MasterNode* master : cluster.masters()) {
     master->ChangeFlags(std::bind_front(ConfigureMaster, masters));
     master->ChangeFlags(
-        [this, ip = master->ip()](master::MasterOptions& flags) {
+        [this, is_short, ip = master->ip()](master::MasterOptions& flags) {
           flags.webhook_sender = webhook.NewSender();
-          flags.image_retention = std::chrono::minutes(10);
+          flags.image_retention =
+              is_short ? kShortRetention : std::chrono::minutes(10);
           flags.image_registry = [this, ip](io::Environment& process) {
             return NewImageRegistry(process, ip, remote.built[ip]);
           };
@@ -255,6 +259,7 @@ Product::Product(World& world, const Plan& plan)
       remote.kernels.try_emplace(agent->name());
     agent->ChangeFlags([&](agent::AgentOptions& flags) {
       ConfigureAgent(SettingsOf("agent", plan), flags);
+      if (is_short) flags.gc_delay = kShortRetention;
       AddProvisioningSteps(*agent, remote, {}, &flags);
     });
     if (plan.at("steps") != 0) AddHeldSecretsDirectory(*agent);

@@ -33,6 +33,10 @@ inline constexpr size_t kSmallDefinitionBytes = 2 << 20;
 // Its --max_file_bytes.
 inline constexpr size_t kSmallFileBytes = 200 << 10;
 
+// How long the masters keep an unused image, and the agents an ended task's
+// files, in a run with short deadlines.
+inline constexpr io::Duration kShortRetention = std::chrono::seconds(90);
+
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);
 
 // Without this directory, an agent gives no image a stored secret. The agents

@@ -1,7 +1,5 @@
 #include "sim/stack/shop.h"
 
-#include <algorithm>
-#include <cmath>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -14,9 +12,7 @@ namespace {
 constexpr char kCheckTimes[] =
     R"("intervalSeconds":5,"timeoutSeconds":3,"gracePeriodSeconds":20)";
 
-const char* CommandOf(const App& app) {
-  return app.defect == App::Defect::kExits ? "exit 1" : "sleep 1000000";
-}
+constexpr char kShopCommand[] = "sleep 1000000";
 
 std::string UpgradeOf(const App& app) {
   return absl::Substitute(
@@ -28,10 +24,9 @@ std::string UpgradeOf(const App& app) {
 std::string CommonMembers(const std::string& id, const App& app) {
   std::string json = absl::Substitute(
       R"("id":"$0","user":"shop","secrets":{"s":{"source":"$1"}},)"
-      R"("$2":{"REVISION":"$3","LISTENS":"$4","PASSWORD":{"secret":"s"}},)"
+      R"("$2":{"REVISION":"$3","LISTENS":"true","PASSWORD":{"secret":"s"}},)"
       R"("labels":{"HAPROXY_GROUP":"external")",
-      id, kSecret, app.is_pod ? "environment" : "env", app.revision,
-      app.defect == App::Defect::kNone);
+      id, kSecret, app.is_pod ? "environment" : "env", app.revision);
   for (const auto& [name, value] : app.labels) {
     absl::SubstituteAndAppend(&json, R"(,"$0":"$1")", name, value);
   }
@@ -43,7 +38,7 @@ std::string AppJson(const std::string& id, const App& app) {
       R"({$0,"cpus":0.1,"mem":$7,"instances":$1,"cmd":"$2",)"
       R"("portDefinitions":[{"port":$3}],"upgradeStrategy":$4,)"
       R"("healthChecks":[{$5,$6}])",
-      CommonMembers(id, app), app.instances, CommandOf(app), app.service_port,
+      CommonMembers(id, app), app.instances, kShopCommand, app.service_port,
       UpgradeOf(app), kCheckTimes,
       app.probed ? R"("protocol":"HTTP")"
                  : R"("protocol":"MESOS_HTTP","delaySeconds":2)",
@@ -69,7 +64,7 @@ std::string PodJson(const std::string& id, const App& pod) {
       R"("resources":{"cpus":0.1,"mem":$5},"exec":{"command":{"shell":"$3"}},)"
       R"("endpoints":[{"name":"http","hostPort":0}],)"
       R"("healthCheck":{"http":{"endpoint":"http"},"delaySeconds":2,$4}}]})",
-      CommonMembers(id, pod), pod.instances, UpgradeOf(pod), CommandOf(pod),
+      CommonMembers(id, pod), pod.instances, UpgradeOf(pod), kShopCommand,
       kCheckTimes, pod.memory);
 }
 
@@ -107,28 +102,6 @@ Shop::Shop(const Plan& plan) {
     web.dependency = kApi;
     api.dependency = kDb;
   }
-}
-
-int Shop::Minimum(const std::string& id) const {
-  const auto promise = promises.find(id);
-  if (promise == promises.end() || promise->second.instances == 0) return 0;
-  // Even the database goes down only after a command that allows it.
-  return std::max(1, static_cast<int>(std::ceil(promise->second.instances *
-                                                file.at(id).minimum_health)));
-}
-
-void Shop::Allow(const std::string& id, int instances) {
-  Promise& promise = promises[id];
-  promise = {.instances = std::min(promise.instances, instances),
-             .may_stop = promise.may_stop || instances == 0};
-}
-
-void Shop::AllowGap(const std::string& id) {
-  promises[id] = {.may_stop = promises[id].may_stop};
-}
-
-void Shop::Require(const std::string& id, int instances) {
-  promises[id] = {instances, /*steady=*/true, /*may_stop=*/instances == 0};
 }
 
 }  // namespace quorate::sim::stack

@@ -19,8 +19,6 @@ inline constexpr char kWebHost[] = "www.shop.test";
 inline constexpr char kSecret[] = "shop/password";
 
 struct App {
-  enum class Defect { kNone, kExits, kNeverListens };
-
   int revision = 1;
   int instances = 1;
   int memory = 32;  // In MiB.
@@ -31,7 +29,7 @@ struct App {
   bool has_volume = false;
   bool volume_is_named = false;  // Otherwise it is a persistent volume.
   bool is_pod = false;           // A pod has no volume, probes or dependency.
-  Defect defect = Defect::kNone;
+
   std::string dependency = {};
   std::map<std::string, std::string> labels = {};
 };
@@ -44,28 +42,8 @@ class Shop {
  public:
   explicit Shop(const Plan& plan);
 
-  // The operator's file. It has every app, and no mistake.
+  // The operator's file.
   Apps file;
-
-  // What the user may expect of an app, given the commands that may be in
-  // effect.
-  struct Promise {
-    int instances = 0;     // The lowest count that any of them leaves.
-    bool steady = false;   // No command has touched it since it was settled.
-    bool may_stop = true;  // It may be deleted, or left without an instance.
-  };
-  std::map<std::string, Promise> promises;  // By id.
-  // Whether the latest drain stops its instances without replacing them first.
-  bool is_drained_at_once = false;
-
-  // The number of healthy instances that the cluster must not go below.
-  int Minimum(const std::string& id) const;
-  // Call before a command that may leave the app with so few instances.
-  void Allow(const std::string& id, int instances);
-  // Call before a command that stops the instances and starts others.
-  void AllowGap(const std::string& id);
-  // Call when all earlier commands have ended and left so many.
-  void Require(const std::string& id, int instances);
 };
 
 }  // namespace quorate::sim::stack

@@ -29,13 +29,11 @@ Stack::Stack(World& world, const Plan& plan)
 
 void Stack::Tick() {
   faults.Tick();
-  if (drained != nullptr) outages.NoteDrain(*drained);
   outages.Tick();
 }
 
 bool Stack::Breaks(const char* check, const Path& path, io::Instant since,
                    bool has_failed) {
-  if (drained != nullptr) outages.NoteDrain(*drained);
   const char* const exemption = outages.ExemptionFor(path, since);
   if (exemption == nullptr) {
     CountJudged(world, check, faults.active());
@@ -44,17 +42,6 @@ bool Stack::Breaks(const char* check, const Path& path, io::Instant since,
   CountExempted(world, check, exemption, faults.active());
   CountCovered(world, check, exemption, has_failed);
   return false;
-}
-
-// An app that allows no surplus waits for any instance that is out of reach,
-// also for one that has been sent to its agent and never started.
-Path Stack::HostsOf(const std::string& id) const {
-  Path path = Path().App(id);
-  for (const auto& [each, app] : shop.file) {
-    if (each.starts_with(id) && app.over_capacity == 0 && !app.has_volume)
-      path.Agents();
-  }
-  return path;
 }
 
 std::vector<const HaproxyNode*> Stack::SoundBalancers() {
@@ -88,8 +75,6 @@ absl::StatusOr<Apps> Stack::StoredApps() {
     App& app = apps[std::string(id.AsString())];
     app.instances = static_cast<int>(count.AsInt());
     CHECK(absl::SimpleAtoi(variables["REVISION"].AsString(), &app.revision));
-    if (variables["LISTENS"].AsString() != "true")
-      app.defect = App::Defect::kNeverListens;
   };
   const Terminal::Answer plain = mesos.Marathon({.target = "/v2/apps"});
   RETURN_IF_ERROR(plain.status());
@@ -122,12 +107,10 @@ bool Stack::Runs(const std::string& id, const App& app) const {
 
 bool Stack::IsSound() {
   const auto works = [this](const auto& app) {
-    return app.second.defect == App::Defect::kNone &&
-           Runs(app.first, app.second);
+    return Runs(app.first, app.second);
   };
-  return drained == nullptr &&
-         std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
-             std::ssize(shop.file);
+  return std::ranges::count_if(SettledApps().value_or(Apps()), works) ==
+         std::ssize(shop.file);
 }
 
 void Feature::ExpectSuccess(const Exit& exit, const Path& path) {

@@ -2,9 +2,9 @@
 //
 // Every check names its promise and its path:
 //
-//   if (Breaks("a drain succeeds", Path::Command().Agents(), exit.began,
+//   if (Breaks("a restart succeeds", Path::Command().Agents(), exit.began,
 //              !exit.status.ok()))
-//     Fail("a drain fails without a cause: ", exit.message);
+//     Fail("a restart fails without a cause: ", exit.message);
 
 #ifndef QUORATE_SIM_STACK_STACK_H_
 #define QUORATE_SIM_STACK_STACK_H_
@@ -26,9 +26,6 @@
 
 namespace quorate::sim::stack {
 
-// The reason for Path::Unless where an operation needs Stack::IsSound.
-inline constexpr char kUnsound[] = "an earlier change or fault is not over";
-
 struct Stack {
   // Both arguments outlive the stack.
   Stack(World& world, const Plan& plan);
@@ -42,21 +39,19 @@ struct Stack {
   bool Breaks(const char* check, const Path& path, io::Instant since,
               bool has_failed);
 
-  // The hosts on which the shop's app has to run its instances.
-  Path HostsOf(const std::string& id) const;
   // The load balancers that no fault keeps from following Marathon.
   std::vector<const HaproxyNode*> SoundBalancers();
   // What the OCI bundle of `instance` mounts at `target`, or "".
   std::string SourceOfMount(const Instance& instance,
                             const std::string& target) const;
-  // The revision, count and defect of the shop's apps, as `mesos show` has
+  // The revision and count of the shop's apps, as `mesos show` has
   // them.
   absl::StatusOr<Apps> StoredApps();
   // The same, if Marathon answers and lists no deployment. Faults may last.
   std::optional<Apps> SettledApps();
   // Whether the instances of `id` are exactly those of `app`, and healthy.
   bool Runs(const std::string& id, const App& app) const;
-  // Whether all apps of the file are settled and run, and no host is drained.
+  // Whether all apps of the file are settled and run.
   bool IsSound();
 
   World& world;
@@ -68,9 +63,6 @@ struct Stack {
   Faults faults;
   Shop shop;
   Terminal mesos;
-  // The agent that the operator has tried to drain and not reactivated, or
-  // null.
-  const Host* drained = nullptr;
 };
 
 // One subject of the swarm: what the operator does about it, and what the user
@@ -92,8 +84,7 @@ class Feature {
   // The operator's work is sequential, so these may run commands.
   virtual void SetUp() {}
   virtual std::vector<Operation> Operations() { return {}; }
-  // Called between operations with the result of Stack::SettledApps.
-  virtual void OnSettled(const Apps&) {}
+
   // Ends what the feature does to disturb the cluster.
   virtual void EndFaults() {}
   // Undoes the operator's mistakes, once no fault has an effect any more.

@@ -39,26 +39,8 @@ constexpr StackKnob kStackKnobs[] = {
     {"force", Kind::kOption, 75},
     {"detach", Kind::kOption, 40},
     {"no-verify", Kind::kOption, 30},
-    {"deploy", Kind::kWork, 90, 40, "shop"},
-    {"scale", Kind::kWork, 70, 40, "shop"},
-    {"restart-app", Kind::kWork, 50, 20, "shop"},
-    {"promote", Kind::kWork, 60, 20, "shop"},
-    {"roll-back", Kind::kWork, 50, 15, "shop"},
-    {"bad-deploy", Kind::kWork, 40, 15, "shop"},
-    {"wrong-host", Kind::kWork, 30, 15, "shop"},
-    {"omit-app", Kind::kWork, 25, 10, "shop"},
-    {"stop-app", Kind::kWork, 20, 10, "shop"},
-    {"delete-app", Kind::kWork, 20, 10, "shop"},
-    {"restore-volume", Kind::kWork, 15, 10, "volume"},
-    {"drain", Kind::kWork, 30, 15, "hosts"},
     {"interrupt-drain", Kind::kOption, 50},
-    {"rebalance", Kind::kWork, 20, 15, "hosts"},
-    {"lose-agent", Kind::kWork, 25, 15, "hosts"},
-    {"sicken", Kind::kWork, 30, 15, "hosts"},
-    {"lose-server", Kind::kWork, 15, 10, "watch"},
     {"disk-hog", Kind::kWork, 20, 20},
-    {"status", Kind::kWork, 60, 10, "watch"},
-    {"alerts", Kind::kWork, 40, 10, "watch"},
     {"greedy-team", Kind::kWork, 20, 10},
     {"network", Kind::kWork, 30, 30},
     {"names", Kind::kWork, 20, 20},
@@ -66,13 +48,13 @@ constexpr StackKnob kStackKnobs[] = {
     {"preempt", Kind::kWork, 20, 20, "batch"},
     {"crowd", Kind::kWork, 20, 10, "batch"},
     {"release", Kind::kWork, 20, 15},
-    {"chores", Kind::kWork, 15, 15},
+
     {"placement", Kind::kWork, 15, 15},
     {"policies", Kind::kWork, 15, 15},
     {"scripts", Kind::kWork, 15, 15},
     {"readiness", Kind::kWork, 15, 15},
     {"quotas", Kind::kWork, 15, 15},
-    {"fail-over", Kind::kWork, 40, 20},
+
     {"cut-master-agents", Kind::kFault, 30, 12},
     {"cut-marathon-agents", Kind::kFault, 30, 12},
     {"cut-marathon-master", Kind::kFault, 30, 12},
@@ -88,33 +70,53 @@ constexpr model::FormerScript kFormerScripts[] = {
     {"accounts",
      "step-password step-remove-user step-team step-session step-token "
      "step-registry-login"},
+    {"alerts", "step-vanish step-look"},
     {"app-modes", "step-migrate step-global step-crash"},
     {"back-up-volume", "step-back-up step-cancel-transfer step-restore-as"},
     {"backups",
      "step-back-up step-schedule step-restore step-restore-as "
      "step-restore-copy step-restore-lost"},
+    {"bad-deploy", "step-deploy-defect"},
     {"bad-migration", "step-migrate step-cancel step-roll-back"},
     {"bad-release", "step-deploy-defect"},
+    {"chores", "step-entry"},
     {"compose", "step-deploy"},
     {"crash", "step-crash step-restart"},
+    {"delete-app", "step-delete step-deploy"},
+    {"deploy", "step-deploy"},
+    {"drain", "step-drain"},
     {"edit-project", "step-deploy step-edit-policy"},
     {"events", "step-events step-hand-over step-deploy-job"},
+    {"fail-over", "step-fail-over"},
     {"import-volume", "step-import step-cancel-transfer"},
     {"intrude", "step-token step-overreach"},
+    {"lose-agent", "step-power-off"},
+    {"lose-server", "step-vanish step-look"},
     {"move-volume", "step-move step-cancel-transfer"},
+    {"omit-app", "step-deploy"},
     {"overreach", "step-overreach"},
     {"planned-change", "step-deploy step-drain step-shut-down"},
+    {"promote", "step-deploy step-promote"},
+    {"rebalance", "step-rebalance"},
     {"replace-host", "step-replace-host"},
     {"replace-token", "step-token"},
     {"replicas",
      "step-deploy step-move step-replace step-switch-primary steps-primaries"},
+    {"restart-app", "step-restart"},
     {"restore-cluster", "step-restore-cluster"},
+    {"restore-volume", "step-delete step-deploy"},
+    {"roll-back", "step-deploy step-roll-back-service"},
     {"run-job", "step-deploy-job step-run-job"},
+    {"scale", "step-scale"},
     {"secret-versions", "step-set-secret step-delete-secret step-restart"},
     {"set-secret", "step-set-secret step-restart"},
+    {"sicken", "step-sicken step-crash"},
+    {"status", "step-look"},
+    {"stop-app", "step-scale step-stop"},
     {"stop-project", "step-stop step-start step-restart"},
     {"typo", "step-mistype"},
-    {"undo-project", "step-deploy step-roll-back"}};
+    {"undo-project", "step-deploy step-roll-back"},
+    {"wrong-host", "step-deploy step-edit-policy"}};
 
 // A longer absence would only cost time.
 constexpr uint64_t kLongestAbsenceSeconds = 720;
@@ -132,7 +134,7 @@ std::set<std::string> DrawFocus(io::Random& random) {
       order[random.Split(SubjectOf(knob))->Next()] = SubjectOf(knob);
   }
   std::set<std::string> focus = {order.begin()->second, order.rbegin()->second};
-  if (random.Below(2) == 0) focus.insert("shop");
+  if (random.Below(2) == 0) focus.insert(std::next(order.begin())->second);
   return focus;
 }
 
@@ -179,17 +181,23 @@ std::span<const model::FormerScript> FormerStackScripts() {
 
 // Each knob has its own stream, so a new one leaves the others as they are.
 Plan DrawStackPlan(uint64_t seed) {
-  constexpr uint64_t kMasterHosts[] = {0, 0, 0, 1, 1, 1, 1, 3,
+  // Each further master host costs as much as the first.
+  constexpr uint64_t kMasterHosts[] = {0, 0, 0, 0, 0, 3, 3, 3,
                                        3, 3, 3, 3, 3, 3, 3, 5};
   const auto random = io::SeededRandom(seed).Split("stack plan");
+  const bool has_steps = seed % 8 != 0;
   const uint64_t master_hosts =
-      kMasterHosts[random->Below(std::size(kMasterHosts))];
+      random->Below(4) < (has_steps ? 3 : 1)
+          ? 1
+          : kMasterHosts[random->Below(std::size(kMasterHosts))];
   const uint64_t further = random->Below(master_hosts == 5 ? 1 : 4);
-  const bool has_steps = seed % 4 >= 2;
+
   Plan plan;
   plan.Add({"master-hosts", Kind::kOption, master_hosts, 0, 5});
   plan.Add({"agents", Kind::kSize,
-            (master_hosts == 0 ? 3 : master_hosts) + further % 3, 1, 100});
+            has_steps ? std::max<uint64_t>(master_hosts, 3) + further / 3
+                      : (master_hosts == 0 ? 3 : master_hosts) + further % 3,
+            1, 100});
   // A cut by role has its effect only when a leader has had to hand over.
   const uint64_t shortest_ms = master_hosts == 0 ? 180000 : 80000;
   plan.Add({"fault-phase-ms", Kind::kTime,
@@ -200,7 +208,8 @@ Plan DrawStackPlan(uint64_t seed) {
     const uint64_t value = knob.most - own->Below((knob.most + 1) / 2);
     // A run of steps has none of the features, but their faults.
     const bool is_on = own->Below(100) < PercentOf(knob, focus, master_hosts) &&
-                       !(has_steps && knob.kind == Kind::kWork);
+                       !(has_steps && (knob.kind == Kind::kWork ||
+                                       SubjectOf(knob) == "https"));
     plan.Add({knob.name, knob.kind, is_on ? value : 0, 0,
               knob.kind == Kind::kOption ? knob.most : 1000});
   }

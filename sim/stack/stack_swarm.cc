@@ -16,11 +16,9 @@ constexpr io::Duration kTickInterval = 250ms;
 
 // The features are set up and repaired in this order.
 constexpr std::unique_ptr<Feature> (*kFeatures[])(Stack&) = {
-    NewHosts,     NewDiskHog,    NewData,        NewDeployments, NewCapacity,
-    NewRequests,  NewGreedyTeam, NewBatchWork,   NewNetwork,     NewConnections,
-    NewHttps,     NewReleases,   NewDockerNames, NewFailovers,   NewQuotas,
-    NewReadiness, NewScripts,    NewPolicies,    NewPlacement,   NewChores,
-    NewRecovery,  NewProblems,   NewCrowding};
+    NewDiskHog, NewGreedyTeam, NewBatchWork,   NewNetwork, NewConnections,
+    NewHttps,   NewReleases,   NewDockerNames, NewQuotas,  NewReadiness,
+    NewScripts, NewPolicies,   NewPlacement,   NewCrowding};
 
 class StackSwarm {
  public:
@@ -41,18 +39,21 @@ class StackSwarm {
 
   void Run() {
     Tick();
+    stack_.mesos.Run(absl::StrCat("secret set ", kSecret),
+                     {.user = "admin", .input = "1"});
+    DeployShop();
     Notify(&Feature::SetUp);
-    CheckIfSettled();
     stack_.faults.Begin();
     Operate();
     stack_.faults.End();
     Notify(&Feature::EndFaults);
     if (const char* const reason = AwaitRecovery())
       return stack_.transcript.Fail("the cluster does not recover: ", reason);
-    CheckIfSettled();
     Notify(&Feature::Repair);
+    DeployShop();
     world_.RunFor(10s);
-    if (!CheckIfSettled()) stack_.transcript.Fail("a deployment never ends");
+    if (!stack_.SettledApps())
+      stack_.transcript.Fail("a deployment never ends");
     Notify(&Feature::CheckEnd);
   }
 
@@ -75,10 +76,13 @@ class StackSwarm {
     world_.After(kTickInterval, "the user looks", [this] { Tick(); });
   }
 
-  bool CheckIfSettled() {
-    const std::optional<Apps> apps = stack_.SettledApps();
-    if (apps) Notify(&Feature::OnSettled, *apps);
-    return apps.has_value();
+  // The shop runs beside the scripts, and none of them may keep it from that.
+  void DeployShop() {
+    Exit exit =
+        stack_.mesos.Deploy("shop", GroupJson(stack_.shop.file), "--force");
+    if (exit.held()) exit = stack_.mesos.Run(absl::StrCat("promote ", kWeb));
+    if (!exit.status.ok())
+      stack_.transcript.Fail("the shop cannot be deployed: ", exit.message);
   }
 
   // Returns the exemption that does not end, or null.
@@ -116,7 +120,6 @@ class StackSwarm {
       const io::Duration longest = random->Below(3) == 0 ? 12s : 2s;
       world_.RunFor(random->Between(100ms, longest));
       stack_.faults.EndOperation();
-      CheckIfSettled();
     }
   }
 

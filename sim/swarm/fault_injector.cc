@@ -736,4 +736,10 @@ void FaultInjector::End() {
   Spare(all);
 }
 
+void FaultInjector::Resume() {
+  over_ = false;
+  spared_ = permanently_failed_;
+  absentees_.clear();
+}
+
 }  // namespace quorate::sim

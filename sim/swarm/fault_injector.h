@@ -115,6 +115,8 @@ class FaultInjector {
   void Spare(const std::vector<size_t>& victims);
   // Spares all victims.
   void End();
+  // Injects faults again after End.
+  void Resume();
   // Runs until the disks of spared victims have finished their stalled calls.
   // That may take a minute, which no liveness bound includes.
   void AwaitDisks();

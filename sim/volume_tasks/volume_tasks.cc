@@ -61,6 +61,7 @@ struct Outside {
   std::map<std::string, const VolumeProgram*> servers;  // By key.
   std::map<std::string, ResticRepository> repositories;
   BackupObserver observer;
+  std::function<TaskFate()> fate;
 };
 
 Files FilesIn(const FileSystem::Node& directory) {
@@ -123,6 +124,10 @@ class VolumeProgram final : public Program {
       first_seen_.push_back(ReadFiles(host_, Directory(i)));
     if (action_ == "open") Report(/*completes=*/false);
     Plan();
+    if (fate_ == TaskFate::kFails) phases_.resize(phases_.size() / 2);
+    if (fate_ == TaskFate::kFails || fate_ == TaskFate::kLosesAnswer)
+      phases_.emplace_back(
+          [] { return absl::UnavailableError("connection reset by peer"); });
     Continue();
   }
   ~VolumeProgram() override {
@@ -163,7 +168,9 @@ class VolumeProgram final : public Program {
   }
   void Continue() {
     timer_ = environment_.clock().RunAfter(
-        key_.empty() ? kBackupPhase : kCopyPhase, [this] { RunPhase(); });
+        (key_.empty() ? kBackupPhase : kCopyPhase) *
+            (fate_ == TaskFate::kIsSlow ? 20 : 1),
+        [this] { RunPhase(); });
   }
   void RunPhase() {
     if (phases_.empty() || !status_.ok()) {
@@ -342,6 +349,7 @@ class VolumeProgram final : public Program {
   const std::string action_;
   const std::string key_;
   const std::shared_ptr<Outside> outside_;
+  const TaskFate fate_ = outside_->fate();
   ResticRepository* repository_ = nullptr;
   std::deque<std::function<absl::Status()>> phases_;
   absl::Status status_;
@@ -357,8 +365,14 @@ void AddVolumeTasks(const std::vector<Host*>& hosts) {
 }
 
 void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer) {
+  AddVolumeTasks(hosts, std::move(observer), [] { return TaskFate::kRuns; });
+}
+
+void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer,
+                    std::function<TaskFate()> fate) {
   const auto outside = std::make_shared<Outside>();
   outside->observer = std::move(observer);
+  outside->fate = std::move(fate);
   for (Host* host : hosts) {
     host->containers().Register(
         "bash", [=](const io::ContainerSpec& spec) -> ProgramFactory {

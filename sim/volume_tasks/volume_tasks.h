@@ -29,6 +29,16 @@ struct ObservedBackup {
 using BackupObserver = std::function<void(const ObservedBackup&)>;
 void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer);
 
+enum class TaskFate {
+  kRuns,
+  kFails,        // Halfway through its work.
+  kLosesAnswer,  // It does all of its work, and then fails.
+  kIsSlow,
+};
+// The same. `fate` is asked at the start of each task.
+void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer,
+                    std::function<TaskFate()> fate);
+
 }  // namespace quorate::sim
 
 #endif  // QUORATE_SIM_VOLUME_TASKS_VOLUME_TASKS_H_

@@ -13,7 +13,7 @@ Exit AdminFeature::Mesos(const std::string& line, const std::string& input) {
 
 bool AdminFeature::Succeeds(const std::string& line, const std::string& input) {
   const Exit exit = Mesos(line, input);
-  ExpectSuccess(exit, FullPath());
+  ExpectSuccess(exit, path());
   return exit.status.ok();
 }
 
@@ -50,7 +50,7 @@ Terminal::Answer AdminFeature::Call(const std::string& line,
 bool AdminFeature::Accepts(const std::string& line, const std::string& body) {
   const io::Instant began = now();
   const absl::Status status = Call(line, body).status();
-  if (Breaks("a command succeeds", FullPath(), began, !status.ok()))
+  if (Breaks("a command succeeds", path(), began, !status.ok()))
     Fail("a request fails without a cause: ", line, ": ", status.message());
   return status.ok();
 }
@@ -61,8 +61,6 @@ void AdminFeature::WriteProject(const std::string& project,
   stack_.mesos.files[absl::StrCat("/", project, "/compose.yaml")] = yaml;
 }
 
-Path AdminFeature::FullPath() const { return path().Drains(); }
-
 bool AdminFeature::Await(const char* check, io::Instant since,
                          io::Duration within,
                          const std::function<std::string()>& deviation) {
@@ -72,7 +70,7 @@ bool AdminFeature::Await(const char* check, io::Instant since,
     stack_.world.RunFor(1s);
     found = deviation();
   }
-  if (Breaks(check, FullPath(), since, !found.empty()))
+  if (Breaks(check, path(), since, !found.empty()))
     Fail("it does not hold that ", check, ": ", found);
   return found.empty();
 }

@@ -37,10 +37,10 @@ class AdminFeature : public Feature {
 
   // Whether no fault has been on the path since then. It counts for no check.
   bool IsClear(io::Instant since) {
-    return stack_.outages.IsClear(FullPath(), since);
+    return stack_.outages.IsClear(path(), since);
   }
   bool BreaksSince(const char* check, io::Instant since, bool has_failed) {
-    return Breaks(check, FullPath(), since, has_failed);
+    return Breaks(check, path(), since, has_failed);
   }
   // Waits until `deviation` returns "". Otherwise it returns false, and fails
   // the run with that text unless a fault was on the path.
@@ -49,9 +49,6 @@ class AdminFeature : public Feature {
   // The same, for the number of the processes of an app.
   bool AwaitCount(const char* check, io::Instant since, const std::string& app,
                   size_t count);
-
- private:
-  Path FullPath() const;
 };
 
 }  // namespace quorate::sim::stack

@@ -85,7 +85,7 @@ class BatchWork final : public Feature {
   bool BreaksRoom(io::Instant since, bool has_failed) {
     return Breaks(
         "a large app gets room",
-        Path::Command().Chronos().Relays().Agents().Drains().Clocks().Unless(
+        Path::Command().Chronos().Relays().Agents().Clocks().Unless(
             HasChronosSeenJump(), "as in cron, runs in the future pause a job"),
         since, has_failed);
   }

@@ -40,7 +40,7 @@ class Crowding final : public AdminFeature {
     if (!stack_.IsSound()) return;
     const io::Instant began = now();
     const char* const earlier =
-        stack_.outages.ExemptionFor(Path::Everything().Drains(), began);
+        stack_.outages.ExemptionFor(Path::Everything(), began);
     const auto breaks = [&](const char* check, bool has_failed) {
       return Breaks(
           check,
@@ -56,8 +56,7 @@ class Crowding final : public AdminFeature {
         Fail("a crash on full hosts takes the database down for good");
       return Disperse();
     }
-    stack_.shop.Allow(id, stack_.shop.promises[id].instances);
-    if (id == kDb) stack_.shop.AllowGap(id);
+
     const Exit exit = stack_.mesos.Run("restart " + id + " --wait=45secs");
     if (id == kDb &&
         breaks(kGetsRoomBack, stack_.instances.Healthy(id).empty()))

@@ -58,7 +58,7 @@ class DiskHog final : public Feature {
     const io::Instant began = now();
     // Its own fault is on any path, so only others exempt it.
     const char* const earlier = stack_.outages.ExemptionFor(
-        Path::Command().Masters().Relays().Agents().Drains(), began);
+        Path::Command().Masters().Relays().Agents(), began);
     may_exist_ = true;
     has_made_space_ = false;
     const std::string login = std::exchange(stack_.mesos.login, LoginOf("bob"));

@@ -6,37 +6,24 @@
 
 #include <memory>
 
-#include "sim/frameworks/api_client.h"
 #include "sim/stack/stack.h"
 
 namespace quorate::sim::stack {
 
 std::unique_ptr<Feature> NewBatchWork(Stack& stack);
-std::unique_ptr<Feature> NewCapacity(Stack& stack);
-std::unique_ptr<Feature> NewChores(Stack& stack);
 std::unique_ptr<Feature> NewConnections(Stack& stack);
 std::unique_ptr<Feature> NewCrowding(Stack& stack);
-std::unique_ptr<Feature> NewData(Stack& stack);
-std::unique_ptr<Feature> NewDeployments(Stack& stack);
 std::unique_ptr<Feature> NewDiskHog(Stack& stack);
 std::unique_ptr<Feature> NewDockerNames(Stack& stack);
-std::unique_ptr<Feature> NewFailovers(Stack& stack);
 std::unique_ptr<Feature> NewGreedyTeam(Stack& stack);
-std::unique_ptr<Feature> NewHosts(Stack& stack);
 std::unique_ptr<Feature> NewHttps(Stack& stack);
 std::unique_ptr<Feature> NewNetwork(Stack& stack);
 std::unique_ptr<Feature> NewPlacement(Stack& stack);
 std::unique_ptr<Feature> NewPolicies(Stack& stack);
-std::unique_ptr<Feature> NewProblems(Stack& stack);
 std::unique_ptr<Feature> NewQuotas(Stack& stack);
 std::unique_ptr<Feature> NewReadiness(Stack& stack);
-std::unique_ptr<Feature> NewRecovery(Stack& stack);
 std::unique_ptr<Feature> NewReleases(Stack& stack);
-std::unique_ptr<Feature> NewRequests(Stack& stack);
 std::unique_ptr<Feature> NewScripts(Stack& stack);
-
-// The operation of NewFailovers, which knows no app, and so is also a step.
-void CompareAfterRestart(Stack& stack, ApiClient& client, io::Random& random);
 
 }  // namespace quorate::sim::stack
 

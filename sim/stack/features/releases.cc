@@ -107,7 +107,7 @@ class Releases final : public Feature {
   // The upload of an interrupted release holds its room for some minutes.
   Path PathOf(const Exit& exit) const {
     // It allows no surplus, so it waits for any agent that has its launch.
-    return Path::Command().Agents().Drains().Unless(
+    return Path::Command().Agents().Unless(
         disturbed_ && absl::StrContains(exit.message, "bytes of files"),
         "an interrupted upload holds the room");
   }

@@ -24,18 +24,24 @@ Row ParseRow(const std::string& text) {
 
 }  // namespace
 
-Data::Data(Stack& stack) : stack_(stack) {
+Data::Data(Stack& stack, Checks& checks) : stack_(stack), checks_(checks) {
   const std::vector<AgentNode*>& agents = stack.product.cluster.agents();
   AddVolumeTasks({agents.begin(), agents.end()},
-                 std::bind_front(&Data::OnBackupTask, this));
+                 std::bind_front(&Data::OnBackupTask, this),
+                 [this] { return fate ? fate() : TaskFate::kRuns; });
 }
 
 void Data::OnStarted(const Instance& instance, const Volume& description) {
   Volume& volume =
       volumes.try_emplace(description.name, description).first->second;
+  if (given_up_.contains(instance.spec.id)) return;
   if (volume.writer != nullptr && !volume.writer->ended) {
-    return stack_.transcript.Fail(instance.ToString(), " has ", volume.name,
-                                  " beside ", volume.writer->ToString());
+    checks_.Always(
+        "a volume has one writer",
+        volume.may_be_given_up && volume.writer->host != instance.host,
+        instance.ToString(), " has ", volume.name, " beside ",
+        volume.writer->ToString());
+    given_up_.insert(volume.writer->spec.id);
   }
   volume.writer = &instance;
   std::vector<std::string>& directories = directories_[volume.name];
@@ -132,7 +138,7 @@ void Data::OnBackupTask(const ObservedBackup& task) {
   const std::string& id = task.id;
   // A project's schedule may name a backup of two volumes after the second.
   if (task.is_complete && name.ends_with("-log"))
-    backed_up_at[name.substr(0, name.rfind('-'))] = stack_.world.now();
+    backed_up_at[name.substr(0, name.find('-'))] = stack_.world.now();
   if (!volumes.contains(name)) return;
   Volume& volume = volumes.at(name);
   std::optional<Backup>& backup = volume.unfinished;
@@ -146,12 +152,10 @@ void Data::OnBackupTask(const ObservedBackup& task) {
   backup->is_doubtful = task.is_doubtful;
   backed_up_at[volume.app] = backup->began;
   stack_.transcript.Add("the repository has the backup ", id, " of ", name);
-  if (volume.stale_since && !task.is_doubtful &&
-      stack_.Breaks(
-          "no backup is taken from an unhealthy replica",
-          Path().Marathon().Agents().Links(), *volume.stale_since,
-          *volume.stale_since + kTimeToNoticeSickness < backup->began))
-    stack_.transcript.Fail("the backup of an unhealthy replica counts");
+  if (volume.stale_since && !task.is_doubtful)
+    checks_.WhenCalm(
+        "no backup of an unhealthy replica counts", *volume.stale_since,
+        backup->began <= *volume.stale_since + kTimeToNoticeSickness, name);
   if (volume.latest_is_requested)
     volume.requested.insert(backup->rows.begin(), backup->rows.end());
   (task.series == name || volume.is_persistent ? volume.backups

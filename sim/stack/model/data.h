@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/stack/stack.h"
+#include "sim/stack/model/checks.h"
 #include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::sim::stack::model {
@@ -31,6 +31,7 @@ struct Backup {
   Rows rows;  // Those that the volume has had while this was made.
   std::string volume;
   bool is_doubtful = false;
+  bool is_acknowledged = false;  // A command has said that it exists.
 };
 
 struct Volume {
@@ -46,12 +47,17 @@ struct Volume {
   // The other moments that the user has asked for, and may still get.
   Rows requested;
   bool latest_is_requested = false;
+  // The user has allowed a second writer if the host of this one is silent.
+  bool may_be_given_up = false;
+  // It may have been discarded, so that its next writer finds it empty.
+  bool may_be_missing = false;
   std::vector<Row> found;  // What each start or inspection has found.
   Rows replaced;  // The last rows of the copies that restores replaced.
 
   std::optional<Backup> unfinished;
   std::vector<Backup>
       backups;                // The complete ones, in the order of their ends.
+  int least_keep = 3;         // The lowest --keep that any command has given.
   bool is_scheduled = false;  // It may also be if this is false.
   // Set while its replica is unhealthy, and others could be backed up.
   std::optional<io::Instant> stale_since;
@@ -64,8 +70,8 @@ inline std::string IdOfCopy(const json::Value& copy) {
 
 class Data {
  public:
-  // `stack` outlives this object.
-  explicit Data(Stack& stack);
+  // Both arguments outlive this object.
+  Data(Stack& stack, Checks& checks);
 
   // `instance` has just started, and has mounted that volume.
   void OnStarted(const Instance& instance, const Volume& description);
@@ -81,12 +87,16 @@ class Data {
   std::map<std::string, std::vector<Backup>> service_backups;
   // When the last complete backup of any of an app's volumes began.
   std::map<std::string, io::Instant> backed_up_at;
+  // While this is set, it decides the fate of each task of a transfer.
+  std::function<TaskFate()> fate;
   std::set<std::string> scheduled_projects;  // Others may be scheduled too.
 
  private:
   void OnBackupTask(const ObservedBackup& task);
 
   Stack& stack_;
+  Checks& checks_;
+  std::set<std::string> given_up_;  // The ids of former writers' containers.
   // The directories on the writer's host, by the volume's name.
   std::map<std::string, std::vector<std::string>> directories_;
   Row last_row_ = 0;

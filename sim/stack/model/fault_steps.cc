@@ -1,12 +1,12 @@
 // What goes wrong with processes, hosts and outside servers. A fault lasts
-// while the next steps run. It disturbs only the services that it names, and
-// all others must keep their processes and routes, also without any leader.
+// while the next steps run. Model::OnFault says which services it may disturb.
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "sim/containers/script.h"
 #include "sim/stack/kiosk.h"
+#include "sim/stack/model/phases.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -16,86 +16,32 @@ std::string For(io::Duration time) {
   return absl::StrCat(" for ", time / 1s, " s");
 }
 
-io::Duration ShortOrLong(Model& m) {
-  return m.Chance(50) ? m.Seconds(1, 10) : m.Seconds(10, 120);
-}
-
-// Returns a leader or an agent.
-Node& AnyProgram(Model& m) {
-  Product& product = m.stack.product;
-  std::vector<Node*> all = {product.cluster.Leader(), product.marathon.Leader(),
-                            product.marathon.Leader(), product.chronos.Leader(),
-                            &m.AnyHost()};
-  std::erase(all, nullptr);
-  return *m.OneOf(all);
-}
-
-void RestartProgram(Model& m, Node& node) {
-  if (!node.running() || node.paused()) return;
-  m.Note(node.name() + " restarts");
-  node.Kill();
-  node.Restart();
-}
-
-bool CrashProcess(Model& m) {
-  const Instance* const process = m.AnyProcess();
-  if (process == nullptr || !Kiosk::AgentOf(*process).running()) return false;
-  const Project& project = m.ProjectOf(process->app);
-  const bool was_steady = project.steady.contains(NameOf(process->app));
-  const io::Instant began = m.now();
-  m.Note(process->ToString() + " crashes");
-  m.Disturb(process->app);
-  Kiosk::Crash(*process);
-  if (!was_steady || project.is_group) return true;
-  // The pause of a backup holds a restart up.
-  const auto may_be_paused = [&](const auto& each) {
-    return each.second.app == process->app &&
-           (each.second.unfinished ||
-            m.data.backed_up_at.contains(process->app));
-  };
-  Kiosk kiosk(m.stack);
-  const bool is_back = kiosk.ComesBack(*process, 5s) ||
-                       (std::ranges::any_of(m.data.volumes, may_be_paused) &&
-                        kiosk.ComesBack(*process, 25s));
-  if (m.stack.Breaks(
-          "a crashed process restarts in place, even without leaders",
-          Path().Program(*process->host), began,
-          !is_back && began > process->started + 10s))
-    m.Fail("a crashed process is not restarted in place\n",
-           process->ToString());
-  if (!is_back || !m.Has("show", 50)) return true;
-  m.stack.world.RunFor(2s);
-  const bool is_shown = kiosk.Says("show " + process->app, " restart");
-  if (m.stack.Breaks("a restart is shown", Path::Command().App(process->app),
-                     began, !is_shown))
-    m.Fail("the restart of a process is not shown\n", process->ToString());
-  return true;
-}
-
-// The service fails its health checks on one host until the next checkpoint.
+// A program that has worked begins to fail: for good, or in an episode.
 bool SickenProcess(Model& m) {
   const Instance* const process = m.AnyProcess();
   if (process == nullptr) return false;
-  const Project& project = m.ProjectOf(process->app);
-  if (!project.releases.at(process->revision).has_health_check) return false;
-  const std::string file = project.SickFileOf(NameOf(process->app));
-  m.Note(process->ToString() + " becomes unhealthy");
-  m.Disturb(process->app);
-  FileSystem& files = process->host->files();
-  AppendToFile(files, file, "");
-  m.Obstruct([&m, &files, file] {
-    files.Link(*files.root(), file.substr(1), nullptr);
-    if (!files.SyncDirectory(*files.root()).ok()) m.Fail("a disk stays broken");
-  });
-  m.stack.world.RunFor(m.Seconds(0, 40));
+  Project& project = m.ProjectOf(process->app);
+  Release& release = project.releases.at(process->revision);
+  const Defect defect = DrawDefect(m, release);
+  if (release.defect == Defect::kNone && m.Chance(20)) {
+    GiveDefect(m, release, defect);
+    project.ailing.insert(NameOf(process->app));
+    m.Disturb(process->app);
+    return true;
+  }
+  const io::Instant from = m.now() + (m.Chance(60) ? 0s : m.Seconds(1, 15));
+  BeginEpisode(m, {defect, process->app, m.Chance(70) ? process->host : nullptr,
+                   from, from + (m.Chance(50) ? m.AnyOutage() : 60min)});
   return true;
 }
 
 // The former primary notices that at the next tick.
 bool SwitchPrimary(Model& m) {
-  const Project& project = m.AnyProject();
-  const Instances::List all = m.stack.instances.Running(project.IdOf("db"));
-  if (!project.has_primary || all.empty()) return false;
+  Instances::List all;
+  for (const auto& [id, process] : m.programs.running) {
+    if (process.release->has_primary) all.push_back(process.instance);
+  }
+  if (all.empty()) return false;
   const Instance& next = *m.OneOf(all);
   m.Note(next.ToString() + " becomes the primary");
   m.traffic.Promote(next);
@@ -103,37 +49,32 @@ bool SwitchPrimary(Model& m) {
 }
 
 bool RestartAProgram(Model& m) {
-  RestartProgram(m, AnyProgram(m));
+  m.Restart(m.AnyProgram());
   return true;
 }
 
 bool CutPower(Model& m) {
   const AgentNode& host = m.AnyHost();
-  const io::Duration time = ShortOrLong(m);
+  const io::Duration time = m.AnyOutage();
   m.Note(host.name() + " has no power" + For(time));
-  m.Disturb(host);
-  // An agent may notice the loss of its master only after the next one has
-  // suspected it.
-  if (m.stack.product.hosts.Beside(host).size() > 1) m.DisturbAll();
+
   m.stack.faults.PowerOff(host, time);
   return true;
 }
 
 bool Isolate(Model& m) {
   AgentNode& host = m.AnyHost();
-  const io::Duration time = ShortOrLong(m);
+  const io::Duration time = m.AnyOutage();
   m.Note(host.name() + " is cut off" + For(time));
-  m.DisturbAll();
   m.stack.faults.Isolate(host, time);
   return true;
 }
 
 // Connections to a stalled program are accepted, and never answered.
 bool Stall(Model& m) {
-  Node& node = AnyProgram(m);
-  const io::Duration time = ShortOrLong(m);
+  Node& node = m.AnyProgram();
+  const io::Duration time = m.AnyOutage();
   m.Note(node.name() + " answers nothing" + For(time));
-  m.DisturbAll();
   m.stack.faults.Stall(node, time);
   return true;
 }
@@ -141,10 +82,9 @@ bool Stall(Model& m) {
 // One program is held back, with all that it knows and has yet to send. It
 // returns just after another one has restarted.
 bool ReturnOutdated(Model& m) {
-  Node& outdated = AnyProgram(m);
-  const io::Duration time = ShortOrLong(m);
+  Node& outdated = m.AnyProgram();
+  const io::Duration time = m.AnyOutage();
   m.Note(outdated.name() + " is held back" + For(time));
-  m.DisturbAll();
   m.stack.faults.Stall(outdated, time);
   const int choice = m.Draw(0, 2);
   m.stack.world.After(
@@ -155,13 +95,13 @@ bool ReturnOutdated(Model& m) {
         Node* const node = choice == 0
                                ? product.cluster.Leader()
                                : static_cast<Node*>(product.marathon.Leader());
-        if (node != nullptr) RestartProgram(m, *node);
+        if (node != nullptr) m.Restart(*node);
       });
   return true;
 }
 
 bool JumpClock(Model& m) {
-  const Node& node = AnyProgram(m);
+  const Node& node = m.AnyProgram();
   const int hours = m.OneOf<int>({8, 8, -8, 72, -72});
   const io::Duration time = m.Seconds(10, 90);
   m.Note(absl::StrCat("the clock of ", node.name(), " is off by ", hours, " h",
@@ -170,34 +110,132 @@ bool JumpClock(Model& m) {
   return true;
 }
 
-bool SilenceRegistry(Model& m) {
-  const io::Duration time = ShortOrLong(m);
+bool SlowDown(Model& m) {
+  Node& node = m.AnyProgram();
+  const io::Duration late = m.Draw(1, m.Chance(50) ? 20 : 300) * 1ms;
+  const io::Duration time = m.AnyOutage();
+  m.Note(node.name() + " is slow" + For(time));
+  m.stack.faults.Slow(node, late, time);
+  return true;
+}
+
+bool LoseAnswer(Model& m) {
+  const Node* const client = m.Chance(60) ? nullptr : &m.AnyProgram();
+  m.Note((client == nullptr ? "the user" : client->name()) +
+         " will lose an answer");
+  m.stack.faults.LoseAnswer(client, m.Draw(1, 6));
+  return true;
+}
+
+bool Vanish(Model& m) {
+  if (m.stack.faults.lasting()) return false;
+  LoseAnyParty(m);
+  return true;
+}
+
+bool BreakRegistry(Model& m) {
+  if (m.Chance(30)) {
+    m.Note("the registry is gone");
+    m.stack.product.remote.registry_error =
+        absl::UnavailableError("no such host");
+    m.Obstruct(kNoRegistry, [&m] {
+      m.stack.product.remote.registry_error = absl::OkStatus();
+    });
+    return true;
+  }
+  const io::Duration time = m.AnyOutage();
   m.Note("the registry answers nothing" + For(time));
   m.stack.faults.SilenceRegistry(time);
+  m.checks.OnFault();
+  m.traffic.EndPlans();
   return true;
+}
+
+// One of the next tasks of a transfer fails or is slow, or all from then on.
+bool BreakTransfers(Model& m) {
+  if (m.data.fate || !m.has_transfers) return false;
+  const TaskFate fate = m.OneOf<TaskFate>(
+      {TaskFate::kFails, TaskFate::kLosesAnswer, TaskFate::kIsSlow});
+  const bool lasts = m.Chance(25);
+  m.Note("a transfer will meet a fault");
+  m.data.fate = [=, left = m.Draw(1, 8)]() mutable {
+    return --left == 0 || (lasts && left < 0) ? fate : TaskFate::kRuns;
+  };
+  m.Obstruct(kNoRepository, [&m] { m.data.fate = nullptr; });
+  return true;
+}
+
+// The change must be reported, since an upgrade would drop it.
+bool WriteToUpload(Model& m) {
+  for (const auto& [id, process] : m.programs.running) {
+    const Instance& each = *process.instance;
+    const std::string path = m.stack.SourceOfMount(each, "/app.conf");
+    if (!process.release->has_upload || !process.release->upload_is_writable ||
+        each.ReadOnHost(path).ends_with(" "))
+      continue;
+    m.Note(each.ToString() + " changes its uploaded file");
+    AppendToFile(each.host->files(), path, " ");
+    return true;
+  }
+  return false;
 }
 
 bool RefuseAlerts(Model& m) {
   m.Note("the webhook refuses all alerts");
   m.stack.product.webhook.refuses = true;
-  m.RepairLater([&m] { m.stack.product.webhook.refuses = false; });
+  m.Obstruct(0, [&m] { m.stack.product.webhook.refuses = false; });
   return true;
 }
 
 }  // namespace
 
+bool CrashAnyProcess(Model& m, bool is_agent_sound) {
+  const Instance* const process = m.AnyProcess();
+  if (process == nullptr || !Kiosk::AgentOf(*process).running() ||
+      m.stack.faults.IsLost(*process->host))
+    return false;
+  Project& project = m.ProjectOf(process->app);
+  const std::string name = NameOf(process->app);
+  const bool was_steady = project.steady.erase(name) > 0;
+  const io::Instant began = m.now();
+  m.Note(process->ToString() + " crashes");
+  m.traffic.Disturb(process->app);
+  if (!was_steady || began < process->started + 10s)
+    project.ailing.insert(name);
+  Kiosk::Crash(*process);
+  if (project.ailing.contains(name) || project.is_group) return true;
+  Kiosk kiosk(m.stack);
+  // The pause of a backup holds a restart up.
+  const bool is_back = kiosk.ComesBack(*process, m.has_transfers ? 45s : 5s);
+  if (is_agent_sound || m.checks.IsCalmSince(began))
+    m.checks.Always("a crashed process restarts in place, even without leaders",
+                    is_back, process->ToString());
+  if (!m.checks.is_calm() || !m.Has("show", 50)) return true;
+  m.stack.world.RunFor(2s);
+  const bool is_shown = kiosk.Says("show " + process->app, " restart");
+  m.checks.WhenCalm("a restart is shown", began, is_shown, process->ToString());
+  return true;
+}
+
 std::vector<Step> FaultSteps() {
-  return {{"step-crash", 3, CrashProcess},
-          {"step-sicken", 3, SickenProcess},
-          {"step-switch-primary", 3, SwitchPrimary},
-          {"step-restart-program", 4, RestartAProgram},
-          {"step-power-off", 2, CutPower},
-          {"step-cut-off", 1, Isolate},
-          {"step-stall", 1, Stall},
-          {"step-outdated", 1, ReturnOutdated},
-          {"step-clock", 3, JumpClock},
-          {"step-silent-registry", 1, SilenceRegistry},
-          {"step-refused-alerts", 1, RefuseAlerts}};
+  return {
+      {"step-crash", 3,
+       [](Model& m) { return CrashAnyProcess(m, /*is_agent_sound=*/false); }},
+      {"step-sicken", 5, SickenProcess},
+      {"step-switch-primary", 3, SwitchPrimary},
+      {"step-restart-program", 4, RestartAProgram},
+      {"step-power-off", 2, CutPower},
+      {"step-cut-off", 1, Isolate},
+      {"step-stall", 1, Stall},
+      {"step-outdated", 1, ReturnOutdated},
+      {"step-clock", 2, JumpClock},
+      {"step-silent-registry", 1, BreakRegistry},
+      {"step-write-upload", 2, WriteToUpload},
+      {"step-slow", 1, SlowDown},
+      {"step-lose-answer", 3, LoseAnswer},
+      {"step-vanish", 1, Vanish},
+      {"step-break-transfer", 3, BreakTransfers},
+      {"step-refused-alerts", 1, RefuseAlerts}};
 }
 
 }  // namespace quorate::sim::stack::model

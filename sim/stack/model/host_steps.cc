@@ -11,76 +11,117 @@
 #include "io/status_macros.h"
 #include "sim/cluster/agent_disks.h"
 #include "sim/disk/process_disk.h"
-#include "sim/stack/features/features.h"
+#include "sim/stack/model/phases.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
 
 void CheckEmpty(Model& m, const Host& host, const char* occasion) {
-  for (const Instance& each : m.stack.instances.history()) {
-    if (each.host == &host && each.app.starts_with('/') &&
-        m.stack.Breaks("a host that was emptied has no process", {}, m.now(),
-                       !each.ended))
-      m.Fail(occasion, ", but a process runs on its host\n", each.ToString());
-  }
+  for (const auto& [id, process] : m.programs.running)
+    m.checks.Always("a host that was emptied has no process",
+                    process.instance->host != &host, occasion, ": ",
+                    process.instance->ToString());
 }
 
-void PlanToEmptyAHost(Model& m) {
-  if (m.IsAtRest()) {
-    for (const Project& project : m.projects)
+// Returns what may hold up the moves. `host` is null for any hosts.
+Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
+  Facts facts =
+      FactsOfAll(m) | If(m.stack.faults.lasting().has_value(), kNeedsLost);
+  // The administrator may have scheduled the first host's maintenance.
+  facts |=
+      If(host == m.stack.product.cluster.agents().front() && !m.entries.empty(),
+         kInUse);
+  if (!m.is_authorized()) return facts;
+  for (Project& project : m.projects) {
+    facts |= If(project.MayHave([&](const std::string&, const Service& each) {
+      return project.ReleaseOf(each).needs_own_host() && each.replicas > 1;
+    }),
+                kNoRoom);
+    if (is_gentle && facts == 0 && m.checks.is_calm())
       m.traffic.Plan(project, project.state);
+    project.steady.clear();
+    // Replicas with volumes stay down while their host is drained.
+    for (const char* name : kServices)
+      m.traffic.Disturb(project.IdOf(name),
+                        is_gentle && host == nullptr ? 2 : 1000,
+                        /*is_planned=*/true);
   }
-  m.DisturbAll();
+  return facts;
 }
 
-// The host stays drained until the next checkpoint.
+// The host stays drained until the next checkpoint, unless the user cancels.
 bool Drain(Model& m) {
-  if (m.stack.drained != nullptr) return false;
+  if ((m.Obstructions() & kDrained) != 0) return false;
   const AgentNode& host = m.AnyHost();
-  if (m.is_authorized()) {
-    PlanToEmptyAHost(m);
-    m.stack.drained = &host;
-    m.Obstruct([&m, &host] {
-      m.Succeeds("drain --reactivate " + host.ip(),
-                 "the drain may have failed");
-      m.stack.drained = nullptr;
-    });
-  }
   const bool is_at_once = m.Has("now", 25);
-  if (is_at_once) {
-    m.traffic.EndPlans();
-    m.Succeeds("drain --deactivate " + host.ip());
+  const Facts facts = PermitMoves(m, &host, !is_at_once);
+  if (m.is_authorized())
+    m.Obstruct(kDrained, [&m, &host] {
+      m.Run("drain --reactivate " + host.ip(), kMissing);
+    });
+  if (is_at_once) m.Run("drain --deactivate " + host.ip(), facts);
+  const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
+  const std::string flags =
+      is_at_once ? " --now"
+                 : absl::StrCat(" --wait=", is_impatient ? 1 : 60, "secs",
+                                m.Chance(40) ? " --move_volumes" : "");
+  const Exit exit = m.Run("drain " + host.ip() + flags, facts);
+  if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
+  const std::string report = "/maintenance/drains?agent_id=" + host.ip();
+  const json::Value operations = m.AskMaster(report)["operations"];
+  for (const json::Value& each : operations.items()) {
+    if (each["state"].AsString() != "running" || !m.is_authorized() ||
+        m.overlaps())
+      continue;
+    const std::string id(each["id"].AsString());
+    if (is_impatient && m.Chance(50)) {
+      if (m.Succeeds("operations cancel " + id, facts))
+        m.checks.Always("a cancelled drain leaves its host active",
+                        m.AskMaster(report)["agents"][0]["state"].AsString(
+                            "ACTIVE") == "ACTIVE",
+                        id);
+    } else if (facts == 0 && m.checks.is_calm()) {
+      const Exit followed = m.stack.mesos.Run("operations follow " + id);
+      if (followed.status.ok()) CheckEmpty(m, host, "a drain has ended");
+      m.checks.WhenCalm(
+          "a drain ends", exit.began,
+          followed.status.ok() ||
+              absl::StrContains(followed.output, "is drained, but"),
+          followed.output);
+    }
   }
-  const int seconds = m.Draw(1, 60);
-  if (m.Run(is_at_once
-                ? "drain --now " + host.ip()
-                : absl::StrCat("drain --wait=", seconds, "secs ", host.ip(),
-                               m.Chance(40) ? " --move_volumes" : ""))
-          .status.ok())
-    CheckEmpty(m, host, "a drain exits with 0");
+  return true;
+}
+
+bool Rebalance(Model& m) {
+  const Project& project = m.AnyProject();
+  const Facts facts = PermitMoves(m, nullptr, /*is_gentle=*/true);
+  const std::string line = "rebalance /" + project.name;
+  if (m.Succeeds(line, facts | If(project.possible.contains({}), kMissing)) ||
+      !m.is_authorized())
+    return true;
+  m.Obstruct(kDrained, [&m] { m.Ask("/v2/quorate/rebalance", "DELETE"); });
   return true;
 }
 
 bool ShutDown(Model& m) {
   AgentNode& host = m.AnyHost();
-  if (!host.up() || !host.running() || m.stack.drained != nullptr) return false;
+  if (!host.up() || !host.running() || host.paused() || !m.is_authorized())
+    return false;
   m.Note(host.name() + " shuts down");
   const io::Instant began = m.now();
-  PlanToEmptyAHost(m);
+  PermitMoves(m, &host, /*is_gentle=*/true);
+  for (Project& project : m.projects) project.hindrances |= kDrained;
   host.process()->Later(0s, "SIGPWR",
                         [&host] { host.role()->PrepareForPowerOff(); });
-  m.stack.drained = &host;
   const bool has_ended =
       m.stack.world.RunUntil([&] { return !host.running(); }, 4min);
-  m.stack.drained = nullptr;
-  if (m.stack.Breaks("a shutdown ends",
-                     has_ended ? Path() : Path().Program(host), began,
-                     !has_ended))
-    m.Fail("a shutdown does not end");
+  m.checks.WhenCalm("a shutdown ends", began, has_ended, host.name());
   if (has_ended && host.ended()->message.ends_with("shut down now"))
     CheckEmpty(m, host, "an agent lets its host shut down");
-  m.stack.faults.PowerOff(host, m.Seconds(1, 120));
+  m.stack.faults.PowerOff(host, m.AnyOutage());
+  m.checks.OnFault();
   return true;
 }
 
@@ -94,72 +135,108 @@ void Exchange(Model& m, AgentNode& host) {
   std::erase_if(disk->children,
                 [](const auto& each) { return each.first != "usr"; });
   RestoreDisk(m.stack.product.cluster, host, disk);
-  m.Prepare(host);
+  AddHeldSecretsDirectory(host);
+  m.checks.OnFault();
   for (auto& [name, volume] : m.data.volumes) volume.replaced.clear();
+}
+
+void GiveUpData(Model& m, const Host& host) {
+  m.stack.faults.PowerOff(host, 20s);
+  for (auto& [name, volume] : m.data.volumes) {
+    if (!volume.writer->ended) continue;
+    PermitRestoreOfLost(m, volume);
+    volume.may_be_missing = true;
+    volume.rows.insert(0);
+  }
+}
+
+// What has no backup starts empty.
+void ReplaceLostVolumes(Model& m) {
+  constexpr Facts kAnything = kBlocking & ~kFault;
+  m.stack.world.RunFor(15s);  // Marathon reads the list of agents.
+  for (const Project& project : m.projects)
+    m.Run("volume cancel /" + project.name, kMissing);
+  m.Run("volume restore --lost", kAnything);
+  m.checks.Await("a lost volume can be given up", 15min, [&]() -> std::string {
+    std::string left;
+    const json::Value all = m.Ask("/v2/quorate/volumes");
+    for (const json::Value& copy : all["volumes"].items()) {
+      if (!copy["hostRemoved"].AsBool() && !copy["agentGone"].AsBool())
+        continue;
+      left = std::string(copy["name"].AsString());
+      if (m.data.volumes.contains(left))
+        m.data.volumes.at(left).is_scheduled = false;
+      m.Run("volume delete --force " + left, kAnything);
+    }
+    return left;
+  });
 }
 
 // A host without a master leaves with its volumes. That may happen long after
 // the command has ended.
-bool ReplaceHost(Model& m) {
+bool ReplaceHost(Model& m, bool is_dead) {
   AgentNode& host = m.AnyHost();
-  if (m.stack.drained != nullptr || !m.is_authorized() ||
-      m.stack.product.hosts.Beside(host).size() > 1)
+  if ((m.Obstructions() & kDrained) != 0 || !m.is_authorized() ||
+      m.stack.product.hosts.Beside(host).size() > 1 ||
+      (is_dead && m.projects.back().is_group))
     return false;
-  const char* exemption = m.IsAtRest() ? nullptr : "other work has not ended";
-  for (const auto& [name, volume] : m.data.volumes) {
-    if (volume.replica > 0) exemption = "another replica may have that host";
-  }
+  const Facts facts = PermitMoves(m, &host, /*is_gentle=*/true);
   const std::string id = host.id();
   const bool has_data = std::ranges::any_of(m.data.volumes, [&](auto& each) {
     return !each.second.writer->ended && each.second.writer->host == &host;
   });
-  if (has_data && m.IsAtRest() &&
-      m.Run("drain --mark_gone " + host.ip()).status.ok())
-    m.Fail("a host is retired with the only copy of a volume");
-  PlanToEmptyAHost(m);
-  m.stack.drained = &host;
+
   const auto is_exchanged = std::make_shared<bool>(false);
-  m.on_tick = [&m, &host, is_exchanged] {
+  m.on_tick = [&m, &host, is_exchanged, is_dead] {
     if (*is_exchanged || !m.stack.product.cluster.checks().IsGone(host)) return;
     *is_exchanged = true;
+    if (is_dead) GiveUpData(m, host);
     Exchange(m, host);
   };
-  m.Obstruct([&m, &host, id, is_exchanged] {
-    m.Await("a host is active again, or a new one has joined", 5min, [&] {
-      if (!*is_exchanged) m.Run("drain --reactivate " + host.ip());
-      const json::Value agent =
-          json::Parse(m.stack.mesos
-                          .Master({.target = "/maintenance/drains?agent_id=" +
-                                             host.ip()})
-                          .value_or(""))
-              .value_or(json::Value())["agents"][size_t{0}];
-      return agent["state"].AsString() == "ACTIVE" &&
-                     agent["connected"].AsBool() &&
-                     (agent["agent_id"].AsString() != id) == *is_exchanged
-                 ? ""
-                 : host.name();
-    });
+  m.Obstruct(kDrained, [&m, &host, id, is_exchanged, is_dead] {
+    m.checks.Await(
+        "a host is active again, or a new one has joined", 5min, [&] {
+          if (!*is_exchanged)
+            m.Run("drain --reactivate " + host.ip(), kMissing);
+          const json::Value agent = m.AskMaster(
+              "/maintenance/drains?agent_id=" + host.ip())["agents"][size_t{0}];
+          return agent["state"].AsString() == "ACTIVE" &&
+                         agent["connected"].AsBool() &&
+                         (agent["agent_id"].AsString() != id) == *is_exchanged
+                     ? ""
+                     : host.name();
+        });
     m.on_tick = nullptr;
-    m.stack.drained = nullptr;
+    if (is_dead && *is_exchanged) ReplaceLostVolumes(m);
   });
-  m.Succeeds("drain --mark_gone --move_volumes " + host.ip(), exemption);
+  if (is_dead) {
+    m.Note(host.name() + " dies with its disk");
+    m.stack.faults.PowerOff(host, 10min);
+    m.Run("drain --mark_gone --now --leave_volumes " + host.ip(), facts);
+    return true;
+  }
+  if (has_data && (facts & kTransfer) == 0)
+    m.checks.Always(
+        "no host is retired with the only copy of a volume",
+        !m.Succeeds("drain --mark_gone " + host.ip(), facts | kLosesData),
+        host.name());
+  m.Run("drain --mark_gone --move_volumes " + host.ip(), facts);
   return true;
 }
 
 bool HandOver(Model& m) {
-  m.stack.outages.NoteMarathonFailover();
+  m.checks.OnFault();
   m.Ask("/v2/leader", "DELETE");
-  m.stack.outages.NoteMarathonFailover();
   return true;
 }
 
-bool RestartAndCompare(Model& m) {
-  if (!m.IsAtRest()) return false;
-  // A process that has just started is not yet shown as ready.
-  m.stack.world.RunFor(10s);
-  m.Note("a program restarts, and all routes are compared");
-  CompareAfterRestart(m.stack, m.client, m.random());
-  return true;
+bool RestartALeader(Model& m) {
+  Product& product = m.stack.product;
+  Node* const leader =
+      m.OneOf<Node*>({product.cluster.Leader(), product.marathon.Leader(),
+                      product.chronos.Leader()});
+  if (leader != nullptr) m.Restart(*leader);
+  return leader != nullptr;
 }
 
 absl::StatusOr<std::string> BackUpCluster(Model& m) {
@@ -218,7 +295,9 @@ absl::Status ReplaceStores(const FrameworkHostGroup& group) {
     RETURN_IF_ERROR(
         disk.SyncDirectory(directory.substr(0, directory.rfind('/'))));
   }
-  for (FrameworkHostNode* node : group.instances()) node->Restart();
+  for (FrameworkHostNode* node : group.instances()) {
+    if (node->up()) node->Restart();
+  }
   return absl::OkStatus();
 }
 
@@ -226,34 +305,48 @@ absl::Status ReplaceStores(const FrameworkHostGroup& group) {
 // volume. No other process has a cause to start or end. The masters keep their
 // log, which the cluster's checkers require.
 bool RestoreCluster(Model& m) {
-  if (!m.is_authorized() || !m.IsAtRest()) return false;
+  if (!m.is_authorized()) return false;
+  // A persistent volume that is newer than the backup needs `mesos migrate`,
+  // which the terminal lacks.
+  if (m.projects.back().is_group &&
+      (FactsOf(m, m.projects.back()) & kTransfer) != 0)
+    return false;
   m.Note("the cluster is backed up");
   const io::Instant began = m.now();
-  const auto backups = m.data.backed_up_at;
+  const Facts facts = FactsOfAll(m);
   const absl::StatusOr<std::string> file = BackUpCluster(m);
   Volume* const volume = m.AnyVolume([](const Volume& each) {
     return each.replica == 0 && !each.is_persistent;
   });
   if (volume != nullptr && m.Chance(50)) {
     m.Disturb(volume->app);
-    m.Succeeds("volume move " + volume->name);
+    m.Run("volume move " + volume->name,
+          facts | If(m.stack.faults.lasting().has_value(), kNeedsLost));
   }
+  // The operator restores onto hosts that work.
+  ReleaseLastingFault(m);
+  m.stack.faults.End();
   Product& product = m.stack.product;
   absl::Status status = file.status();
   for (const auto* group : {&product.marathon, &product.chronos}) {
     if (status.ok())
       status = Unpack(m.stack.world, *file, *group->instances().front());
   }
-  // The model does not forget the backups of volumes that Marathon would.
-  if (m.HasFaultSince(began) || backups != m.data.backed_up_at) return true;
+  m.checks.WhenCalm("a backup of the cluster can be restored", began,
+                    status.ok(), status.message());
+  if (!status.ok()) return true;
   m.Note("Marathon and Chronos are restored");
-  m.stack.outages.AddGeneral("the restored logs are growing", 90s);
+  // The work that was under way is done again.
+  for (Project& project : m.projects) {
+    if (facts != 0) m.Disturb(project);
+  }
   m.shown_events.clear();
   for (const auto* group : {&product.marathon, &product.chronos}) {
     if (status.ok()) status = ReplaceStores(*group);
   }
-  if (!status.ok()) m.Fail("a backup is of no use\n", status.message());
-  m.stack.world.RunFor(1min);
+  m.checks.Always("the stores can be replaced", status.ok(), status.message());
+  // Each restored log has one member until the others have joined.
+  if (product.marathon.instances().size() > 1) m.stack.world.RunFor(1min);
   return true;
 }
 
@@ -262,9 +355,13 @@ bool RestoreCluster(Model& m) {
 std::vector<Step> HostSteps() {
   return {{"step-drain", 2, Drain},
           {"step-shut-down", 2, ShutDown},
-          {"step-replace-host", 1, ReplaceHost},
+          {"step-replace-host", 1,
+           [](Model& m) { return ReplaceHost(m, /*is_dead=*/false); }},
+          {"step-lose-host", 1,
+           [](Model& m) { return ReplaceHost(m, /*is_dead=*/true); }},
           {"step-hand-over", 1, HandOver},
-          {"step-fail-over", 2, RestartAndCompare},
+          {"step-fail-over", 1, RestartALeader},
+          {"step-rebalance", 1, Rebalance},
           {"step-restore-cluster", 1, RestoreCluster}};
 }
 

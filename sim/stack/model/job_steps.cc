@@ -14,9 +14,7 @@ std::string AnyJobName(Model& m) { return m.AnyProject().name + "-report"; }
 void DefineJob(Model& m, Job& job, int release, const std::string& line) {
   const bool was_known = job.releases.size() == 1;
   if (m.is_authorized()) job.releases.insert(release);
-  if (!m.Succeeds(line,
-                  was_known ? nullptr : "an earlier command has not ended"))
-    return;
+  if (!m.Succeeds(line, FactsOfJobs(m) | If(!was_known, kMissing))) return;
   // A request that has failed may still overtake a later one.
   if (was_known) job.releases = {release};
   job.changed = m.now();
@@ -49,18 +47,19 @@ bool RunJobByHand(Model& m) {
   const Job& job = m.jobs[name];
   if (job.releases.contains(0)) return false;
   const io::Instant began = m.now();
-  const Exit exit = m.Run("run " + name + (m.overlaps() ? " --detach" : ""));
-  // A job does not run twice at once. The refusal must be true, though.
-  bool has_met_run = false;
-  if (absl::StrContains(exit.output, "an earlier run was still running")) {
+  const Exit exit = m.Run("run " + name + (m.overlaps() ? " --detach" : ""),
+                          FactsOfJobs(m) | kInUse);
+  if (exit.status.ok() && !m.overlaps())
+    m.checks.Always("after exit status 0, a job has run",
+                    job.last_run >= began - 5s, name);
+  // A job does not run twice at once. Only its next start can confirm that
+  // cause.
+  if (absl::StrContains(exit.output, "an earlier run was still running") &&
+      !m.stack.faults.lasting()) {
     m.stack.world.RunFor(5s);
-    has_met_run = job.last_run >= began - 5s;
+    m.checks.WhenCalm("a run is refused only beside another", began - 5s,
+                      job.last_run >= began - 5s, name);
   }
-  if (m.Judge(exit, has_met_run ? "another run is under way" : nullptr) &&
-      !m.overlaps() &&
-      m.stack.Breaks("after exit status 0, a job has run", {}, began,
-                     job.last_run < began - 5s))
-    m.Fail("a run by hand exits with 0, but the job has not run");
   return true;
 }
 
@@ -70,9 +69,9 @@ bool AbandonRun(Model& m) {
   m.Ask(kApp, "PUT",
         R"({"cmd": "true", "instances": 0, )"
         R"("labels": {"QUORATE_ONE_OFF": "true"}})");
-  m.RepairLater([&m] {
-    m.Await("an abandoned one-off app is deleted", 150s,
-            [&m] { return m.Ask(kApp).is_null() ? "" : kApp; });
+  m.Obstruct(0, [&m] {
+    m.checks.Await("an abandoned one-off app is deleted", 150s,
+                   [&m] { return m.Ask(kApp).is_null() ? "" : kApp; });
   });
   return true;
 }

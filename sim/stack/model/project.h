@@ -1,8 +1,5 @@
 // What the user knows of one Compose project, or of a group of Marathon's own
 // apps and pods.
-//
-// Every edit of a service makes a new release, whose number is unique in the
-// run. Two definitions are therefore equal if their releases are.
 
 #ifndef QUORATE_SIM_STACK_MODEL_PROJECT_H_
 #define QUORATE_SIM_STACK_MODEL_PROJECT_H_
@@ -16,43 +13,22 @@
 #include <vector>
 
 #include "core/json/value.h"
-#include "io/clock.h"
+#include "sim/stack/model/causes.h"
+#include "sim/stack/model/release.h"
 
 namespace quorate::sim::stack::model {
-
-enum class Storage {
-  kNone,
-  kOneVolume,
-  kTwoVolumes,
-  kVolumePerReplica,
-  kImageVolume,  // Only the image's VOLUME asks for it.
-  kPersistent,   // Only a group has this kind.
-};
-enum class Defect { kNone, kCrashes, kUnhealthy };
 
 // These services are in a file only after a step has put them there. They run
 // on a schedule, once before their dependants, and on every agent.
 inline constexpr char kScheduled[] = "weekly";
 inline constexpr char kMigration[] = "upgrade";
 inline constexpr char kGlobal[] = "watcher";
+inline constexpr const char* kServices[] = {"api",      "db",       "web",
+                                            kScheduled, kMigration, kGlobal};
 bool IsOptional(const std::string& service);
-
-struct Release {
-  Defect defect = Defect::kNone;
-  bool has_health_check = false;
-  bool has_port = false;
-  bool has_secret = false;
-  bool pauses_on_failure = false;
-  std::string restart;
-  std::string order;
-  bool needs_db = false;
-  bool is_built = false;   // The masters store its image.
-  bool moves_tag = false;  // Only a digest leads back to its image.
-  bool has_hooks = false;
-  // It listens kTimeToListen after its start, and its requests take time.
-  bool is_slow = false;
-  int migration = 0;  // It needs this release of kMigration, or a later one.
-};
+bool IsOneShot(const std::string& service);
+// Whether a restart starts each successor first.
+bool RestartsStartFirst(const Release& release);
 
 struct Service {
   static constexpr int kAnyCount = -1;  // Only a prediction has this.
@@ -63,7 +39,7 @@ struct Service {
   int replicas = 0;
 };
 
-// The services of a project, by name. Unless it is empty, it has "db".
+// The services of a project, by name.
 using State = std::map<std::string, Service>;
 
 // What a command makes of a state. Applying it again changes nothing.
@@ -81,18 +57,17 @@ struct Project {
   }
   std::string JobName() const { return kScheduled + ("@" + name); }
   int PortOf(const std::string& service) const;
-  // While this file exists on a host, the service is unhealthy there.
-  std::string SickFileOf(const std::string& service) const {
-    return "/sick-" + name + "-" + service;
+  const Release& ReleaseOf(const Service& service) const {
+    return releases.at(service.release);
   }
-  // While this file exists on a host, the replica there is the primary.
-  std::string PrimaryFile() const { return "/primary-" + name; }
-  std::string ImageOf(const std::string& service, int release) const;
-  // The text of a Compose file, or of a group's JSON.
-  std::string ToText(const State& file) const;
-
-  // Whether a restart starts each successor first.
-  bool RestartsStartFirst(const std::string& service, int release) const;
+  const Release& ContainerOf(const Service& service) const {
+    return releases.at(ReleaseOf(service).container);
+  }
+  // Whether `holds` is true of some service in a possible state.
+  bool MayHave(const std::function<bool(const std::string&, const Service&)>&
+                   holds) const;
+  // Whether a service would start without a volume that it has in `before`.
+  bool DropsMount(const State& before, const State& after) const;
   bool IsDefective(const Service& service) const;
   bool IsDefective(const State& services) const;
 
@@ -111,9 +86,6 @@ struct Project {
   std::set<std::string> pods;  // The other members of a group are apps.
   // A restart has given these pods a label, which the next file removes.
   std::set<std::string> labelled_pods;
-  bool has_primary = false;  // The replicas of "db" elect one.
-  // By the name of a service, which keeps its kind of storage for good.
-  std::map<std::string, Storage> storage;
   std::map<int, Release> releases;
 
   State state;  // As the API has last shown it.
@@ -121,12 +93,20 @@ struct Project {
   // The commands since then, and the states that they may leave.
   int open_commands = 0;
   std::set<State> possible = {{}};
+  // A request that has failed under a fault may still arrive.
+  bool has_lost_request = false;
+  // The deployments of those commands, with their starts, and what may fail
+  // them.
+  std::map<std::string, io::Instant> deployments;
+  Facts hindrances = 0;
   // Whether each service may end up as in a different one of those states.
   bool may_mix = false;
   // The services that commands have changed, and that were not yet seen to run.
   std::set<std::string> changing;
-  // Whether their deployments may have failed, or been cancelled.
-  bool may_be_halfway = false;
+  // Those of them whose deployments may have failed, or been cancelled.
+  std::set<std::string> halfway;
+  // The services that have had an episode since the last checkpoint.
+  std::set<std::string> ailing;
 
   // The versions before `state`, oldest first, as far as the user knows them.
   std::vector<Version> history;
@@ -142,6 +122,8 @@ struct Project {
 
   // The services whose processes have no cause to start or end, and since when.
   std::map<std::string, io::Instant> steady;
+  // The release of the job in a file that cannot be deployed, or 0.
+  int unverified_job = 0;
 
   std::set<State> earlier_states;
 };

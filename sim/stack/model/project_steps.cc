@@ -4,162 +4,70 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/wire/built_images.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
 
-std::set<std::string> AllServicesOf(const Project& project) {
-  std::set<std::string> names;
-  for (const auto& [name, storage] : project.storage) names.insert(name);
-  return names;
+Facts UnlessDeployed(const Project& project, const std::string& name = "") {
+  return If(std::ranges::any_of(project.possible,
+                                [&](const State& each) {
+                                  return name.empty() ? each.empty()
+                                                      : !each.contains(name);
+                                }),
+            kMissing);
 }
 
-int DrawReplicas(Model& m, const Project& project, const std::string& name) {
-  const Storage storage = project.storage.at(name);
-  const bool is_single =
-      (storage != Storage::kNone && storage != Storage::kVolumePerReplica) ||
-      name == kScheduled;
-  return is_single ? 1 : m.Draw(1, 3);
+// Whether nothing can keep a failure of `file` from being rolled back.
+bool IsPlainUpgrade(Model& m, const Project& project, const State& file) {
+  return m.checks.is_calm() && !m.overlaps() && FactsOf(m, project) == 0 &&
+         std::ranges::all_of(
+             Differences(project.state, file), [&](const std::string& name) {
+               if (!file.contains(name)) return true;
+               const Release& release = project.ReleaseOf(file.at(name));
+               return project.state.contains(name) &&
+                      release.storage == Storage::kNone &&
+                      !release.pauses_on_failure && !release.has_canary;
+             });
 }
 
-const char* UnlessDeployed(const Project& project, const std::string& name) {
-  return project.state.contains(name) ? nullptr : "the service is not deployed";
+// Some releases fail from their start, and others only for a time.
+void Spoil(Model& m, Project& project, const State& file,
+           const std::string& name) {
+  Release& release = project.releases.at(file.at(name).release);
+  const Defect defect = DrawDefect(m, release);
+  // Marathon forgets the fault of a port unless it rolls the release back at
+  // once.
+  bool is_open = IsOfPort(defect) && m.Knob("steps-open-ports") == 0 &&
+                 !IsPlainUpgrade(m, project, file);
+  // It takes a first start on a silent host for a success.
+  is_open |= m.Knob("steps-open-silence") == 0 &&
+             (!m.checks.is_calm() || m.overlaps()) &&
+             UnlessDeployed(project, name) != 0 && name != kMigration;
+  if (m.Chance(20) || is_open)
+    return BeginEpisode(m, {defect, project.IdOf(name), nullptr, m.now(),
+                            m.now() + (is_open ? 3 : 1) * m.AnyOutage()});
+  if (m.is_short()) release.deadline_seconds = 12 + release.uptime_seconds;
+  GiveDefect(m, release, defect);
+  release.may_have_worked = false;
 }
 
-// The author starts from what runs, or from the last file if that is unknown.
-// Half of the defects in it are corrected.
-State EditedFile(Model& m, Project& project, Defect defect) {
-  State file = project.open_commands == 0 ? project.state : project.file;
-  const std::string edited = m.OneOf<std::string>({"api", "db", "web", "web"});
-  if (defect == Defect::kNone && edited != "db" && file.contains(edited) &&
-      m.Chance(20)) {
-    file.erase(edited);
-  } else if (!file.contains(edited) || m.Chance(30)) {
-    file[edited].replicas = DrawReplicas(m, project, edited);
-  }
-  file.try_emplace("db");
-  // Without a dependant, a migration would be an ordinary service.
-  if (file.contains(kMigration)) file.try_emplace("web");
-  for (auto& [name, service] : file) {
-    const bool is_renewed = name == edited || service.release == 0 ||
-                            m.Chance(project.IsDefective(service) ? 50 : 20);
-    if (is_renewed) {
-      service.release =
-          m.NewRelease(project, name, name == edited ? defect : Defect::kNone);
-      if (name == "web" && file.contains(kMigration))
-        project.releases.at(service.release).migration =
-            file.at(kMigration).release;
-    }
-    service.replicas = std::max(service.replicas, 1);
-  }
-  return file;
-}
-
-bool DeployFile(Model& m) {
+// Deploys an edit, with a new release of `optional` unless that is null.
+bool DeployEdit(Model& m, const char* optional, int defect_percent,
+                bool builds = false) {
   Project& project = m.AnyProject();
-  m.Deploy(project, EditedFile(m, project, Defect::kNone));
-  return true;
-}
-
-// The new releases are built, and later steps restart them, roll back to them
-// and take their masters away.
-bool DeployBuild(Model& m) {
-  Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const int known =
-      project.releases.empty() ? 0 : project.releases.rbegin()->first;
-  const State file = EditedFile(m, project, Defect::kNone);
-  for (const auto& [name, service] : file) {
-    project.releases.at(service.release).is_built |=
-        service.release > known &&
-        project.storage.at(name) != Storage::kImageVolume;
-  }
-  if (!m.Deploy(project, file)) return true;
-  const auto& disks = m.stack.product.remote.built;
-  const json::Value apps = m.Ask("/v2/apps?id=/" + project.name + "/");
-  for (const json::Value& app : apps["apps"].items()) {
-    const auto image = wire::BuiltImage::FromName(
-        app["container"]["docker"]["image"].AsString());
-    if (!image) continue;
-    const size_t copies = std::ranges::count_if(disks, [&](const auto& disk) {
-      const auto found = disk.second.find(image->project);
-      return found != disk.second.end() &&
-             found->second.manifests.contains(image->digest);
-    });
-    if (m.stack.Breaks("a majority of the masters has a built image", {},
-                       m.now(), 2 * copies <= disks.size()))
-      m.Fail("a deployed image has too few copies\n", image->Key());
-  }
-  return true;
-}
-
-bool DeployDefect(Model& m) {
-  Project& project = m.AnyProject();
-  const Defect defect = m.Chance(50) ? Defect::kCrashes : Defect::kUnhealthy;
-  const bool has_succeeded = m.Deploy(project, EditedFile(m, project, defect));
-  if (m.stack.Breaks("a release with a defect fails", {}, m.now(),
-                     has_succeeded))
-    m.Fail("the deployment of a release with a defect exits with 0");
-  return true;
-}
-
-// Adds or changes the project's job, at times in a file that cannot be
-// verified.
-bool DeployScheduled(Model& m) {
-  Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const bool is_defective = m.Chance(40);
-  State file =
-      EditedFile(m, project, is_defective ? Defect::kCrashes : Defect::kNone);
-  const int release = m.NewRelease(project, kScheduled, Defect::kNone);
-  file[kScheduled] = {release, 1};
-  const bool was_known = project.open_commands == 0;
-  const bool has_succeeded = m.Deploy(project, file);
-  if (!was_known || m.overlaps()) return true;
-  const io::Instant began = m.now();
-  m.stack.world.RunFor(kPeriod + 20s);
-  const bool has_run = std::ranges::any_of(
-      m.stack.instances.history(), [&](const Instance& each) {
-        return each.app == project.JobName() && each.revision == release;
-      });
-  if (m.stack.Breaks("a job never runs an unverified version", {}, began,
-                     is_defective && has_run))
-    m.Fail("a job runs the release of a deployment that has failed");
-  if (m.stack.Breaks("a deployed job runs",
-                     Path::Everything().Relays().Launches(), began,
-                     has_succeeded && project.state_is_version && !has_run))
-    m.Fail("a job does not run the release that was deployed");
-  return true;
-}
-
-// The new releases of the file need a new migration, which may fail.
-bool DeployMigration(Model& m) {
-  Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const Defect defect = m.Chance(40) ? Defect::kCrashes : Defect::kNone;
-  State file = EditedFile(m, project, Defect::kNone);
-  const int migration = m.NewRelease(project, kMigration, defect);
-  const int web = m.NewRelease(project, "web", Defect::kNone);
-  project.releases.at(web).migration = migration;
-  file[kMigration] = {migration, 1};
-  file["web"] = {web, m.Draw(1, 2)};
-  const bool has_succeeded = m.Deploy(project, file);
-  if (m.stack.Breaks("a release with a defect fails", {}, m.now(),
-                     has_succeeded && defect != Defect::kNone))
-    m.Fail("a deployment succeeds without its migration");
-  return true;
-}
-
-bool DeployGlobal(Model& m) {
-  Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const Defect defect = m.Chance(25) ? Defect::kCrashes : Defect::kNone;
-  State file = EditedFile(m, project, Defect::kNone);
-  file[kGlobal] = {m.NewRelease(project, kGlobal, defect), 1};
-  m.Deploy(project, file);
+  if (project.is_group && (optional != nullptr || builds)) return false;
+  State file = EditedFile(m, project);
+  std::string name = optional == kMigration
+                         ? "web"
+                         : m.OneOf<std::string>({"api", "db", "web", "web"});
+  if (optional != nullptr) Renew(m, project, file, optional);
+  Release& edited = Renew(m, project, file, name);
+  edited.is_built |= builds && edited.storage != Storage::kImageVolume;
+  if (optional == kMigration || optional == kGlobal) name = optional;
+  if (m.Chance(defect_percent)) Spoil(m, project, file, name);
+  Deploy(m, project, file);
   return true;
 }
 
@@ -167,46 +75,13 @@ bool DeployGlobal(Model& m) {
 bool EditPolicy(Model& m) {
   Project& project = m.AnyProject();
   const std::string name = m.AnyService(project);
-  if (project.is_group || !project.steady.contains(name) ||
-      !project.state.contains(name) || project.open_commands > 0 ||
-      !m.is_authorized() ||
-      std::ranges::any_of(project.state, [](const auto& each) {
-        return each.second.replicas == 0;
-      }))
+  State file = project.open_commands == 0 ? project.state : project.file;
+  if (project.is_group || IsOptional(name) || !file.contains(name) ||
+      project.IsDefective(file.at(name)))
     return false;
-  Release& release = project.releases.at(project.state.at(name).release);
-  release.restart = release.restart == "always" ? "unless-stopped" : "always";
-  release.pauses_on_failure = m.Chance(25);
-  m.Deploy(project, State(project.state));
-  project.ForgetHistory();
-  return true;
-}
-
-// Neither a dry run nor a file with a mistake changes anything. The command can
-// see the first four mistakes, and only a server the others.
-bool Mistype(Model& m) {
-  Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const char* const obstacle = m.Obstacle(project);
-  const std::string path =
-      m.Write(project, EditedFile(m, project, Defect::kNone));
-  const std::string line = "deploy --remove-orphans " + path;
-  m.Succeeds(line + " --dry-run", obstacle);
-  absl::StrAppend(
-      &m.stack.mesos.files[path], "\n  extra: {image: 'registry.test/extra', ",
-      m.OneOf<const char*>(
-          {"enviroment: [A=1]", "depends_on: [wbe]", "restart: allways",
-           "volumes: ['post:/data']",
-           "ports: [{target: 80, published: 81, mode: host}], scale: 40",
-           "labels: [QUORATE_CANARY_INSTANCES=on]"}),
-      "}");
-  m.stack.product.remote.images["registry.test/extra:latest"].command = "true";
-  for (const char* flag : {" --dry-run", ""}) {
-    const Exit exit = m.Run(line + flag);
-    if (m.stack.Breaks("a mistake in a file is refused", {}, exit.began,
-                       exit.status.ok()))
-      m.Fail("a file with a mistake is accepted\n", exit.output);
-  }
+  CompleteFile(m, project, file);
+  EditInPlace(m, project, file, name);
+  Deploy(m, project, file);
   return true;
 }
 
@@ -215,15 +90,16 @@ bool PrintFiles(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
   if (project.open_commands > 0 || project.state.empty()) return false;
-  const Exit exit = m.Run("files " + project.name);
+  const Exit exit =
+      m.Run("files " + project.name, If(!project.state_is_version, kNoVersion));
   if (!exit.status.ok() || absl::StrContains(exit.output, "warning"))
     return true;
   for (const auto& [name, service] : project.state) {
-    if (m.stack.Breaks("a version keeps its files", {}, m.now(),
-                       !absl::StrContains(
-                           exit.output,
-                           absl::StrCat("REVISION: '", service.release, "'"))))
-      m.Fail("the files of ", ToString(project.state), " are\n", exit.output);
+    m.checks.Always(
+        "a version keeps its files",
+        absl::StrContains(exit.output, absl::StrCat(R"("RELEASE": ")",
+                                                    service.release, "\"")),
+        ToString(project.state), ": ", exit.output);
   }
   return true;
 }
@@ -232,13 +108,19 @@ bool Scale(Model& m) {
   Project& project = m.AnyProject();
   const std::string name = m.AnyService(project);
   if (name.empty()) return false;
-  const int count = m.Chance(20) ? 0 : DrawReplicas(m, project, name);
-  m.Apply(project, {absl::StrCat("scale ", project.IdOf(name), " ", count),
-                    [=](State& state) {
-                      if (state.contains(name)) state[name].replicas = count;
-                    },
-                    {name},
-                    UnlessDeployed(project, name)});
+  int count = m.Chance(20) ? 0 : m.Draw(1, 3);
+  // Replicas would share such a volume, and a rollback keeps their number.
+  for (const State& each : project.earlier_states) {
+    if (each.contains(name) && IsSingle(name, project.ReleaseOf(each.at(name))))
+      count = std::min(count, 1);
+  }
+  Apply(m, project,
+        {absl::StrCat("scale ", project.IdOf(name), " ", count),
+         [=](State& state) {
+           if (state.contains(name)) state[name].replicas = count;
+         },
+         {name},
+         UnlessDeployed(project, name)});
   return true;
 }
 
@@ -247,10 +129,10 @@ bool Restart(Model& m) {
   const std::string name =
       m.Chance(50) || project.is_group ? m.AnyService(project) : "";
   const std::set<std::string> names =
-      name.empty() ? AllServicesOf(project) : std::set{name};
+      name.empty() ? AllServices() : std::set{name};
   Instances::List before;
   for (const std::string& each : names) {
-    std::ranges::copy(m.stack.instances.Running(project.IdOf(each)),
+    std::ranges::copy(m.programs.Live(project.IdOf(each)),
                       std::back_inserter(before));
   }
   if (before.empty()) return false;
@@ -262,27 +144,26 @@ bool Restart(Model& m) {
   const std::string identity = kiosk.IdentityOf(*before[0]);
   const bool is_in_place =
       project.steady.contains(name) && !project.is_group &&
-      !project.RestartsStartFirst(name, before[0]->revision);
-  if (!m.Apply(project, {(may_pull ? "restart --no-pull " : "restart ") +
-                             (name.empty() ? project.name : project.IdOf(name)),
-                         [](State&) {}, names}))
+      project.state.contains(name) &&
+      !RestartsStartFirst(project.ReleaseOf(project.state.at(name)));
+  if (!Apply(m, project,
+             {(may_pull ? "restart --no-pull " : "restart ") +
+                  (name.empty() ? project.name : project.IdOf(name)),
+              [](State&) {}, names, UnlessDeployed(project, name),
+              /*restarts=*/true}))
     return true;
-  const Instances::List after = m.stack.instances.Running(before[0]->app);
+  const Instances::List after = m.programs.Live(before[0]->app);
   if (is_in_place && before.size() == 1 && after.size() == 1 &&
-      after[0]->host == before[0]->host &&
-
-      m.stack.Breaks("a restart keeps the name and the files",
-                     Path().Launches().App(before[0]->app), began,
-                     kiosk.IdentityOf(*after[0]) != identity ||
-                         !before[0]->ended ||
-                         before[0]->ended > after[0]->started))
-    m.Fail("a restart changes the name or the files of a container\n",
-           kiosk.IdentityOf(*after[0]), " instead of ", identity);
-  if (m.stack.Breaks("a restart ends all processes", Path().Agents().Links(),
-                     began, std::ranges::any_of(before, [](const auto* each) {
-                       return !each->ended;
-                     })))
-    m.Fail("a restart exits with 0, but a process goes on");
+      after[0]->host == before[0]->host)
+    m.checks.WhenCalm("a restart keeps the name and the files", began,
+                      kiosk.IdentityOf(*after[0]) == identity &&
+                          before[0]->ended <= after[0]->started,
+                      kiosk.IdentityOf(*after[0]), " instead of ", identity);
+  for (const Instance* each : before) {
+    if (m.IsInTouch(*each->host) && !IsOneShot(NameOf(each->app)))
+      m.checks.Always("a restart ends all processes within reach",
+                      each->ended.has_value(), each->ToString());
+  }
   return true;
 }
 
@@ -293,11 +174,12 @@ bool Stop(Model& m) {
   const bool ran = std::ranges::all_of(
       before, [](const auto& each) { return each.second.replicas > 0; });
   if (before.empty()) return false;
-  if (m.Apply(project, {"stop " + project.name,
-                        [](State& state) {
-                          for (auto& each : state) each.second.replicas = 0;
-                        },
-                        AllServicesOf(project)}) &&
+  if (Apply(m, project,
+            {"stop " + project.name,
+             [](State& state) {
+               for (auto& each : state) each.second.replicas = 0;
+             },
+             AllServices(), UnlessDeployed(project)}) &&
       ran)
     project.stopped = before;
   return true;
@@ -313,18 +195,17 @@ bool Start(Model& m) {
     return false;
   const std::optional<State> stopped =
       is_known ? project.stopped : std::nullopt;
-  m.Apply(project,
-          {"start " + project.name,
-           [=](State& state) {
-             for (auto& [name, service] : state) {
-               if (service.replicas != 0) continue;
-               service.replicas = stopped && stopped->contains(name)
-                                      ? stopped->at(name).replicas
-                                      : Service::kAnyCount;
-             }
-           },
-           AllServicesOf(project),
-           stopped ? nullptr : "the services may have been stopped singly"});
+  Apply(m, project,
+        {"start " + project.name,
+         [=](State& state) {
+           for (auto& [name, service] : state) {
+             if (service.replicas != 0) continue;
+             service.replicas = stopped && stopped->contains(name)
+                                    ? stopped->at(name).replicas
+                                    : Service::kAnyCount;
+           }
+         },
+         AllServices(), If(!stopped, kMissing)});
   return true;
 }
 
@@ -332,11 +213,43 @@ bool TakeDown(Model& m) {
   Project& project = m.AnyProject();
   if (project.is_group) return false;
   if (project.state.empty()) return false;
-  if (m.Apply(project,
-              {"down " + project.name, [](State& state) { state.clear(); },
-               AllServicesOf(project)})) {
+  if (Apply(m, project,
+            {"down " + project.name, [](State& state) { state.clear(); },
+             AllServices(), UnlessDeployed(project)})) {
     project.ForgetHistory();
     project.history_is_complete = true;
+  }
+  return true;
+}
+
+// Its volumes stay, and the next file finds them.
+bool DeleteService(Model& m) {
+  Project& project = m.AnyProject();
+  const std::string name = m.AnyService(project);
+  if (name.empty()) return false;
+  const bool is_needed =
+      name == "db" &&
+      project.MayHave([&](const std::string&, const Service& each) {
+        return !project.ReleaseOf(each).needs_db.empty();
+      });
+  const State before = project.state;
+  const bool is_deleted =
+      Apply(m, project,
+            {"delete " + project.IdOf(name),
+             [=](State& state) { state.erase(name); },
+             {name},
+             UnlessDeployed(project, name) | If(is_needed, kInUse)});
+  if (m.is_authorized()) project.ForgetHistory();
+  if (is_deleted && project.is_group && name == "db" && before.contains(name) &&
+      m.Chance(50)) {
+    const Service restored = {before.at(name).release, Service::kAnyCount};
+    project.Allow([=](State& state) { state[name] = restored; });
+    project.changing.insert(name);
+    m.Disturb(project.IdOf(name));
+    project.has_lost_request =
+        !m.Succeeds("volume restore " + project.IdOf(name),
+                    FactsOf(m, project)) &&
+        !m.checks.is_calm();
   }
   return true;
 }
@@ -347,34 +260,54 @@ bool Cancel(Model& m) {
   const auto running = m.Deployments(project);
   if (!running || running->empty()) return false;
   project.Allow([](State&) {});
-  project.steady.clear();
-  project.may_be_halfway = true;
-  m.Ask("/v2/deployments/" + m.OneOf(*running) +
-            (m.Chance(70) ? "?force=true" : ""),
-        "DELETE");
+  m.Disturb(project);
+  project.halfway = project.changing;
+  project.unverified_job = 0;
+  const json::Value answer = m.Ask("/v2/deployments/" + m.OneOf(*running) +
+                                       (m.Chance(70) ? "?force=true" : ""),
+                                   "DELETE");
+  project.has_lost_request |= answer.is_null() && !m.checks.is_calm();
   return true;
 }
 
 // A rollback has succeeded from the state `before`.
 void CheckRollback(Model& m, Project& project, const State& before) {
   for (const auto& [name, service] : project.state) {
-    if (m.stack.Breaks("a rollback goes further back", {}, m.now(),
-                       project.undone.contains(service.release) &&
-                           !project.reused.contains(service.release)))
-      m.Fail("a rollback restores a release that was rolled back\n",
-             ToString(before), " becomes ", ToString(project.state));
+    m.checks.Always("a rollback goes further back",
+                    !project.undone.contains(service.release) ||
+                        project.reused.contains(service.release),
+                    ToString(before), " becomes ", ToString(project.state));
     if (before.contains(name) && before.at(name).release > service.release)
       project.undone.insert(before.at(name).release);
   }
+}
+
+// A rollback may take a service from its volume, or give one to all its
+// replicas.
+Facts FactsOfMounts(const Project& project, const State& from,
+                    const State& to) {
+  return If(project.DropsMount(from, to), kLosesData) |
+         If(project.DropsMount(to, from), kInUse);
+}
+
+// The same for any rollback.
+Facts FactsOfRollback(const Project& project) {
+  Facts facts = 0;
+  for (const State& from : project.possible) {
+    for (const State& to : project.earlier_states)
+      facts |= FactsOfMounts(project, from, to);
+  }
+  return facts;
 }
 
 // Rolls back to a version that the user cannot predict.
 void RollBackBlindly(Model& m, Project& project, const std::string& subject) {
   const State before = project.state;
   if (m.is_authorized()) project.AllowAnyEarlierState();
-  const bool has_succeeded = m.Apply(
-      project, {"rollback " + subject, [](State&) {}, AllServicesOf(project),
-                "it may have no earlier version"});
+  const bool has_succeeded =
+      Apply(m, project,
+            {"rollback " + subject, [](State&) {}, AllServices(),
+             kNoVersion | kMissing | FactsOfRollback(project)});
   if (m.is_authorized()) project.ForgetHistory();
   if (has_succeeded) CheckRollback(m, project, before);
 }
@@ -383,14 +316,10 @@ void RollBackBlindly(Model& m, Project& project, const std::string& subject) {
 void RollBackTo(Model& m, Project& project, const std::string& subject,
                 const State& target) {
   const State before = project.state;
-  std::set<std::string> changed;
-  for (const std::string& name : AllServicesOf(project)) {
-    if (!before.contains(name) || !target.contains(name) ||
-        before.at(name) != target.at(name))
-      changed.insert(name);
-  }
-  if (!m.Apply(project, {"rollback " + subject,
-                         [target](State& state) { state = target; }, changed}))
+  if (!Apply(m, project,
+             {"rollback " + subject, [target](State& state) { state = target; },
+              Differences(before, target),
+              FactsOfMounts(project, before, target)}))
     return;
   CheckRollback(m, project, before);
   std::vector<Project::Version>& history = project.history;
@@ -410,7 +339,8 @@ void RollBackTo(Model& m, Project& project, const std::string& subject,
 }
 
 bool KnowsHistory(Model& m, Project& project) {
-  return m.Obstacle(project) == nullptr && project.state_is_version &&
+  return (FactsOf(m, project) & (kDeploying | kDefect | kNotRunning)) == 0 &&
+         project.state_is_version &&
          std::ranges::all_of(project.state, [](const auto& each) {
            return each.second.replicas > 0;
          });
@@ -422,9 +352,10 @@ bool RollBackProject(Model& m) {
   if (project.is_group) return false;
   const bool knows = KnowsHistory(m, project);
   if (knows && project.history.empty() && project.history_is_complete) {
-    const Exit exit = m.Run("rollback " + project.name);
-    if (exit.status.ok())
-      m.Fail("a rollback succeeds without an earlier version\n", exit.output);
+    const Exit exit =
+        m.Run("rollback " + project.name, kNoVersion | UnlessDeployed(project));
+    m.checks.Always("a rollback needs an earlier version", !exit.status.ok(),
+                    exit.output);
     return true;
   }
   if (!knows || project.history.empty()) {
@@ -464,46 +395,72 @@ bool RollBackService(Model& m) {
 
 bool RollBackToNamedVersion(Model& m) {
   Project& project = m.AnyProject();
-  if (project.is_group) return false;
-  const json::Value versions =
-      m.Ask("/v2/quorate/projects/" + project.name +
-            "?embed=definitions")["projects"][size_t{0}]["versions"];
-  if (versions.items().size() < 2) return false;
-  const json::Value version = m.OneOf(versions.items());
+  json::Value::Array versions = VersionsOf(m, project);
+  // The audit redeems only a version that can work.
+  std::erase_if(versions, [&](const json::Value& each) {
+    return m.is_careful() &&
+           project.IsDefective(StateOf(project, each["definitions"]));
+  });
+  if (versions.size() < 2) return false;
+  const json::Value version = m.OneOf(versions);
   State target = StateOf(project, version["definitions"]);
   for (auto& [name, service] : target) service.replicas = Service::kAnyCount;
   project.may_mix = true;
   project.undone.clear();
-  m.Apply(
-      project,
+  Apply(
+      m, project,
       {absl::StrCat("rollback ", project.name, " ", version["version"].AsInt()),
-       [target](State& state) { state = target; }, AllServicesOf(project),
-       project.IsDefective(target) ? "the file has a defect" : nullptr});
+       [target](State& state) { state = target; }, AllServices(),
+       FactsOfRollback(project) | UnlessDeployed(project)});
   if (m.is_authorized()) project.ForgetHistory();
   return true;
 }
 
 }  // namespace
 
+bool PromoteCanaries(Model& m, Project& project) {
+  if (m.Knob("canaries") == 0) return false;
+  const json::Value all = m.Ask("/v2/quorate/apps/" + project.name);
+  for (const json::Value& app : all["apps"].items()) {
+    if (app["canary"]["state"].AsString() != "held") continue;
+    m.Completes(absl::StrCat("promote ", app["id"].AsString(),
+                             m.Chance(30) ? " --force" : ""),
+                FactsOf(m, project));
+    return true;
+  }
+  return false;
+}
+
+void RedeemVersion(Model& m) {
+  if (m.Chance(50) || !Start(m)) RollBackToNamedVersion(m);
+}
+
 std::vector<Step> ProjectSteps() {
-  return {{"step-deploy", 8, DeployFile},
-          {"step-deploy-defect", 5, DeployDefect},
-          {"step-scale", 5, Scale},
-          {"step-restart", 2, Restart},
-          {"step-stop", 1, Stop},
-          {"step-start", 6, Start},
-          {"step-down", 1, TakeDown},
-          {"step-cancel", 10, Cancel},
-          {"step-roll-back", 4, RollBackProject},
-          {"step-roll-back-service", 3, RollBackService},
-          {"step-roll-back-to", 1, RollBackToNamedVersion},
-          {"step-project-job", 3, DeployScheduled},
-          {"step-files", 2, PrintFiles},
-          {"step-build", 3, DeployBuild},
-          {"step-migrate", 4, DeployMigration},
-          {"step-global", 2, DeployGlobal},
-          {"step-edit-policy", 2, EditPolicy},
-          {"step-mistype", 1, Mistype}};
+  return {
+      {"step-deploy", 8, [](Model& m) { return DeployEdit(m, nullptr, 0); }},
+      {"step-deploy-defect", 5,
+       [](Model& m) { return DeployEdit(m, nullptr, 100); }},
+      {"step-scale", 5, Scale},
+      {"step-restart", 2, Restart},
+      {"step-stop", 1, Stop},
+      {"step-start", 6, Start},
+      {"step-down", 1, TakeDown},
+      {"step-cancel", 10, Cancel},
+      {"step-roll-back", 4, RollBackProject},
+      {"step-roll-back-service", 3, RollBackService},
+      {"step-roll-back-to", 1, RollBackToNamedVersion},
+      {"step-project-job", 3,
+       [](Model& m) { return DeployEdit(m, kScheduled, 30); }},
+      {"step-files", 2, PrintFiles},
+      {"step-build", 3,
+       [](Model& m) { return DeployEdit(m, nullptr, 0, /*builds=*/true); }},
+      {"step-migrate", 3,
+       [](Model& m) { return DeployEdit(m, kMigration, 40); }},
+      {"step-global", 2, [](Model& m) { return DeployEdit(m, kGlobal, 25); }},
+      {"step-edit-policy", 2, EditPolicy},
+      {"step-delete", 1, DeleteService},
+      {"step-promote", 10,
+       [](Model& m) { return PromoteCanaries(m, m.AnyProject()); }}};
 }
 
 }  // namespace quorate::sim::stack::model

@@ -1,20 +1,15 @@
-// What the cluster tells its users.
-//
-// * In the end no problem is listed, and the webhooks were told once of the
-//   beginning and once of the end of each.
-// * An event stays in the history, unless newer ones of its kind displace it.
-//   The history names who has created each object, and invents no run.
-// * The page of a project shows its services.
-// * A user without rights sees none of this.
+#include "sim/stack/model/reports.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/history/entry_table.h"
 #include "core/json/copy.h"
-#include "sim/stack/model/model.h"
+#include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -54,60 +49,211 @@ bool IsKept(const json::Value& old, const json::Value::Array& events) {
   return alike == history::EntryTable::kMaxPerKind;
 }
 
-}  // namespace
+using ListedProblems = std::map<std::string, json::Value>;  // By id.
 
-std::string Model::FindProblem() {
-  const json::Value list =
-      json::Parse(stack.mesos.Master({.target = "/ui/problems?fresh=true"})
-                      .value_or(""))
-          .value_or(json::Value());
+ListedProblems ListProblems(Model& m) {
+  const json::Value list = m.AskMaster("/ui/problems?fresh=true");
+  ListedProblems all;
   if (!list.is_object() || !list["unknown"].items().empty())
-    return "the problems are unknown";
+    all["unknown"] = list["unknown"];
   for (const json::Value& each : list["problems"].items())
-    return json::ToText(each);
-  const WebhookServer& webhook = stack.product.webhook;
+    all[std::string(each["id"].AsString())] = each;
+  return all;
+}
+
+std::string CompareProblems(Model& m) {
+  const ListedProblems listed = ListProblems(m);
+  const auto lists = [&](const std::string& part) {
+    return std::ranges::any_of(listed, [&](const auto& each) {
+      return absl::StrContains(each.first, part);
+    });
+  };
+  const Product& product = m.stack.product;
+  const auto is_lost = [&](const Host* each) {
+    return m.stack.faults.IsLost(*each);
+  };
+  const bool lacks_host =
+      std::ranges::any_of(m.stack.product.cluster.agents(), is_lost);
+  // A drained host may be switched off.
+  if (lacks_host && (m.Obstructions() & kDrained) != 0) return "";
+  if (lacks_host != lists("host_down"))
+    return lacks_host ? "a lost host is not listed"
+                      : "a host is listed as down";
+  if (lacks_host && !product.webhook.refuses &&
+      !product.webhook.Fires("host_down"))
+    return "the webhook lacks a lost host";
+  if (!m.stack.faults.lasting() &&
+      (lists("log_") || lists("network") || lists("_silent")))
+    return "a sound server is listed";
+  for (const Project& project : m.projects) {
+    for (const auto& [name, service] : project.state) {
+      const std::string subject = ":app:" + project.IdOf(name);
+      if (IsOneShot(name) || project.open_commands > 0) continue;
+      if (project.steady.contains(name) &&
+          (lists("app_down" + subject) || lists("app_route" + subject)))
+        return "a sound service is listed: " + subject;
+      for (const Instance* each : m.programs.Live(project.IdOf(name))) {
+        if (project.steady.contains(name) &&
+            m.programs.Of(*each).release->has_upload &&
+            each->ReadOnHost(m.stack.SourceOfMount(*each, "/app.conf"))
+                .ends_with(" ") &&
+            !lists("upload_changed" + subject))
+          return "a changed file is not listed: " + subject;
+      }
+      const Defect defect = project.ContainerOf(service).defect;
+      const bool has_outdated = std::ranges::any_of(
+          m.stack.instances.Running(project.IdOf(name)),
+          [&](const Instance* each) {
+            return each->revision != project.ReleaseOf(service).container;
+          });
+      if (service.replicas > 0 && !has_outdated &&
+          (EndsProcess(defect) || FailsCheck(defect)) && !lists(subject))
+        return "a failing service is not listed: " + subject;
+    }
+  }
+  if (m.stack.faults.lasting() &&
+      m.stack.faults.lasting()->way == Faults::Lasting::kCutFromMasters)
+    return "";
+  const Exit status = m.stack.mesos.Run("status");
+  return status.status.ok() && std::ranges::any_of(product.nodes, is_lost)
+             ? "the status misses a lost program:\n" + status.output
+             : "";
+}
+
+// Runs the last command of a remedy, if that only gives up a copy.
+void RunRemedy(Model& m, absl::string_view remedy) {
+  const std::vector<std::string> parts = absl::StrSplit(remedy, "'mesos ");
+  if (parts.back().starts_with("volume delete"))
+    m.Run(parts.back().substr(0, parts.back().find('\'')), FactsOfAll(m));
+}
+
+// These problems are true, and their remedies are beyond the model.
+bool IsLasting(Model& m, const std::string& id) {
+  return id.starts_with("upload_") ? m.Knob("step-write-upload") != 0
+                                   : id.starts_with("job_") && AreJobsPaused(m);
+}
+
+std::string FindProblem(Model& m) {
+  for (const auto& [id, problem] : ListProblems(m)) {
+    if (IsLasting(m, id)) continue;
+    if (id.starts_with("volume_diverged")) {
+      for (auto& [name, volume] : m.data.volumes) volume.replaced.clear();
+      RunRemedy(m, problem["remedy"].AsString());
+    }
+    return json::ToText(problem);
+  }
+  const WebhookServer& webhook = m.stack.product.webhook;
   for (const std::string& id : webhook.firing) {
-    if (!webhook.left_to_expire.contains(id))
+    if (!webhook.left_to_expire.contains(id) && !IsLasting(m, id))
       return "the webhook lacks the end of " + id;
   }
-  return "";
+  const Exit status = m.stack.mesos.Run("status");
+  return status.status.ok() || !ListProblems(m).empty() ? "" : status.output;
+}
+
+void AddRunning(const json::Value& tasks, std::set<std::string>& ids) {
+  for (const json::Value& task : tasks.items()) {
+    const absl::string_view id = task["id"].AsString();
+    if (task["state"].AsString() == "TASK_RUNNING" &&
+        absl::StrContains(id, ".instance-"))
+      ids.emplace(id);
+  }
+}
+
+}  // namespace
+
+bool AreJobsPaused(Model& m) {
+  const auto& faults = m.stack.world.faults();
+  return faults.of(Fault::kClockJump) + faults.of(Fault::kClockOffset) > 0 &&
+         std::ranges::any_of(ListProblems(m), [](const auto& each) {
+           return each.first.starts_with("job_clock");
+         });
+}
+
+void CheckProblems(Model& m) {
+  const io::Instant began = m.now();
+  m.checks.Await("the problems are those of the model", 150s, [&] {
+    const std::string deviation = CompareProblems(m);
+    return m.checks.IsCalmSince(began) ? deviation : "";
+  });
 }
 
 // Alertmanager's alerts are repeated, so only its changes count. The chat gets
 // a message again only if its master has failed before it could note the first.
-void Model::CheckNotifications() {
-  if (stack.plan.at("steps-attributes") == 0) return;
-  const WebhookServer& webhook = stack.product.webhook;
-  const auto agree = [&] {
+void ResolveProblems(Model& m) {
+  m.checks.Await("a sound cluster reports no problem", 5min,
+                 [&] { return FindProblem(m); });
+  if (m.has_master_failed || !ListProblems(m).empty()) return;
+  const WebhookServer& webhook = m.stack.product.webhook;
+  m.checks.Await("each notification comes once", kPeriod, [&] {
     return webhook.chat_beginnings == webhook.beginnings &&
-           webhook.chat_ends == webhook.beginnings;
-  };
-  if (stack.Breaks("each notification comes once", Path().Masters(), began_,
-                   !stack.world.RunUntil(agree, kPeriod))) {
-    Fail("a notification is missing or repeated\n", webhook.beginnings,
-         " problems have begun, but the chat has ", webhook.chat_beginnings,
-         " beginnings and ", webhook.chat_ends, " ends");
-  }
+                   webhook.chat_ends == webhook.beginnings
+               ? ""
+               : absl::StrCat(webhook.beginnings,
+                              " problems have begun, but the chat has ",
+                              webhook.chat_beginnings, " beginnings and ",
+                              webhook.chat_ends, " ends");
+  });
 }
 
-void Model::CheckHistory() {
-  const io::Instant began = now();
-  const auto events = ReadHistory(stack.mesos, "admin");
-  if (stack.Breaks("the history can be read",
-                   Path::Command().Chronos().Relays(), began, !events))
-    Fail("the history cannot be read");
-  if (!events) return;
-  for (const json::Value& old : std::exchange(shown_events, *events)) {
-    if (stack.Breaks("the history keeps its events", {}, now(),
-                     !IsKept(old, *events)))
-      Fail("the history has lost events\n", json::ToText(old));
+std::string CompareLists(Model& m) {
+  std::map<std::string, std::set<std::string>> lists;
+  AddRunning(m.Ask("/v2/tasks")["tasks"], lists["Marathon"]);
+  AddRunning(m.AskMaster("/tasks?limit=10000")["tasks"], lists["the master"]);
+  m.client.set_authorization(LoginOf("admin"));
+  for (const AgentNode* agent : m.stack.product.cluster.agents()) {
+    const json::Value state =
+        json::Parse(m.client.Call(agent->address(), "GET", "/state").body)
+            .value_or(json::Value());
+    for (const json::Value& framework : state["frameworks"].items()) {
+      for (const json::Value& executor : framework["executors"].items())
+        AddRunning(executor["tasks"], lists["the agents"]);
+    }
   }
-  for (const auto& [name, job] : jobs) {
+  std::set<std::string> running;
+  for (const auto& [id, process] : m.programs.running) {
+    const Instance& each = *process.instance;
+    running.insert(each.Variable("MESOS_TASK_ID"));
+    if (m.ProjectOf(each.app).pods.contains(NameOf(each.app)))
+      lists["Marathon"].insert(each.Variable("MESOS_TASK_ID"));
+  }
+  for (const char* server : {"Marathon", "the master", "the agents"}) {
+    if (lists[server] != running)
+      return absl::StrCat(server, ": ", absl::StrJoin(lists[server], " "),
+                          " instead of ", absl::StrJoin(running, " "));
+  }
+  const std::string jobs = m.stack.mesos.Run("jobs").output;
+  for (const auto& [name, job] : m.jobs) {
+    if (job.releases.size() == 1 &&
+        job.releases.contains(0) == absl::StrContains(jobs, name))
+      return "Chronos is wrong about " + name;
+  }
+  for (const Project& project : m.projects) {
+    const bool has_job = project.state.contains(kScheduled);
+    if ((project.state.empty() || project.state_is_version) &&
+        has_job != absl::StrContains(jobs, project.JobName()))
+      return "Chronos is wrong about " + project.JobName();
+  }
+  return "";
+}
+
+void CheckHistory(Model& m) {
+  Stack& stack = m.stack;
+  const io::Instant began = m.now();
+  const auto events = ReadHistory(stack.mesos, "admin");
+  m.checks.WhenCalm("the history can be read", began,
+                    events || FactsOfJobs(m) != 0);
+  if (!events) return;
+  for (const json::Value& old : std::exchange(m.shown_events, *events))
+    m.checks.Always("the history keeps its events", IsKept(old, *events),
+                    json::ToText(old));
+  for (const auto& [name, job] : m.jobs) {
     const auto stored =
         stack.mesos.Chronos({.target = "/v1/scheduler/job/" + name});
     if (stored.ok() &&
         (*stored)["successCount"].AsInt() > CountSuccesses(stack, name))
-      Fail("a job reports more successes than it has had\n", name);
+      stack.transcript.Fail("a job reports more successes than it has had\n",
+                            name);
   }
   std::map<std::string, int64_t> finished;
   for (const json::Value& event : *events) {
@@ -116,27 +262,31 @@ void Model::CheckHistory() {
     // Marathon creates the job of a project.
     if (kind == "created" && event["by"].is_null() &&
         !absl::StrContains(name, "@"))
-      Fail("the history does not say who has created an object\n", name);
+      stack.transcript.Fail(
+          "the history does not say who has created an object\n", name);
     if (kind == "finished" && name.starts_with("job:") &&
         (finished[name] += event["count"].AsInt()) >
             CountSuccesses(stack, name.substr(name.find(':') + 1)))
-      Fail("the history has more runs than there were\n", name);
+      stack.transcript.Fail("the history has more runs than there were\n",
+                            name);
   }
   for (const json::Value& event :
        ReadHistory(stack.mesos, "bob").value_or(json::Value::Array())) {
-    if (absl::StrContains(event["name"].AsString(), projects.front().name))
-      Fail("a user without rights sees an event\n", json::ToText(event));
+    if (absl::StrContains(event["name"].AsString(), m.projects.front().name))
+      stack.transcript.Fail("a user without rights sees an event\n",
+                            json::ToText(event));
   }
 }
 
-void Model::CheckPages() {
-  for (const Project& project : projects) {
+void CheckPages(Model& m) {
+  Stack& stack = m.stack;
+  for (const Project& project : m.projects) {
     const http::Request request = {
         .target = absl::StrCat("/ui/marathon/v2/quorate/projects/",
                                project.name, "?view=summary")};
     if (absl::StrContains(stack.mesos.Master(request, "bob").value_or(""),
                           project.IdOf("")))
-      Fail("a user without rights sees the page of a project");
+      stack.transcript.Fail("a user without rights sees the page of a project");
     const json::Value page =
         json::Parse(stack.mesos.Master(request).value_or(""))
             .value_or(json::Value());
@@ -144,11 +294,10 @@ void Model::CheckPages() {
     for (const json::Value& each : page["rows"][size_t{0}]["services"].items())
       shown[NameOf(each["id"].AsString())] = each["instances"].AsInt();
     for (const auto& [name, service] : project.state) {
-      if (!IsOptional(name) &&
-          stack.Breaks(
-              "the page of a project shows its services", {}, now(),
-              !shown.contains(name) || shown[name] != service.replicas))
-        Fail("the page of a project lacks a service\n", project.IdOf(name));
+      if (!IsOptional(name))
+        m.checks.Always("the page of a project shows its services",
+                        shown.contains(name) && shown[name] == service.replicas,
+                        project.IdOf(name));
     }
   }
 }

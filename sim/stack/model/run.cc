@@ -6,12 +6,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "glog/logging.h"
+#include "sim/stack/model/events.h"
+#include "sim/stack/model/phases.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
 namespace {
 
-constexpr int kMaxSteps = 30;
+// The last steps of a round are those beside its frozen fault.
+constexpr int kRoundSteps = 30;
+constexpr int kFrozenSteps = 8;
+constexpr int kMaxSteps = 2 * kRoundSteps;
 constexpr uint64_t kAllSteps = (uint64_t{1} << kMaxSteps) - 1;
 
 struct Subject {
@@ -21,28 +26,89 @@ struct Subject {
 };
 
 constexpr Subject kSubjects[] = {
-    {"projects", 80, ProjectSteps}, {"volumes", 60, VolumeSteps},
+    {"projects", 90, ProjectSteps}, {"volumes", 60, VolumeSteps},
     {"secrets", 25, SecretSteps},   {"jobs", 25, JobSteps},
     {"faults", 70, FaultSteps},     {"hosts", 40, HostSteps},
-    {"users", 25, UserSteps}};
+    {"users", 25, UserSteps},       {"administration", 40, AdminSteps},
+    {"mistakes", 80, MistakeSteps}};
 
-// Each kind draws as many lots as its weight says, and the lowest lot wins.
-void TakeStep(Model& model, int number) {
-  const auto random =
-      model.stack.world.NewRandom(absl::StrCat("step ", number));
+// How often each kind of step has met each state of the projects.
+using Pairs = std::map<std::pair<std::string, Facts>, uint64_t>;
+
+Facts LookAround(Model& m) {
+  Facts state = m.Obstructions() | If(!m.checks.is_calm(), kFault) |
+                If(m.stack.faults.lasting().has_value(), kNeedsLost);
+  for (Project& project : m.projects) {
+    if (project.open_commands > 0 && !Observe(m, project)) state |= kDeploying;
+    state |= If(project.IsDefective(project.state) || !project.ailing.empty(),
+                kDefect);
+  }
+  return state;
+}
+
+// Each kind draws as many lots as its weight says, and the lowest lot wins. A
+// kind that has already met the present state has a handicap.
+void TakeStep(Model& m, int number, bool is_frozen, Pairs& pairs) {
+  const auto random = m.stack.world.NewRandom(absl::StrCat("step ", number));
+  const Facts state = LookAround(m);
   std::map<uint64_t, Step> by_lot;
   for (const Subject& subject : kSubjects) {
+    if (is_frozen && subject.steps == FaultSteps) continue;
     for (const Step& step : subject.steps()) {
+      const uint64_t weight = m.stack.plan.at(step.knob);
+      if (weight == 0) continue;
       const auto lots = random->Split(step.knob);
-      for (uint64_t i = model.stack.plan.at(step.knob); i > 0; --i)
-        by_lot.emplace(lots->Next(), step);
+      uint64_t lowest = lots->Next();
+      for (uint64_t i = 1; i < weight; ++i)
+        lowest = std::min(lowest, lots->Next());
+      by_lot.emplace((lowest >> 8) * (1 + pairs[{step.knob, state}]), step);
     }
   }
-  model.LookAround();
   for (const auto& [lot, step] : by_lot) {
-    model.BeginStep(random->Split("choices"));
-    if (model.stack.world.failure() || step.run(model)) return;
+    m.BeginStep(random->Split("choices"), /*is_careful=*/false);
+    if (m.stack.world.failure() || !step.run(m)) continue;
+    ++pairs[{step.knob, state}];
+    CountJudged(m.stack.world, "a step is taken", false);
+    break;
   }
+  m.stack.world.RunFor(
+      m.Draw(0, m.Chance(m.is_short() ? 90 : 70) ? 1500 : 15000) * 1ms);
+}
+
+// The plan's random faults last for at most its fault phase in each round.
+void RunRound(Model& m, int first, Pairs& pairs) {
+  Stack& stack = m.stack;
+  const uint64_t steps = stack.plan.at("steps");
+  const auto begin = [&](const char* phase, int number) {
+    m.BeginStep(stack.world.NewRandom(absl::StrCat(phase, number)),
+                /*is_careful=*/true);
+  };
+  const io::Instant end_of_faults = m.now() + m.Knob("fault-phase-ms") * 1ms;
+  bool has_faults = m.now() < end_of_faults;
+  bool is_frozen = false;
+  if (has_faults) stack.faults.Begin();
+  for (int number = first;
+       number < first + kRoundSteps && !stack.world.failure(); ++number) {
+    if (number == first + kRoundSteps - kFrozenSteps &&
+        m.Knob("steps-freeze") != 0) {
+      has_faults = false;
+      begin("freeze ", number);
+      is_frozen = Freeze(m);
+      if (!is_frozen) Checkpoint(m);
+    }
+    if ((steps >> number & 1) == 0) continue;
+    if (has_faults) stack.faults.BeginOperation();
+    TakeStep(m, number, is_frozen, pairs);
+    stack.faults.EndOperation();
+    has_faults &= m.now() < end_of_faults;
+    begin("pause ", number);
+    if (!has_faults && !stack.faults.lasting() &&
+        (stack.faults.active() || m.Chance(8)))
+      Checkpoint(m);
+  }
+  begin("audit ", first);
+  if (!stack.world.failure())
+    Audit(m, /*is_last=*/steps >> (first + kRoundSteps) == 0);
 }
 
 }  // namespace
@@ -53,7 +119,17 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
     if (!has_steps) knob.value = knob.tame;
     plan.Add(knob);
   };
-  add({"steps", Kind::kSet, kAllSteps >> random.Below(21), 0, kAllSteps});
+  const bool is_short = random.Below(8) != 0;
+  add({"steps", Kind::kSet,
+       kAllSteps >> (is_short && random.Below(3) == 0 ? 0 : kRoundSteps), 0,
+       kAllSteps});
+  add({"steps-short", Kind::kOption, is_short, 0, 1});
+  add({"steps-freeze", Kind::kOption, 1, 0, 1});
+  // These inputs show faults that the product still has; see open_seeds.txt in
+  // scenarios/stack.
+  for (const char* knob :
+       {"steps-open-rollback", "steps-open-ports", "steps-open-silence"})
+    add({knob, Kind::kOption, 0, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
   add({"steps-overlap", Kind::kOption, 25 * random.Below(4), 0, 100});
   add({"steps-stranger", Kind::kOption, 10 * (random.Below(4) / 3), 0, 100});
@@ -84,43 +160,23 @@ bool RaiseSteps(std::span<const FormerScript> scripts, const Plan& plan,
     }
   }
   if (has_script && steps.at("steps") == 0) {
-    CHECK(steps.Set("steps", kAllSteps >> 18).ok());
+    CHECK(steps.Set("steps", 0xfff).ok());
     CHECK(steps.Set("steps-attributes", 1).ok());
   }
   return has_script;
 }
 
-// The plan's random faults last for its fault phase, which has no checkpoint.
 void RunSteps(World& world, const Plan& knobs) {
   Plan plan = knobs;
   CHECK(plan.Set("init-settings", 1).ok());
   CHECK(plan.Set("agents", std::max<uint64_t>(plan.at("agents"), 3)).ok());
   Stack stack(world, plan);
   Model model(stack);
-  const io::Instant end_of_faults =
-      world.now() + std::chrono::milliseconds(plan.at("fault-phase-ms"));
-  bool has_faults = world.now() < end_of_faults;
-  if (has_faults) stack.faults.Begin();
-  // A fault's effects outlast it, as with a health check that it has failed.
-  const auto end_faults = [&] {
-    stack.faults.End();
-    model.DisturbAll();
-  };
-  for (int number = 0; number < kMaxSteps && !world.failure(); ++number) {
-    if ((plan.at("steps") >> number & 1) == 0) continue;
-    if (has_faults) stack.faults.BeginOperation();
-    TakeStep(model, number);
-    world.RunFor(model.Draw(0, model.Chance(70) ? 2000 : 15000) * 1ms);
-    stack.faults.EndOperation();
-    if (has_faults && world.now() >= end_of_faults) {
-      has_faults = false;
-      end_faults();
-    }
-    if (!has_faults && !model.overlaps() && model.Chance(30))
-      model.Checkpoint();
-  }
-  if (has_faults) end_faults();
-  model.Finish();
+  WatchEvents(model);
+  SetUp(model);
+  Pairs pairs;
+  for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps)
+    RunRound(model, first, pairs);
 }
 
 }  // namespace quorate::sim::stack::model

@@ -10,19 +10,18 @@ namespace quorate::sim::stack::model {
 namespace {
 
 // Runs a command that gives new processes `value`, or no value if that is 0.
-Exit SetValue(Model& m, Secret& secret, int value, const std::string& line) {
+Exit SetValue(Model& m, Secret& secret, int value, const std::string& line,
+              Facts facts = 0) {
   if (m.is_authorized() && value != 0)
     secret.valid_until[value] = io::Instant::max();
-  const bool was_known = secret.is_known && !m.HasFaultSince(m.now());
-  const Exit exit = m.Run(line, absl::StrCat(value));
+  const Exit exit =
+      m.Run(line, facts | If(!secret.is_known, kMissing | kExists),
+            absl::StrCat(value));
   if (!m.is_authorized()) return exit;
+  if (!exit.status.ok() && CauseOf(exit).is_refusal) return exit;
   // A request that has failed may still overtake a later one.
   secret.is_known = secret.is_known && exit.status.ok();
-  if (m.stack.Breaks("a command succeeds",
-                     Path().Masters().Relays().Links().Unless(
-                         !was_known, "an earlier command has not ended"),
-                     exit.began, !exit.status.ok()))
-    m.Fail("a command fails without a cause\n", line, ": ", exit.output);
+
   if (!secret.is_known) return exit;
   secret.current = value;
   for (auto& [each, until] : secret.valid_until) {
@@ -45,17 +44,15 @@ bool ReplaceSecret(Model& m) {
   // The warning has the command that undoes the change.
   const std::vector<std::string> parts =
       absl::StrSplit(set.output, absl::MaxSplits("'mesos ", 1));
-  if (parts.size() < 2) {
-    m.Fail("a replaced secret is not kept\n", set.output);
-    return true;
-  }
+  m.checks.Always("a replaced secret is kept", parts.size() == 2, set.output);
+  if (parts.size() < 2) return true;
   const std::string undo = parts[1].substr(0, parts[1].find('\''));
   if (m.Chance(40)) m.Succeeds("secret rekey");
   if (m.Chance(40)) {
     SetValue(m, secret, former, undo);
-  } else if (m.Chance(60) && m.Succeeds("secret purge " + name) &&
-             m.Run(undo).status.ok()) {
-    m.Fail("a purged value has been restored");
+  } else if (m.Chance(60) && m.Succeeds("secret purge " + name)) {
+    m.checks.Always("a purged value is gone", !m.Succeeds(undo, kMissing),
+                    undo);
   }
   return true;
 }
@@ -67,9 +64,25 @@ bool DeleteSecret(Model& m) {
   const int former = secret.current;
   if (former == 0) return false;
   const std::string name = project + "/key";
-  SetValue(m, secret, 0, "secret delete --force " + name);
+  const Project& users = m.ProjectOf(project);
+  const bool forces = m.Chance(60);
+  const bool is_used =
+      users.open_commands == 0 &&
+      users.MayHave([&](const std::string&, const Service& each) {
+        return users.ReleaseOf(each).has_secret;
+      });
+  const bool was_used = std::ranges::any_of(
+      users.releases, [](const auto& each) { return each.second.has_secret; });
+  const Exit exit = SetValue(
+      m, secret, 0, "secret delete " + name + (forces ? " --force" : ""),
+      If(was_used && !forces, kInUse) | FactsOfJobs(m));
+  if (is_used && !forces)
+    m.checks.Always(
+        "a secret in use is not deleted silently",
+        !exit.status.ok() || absl::StrContains(exit.output, "warning"),
+        exit.output);
   if (!m.is_authorized()) return true;
-  m.Obstruct([&m, &secret, former, name] {
+  m.Obstruct(kNoSecret, [&m, &secret, former, name] {
     if (!secret.is_known) {
       secret.is_known = true;
       SetValue(m, secret, NextValue(secret), "secret set " + name);

@@ -5,8 +5,8 @@
 //     Project& project = m.AnyProject();
 //     const std::string name = m.AnyService(project);
 //     if (name.empty()) return false;
-//     m.Apply(project, {"scale " + project.IdOf(name) + " 2", effect, {name}});
-//     return true;
+//     Apply(m, project, {"scale " + project.IdOf(name) + " 2", effect,
+//     {name}}); return true;
 //   }
 
 #ifndef QUORATE_SIM_STACK_MODEL_STEPS_H_
@@ -14,7 +14,10 @@
 
 #include <vector>
 
+#include "sim/stack/model/changes.h"
+#include "sim/stack/model/edits.h"
 #include "sim/stack/model/model.h"
+#include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
 
@@ -32,6 +35,23 @@ std::vector<Step> JobSteps();
 std::vector<Step> FaultSteps();
 std::vector<Step> HostSteps();
 std::vector<Step> UserSteps();
+std::vector<Step> AdminSteps();
+std::vector<Step> MistakeSteps();
+
+// The phases use these parts of the steps.
+bool PromoteCanaries(Model& m, Project& project);
+// If `is_agent_sound`, the process must return although the cluster is not
+// calm.
+bool CrashAnyProcess(Model& m, bool is_agent_sound);
+// Restores a drawn backup or kept copy, and returns to a drawn version.
+void RedeemData(Model& m);
+void RedeemVersion(Model& m);
+// The volume may return to its latest backup, on another host.
+void PermitRestoreOfLost(Model& m, Volume& volume);
+void CheckKeptBackups(Model& m);
+void CheckEntries(Model& m);
+// Waits until all servers can know of the last change of the account.
+void CheckLogins(Model& m);
 
 }  // namespace quorate::sim::stack::model
 

@@ -4,24 +4,22 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sim/containers/containers.h"
-#include "sim/containers/script.h"
 
 namespace quorate::sim::stack::model {
 namespace {
 
-constexpr io::Duration kTimeToListen = 12s;
-constexpr io::Duration kRequestTime = 8s;
+constexpr io::Duration kRequestTime = 5s;
 constexpr io::Duration kTimeToReplace = 15s;
-
-bool Listens(const Project& project, const Instance& instance,
-             io::Instant now) {
-  return !project.releases.at(instance.revision).is_slow ||
-         now >= instance.started + kTimeToListen;
-}
+constexpr io::Duration kMasterFailover = 20s;
+// A health check with its timeout, and the way to a load balancer.
+constexpr io::Duration kTimeToPublish = 20s;
 
 std::string FullName(const Project& project, const std::string& name) {
   return absl::StrCat(name, ".default.", project.name, ".quorate.internal.");
+}
+
+std::string ReplicaName(const Instance& replica) {
+  return NameOf(replica.app) + "-" + replica.Variable("QUORATE_INSTANCE_INDEX");
 }
 
 std::string Mismatch(const std::string& name,
@@ -32,217 +30,287 @@ std::string Mismatch(const std::string& name,
                       where, " has [", absl::StrJoin(found, " "), "]");
 }
 
+// How many instances stay while `before` is replaced by `after`.
+int Remaining(const Project& project, const Service& before,
+              const Service& after) {
+  const Release &old = project.ReleaseOf(before),
+                &next = project.ReleaseOf(after);
+  if (old.storage != next.storage) return 0;
+  const bool keeps_all = next.is_app && next.storage == Storage::kNone;
+  return std::min(before.replicas, after.replicas) -
+         (keeps_all ? 0 : std::max(old.parallelism, next.parallelism));
+}
+
 }  // namespace
+
+void Traffic::OnSteady(const Project& project, const std::string& service) {
+  if (project.state.contains(service) && !IsOptional(service))
+    floors_[project.IdOf(service)] = {project.state.at(service).replicas};
+}
+
+void Traffic::OnRolling(const Project& project, const std::string& service) {
+  Floor& floor = floors_[project.IdOf(service)];
+  if (floor.processes <= 0 || !project.state.contains(service))
+    return Disturb(project.IdOf(service));
+  const Service& before = project.state.at(service);
+  int least = before.replicas;
+  for (const State& next : project.possible)
+    least = std::min(least, next.contains(service)
+                                ? Remaining(project, before, next.at(service))
+                                : 0);
+  floor = {floor.processes - (before.replicas - least), false};
+  lost_.erase(project.IdOf(service));
+}
 
 void Traffic::Plan(const Project& project, const State& next) {
   for (const auto& [name, service] : project.state) {
     const std::string app = project.IdOf(name);
-    const bool listens = std::ranges::all_of(
-        stack_.instances.Running(app),
-        [&](const Instance* each) { return Listens(project, *each, now()); });
-    if (!listens || !project.steady.contains(name) || !next.contains(name) ||
-        IsOptional(name) || service.replicas == 0)
-      continue;
-    planned_[app] = {now(), std::min(service.replicas, next.at(name).replicas)};
+    if (project.steady.contains(name) && next.contains(name) &&
+        !IsOptional(name) && !project.is_group &&
+        !project.ReleaseOf(service).has_own_addresses &&
+        !project.ReleaseOf(next.at(name)).has_own_addresses &&
+        std::ranges::all_of(programs_.Live(app), [&](const Instance* each) {
+          return programs_.Of(*each).works();
+        }))
+      planned_[app] = {Remaining(project, service, next.at(name))};
   }
+  // The first requests are under way before the change begins.
+  Tick();
+  programs_.Tick();
 }
 
-void Traffic::Disturb(const std::string& app) {
-  planned_.erase(app);
-  lost_at_.erase(app);
+void Traffic::Disturb(const std::string& app, int processes, bool is_planned) {
+  if (!is_planned) planned_.erase(app);
+  lost_.erase(app);
+  floors_[app] = {std::max(0, floors_[app].processes - processes), false};
 }
 
 void Traffic::Promote(const Instance& replica) {
   primaries_[replica.app] = &replica;
+  floors_[replica.app].is_untouched = false;
   for (Project& project : projects_) {
-    if (replica.app == project.IdOf("db")) project.steady.erase("db");
+    if (replica.app.starts_with(project.IdOf("")))
+      project.steady.erase(NameOf(replica.app));
   }
-}
-
-void Traffic::OnStarted(const Project& project, const Instance& instance) {
-  io::ContainerSockets& sockets =
-      instance.host->containers().sockets[instance.spec.id] = {};
-  if (Listens(project, instance, now())) sockets.listening = {80};
 }
 
 void Traffic::OnEnded(const Project& project, const Instance& instance) {
+  const std::string& app = instance.app;
   if (!instance.wait_status) {
-    planned_.erase(instance.app);
-    lost_at_[instance.app] = now();
+    const Release& release = project.releases.at(instance.revision);
+    const bool is_replaceable = floors_[app].processes > 0 &&
+                                project.open_commands == 0 &&
+                                release.storage == Storage::kNone &&
+                                !release.needs_own_host() && !release.is_app;
+    Disturb(app, 1);
+    if (is_replaceable) lost_[app] = &instance;
+    return;
   }
-  if (!planned_.contains(instance.app)) return;
-  const int replicas = planned_.at(instance.app).replicas;
+  const Instances::List left = stack_.instances.Running(app);
+  if (floors_[app].processes > 0)
+    checks_.Always("a service keeps its minimum",
+                   std::ssize(left) >= floors_[app].processes,
+                   instance.ToString(), " leaves ", left.size());
+  if (!planned_.contains(app) || planned_.at(app).serving <= 0) return;
   const auto serving = std::ranges::count_if(
-      stack_.instances.Running(instance.app),
-      [&](const Instance* each) { return Listens(project, *each, now()); });
-  if (BreaksPlan("a planned change stops one instance at a time", instance.app,
-                 serving < replicas - 1))
-    stack_.transcript.Fail("a planned change stops too many instances\n",
-                           instance.ToString(), " leaves ", serving);
-  if (replicas > 1 &&
-      BreaksPlan("a planned change cuts no request", instance.app,
-                 now() < busy_until_[instance.spec.id]))
-    stack_.transcript.Fail("an instance is stopped during a request\n",
-                           instance.ToString());
+      left, [&](const Instance* each) { return programs_.Of(*each).listens; });
+  checks_.Always("a planned change awaits its new instances",
+                 serving >= planned_.at(app).serving, instance.ToString(),
+                 " leaves ", serving);
+  checks_.Always("a planned change cuts no request",
+                 now() >= programs_.Of(instance).busy_until,
+                 instance.ToString());
 }
 
-bool Traffic::BreaksPlan(const char* check, const std::string& app,
-                         bool has_failed) {
-  return stack_.Breaks(check, Path().Marathon().Agents(),
-                       planned_.at(app).since, has_failed);
-}
-
-void Traffic::Tick(bool is_obstructed) {
+void Traffic::Tick() {
   for (Project& project : projects_) {
-    if (project.is_group) continue;
-    if (project.has_primary) Elect(project);
-    CheckAddresses(project);
-    for (const char* service : {"api", "web"}) {
-      if (project.storage.empty() ||
-          project.storage.at(service) != Storage::kNone)
-        continue;
-      Call(project, service);
-      CheckLoss(project, service, is_obstructed);
+    for (const char* service : {"api", "db", "web"}) {
+      const std::string app = project.IdOf(service);
+      Elect(app);
+      if (planned_.contains(app)) Call(project, service);
+      if (lost_.contains(app)) CheckLoss(project, service);
     }
   }
 }
 
-// The instances of a service call its name all the time.
+// The instances of a service call its names all the time.
 void Traffic::Call(const Project& project, const std::string& service) {
   const std::string app = project.IdOf(service);
-  const Instances::List running = stack_.instances.Running(app);
-  if (running.empty()) return;
-  std::set<std::string> backends = Resolve(project, *running[0], service);
-  bool is_refused = backends.empty() && planned_.contains(app) &&
-                    planned_.at(app).replicas > 1;
+  const Instances::List running = programs_.Live(app);
+  Planned& planned = planned_.at(app);
+  if (running.empty() || planned.serving <= 0) return;
+  const Instance& caller =
+      **std::ranges::min_element(running, {}, &Instance::started);
+  const Addresses backends = Resolve(project, caller, service);
+  bool is_refused = backends.empty() &&
+                    programs_.Of(caller).release->storage == Storage::kNone;
   for (const Instance* each : running) {
-    if (!project.releases.at(each->revision).is_slow) continue;
-    const bool is_called = backends.contains(AddressOf(*each));
-    if (!Listens(project, *each, now())) {
-      // The only instance gets the calls, which have nowhere else to go.
-      is_refused |= is_called && running.size() > 1;
-      continue;
+    Programs::Process& process = programs_.Of(*each);
+    if (process.release->is_slow && backends.contains(process.address)) {
+      is_refused |= !process.listens;
+      process.busy_until = now() + kRequestTime;
     }
-    if (is_called) busy_until_[each->spec.id] = now() + kRequestTime;
-    io::ContainerSockets& sockets =
-        each->host->containers().sockets[each->spec.id];
-    sockets.listening = {80};
-    sockets.connections = now() < busy_until_[each->spec.id] ? 1 : 0;
-  }
-  if (planned_.contains(app) &&
-      BreaksPlan("a planned change refuses no call", app, is_refused))
-    stack_.transcript.Fail("a planned change refuses a call\n", app, " is at [",
-                           absl::StrJoin(backends, " "), "]");
-}
-
-void Traffic::CheckAddresses(const Project& project) {
-  const auto planned = planned_.find(project.IdOf("db"));
-  if (planned == planned_.end()) return;
-  for (const Instance* each : stack_.instances.Running(planned->first)) {
+    if (process.release->storage != Storage::kVolumePerReplica) continue;
+    const Addresses found = stack_.product.remote.kernels.at(each->host->name())
+                                .Resolve(FullName(project, ReplicaName(*each)));
     const int index = NumberIn(each->Variable("QUORATE_INSTANCE_INDEX"));
-    const std::set<std::string> found =
-        stack_.product.remote.kernels.at(each->host->name())
-            .Resolve(FullName(project, absl::StrCat("db-", index)));
     if (!found.empty() &&
-        planned->second.addresses.emplace(index, found).first->second != found)
-      stack_.transcript.Fail("the address of a replica changes\n",
-                             each->ToString());
+        planned.addresses.emplace(index, found).first->second != found)
+      checks_.Always("a replica keeps its address", false, each->ToString());
   }
+  if (is_refused)
+    checks_.Always("a planned change refuses no call", false, app, " is at [",
+                   absl::StrJoin(backends, " "), "]");
 }
 
-void Traffic::Elect(Project& project) {
-  const Instances::List replicas = stack_.instances.Running(project.IdOf("db"));
-  const Instance*& primary = primaries_[project.IdOf("db")];
-  if (!replicas.empty() && (primary == nullptr || primary->ended))
-    Promote(*replicas[0]);
-  for (const Instance* each : replicas) {
-    FileSystem& files = each->host->files();
-    const std::string file = project.PrimaryFile();
-    const bool leads = each->host == primary->host;
-    if (!each->host->up() || files.Find(file, true).ok() == leads) continue;
-    leads ? AppendToFile(files, file, "")
-          : files.Link(*files.root(), file.substr(1), nullptr);
-  }
+void Traffic::Elect(const std::string& app) {
+  Instances::List replicas = stack_.instances.Running(app);
+  std::erase_if(replicas, [&](const Instance* each) {
+    return !programs_.Of(*each).release->has_primary;
+  });
+  if (replicas.empty()) return;
+  const Instance*& primary = primaries_[app];
+  if (primary == nullptr || primary->ended) Promote(*replicas[0]);
+  for (const Instance* each : replicas)
+    SetMarker(*each->host, PrimaryFileOf(app), each->host == primary->host);
 }
 
-void Traffic::CheckLoss(const Project& project, const std::string& service,
-                        bool is_obstructed) {
-  const auto lost = lost_at_.find(project.IdOf(service));
-  if (lost == lost_at_.end()) return;
-  const bool is_short = project.state.contains(service) &&
-                        std::ssize(stack_.instances.Running(lost->first)) <
-                            project.state.at(service).replicas;
-  if (!is_short || is_obstructed || project.open_commands > 0 ||
-      !project.changing.empty() || project.IsDefective(project.state)) {
-    lost_at_.erase(lost);
-  } else if (stack_.Breaks("a lost instance is replaced",
-                           Path().Marathon().Launches(), now() - kTimeToReplace,
-                           now() > lost->second + kTimeToReplace)) {
-    stack_.transcript.Fail("a lost instance is not replaced\n", lost->first);
-  }
+// This limit is exact, so it needs the loss to be the only fault.
+void Traffic::CheckLoss(const Project& project, const std::string& service) {
+  const Instance& lost = *lost_.at(project.IdOf(service));
+  const bool had_master = stack_.product.hosts.Beside(*lost.host).size() > 1;
+  if (now() <
+      *lost.ended + kTimeToReplace + (had_master ? kMasterFailover : 0s))
+    return;
+  lost_.erase(lost.app);
+  if (checks_.HasOnlyFaultAt(*lost.ended) &&
+      (!had_master || stack_.product.cluster.masters().size() > 1))
+    checks_.Always("a lost instance is replaced in time",
+                   std::ssize(programs_.Live(lost.app)) >=
+                       project.state.at(service).replicas,
+                   lost.ToString());
 }
 
-std::string Traffic::AddressOf(const Instance& instance) const {
-  return stack_.product.remote.kernels.at(instance.host->name())
-      .AddressOf(instance.spec.id);
+void Traffic::CheckServers(const Project& project, const std::string& service) {
+  const std::string app = project.IdOf(service);
+  const Instances::List running = programs_.Live(app);
+  // The routes of an app are those of its instances' own releases.
+  if (running.empty() || (!project.is_group && project.open_commands > 0) ||
+      !project.state.contains(service))
+    return;
+  for (const Instance* each : running) {
+    const Programs::Process& process = programs_.Of(*each);
+    const Release& release = project.is_group
+                                 ? *process.release
+                                 : project.ReleaseOf(project.state.at(service));
+    if (release.has_primary || release.container != each->revision) continue;
+    const bool is_old = now() > process.since + kTimeToPublish;
+    for (const auto& [route, servers] : Published(release)) {
+      if (floors_[app].is_untouched && floors_[app].processes > 0)
+        checks_.Always("the last servers are not withdrawn", !servers.empty(),
+                       route);
+      if (is_old && FailsCheck(process.defect))
+        checks_.WhenCalm("an unhealthy instance gets no requests",
+                         now() - kTimeToPublish,
+                         !servers.contains(process.address), each->ToString());
+      // An instance that is about to be stopped is withdrawn first.
+      if (!process.works() || !servers.empty())
+        programs_.Of(*each).served_at[route] = now();
+      const io::Instant since =
+          programs_.Of(*each).served_at.emplace(route, now()).first->second;
+      if (now() > since + kTimeToPublish)
+        checks_.WhenCalm("a service that works gets requests",
+                         now() - kTimeToPublish, false, route, " lacks ",
+                         each->ToString());
+    }
+  }
 }
 
 // Returns the addresses at which the connections to `name` arrive.
-std::set<std::string> Traffic::Resolve(const Project& project,
-                                       const Instance& caller,
-                                       const std::string& name) const {
+Traffic::Addresses Traffic::Resolve(const Project& project,
+                                    const Instance& caller,
+                                    const std::string& name) const {
   const KernelNetwork& kernel =
       stack_.product.remote.kernels.at(caller.host->name());
-  std::set<std::string> found;
-  for (const std::string& address : kernel.Resolve(FullName(project, name)))
+  Addresses found;
+  for (const std::string& address : kernel.Resolve(FullName(project, name))) {
     found.merge(kernel.BackendsOf(address));
+    for (const auto& [id, process] : programs_.running) {
+      if (process.address == address) found.insert(address);
+    }
+  }
   return found;
 }
 
-std::string Traffic::CompareReplicas(const Project& project,
-                                     const Instance& caller,
-                                     const Instances::List& replicas) {
-  for (const Instance* each : replicas) {
-    const std::string name = absl::StrCat(
-        NameOf(each->app), "-", each->Variable("QUORATE_INSTANCE_INDEX"));
-    const std::set<std::string> found = Resolve(project, caller, name);
-    if (found != std::set{AddressOf(*each)})
-      return Mismatch(name, {AddressOf(*each)}, caller.host->name(), found);
+std::map<std::string, Traffic::Addresses> Traffic::Published(
+    const Release& release) const {
+  std::map<std::string, Addresses> routes;
+  for (const HaproxyNode* balancer : stack_.product.balancers) {
+    if (!balancer->up() || stack_.faults.IsLost(*balancer) ||
+        outdated.contains(balancer->name()))
+      continue;
+    const auto add = [&](const auto& route,
+                         const std::set<io::Endpoint>& servers) {
+      Addresses& found = routes[absl::StrCat(route, " at ", balancer->name())];
+      for (const io::Endpoint& each : servers)
+        found.insert(release.is_app ? each.ToString() : each.ip);
+    };
+    if (release.port != 0) add(release.port, balancer->Servers()[release.port]);
+    if (!release.host_name.empty())
+      add(release.host_name, balancer->ServersOfHost(release.host_name));
+  }
+  return routes;
+}
+
+std::string Traffic::CompareNames(const Project& project,
+                                  const std::string& service,
+                                  const Addresses& wanted) {
+  const std::string app = project.IdOf(service);
+  for (const auto& [id, process] : programs_.running) {
+    const Instance& caller = *process.instance;
+    // A host learns a project's names only while it runs one of its services.
+    if (!caller.app.starts_with(project.IdOf("")) ||
+        stack_.faults.IsLost(*caller.host) || IsOneShot(NameOf(caller.app)) ||
+        (caller.app != app && !project.steady.contains(NameOf(caller.app))))
+      continue;
+    Addresses found = Resolve(project, caller, service);
+    // Such a name also lists the instances that are in doubt.
+    if (stack_.faults.lasting() && project.state.contains(service) &&
+        project.ReleaseOf(project.state.at(service)).has_own_addresses)
+      std::erase_if(found, [&](const std::string& each) {
+        return !wanted.contains(each);
+      });
+    if (found != wanted)
+      return Mismatch(app, wanted, caller.host->name(), found);
+    for (const Instance* each : programs_.Live(app)) {
+      const Programs::Process& replica = programs_.Of(*each);
+      if (replica.release->storage != Storage::kVolumePerReplica) continue;
+      found = Resolve(project, caller, ReplicaName(*each));
+      if (found != Addresses{replica.address})
+        return Mismatch(ReplicaName(*each), {replica.address},
+                        caller.host->name(), found);
+    }
   }
   return "";
 }
 
 std::string Traffic::CompareRoutes(const Project& project,
                                    const std::string& service) {
-  if (project.is_group) return "";
+  if (IsOneShot(service)) return "";
   const std::string app = project.IdOf(service);
-  const Instances::List running = stack_.instances.Running(app);
-  std::set<std::string> wanted;
-  for (const Instance* each : running) {
-    if (!primaries_.contains(app) || primaries_.at(app) == each)
-      wanted.insert(AddressOf(*each));
+  Addresses wanted;
+  for (const Instance* each : programs_.Live(app)) {
+    const Programs::Process& process = programs_.Of(*each);
+    if (!process.release->has_primary || primaries_[app] == each)
+      wanted.insert(process.address);
   }
-  for (const Instance& caller : stack_.instances.history()) {
-    // A host learns a project's names only while it runs one of its services.
-    if (caller.ended || !caller.app.starts_with(project.IdOf("")) ||
-        (caller.app != app && !project.steady.contains(NameOf(caller.app))))
-      continue;
-    const std::set<std::string> found = Resolve(project, caller, service);
-    if (found != wanted)
-      return Mismatch(app, wanted, caller.host->name(), found);
-    if (project.storage.at(service) != Storage::kVolumePerReplica) continue;
-    std::string deviation = CompareReplicas(project, caller, running);
-    if (!deviation.empty()) return deviation;
+  if (project.state.contains(service) && !project.changing.contains(service)) {
+    for (const auto& [route, found] :
+         Published(project.ReleaseOf(project.state.at(service)))) {
+      if (found != wanted) return Mismatch(app, wanted, route, found);
+    }
   }
-  if (running.empty() || !project.releases.at(running[0]->revision).has_port)
-    wanted.clear();
-  for (const HaproxyNode* balancer : stack_.SoundBalancers()) {
-    const auto servers = balancer->Servers()[project.PortOf(service)];
-    std::set<std::string> found;
-    for (const io::Endpoint& server : servers) found.insert(server.ip);
-    if (found != wanted) return Mismatch(app, wanted, balancer->name(), found);
-  }
-  return "";
+  return project.is_group ? "" : CompareNames(project, service, wanted);
 }
 
 }  // namespace quorate::sim::stack::model

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
 #include "core/auth/secret.h"
+#include "sim/stack/model/reports.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -19,41 +20,34 @@ void CheckServer(Model& m, const Node& node, const io::Endpoint& server,
                  const std::string& path, io::Instant since) {
   const Account& dana = m.account;
   const auto expect = [&](const std::string& login, int status) {
-    // A server that is down would only cost the time of the timeout.
-    if (login.empty() || !node.running() || node.paused()) return;
+    if (login.empty() || m.stack.faults.IsLost(node) ||
+        !m.checks.IsCalmSince(since))
+      return;
     m.client.set_authorization(login);
     const http::Response answer = m.client.Call(server, "GET", path);
     const bool has_wrong_team =
         status == 200 && dana.is_in_team &&
         *dana.is_in_team != absl::StrContains(answer.body, "\"ops\"");
-    if (m.stack.Breaks("every server knows the logins",
-                       Path().Marathon().Chronos().Clocks().Program(node),
-                       since, answer.status != status || has_wrong_team)) {
-      m.Fail("a server is wrong about ", status == 200 ? "a valid" : "an ended",
-             " login\n", node.name(), ": ", answer.status, " ", answer.body);
-    }
+    m.checks.WhenCalm("every server knows the logins", since,
+                      answer.status == status && !has_wrong_team, node.name(),
+                      " answers ", answer.status, " for ", status, ": ",
+                      answer.body);
   };
   for (const std::string& login : {dana.password, dana.session, dana.token})
     expect(login, 200);
   for (const std::string& login : dana.ended) expect(login, 401);
 }
 
-bool CheckLogins(Model& m) {
-  const io::Instant began = m.now();
-  m.stack.world.RunFor(kDelivery);
-  Product& product = m.stack.product;
-  for (const MasterNode* master : product.cluster.masters())
-    CheckServer(m, *master, master->address(), auth::kSessionPath, began);
-  for (const auto* group : {&product.marathon, &product.chronos}) {
-    for (const FrameworkHostNode* node : group->instances())
-      CheckServer(m, *node, node->address(), "/quorate/rights", began);
-  }
+// The audit checks the changes that the user does not wait for.
+bool EndAccountStep(Model& m) {
+  m.account.changed = m.now();
+  if (m.checks.is_calm() && m.Chance(40)) CheckLogins(m);
   return true;
 }
 
 // A command that has failed may still take effect.
-Exit ChangeAccount(Model& m, const std::string& line) {
-  Exit exit = m.Run(line);
+Exit ChangeAccount(Model& m, const std::string& line, Facts facts = 0) {
+  Exit exit = m.Run(line, facts | If(!m.account.is_in_team, kMissing));
   if (!exit.status.ok()) m.account.is_in_team.reset();
   return exit;
 }
@@ -71,10 +65,11 @@ void EndLogins(Account& dana, bool surely,
 bool SetPassword(Model& m) {
   Account& dana = m.account;
   Exit exit = ChangeAccount(
-      m, dana.password.empty() ? "user add dana" : "user passwd dana");
+      m, dana.password.empty() ? "user add dana" : "user passwd dana",
+      If(dana.password.empty(), kExists));
   if (absl::StrContains(exit.output, "exists"))
     exit = ChangeAccount(m, "user passwd dana");
-  const bool has_succeeded = m.Judge(exit, nullptr);
+  const bool has_succeeded = exit.status.ok();
   if (m.is_authorized())
     EndLogins(dana, has_succeeded, {&dana.password, &dana.session});
   if (has_succeeded) {
@@ -82,35 +77,40 @@ bool SetPassword(Model& m) {
     dana.password =
         auth::BasicAuthorization({"dana", last.substr(0, last.find('\n'))});
   }
-  return CheckLogins(m);
+  return EndAccountStep(m);
 }
 
 bool RemoveUser(Model& m) {
   Account& dana = m.account;
   if (dana.password.empty()) return false;
-  if (m.Run("user remove admin").status.ok())
-    m.Fail("the last administrator was removed");
+  m.checks.Always("the last administrator stays",
+                  !m.Succeeds("user remove admin", kMistake));
   const bool is_removed = ChangeAccount(m, "user remove dana").status.ok();
   if (m.is_authorized())
     EndLogins(dana, is_removed, {&dana.password, &dana.session, &dana.token});
   if (is_removed) dana.is_in_team = false;
-  return CheckLogins(m);
+  return EndAccountStep(m);
 }
 
 bool ChangeTeam(Model& m) {
   Account& dana = m.account;
   if (dana.password.empty()) return false;
   const bool joins = dana.is_in_team != true;
-  if (joins) m.Run("team add ops");  // It may exist.
+  if (joins) {
+    if (const Exit added = m.Run("team add ops", kExists);
+        !added.status.ok() && !CauseOf(added).is_refusal)
+      dana.is_in_team.reset();
+  }
   if (ChangeAccount(m, joins ? "user set dana --team=ops" : "team remove ops")
           .status.ok())
     dana.is_in_team = joins;
-  return CheckLogins(m);
+  return EndAccountStep(m);
 }
 
 bool LogInOrOut(Model& m) {
   Account& dana = m.account;
   if (dana.password.empty()) return false;
+  if (dana.changed) CheckLogins(m);
   const bool logs_in = dana.session.empty();
   const io::Instant began = m.now();
   const std::string own = std::exchange(m.stack.mesos.login,
@@ -118,19 +118,21 @@ bool LogInOrOut(Model& m) {
   const json::Value answer =
       m.Ask(auth::kSessionPath, logs_in ? "POST" : "DELETE");
   m.stack.mesos.login = own;
-  if (m.stack.Breaks("a user can log in and out", Path::Command().Clocks(),
-                     began - kDelivery, answer.is_null()))
-    m.Fail("a user cannot log in or out");
+  m.checks.WhenCalm(
+      "a user can log in and out", began - kDelivery,
+      !answer.is_null() ||
+          m.stack.faults.IsLost(*m.stack.product.marathon.instances()[0]));
   EndLogins(dana, !answer.is_null(), {&dana.session});
   if (logs_in && !answer.is_null())
     dana.session = absl::StrCat("Bearer ", answer["token"].AsString());
-  return CheckLogins(m);
+  return EndAccountStep(m);
 }
 
 // Unlike a session, a token outlasts a new password.
 bool MakeOrRevokeToken(Model& m) {
   Account& dana = m.account;
   if (dana.password.empty()) return false;
+  if (dana.changed) CheckLogins(m);
   const bool makes = dana.token.empty();
   m.Note(makes ? "dana makes a token" : "dana revokes her token");
   const std::string own = std::exchange(m.stack.mesos.login, dana.password);
@@ -145,15 +147,15 @@ bool MakeOrRevokeToken(Model& m) {
     dana.token = absl::StrCat("Bearer ", token["token"].AsString());
     dana.token_id = std::string(token["id"].AsString());
   }
-  return CheckLogins(m);
+  return EndAccountStep(m);
 }
 
 bool StoreRegistryLogin(Model& m) {
   m.stack.product.remote.passwords["logins.test"] = "right";
   const std::string line = "registry login --username=u logins.test";
-  if (m.Run(line, "wrong").status.ok())
-    m.Fail("a wrong registry login was stored");
-  m.Succeeds(line, m.stack.drained ? "a host is drained" : nullptr, "right");
+  m.checks.Always("a wrong registry login is refused",
+                  !m.Succeeds(line, kMistake, "wrong"));
+  m.Run(line, 0, "right");
   return true;
 }
 
@@ -166,18 +168,33 @@ bool Overreach(Model& m) {
   m.stack.product.remote.images["registry.test/wide:1"].command = "true";
   m.stack.mesos.files["/blog/compose.yaml"] = absl::StrCat(
       "services: {wide: {image: 'registry.test/wide:1', ", key, "}}");
-  if (m.stack.mesos.Run("deploy --detach /blog", {.user = "bea"}).status.ok())
-    m.Fail("a new team has deployed a privileged service\n", key);
+  m.checks.Always(
+      "a new team gets no privileges",
+      !m.stack.mesos.Run("deploy --detach /blog", {.user = "bea"}).status.ok(),
+      key);
   return true;
 }
 
 bool ReadEvents(Model& m) {
   m.Note("the user reads the history");
-  m.CheckHistory();
+  CheckHistory(m);
   return true;
 }
 
 }  // namespace
+
+void CheckLogins(Model& m) {
+  m.stack.world.RunFor(
+      std::max<io::Duration>(*m.account.changed + kDelivery - m.now(), 0s));
+  const io::Instant since = m.now();
+  Product& product = m.stack.product;
+  for (const MasterNode* master : product.cluster.masters())
+    CheckServer(m, *master, master->address(), auth::kSessionPath, since);
+  for (const auto* group : {&product.marathon, &product.chronos}) {
+    for (const FrameworkHostNode* node : group->instances())
+      CheckServer(m, *node, node->address(), "/quorate/rights", since);
+  }
+}
 
 std::vector<Step> UserSteps() {
   return {{"step-password", 2, SetPassword},

@@ -21,10 +21,36 @@ const Backup& LatestOf(const Volume& volume) {
   return good == volume.backups.rend() ? volume.backups.back() : *good;
 }
 
-const char* ObstacleFor(Model& m, const Volume& volume) {
-  if (volume.replica > 0 && volume.requested.contains(0))
-    return "its replica may be starting anew";
-  return m.Obstacle(m.ProjectOf(volume.app));
+Facts FactsOf(Model& m, const Volume& volume) {
+  // A replica that is being replaced has no volume for a time.
+  Facts facts = FactsOf(m, m.ProjectOf(volume.app)) |
+                If(volume.requested.contains(0) || volume.may_be_missing,
+                   kMissing | kTransfer);
+  if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
+  for (const json::Value& copy : m.Copies(volume.name))
+    facts |= If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
+                kNeedsLost);
+  return facts;
+}
+
+// Whether each other host may have a replica of that volume's service.
+Facts UnlessRoomFor(Model& m, const Volume& volume) {
+  const size_t replicas =
+      std::ranges::count_if(m.data.volumes, [&](const auto& each) {
+        return each.second.app == volume.app && each.second.replica > 0;
+      });
+  return If(
+      volume.replica > 0 && replicas + (m.stack.faults.lasting() ? 1 : 0) >=
+                                m.stack.product.cluster.agents().size(),
+      kNoRoom);
+}
+
+std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
+
+bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
+  return std::any_of(volume.found.begin() + static_cast<ptrdiff_t>(since),
+                     volume.found.end(),
+                     [&](Row row) { return rows.contains(row); });
 }
 
 // The ids of the backups that Marathon lists, oldest first.
@@ -36,16 +62,18 @@ std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
   return ids;
 }
 
-bool BackUp(Model& m, Volume& volume, const std::string& flags) {
-  const char* const obstacle = ObstacleFor(m, volume);
+bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
   const size_t before = volume.backups.size();
-  const bool has_succeeded = m.Completes(
-      absl::StrCat("volume backup ", volume.name, kRepository, flags),
-      obstacle);
-  if (m.stack.Breaks("after exit status 0, the repository has a backup", {},
-                     m.now(), has_succeeded && volume.backups.size() == before))
-    m.Fail("a backup exits with 0, but the repository lacks it");
-  return has_succeeded;
+  volume.least_keep = std::min(volume.least_keep, keep);
+  const std::string line =
+      absl::StrCat("volume backup ", volume.name, kRepository, " --keep=", keep,
+                   flags, AnyForce(m));
+  if (!m.Completes(line, FactsOf(m, volume))) return false;
+  m.checks.Always("after exit status 0, the repository has a backup",
+                  volume.backups.size() > before, volume.name);
+  if (volume.backups.size() == before + 1)
+    volume.backups.back().is_acknowledged = true;
+  return true;
 }
 
 bool BackUpOnce(Model& m) {
@@ -54,9 +82,7 @@ bool BackUpOnce(Model& m) {
   // A schedule would remember --stop, and then stop the service at any time.
   const bool stops = m.Chance(25) && m.stack.plan.at("step-schedule") == 0;
   if (stops) m.Disturb(volume->app);
-  BackUp(
-      m, *volume,
-      absl::StrCat(" --keep=", m.Draw(1, 3), stops ? " --stop" : " --no-stop"));
+  BackUp(m, *volume, m.Draw(1, 3), stops ? " --stop" : " --no-stop");
   return true;
 }
 
@@ -65,9 +91,9 @@ bool Schedule(Model& m) {
   if (volume == nullptr) return false;
   if (volume->is_scheduled && m.Chance(50)) {
     volume->is_scheduled = !m.is_authorized();
-    m.Succeeds("volume unschedule " + volume->name);
-  } else if (BackUp(m, *volume,
-                    absl::StrCat(" --keep=3 --every=", kPeriod / 1s, "secs"))) {
+    m.Run("volume unschedule " + volume->name, FactsOf(m, *volume));
+  } else if (BackUp(m, *volume, 3,
+                    absl::StrCat(" --every=", kPeriod / 1s, "secs"))) {
     volume->is_scheduled = true;
   }
   return true;
@@ -81,72 +107,89 @@ bool BackUpProject(Model& m) {
   if (project.is_group) return false;
   std::set<std::string>& scheduled = m.data.scheduled_projects;
   if (scheduled.contains(project.name) && m.Chance(40)) {
-    if (m.is_authorized()) scheduled.erase(project.name);
+    if (m.is_authorized()) {
+      scheduled.erase(project.name);
+      for (auto& [name, each] : m.data.volumes)
+        each.is_scheduled &= &m.ProjectOf(name) != &project;
+    }
     m.Succeeds("volume unschedule /" + project.name);
     return true;
   }
   const bool schedules = m.Chance(60);
-  if (m.Completes(absl::StrCat("volume backup /", project.name, kRepository,
-                               " --no-stop",
-                               schedules ? absl::StrCat(" --keep=3 --every=",
-                                                        kPeriod / 1s, "secs")
-                                         : ""),
-                  project.state.empty() ? "its volumes may be gone"
-                                        : m.Obstacle(project)) &&
-      schedules)
-    scheduled.insert(project.name);
+  Facts facts = If(std::ranges::any_of(
+                       project.possible,
+                       [](const State& each) { return !each.contains("db"); }),
+                   kMissing);
+  for (const auto& [name, each] : m.data.volumes) {
+    if (&m.ProjectOf(name) == &project) facts |= FactsOf(m, each);
+  }
+  std::string line =
+      absl::StrCat("volume backup /", project.name, kRepository, " --no-stop",
+                   m.Chance(25) ? " --all" : " --no-all");
+  if (schedules)
+    absl::StrAppend(&line, " --keep=3 --every=", kPeriod / 1s, "secs",
+                    m.Chance(30) ? " --at=00:00" : "");
+  const io::Instant began = m.now();
+  if (!m.Completes(line, facts)) return true;
+  if (schedules) scheduled.insert(project.name);
+  for (const auto& [name, each] : m.data.volumes) {
+    // A new schedule leaves a busy volume to its next period.
+    if (!schedules && &m.ProjectOf(name) == &project && !each.writer->ended &&
+        each.writer->started < began)
+      m.checks.Always("the backup of a project has all of its services",
+                      m.data.backed_up_at[each.app] >= began, name);
+  }
   return true;
 }
 
 // Runs a command that gives the volume one of `rows`.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
-             const char* exemption) {
+             Facts facts) {
   const bool is_latest = absl::StrContains(flags, "latest");
   const size_t backups = volume.backups.size();
   const size_t findings = volume.found.size();
-  const io::Instant began = m.now();
   if (m.is_authorized()) {
     m.Disturb(volume.app);
     volume.requested.insert(rows.begin(), rows.end());
     volume.latest_is_requested |= is_latest;
   }
+  // One replica alone would fall behind the others.
+  const bool forces = m.Chance(volume.replica > 0 ? 80 : 20);
   if (!m.Completes(absl::StrCat("volume restore ", volume.name, flags,
-                                volume.replica > 0 ? " --force" : ""),
-                   exemption))
+                                forces ? " --force" : ""),
+                   facts | If(volume.replica > 0 && !forces, kLosesData)))
     return;
-  m.Inspect(volume);
+  if (!Inspect(m, volume)) return;
   for (size_t i = backups; is_latest && i < volume.backups.size(); ++i)
     rows.insert(volume.backups[i].rows.begin(), volume.backups[i].rows.end());
-  const bool is_set_back = std::any_of(
-      volume.found.begin() + static_cast<ptrdiff_t>(findings),
-      volume.found.end(), [&](Row row) { return rows.contains(row); });
-  if (m.stack.Breaks("after exit status 0, a restore has taken effect",
-                     Path::Command().Agents(), began, !is_set_back))
-    m.Fail("a restore exits with 0 without its effect\n", volume.name,
-           " has not had any of the rows ", *rows.begin(), " to ",
-           *rows.rbegin());
+  m.checks.Always("after exit status 0, a restore has taken effect",
+                  HasFound(volume, findings, rows), volume.name);
 }
 
 // Returns the latest backup, or else one that Marathon lists.
 Backup AnyBackup(Model& m, const Volume& volume) {
   const std::vector<std::string> ids = ListedBackups(m, volume);
   // A schedule may remove the oldest one at any time.
-  if (ids.empty() || m.Chance(60))
+  if (ids.empty() || m.Chance(40))
     return {.id = "latest", .rows = LatestOf(volume).rows};
-  const std::string id = ids.size() == 3 ? ids[m.Draw(1, 2)] : ids.back();
+  const std::string id =
+      m.Knob("step-schedule") + m.Knob("step-back-up-project") != 0 ||
+              !m.is_careful()
+          ? ids.back()
+          : m.OneOf(ids);
   const auto found = std::ranges::find(volume.backups, id, &Backup::id);
   if (found != volume.backups.end()) return *found;
-  m.Fail("Marathon lists a backup that was never completed\n", id);
+  m.checks.Always("a listed backup is complete", false, id);
   return volume.backups.back();
 }
 
 bool Restore(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
-  const char* const obstacle = ObstacleFor(m, *volume);
+  const Facts facts = FactsOf(m, *volume);
   const Backup backup = AnyBackup(m, *volume);
   SetBack(m, *volume, absl::StrCat(kRepository, " --backup=", backup.id),
-          backup.rows, obstacle);
+          backup.rows, facts);
   return true;
 }
 
@@ -159,83 +202,100 @@ bool RestoreService(Model& m) {
   const std::string app = any->app;
   std::vector<Volume*> replicas;
   for (auto& [name, each] : m.data.volumes) {
-    if (each.app == app) replicas.push_back(&each);
+    if (each.app == app && each.replica > 0) replicas.push_back(&each);
   }
-  // The other steps expect that a replica which was scaled away has its volume.
-  if (std::ranges::any_of(replicas, [](const Volume* each) {
-        return each->writer->ended.has_value();
-      }))
+  if (m.ProjectOf(app).MayHave(
+          [&](const std::string& name, const Service& each) {
+            return name == NameOf(app) &&
+                   m.ProjectOf(app).ReleaseOf(each).storage !=
+                       Storage::kVolumePerReplica;
+          }))
     return false;
-  const char* const obstacle = ObstacleFor(m, *any);
+  const bool is_whole = std::ranges::none_of(replicas, [](const Volume* each) {
+    return each->writer->ended.has_value();
+  });
+  const Facts facts = FactsOf(m, *any);
   const Backup backup = m.data.service_backups.at(app).back();
-  Volume& restored = m.data.volumes.at(backup.volume);
+
   std::map<std::string, size_t> findings;
   for (Volume* each : replicas) {
     findings[each->name] = each->found.size();
     if (!m.is_authorized()) continue;
     m.Disturb(app);
-    each->requested.merge(Rows(each == &restored ? backup.rows : Rows{0}));
+    each->may_be_missing = true;
+    each->requested.insert(0);
+    if (each->name == backup.volume || each->replica == 1)
+      each->requested.merge(Rows(backup.rows));
   }
-  const io::Instant began = m.now();
   if (!m.Completes(absl::StrCat("volume restore ", app, kRepository,
                                 " --backup=", backup.id),
-                   obstacle))
+                   facts | If(!is_whole, kMissing) |
+                       If(m.data.volumes.size() > replicas.size(), kInUse)) ||
+      !is_whole || (facts & kDeploying) != 0)
     return true;
   for (const Volume* each : replicas) {
-    const size_t first = findings.at(each->name);
-    const bool is_set_back = std::any_of(
-        each->found.begin() + static_cast<ptrdiff_t>(first), each->found.end(),
-        [&](Row row) {
-          return each == &restored ? backup.rows.contains(row) : row == 0;
-        });
-    if (m.stack.Breaks(
-            "a service is restored with all its replicas",
-            Path::Command().Agents().Unless(obstacle != nullptr, obstacle),
-            began, !is_set_back))
-      m.Fail("the restore of a service exits with 0, but leaves ", each->name);
+    m.checks.Always(
+        "a service is restored with all its replicas",
+        HasFound(*each, findings.at(each->name),
+                 each->name == backup.volume ? backup.rows : Rows{0}),
+        each->name);
   }
   return true;
 }
 
-// While every host answers, the promises about data forbid any effect.
+// The promises about data forbid any effect on a host that is in touch, and on
+// any other unless the user says that it is off.
 bool RestoreLostVolumes(Model& m) {
-  if (m.HasFaultSince(m.now()) || m.stack.faults.active()) return false;
-  m.Succeeds("volume restore --lost");
+  const bool is_off = m.Chance(70);
+
+  const Facts facts =
+      FactsOfAll(m) | If(m.stack.faults.lasting().has_value(), kNeedsLost);
+  for (auto& [name, volume] : m.data.volumes) {
+    if (is_off && m.is_authorized() &&
+        (volume.writer->ended || !m.IsInTouch(*volume.writer->host)))
+      PermitRestoreOfLost(m, volume);
+  }
+  m.Completes(
+      is_off ? "volume restore --lost --host_is_off" : "volume restore --lost",
+      facts);
   return true;
 }
 
 bool RestoreUnderANewName(Model& m) {
   Volume* const volume = m.AnyVolume(HasBackup);
   if (volume == nullptr) return false;
-  const char* const obstacle = ObstacleFor(m, *volume);
+  const Facts facts = FactsOf(m, *volume);
   Backup backup = AnyBackup(m, *volume);
   const size_t backups = volume->backups.size();
   std::string name = absl::StrCat(volume->name, "-trial", m.Draw(0, 999999));
   const std::string line =
       absl::StrCat("volume restore ", volume->name, kRepository,
                    " --backup=", backup.id, " --as=", name);
-  if (!m.Completes(line, obstacle)) return true;
-  if (backup.id == "latest" && volume->backups.size() > backups)
-    backup.rows.merge(Rows(volume->backups[backups].rows));
+  if (!m.Completes(line, facts)) return true;
+  for (size_t i = backups; backup.id == "latest" && i < volume->backups.size();
+       ++i)
+    backup.rows.merge(Rows(volume->backups[i].rows));
   if (volume->has_log) name += "/" + NameOf(volume->name);
   const io::Instant asked = m.now();
   const std::vector<json::Value> copies = m.Copies(name);
-  const std::optional<Row> row =
-      copies.empty() ? std::nullopt : m.data.RowOfCopy(copies[0]);
-  if (m.stack.Breaks("a new volume has the moment of its backup",
-                     copies.empty() ? Path::Command() : Path(), asked,
-                     !row || !backup.rows.contains(*row)))
-    m.Fail("a restore gives the wrong moment\n", name, " has the row ",
-           row.value_or(-1));
-  if (m.Has("again", 30) && m.Run(line).status.ok())
-    m.Fail("a restore under a new name overwrites a volume");
+  m.checks.WhenCalm("a restored volume is listed", asked, !copies.empty(),
+                    name);
+  for (const json::Value& copy : copies) {
+    const Row row = m.data.RowOfCopy(copy).value_or(-1);
+    if (copy["state"].AsString() == "idle")
+      m.checks.Always("a new volume has the moment of its backup",
+                      backup.rows.contains(row), name, " has the row ", row);
+  }
+  if (m.Has("again", 30))
+    m.checks.Always("a restore under a new name overwrites no volume",
+                    !m.Succeeds(line + AnyForce(m), facts | kExists), name);
   return true;
 }
 
 bool ReturnToCopy(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
-  const char* const obstacle = ObstacleFor(m, *volume);
+  const Facts facts = FactsOf(m, *volume);
   const auto list_copies = [&] {
     std::vector<json::Value> all = m.Copies(volume->name);
     std::erase_if(all, [](const json::Value& each) {
@@ -252,38 +312,47 @@ bool ReturnToCopy(Model& m) {
   if (!row) {
     // Marathon learns that a host is gone with its next list of the agents.
     m.stack.world.RunFor(15s);
-    if (std::ranges::count(list_copies(), id, IdOfCopy) > 0)
-      m.Fail("Marathon lists a copy that no host has\n", id);
+    const bool is_listed = std::ranges::count(list_copies(), id, IdOfCopy) > 0;
+    m.checks.WhenCalm("some host has each listed copy", m.now() - 15s,
+                      !is_listed, id);
     return true;
   }
-  SetBack(
-      m, *volume, " --copy=" + id, {*row},
-      volume->replica > 0 ? "another replica may have that host" : obstacle);
+  SetBack(m, *volume, " --copy=" + id, {*row},
+          facts | If(volume->replica > 0, kNoRoom));
   return true;
 }
 
+// The volume's host is switched off, unless it is the one that is lost.
 bool RestoreAfterLoss(Model& m) {
-  Volume* const volume = m.AnyVolume([&](const Volume& each) {
-    return HasBackup(each) && each.replica == 0 && !each.writer->ended &&
-           m.stack.product.hosts.Beside(*each.writer->host).size() == 1;
-  });
-  if (volume == nullptr || !m.is_authorized() ||
-      ObstacleFor(m, *volume) != nullptr || m.HasFaultSince(m.now()) ||
-      m.stack.faults.active())
-    return false;
+  Volume* const volume = m.AnyVolume(
+      [](const Volume& each) { return HasBackup(each) && each.replica == 0; });
+  if (volume == nullptr || !m.is_authorized()) return false;
   const Host& host = *volume->writer->host;
-  m.Note(host.name() + " is lost");
-  m.Disturb(host);
-  m.stack.faults.PowerOff(host, 3min);
-  m.stack.world.RunFor(m.Seconds(1, 30));
+  const Facts facts = FactsOf(m, *volume);
+  const bool was_there = !volume->writer->ended && (facts & kTransfer) == 0;
+  const io::Instant lost_at = m.now();
+  if (!m.stack.faults.IsLost(host)) {
+    m.Note(host.name() + " is lost");
+    m.stack.faults.PowerOff(host, 3min);
+    m.stack.world.RunFor(m.Seconds(1, 15));
+  }
   const std::string flags = absl::StrCat(kRepository, " --backup=latest");
-  if (m.Run("volume restore " + volume->name + flags).status.ok())
-    m.Fail("a restore passes over a silent host");
   const size_t findings = volume->found.size();
+  SetBack(m, *volume, flags, LatestOf(*volume).rows, facts | kNeedsLost);
+  if (was_there && !host.has_power())
+    m.checks.Always("no restore passes over a silent host",
+                    volume->found.size() == findings, volume->name);
+  m.Run("volume cancel " + volume->name, kMissing);
+  volume->may_be_given_up = true;
   SetBack(m, *volume, flags + " --host_is_off", LatestOf(*volume).rows,
-          nullptr);
-  m.Await("the volume of a lost host is restored", 1min, [&] {
-    return volume->found.size() > findings ? "" : "no process has it";
+          facts | kTransfer);
+  if (!was_there || facts != 0 || m.overlaps() ||
+      m.stack.product.hosts.Beside(host).size() > 1)
+    return true;
+  m.checks.Await("the volume of a lost host is restored", 1min, [&] {
+    return volume->found.size() > findings || !m.checks.HasOnlyFaultAt(lost_at)
+               ? ""
+               : "no process has it";
   });
   return true;
 }
@@ -291,26 +360,22 @@ bool RestoreAfterLoss(Model& m) {
 bool Move(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
-  const char* const obstacle = ObstacleFor(m, *volume);
+  const Facts facts = FactsOf(m, *volume);
   const Instance& before = *volume->writer;
   const bool ran = !before.ended;
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
-  if (m.Completes("volume move " + volume->name,
-                  volume->replica > 0 ? "another replica may have that host"
-                                      : obstacle) &&
-      ran &&
-      m.stack.Breaks("after a move, the service runs on another host",
-                     Path().Agents().Unless(obstacle != nullptr, obstacle),
-                     began, volume->writer->host == before.host))
-    m.Fail("a move exits with 0, but the service has not moved");
+  const std::string line = "volume move " + volume->name + AnyForce(m);
+  if (!m.Completes(line, facts | UnlessRoomFor(m, *volume)) || !ran)
+    return true;
+  m.checks.Always("after a move, the former writer has ended",
+                  before.ended.has_value(), before.ToString());
+  if (facts != 0 || !before.ended) return true;
   // That is the time for a stop, the copy of the last changes, and a start.
-  if (ran && before.ended &&
-      m.stack.Breaks("a move stops its service briefly",
-                     Path::Command().Agents().Links().Unless(
-                         obstacle != nullptr, obstacle),
-                     began, volume->writer->started > *before.ended + 20s))
-    m.Fail("a move has stopped its service for long");
+  m.checks.WhenCalm("a move stops its service briefly", began,
+                    volume->writer->host != before.host &&
+                        volume->writer->started <= *before.ended + 20s,
+                    volume->name);
   return true;
 }
 
@@ -320,27 +385,60 @@ bool Import(Model& m) {
       m.AnyProject().IdOf(absl::StrCat("import", m.Draw(0, 999999)));
   const io::Instant began = m.now();
   if (m.Ask("/v2/quorate/imports" + name, "POST", "{}").is_null()) return true;
-  m.RepairLater([&m, name, began] {
+  m.has_transfers = true;
+  m.Obstruct(0, [&m, name, began] {
     json::Value transfer;
-    m.Await("an import ends", 15min, [&] {
+    m.checks.Await("an import ends", 15min, [&] {
       transfer = m.Ask("/v2/quorate/transfers" + name)["transfers"][size_t{0}];
       return transfer.is_null() || !transfer["finishedAt"].is_null() ? ""
                                                                      : name;
     });
-    if (transfer.is_null()) return;
+    // A restored Marathon has the volume, but not the end of its import.
+    if (transfer.is_null() ||
+        absl::StrContains(transfer["error"].AsString(), "was restored"))
+      return;
     const bool is_open = std::ranges::any_of(
         m.Copies(name),
         [](const auto& each) { return each["state"].AsString() == "idle"; });
-    if (m.stack.Breaks("a volume opens only after its import", {}, began,
-                       is_open && !transfer["switched"].AsBool()))
-      m.Fail("a volume is open without its data\n", name);
-    if (m.stack.Breaks(
-            "an import succeeds",
-            Path::Command().Launches().Agents().Links().Drains(), began,
-            !is_open &&
-                !absl::StrContains(transfer["error"].AsString(), "cancel")))
-      m.Fail("an import fails without a cause\n", transfer["error"].AsString());
+    m.checks.Always("a volume opens only after its import",
+                    !is_open || transfer["switched"].AsBool(), name);
+    if (m.obstructed_at < began)
+      m.checks.WhenCalm(
+          "an import succeeds", began,
+          is_open || absl::StrContains(transfer["error"].AsString(), "cancel"),
+          transfer["error"].AsString());
     m.Ask("/v2/quorate/named-volumes" + name, "DELETE");
+  });
+  return true;
+}
+
+// Only a volume that nothing mounts can be deleted, and it can then be
+// restored.
+bool DeleteVolume(Model& m) {
+  Volume* const volume =
+      m.AnyVolume([](const Volume& each) { return !each.is_persistent; });
+  if (volume == nullptr || !m.is_authorized()) return false;
+  Project& project = m.ProjectOf(volume->app);
+  const Facts facts = FactsOf(m, *volume);
+  const Instance& writer = *volume->writer;
+  const bool may_be_mounted =
+      !writer.ended ||
+      project.MayHave([&](const std::string& name, const Service&) {
+        return name == NameOf(volume->app);
+      });
+  const Exit exit = m.Run("volume delete " + volume->name,
+                          facts | If(may_be_mounted, kInUse));
+  if (m.IsInTouch(*writer.host))
+    m.checks.Always("a volume in use is not deleted",
+                    !exit.status.ok() || writer.ended, exit.output);
+  if (!exit.status.ok() && CauseOf(exit).is_refusal) return true;
+  volume->is_scheduled = false;
+  if (exit.status.ok() && m.Succeeds("volume restore " + volume->name, facts))
+    return true;
+  volume->may_be_missing = true;
+  volume->requested.insert(0);
+  m.Obstruct(kDrained, [&m, volume] {
+    m.Run("volume restore " + volume->name, kMissing | kExists);
   });
   return true;
 }
@@ -352,7 +450,7 @@ bool CancelTransfer(Model& m) {
     m.Succeeds(m.Chance(50)
                    ? absl::StrCat("volume cancel ", each["volume"].AsString())
                    : absl::StrCat("operations cancel ", each["id"].AsString()),
-               "the transfer may have ended");
+               kMissing);
     return true;
   }
   return false;
@@ -361,24 +459,68 @@ bool CancelTransfer(Model& m) {
 bool ReplaceReplica(Model& m) {
   Volume* const volume =
       m.AnyVolume([](const Volume& each) { return each.replica > 0; });
-  // A replica that is only cut off would go on beside its successor.
-  if (volume == nullptr || m.HasFaultSince(m.now()) || m.stack.faults.active())
-    return false;
+  if (volume == nullptr) return false;
+  const bool forces = m.Chance(30);
+  const Instances::List live = m.programs.Live(volume->app);
+  const bool is_last = std::ranges::none_of(live, [&](const Instance* each) {
+    return each != volume->writer && m.programs.Of(*each).works();
+  });
+  const Facts facts = FactsOf(m, *volume) | If(is_last, kLosesData) |
+                      If(volume->writer->ended.has_value(), kMissing);
   if (m.is_authorized()) {
     m.Disturb(volume->app);
     volume->requested.insert(0);
+    volume->may_be_given_up = volume->may_be_missing = true;
   }
   const size_t findings = volume->found.size();
-  if (m.Completes("replace " + volume->name, "the replica may be needed") &&
-      m.stack.Breaks(
-          "a replaced replica starts empty", {}, m.now(),
-          std::count(volume->found.begin() + static_cast<ptrdiff_t>(findings),
-                     volume->found.end(), 0) == 0))
-    m.Fail("a replacement exits with 0, but no replica has started empty");
+  if (!m.Completes("replace " + volume->name + (forces ? " --force" : ""),
+                   facts))
+    return true;
+  m.checks.Always("a replaced replica starts empty",
+                  HasFound(*volume, findings, {0}), volume->name);
+  if (!forces && (facts & kBlocking) == 0)
+    m.checks.Always("only --force replaces the last replica", !is_last,
+                    volume->name);
   return true;
 }
 
 }  // namespace
+
+void PermitRestoreOfLost(Model& m, Volume& volume) {
+  m.Disturb(volume.app);
+  volume.may_be_given_up = volume.latest_is_requested = true;
+  if (HasBackup(volume)) volume.requested.merge(Rows(LatestOf(volume).rows));
+  if (volume.replica == 0 || !m.data.service_backups.contains(volume.app))
+    return;
+  volume.may_be_missing = true;
+  volume.requested.insert(0);
+  volume.requested.merge(
+      Rows(m.data.service_backups.at(volume.app).back().rows));
+}
+
+void RedeemData(Model& m) {
+  if (!(m.Chance(25) && ReturnToCopy(m)) &&
+      !(m.Chance(50) && RestoreService(m)))
+    m.Chance(70) ? RestoreUnderANewName(m) : Restore(m);
+}
+
+void CheckKeptBackups(Model& m) {
+  for (const auto& [name, volume] : m.data.volumes) {
+    // A replica that is replaced leaves the list with its volume.
+    if (!HasBackup(volume) || volume.replica > 0) continue;
+    const std::vector<std::string> listed = ListedBackups(m, volume);
+    int newer = volume.unfinished ? 1 : 0;
+    for (auto each = volume.backups.rbegin();
+         each != volume.backups.rend() && newer < volume.least_keep; ++each) {
+      if (each->is_doubtful) continue;
+      ++newer;
+      if (each->is_acknowledged)
+        m.checks.Always("the latest backups are kept",
+                        std::ranges::count(listed, each->id) > 0, name,
+                        " lacks ", each->id);
+    }
+  }
+}
 
 std::vector<Step> VolumeSteps() {
   return {{"step-back-up", 6, BackUpOnce},
@@ -393,7 +535,8 @@ std::vector<Step> VolumeSteps() {
           {"step-back-up-project", 5, BackUpProject},
           {"step-restore-service", 4, RestoreService},
           {"step-restore-all-lost", 1, RestoreLostVolumes},
-          {"step-import", 1, Import}};
+          {"step-import", 1, Import},
+          {"step-delete-volume", 1, DeleteVolume}};
 }
 
 }  // namespace quorate::sim::stack::model

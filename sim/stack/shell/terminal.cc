@@ -23,9 +23,11 @@
 #include "core/cli/commands/down_command.h"
 #include "core/cli/commands/drain_command.h"
 #include "core/cli/commands/follow_command.h"
+#include "core/cli/commands/names.h"
 #include "core/cli/commands/operations_command.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/commands/promote_command.h"
+#include "core/cli/commands/ps_command.h"
 #include "core/cli/commands/rebalance_command.h"
 #include "core/cli/commands/replica_commands.h"
 #include "core/cli/commands/secret_command.h"
@@ -52,6 +54,11 @@ struct Exited {
 
 void Dispatch(const std::string& name, Session& session) {
   const std::map<std::string, void (*)(Session&)> all = {
+      {"apps", commands::ShowApps},
+      {"names", commands::ListNames},
+      {"ps", commands::ShowContainers},
+      {"projects", commands::ShowProjects},
+      {"tasks", commands::ShowTasks},
       {"delete", commands::Delete},
       {"deploy", commands::Deploy},
       {"down", commands::TakeProjectDown},

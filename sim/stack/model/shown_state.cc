@@ -1,4 +1,4 @@
-#include "sim/stack/features/shown_state.h"
+#include "sim/stack/model/shown_state.h"
 
 #include <algorithm>
 #include <memory>
@@ -8,12 +8,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/chronos/http/api.h"
 #include "core/marathon/http/api.h"
 
-namespace quorate::sim::stack {
+namespace quorate::sim::stack::model {
 namespace {
 
 // What may differ after a restart: these keys in the routes with that prefix,
@@ -41,9 +42,14 @@ constexpr const char* kMayDiffer[][2] = {
     // Offers, checks and the latest updates of tasks are repeated.
     {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
     {"/ui/tasks", "total"},
-    {"/containers", "used_bytes"},
+    {"/ui/alerts", "queued"},
+    {"/maintenance/status", "statuses"},
+    // The user keeps writing, and a new leader measures later.
+    {"/containers /v2/quorate/volumes", "used_bytes disk_used_bytes usedBytes"},
     {"/v2/queue", "processedOffersSummary since"},
-    {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess"},
+    {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess message"},
+    // A replaced volume of a pod is shown with the task of an app.
+    {"/v2/quorate/reservations", "taskId"},
 };
 
 // The tables have neither these routes nor these parameters.
@@ -105,7 +111,47 @@ void Flatten(const json::Value& value, const std::string& path,
   }
 }
 
-}  // namespace
+class ShownState {
+ public:
+  // Reads all routes. `stack` and `client` outlive this object.
+  ShownState(Stack& stack, ApiClient& client, io::Random& random);
+
+  // A route that has not answered, or "".
+  const std::string& unanswered() const { return unanswered_; }
+  bool Has(absl::string_view text) const;
+  // Forgets all that concerns this app, volume or job.
+  void Disregard(const std::string& name);
+  void DisregardNumbers();
+
+  // Forgets each value that is shown again, or that keeps changing by itself.
+  void ReadAgain();
+  // A line for each value that is not forgotten.
+  std::vector<std::string> Lost() const;
+
+ private:
+  // The values at each path of a document. The path names an element of an
+  // array by its ids, so order does not matter, and additions do not either.
+  using Values = std::map<std::string, std::set<std::string>>;
+  struct Page {
+    std::string server;          // "master", "agent", "marathon" or "chronos".
+    const Node* node = nullptr;  // Null for the leader.
+    std::string target;
+    Values missing = {};
+    Values latest = {};
+    std::map<std::string, int> changes = {};  // Of `latest`, by path.
+    int status = 0;
+  };
+
+  io::Endpoint AddressOf(const Page& page) const;
+  void Read(const std::vector<Page*>& pages);
+  std::vector<Page> Routes();
+  void Add(std::vector<Page> pages);
+
+  Stack& stack_;
+  ApiClient& client_;
+  std::vector<Page> pages_;
+  std::string unanswered_;
+};
 
 ShownState::ShownState(Stack& stack, ApiClient& client, io::Random& random)
     : stack_(stack), client_(client) {
@@ -232,6 +278,17 @@ void ShownState::Read(const std::vector<Page*>& pages) {
   }
 }
 
+bool ShownState::Has(absl::string_view text) const {
+  for (const Page& page : pages_) {
+    for (const auto& [path, values] : page.latest) {
+      if (absl::StrContains(path, text) ||
+          absl::StrContains(*values.begin(), text))
+        return true;
+    }
+  }
+  return false;
+}
+
 void ShownState::Disregard(const std::string& name) {
   // Task ids have this form of an app's id.
   const std::string flat =
@@ -253,6 +310,7 @@ void ShownState::DisregardNumbers() {
     // Ports are listed as text, and a resource that is unused is not listed.
     std::erase_if(page.missing, [](const auto& each) {
       return absl::StrContains(each.first, ".used_resources") ||
+             absl::EndsWith(each.first, "_ids[]") ||
              (absl::StrContains(each.first, "resources") &&
               absl::EndsWith(each.first, ".ports"));
     });
@@ -307,4 +365,58 @@ std::vector<std::string> ShownState::Lost() const {
   return lines;
 }
 
-}  // namespace quorate::sim::stack
+// Jobs and backups go on by their schedules.
+void DisregardScheduled(Stack& stack, ShownState& shown, bool had_transfer) {
+  std::set<std::string> busy;
+  const json::Value jobs =
+      stack.mesos.Chronos({.target = "/v1/scheduler/jobs/summary"})
+          .value_or(json::Value());
+  for (const json::Value& job : jobs["jobs"].items()) {
+    if (job["state"].AsString() != "idle") busy.emplace(job["name"].AsString());
+  }
+  for (const Instance& each : stack.instances.history()) {
+    if (!each.app.empty() && !each.app.starts_with('/') &&
+        each.ended.value_or(stack.world.now()) > stack.world.now() - 1min)
+      busy.insert(each.app);
+  }
+  const json::Value all =
+      stack.mesos.Marathon({.target = "/v2/quorate/transfers"})
+          .value_or(json::Value());
+  for (const json::Value& plan : all["backups"].items()) {
+    if (plan["everySeconds"].AsInt() > 0)
+      busy.insert({"backup", "transfers", "operations", "volume"});
+  }
+  if (!busy.empty()) busy.insert(",chronos,");
+  // The task of a former leader's transfer lasts until a reconciliation.
+  if (had_transfer) busy.insert("volume");
+  for (const std::string& name : busy) shown.Disregard(name);
+  if (!busy.empty()) shown.DisregardNumbers();
+}
+
+}  // namespace
+
+std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
+                         const std::function<void()>& event) {
+  ShownState shown(stack, client, random);
+  if (!shown.unanswered().empty())
+    return "there is no answer from " + shown.unanswered();
+  // A problem may be about to end by itself.
+  if (shown.Has(".problems[") || shown.Has("HTTP status")) {
+    for (const char* word : {"problems", "alerts"}) shown.Disregard(word);
+  }
+  // Marathon does not store this warning.
+  shown.Disregard("counted as ready without listening");
+  const bool had_transfer = shown.Has("tasks[quorate-volume.");
+  event();
+  shown.ReadAgain();
+  for (int i = 0; i < 16 && !shown.Lost().empty(); ++i) {
+    DisregardScheduled(stack, shown, had_transfer);
+    stack.world.RunFor(i < 4 ? 1s : 6s);
+    shown.ReadAgain();
+  }
+  std::vector<std::string> lost = shown.Lost();
+  lost.resize(std::min<size_t>(lost.size(), 10));
+  return absl::StrJoin(lost, "\n");
+}
+
+}  // namespace quorate::sim::stack::model

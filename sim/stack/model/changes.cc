@@ -1,0 +1,286 @@
+#include "sim/stack/model/changes.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "sim/stack/model/files.h"
+#include "sim/stack/model/observation.h"
+
+namespace quorate::sim::stack::model {
+namespace {
+
+bool KeepsContainers(const Project& project, const std::string& name) {
+  return project.state.contains(name) &&
+         std::ranges::all_of(project.possible, [&](const State& next) {
+           return next.contains(name) &&
+                  next.at(name).replicas == project.state.at(name).replicas &&
+                  &project.ContainerOf(next.at(name)) ==
+                      &project.ContainerOf(project.state.at(name));
+         });
+}
+
+// Records what the command may do. Returns the facts that bear on it.
+Facts Permit(Model& m, Project& project, const Change& change,
+             const Effect& effect) {
+  const bool was_known = project.open_commands == 0;
+  project.Allow(effect);
+  const Facts facts =
+      (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;
+  project.hindrances |= facts & kBlocking;
+  // A start that fails spares the services that it has started.
+  project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
+    return each.second.replicas == 0;
+  });
+  for (const std::string& name : was_known ? change.services : AllServices()) {
+    project.changing.insert(name);
+    if (was_known && !change.restarts && !project.is_group &&
+        !IsOneShot(name) && KeepsContainers(project, name)) {
+      m.traffic.Disturb(project.IdOf(name), 0);
+      continue;
+    }
+    project.steady.erase(name);
+    const bool may_fail =
+        project.MayHave([&](const std::string& id, const Service& each) {
+          return id == name && project.IsDefective(each);
+        });
+    may_fail ? m.traffic.Disturb(project.IdOf(name))
+             : m.traffic.OnRolling(project, name);
+  }
+  return facts;
+}
+
+// Notes the deployment that the command has started, or may have.
+void RecordOutcome(Model& m, Project& project, const Exit& exit) {
+  const std::vector<std::string> words =
+      absl::StrSplit(exit.output, absl::ByAnyChar(" \n"));
+  bool has_started = false;
+  for (size_t i = 2; i < words.size(); ++i) {
+    if (words[i - 2] != "deployment" || words[i] != "started") continue;
+    project.deployments[words[i - 1]] = exit.began;
+    has_started = true;
+  }
+  if (!m.checks.IsCalmSince(exit.began) &&
+      (absl::StrContains(exit.output, "retrying") ||
+       (!has_started && !exit.status.ok()))) {
+    project.has_lost_request = true;
+    project.halfway = project.changing;
+  }
+}
+
+// A command has replaced the service's containers, and has exited with 0.
+void CheckReplacement(Model& m, const Project& project, const std::string& name,
+                      const State& before, const Exit& exit) {
+  const Service& service = project.state.at(name);
+  const Release& release = project.ContainerOf(service);
+  const std::string app = project.IdOf(name);
+  if (service.replicas > 0)
+    m.checks.Always("the deployment of a defect fails", release.may_have_worked,
+                    "r", release.container, " ", Describe(release.defect));
+  const auto started = std::ranges::count_if(
+      m.stack.instances.history(), [&](const Instance& each) {
+        return each.app == app && each.revision == release.container &&
+               (name != kMigration || each.wait_status == 0);
+      });
+  if (name != kScheduled && name != kGlobal)
+    m.checks.Always("after exit status 0, the new instances have started",
+                    started >= service.replicas, app, ": ", exit.output);
+  for (const Instance* each : m.stack.instances.Running(app)) {
+    if (before.contains(name) && m.IsInTouch(*each->host))
+      m.checks.Always(
+          "after exit status 0, no old instance runs within reach",
+          each->revision != project.ReleaseOf(before.at(name)).container,
+          each->ToString());
+  }
+}
+
+void CheckSpread(Model& m, const std::string& app, io::Instant since) {
+  const Instances::List all = m.programs.Live(app);
+  if (all.size() < 2 || m.stack.faults.lasting() ||
+      std::ranges::any_of(
+          all, [&](const Instance* each) { return each->started < since; }))
+    return;
+  m.checks.WhenCalm(
+      "new instances are spread over hosts", since,
+      std::ranges::count(all, all[0]->host, &Instance::host) < std::ssize(all),
+      all[0]->ToString());
+}
+
+// A service that ran before the command was down only if the plan said so.
+void CheckOutage(Model& m, const std::string& app, const Exit& exit) {
+  io::Instant served_until = exit.began;
+  for (const Instance& each : m.stack.instances.history()) {
+    if (each.app == app && each.started <= served_until)
+      served_until = std::max(served_until, each.ended.value_or(m.now()));
+  }
+  m.checks.WhenCalm("a plan announces each outage", exit.began,
+                    served_until == m.now() ||
+                        absl::StrContains(exit.output, "outage: " + app),
+                    app, ": ", exit.output);
+}
+
+void CheckCanaries(Model& m, const Project& project, const Exit& exit) {
+  m.checks.Always("only canaries hold a deployment",
+                  std::ranges::any_of(project.releases,
+                                      [](const auto& each) {
+                                        return each.second.has_canary &&
+                                               each.second.promote_seconds == 0;
+                                      }),
+                  exit.output);
+}
+
+// The job's release if it is new, and so is one that cannot work. Otherwise 0.
+int UnverifiedJob(Model& m, const Project& project, const State& file) {
+  const auto is_new = [&](const Service& each) {
+    return project.ContainerOf(each).written_at >= m.step_began();
+  };
+  const bool fails = std::ranges::any_of(file, [&](const auto& each) {
+    return is_new(each.second) &&
+           !project.ContainerOf(each.second).may_have_worked;
+  });
+  return fails && file.contains(kScheduled) && is_new(file.at(kScheduled))
+             ? file.at(kScheduled).release
+             : 0;
+}
+
+std::string DrawFlags(Model& m, const Project& project, const Change& change) {
+  std::string flags = m.overlaps() ? " --detach" : "";
+  if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")))
+    flags += " --force";
+  if ((change.facts & kLosesData) != 0 && (m.is_careful() || m.Chance(70)))
+    flags += " --replace-volumes";
+  return flags;
+}
+
+}  // namespace
+
+std::set<std::string> AllServices() {
+  return {std::begin(kServices), std::end(kServices)};
+}
+
+std::set<std::string> Differences(const State& a, const State& b) {
+  std::set<std::string> names;
+  for (const char* name : kServices) {
+    if (a.contains(name) != b.contains(name) ||
+        (a.contains(name) && a.at(name) != b.at(name)))
+      names.insert(name);
+  }
+  return names;
+}
+
+bool Apply(Model& m, Project& project, const Change& change) {
+  if (!m.is_authorized()) return m.Completes(change.line, 0);
+  // No command changes the number of a migration's runs.
+  const Effect effect = [&change](State& state) {
+    change.effect(state);
+    if (state.contains(kMigration)) state[kMigration].replicas = 1;
+  };
+  const Project before = project;
+  const bool was_known = project.open_commands == 0;
+  const std::string flags = DrawFlags(m, project, change);
+  const Facts facts = Permit(m, project, change, effect);
+  project.unverified_job = change.unverified_job;
+  const Exit exit =
+      m.Run(change.line + flags,
+            facts & ~If(absl::StrContains(flags, "--replace"), kLosesData));
+  if (!exit.status.ok() && CauseOf(exit).is_refusal) {
+    project.possible = before.possible;
+    project.open_commands = before.open_commands;
+  } else {
+    RecordOutcome(m, project, exit);
+  }
+  if (exit.held()) CheckCanaries(m, project, exit);
+  if (m.overlaps() || !Observe(m, project) || !exit.status.ok() || exit.held())
+    return false;
+  State predicted = project.state;
+  effect(predicted);
+  m.checks.Always("after exit status 0, the change is in effect",
+                  Matches(predicted, project.state), project.name, " has ",
+                  ToString(project.state), " instead of ", ToString(predicted));
+  if (!was_known) return false;
+  if (project.DropsMount(before.state, project.state))
+    m.checks.Always("a service leaves its data only when it is told to",
+                    absl::StrContains(flags, "--replace") ||
+                        absl::StrContains(exit.output, "data: "),
+                    exit.output);
+  for (const auto& [name, service] : project.state) {
+    const bool is_new = !before.state.contains(name) ||
+                        &project.ContainerOf(before.state.at(name)) !=
+                            &project.ContainerOf(service);
+    if (is_new) CheckReplacement(m, project, name, before.state, exit);
+    if (!change.services.contains(name) || (facts & kBlocking) != 0) continue;
+    const std::string deviation = CompareProcesses(m, project, name);
+    m.checks.WhenCalm("after exit status 0, all instances run", exit.began,
+                      deviation.empty(), deviation);
+    if (!before.state.contains(name)) {
+      CheckSpread(m, project.IdOf(name), exit.began);
+    } else if (before.steady.contains(name) && !IsOptional(name) &&
+               before.state.at(name).replicas > 0 && service.replicas > 0) {
+      CheckOutage(m, project.IdOf(name), exit);
+    }
+  }
+  // The step knows what has become of the history.
+  project.history = before.history;
+  project.history_is_complete = before.history_is_complete;
+  project.state_is_version = before.state_is_version;
+  return true;
+}
+
+bool Deploy(Model& m, Project& project, State file) {
+  // A file cannot say that a global service is stopped.
+  if (file.contains(kGlobal)) file[kGlobal].replicas = 1;
+  const std::string path = WriteFile(m.stack, project, file);
+  const bool was_sound = FactsOf(m, project) == 0 && m.checks.is_calm();
+  const State before = project.state;
+  Change change = {
+      (project.is_group ? "deploy " : "deploy --remove-orphans ") + path,
+      [file](State& state) { state = file; }, Differences(before, file)};
+  std::set<std::string> resized;
+  for (const std::string& name : change.services) {
+    if (!before.contains(name) || !file.contains(name) ||
+        before.at(name).replicas != file.at(name).replicas)
+      resized.insert(name);
+    // A failed deployment spares the new services that have started, and the
+    // orphans.
+    project.may_mix |= before.contains(name) != file.contains(name);
+  }
+  for (const auto& [name, service] : file) {
+    if (project.open_commands > 0 && project.file.contains(name) &&
+        project.file.at(name).release == service.release)
+      project.reused.insert(service.release);
+  }
+  change.unverified_job = UnverifiedJob(m, project, file);
+  change.services.insert(project.labelled_pods.begin(),
+                         project.labelled_pods.end());
+  for (const State& each : project.possible)
+    change.facts |= If(project.DropsMount(each, file), kLosesData);
+  m.Note(absl::StrCat("the file of ", project.name, " has ", ToString(file)));
+  if (m.is_authorized()) project.file = file;
+  if (was_sound && !project.IsDefective(file)) {
+    const bool verifies =
+        m.Knob("no-verify") == 0 || m.is_careful() || m.Chance(70);
+    verifies ? m.traffic.Plan(project, file)
+             : absl::StrAppend(&change.line, " --no-verify");
+  }
+  if (!Apply(m, project, change)) {
+    // A file that only changes replicas also makes a version.
+    if (m.is_authorized() && !resized.empty()) project.ForgetHistory();
+    return false;
+  }
+  if (HaveSameReleases(before, file)) {
+    if (!resized.empty()) project.ForgetHistory();
+    return true;
+  }
+  if (project.state_is_version) {
+    project.history.push_back({before});
+  } else if (!before.empty()) {
+    project.ForgetHistory();
+  }
+  for (Project::Version& version : project.history)
+    version.resized.insert(resized.begin(), resized.end());
+  project.state_is_version = was_sound && !project.is_group;
+  return true;
+}
+
+}  // namespace quorate::sim::stack::model

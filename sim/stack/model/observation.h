@@ -1,0 +1,35 @@
+// What the API and the hosts show of the projects, compared with the model.
+
+#ifndef QUORATE_SIM_STACK_MODEL_OBSERVATION_H_
+#define QUORATE_SIM_STACK_MODEL_OBSERVATION_H_
+
+#include <string>
+
+#include "sim/stack/model/model.h"
+
+namespace quorate::sim::stack::model {
+
+// Returns false unless the project is at rest, and its state now known.
+bool Observe(Model& m, Project& project);
+// What may hold up a command about the project.
+Facts FactsOf(Model& m, const Project& project);
+// The same for all projects.
+Facts FactsOfAll(Model& m);
+// The same for a command that needs Chronos.
+Facts FactsOfJobs(Model& m);
+// Whether the service cannot run without the party that is lost.
+bool NeedsLost(Model& m, const Project& project, const std::string& service);
+
+// These return how the cluster differs from the model, or "".
+std::string CompareProcesses(Model& m, const Project& project,
+                             const std::string& service);
+std::string CompareServices(Model& m, Project& project);
+// Checks the row of a volume that no process has. Returns false if the row
+// stays unknown.
+bool Inspect(Model& m, Volume& volume);
+// The project's stored versions, with their definitions.
+json::Value::Array VersionsOf(Model& m, const Project& project);
+
+}  // namespace quorate::sim::stack::model
+
+#endif  // QUORATE_SIM_STACK_MODEL_OBSERVATION_H_
