@@ -1,5 +1,5 @@
-// What commands do after edits that keep the containers, and beside a lost
-// server.
+// What commands do after edits that keep the containers, and beside other
+// deployments or a lost server.
 
 #include "absl/strings/str_cat.h"
 #include "scenarios/scenario.h"
@@ -42,6 +42,23 @@ SCENARIO(Commands, ANewPublishedPortKeepsThePrimary) {
   REQUIRE_NOW(s.Deploys(keys + "['8102:80']"));
   EXPECT_NOW(s.kiosk.Only("web") == primary);
   EXPECT_SOON(s.stack.product.balancer.Servers()[8102].size() == 1, 10s);
+}
+
+SCENARIO(Commands, AFailedMigrationKeepsNoServiceThatWasBeingDeleted) {
+  CommandSite s(world, 1);
+  const auto service = &sim::stack::Kiosk::Service;
+  REQUIRE_NOW(s.Deploys("restart: always"));
+  const std::string db = service("db", s.kiosk.kForever,
+                                 "deploy: {update_config: {monitor: 60s}}");
+  REQUIRE_NOW(s.kiosk.Deploy(db, "--remove-orphans --detach").status.ok());
+  const std::string web = service(
+      "web", "sleep 999",
+      "depends_on: {migrate: {condition: service_completed_successfully}}");
+  REQUIRE_NOW(
+      s.kiosk.Deploy(db + service("migrate", "exit 1", "") + web, "--force")
+          .code == 3);
+  EXPECT_NOW(!s.kiosk.Says("show kiosk/web --json", "sleep 999"));
+  EXPECT_SOON(s.kiosk.Only("web") == nullptr, 2min);
 }
 
 // The user still reaches the first Marathon of the profile.

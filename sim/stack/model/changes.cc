@@ -208,6 +208,7 @@ bool Apply(Model& m, Project& project, const Change& change) {
     const bool is_new = !before.state.contains(name) ||
                         &project.ContainerOf(before.state.at(name)) !=
                             &project.ContainerOf(service);
+    if (is_new) project.halfway.erase(name);
     if (is_new) CheckReplacement(m, project, name, before.state, exit);
     if (!change.services.contains(name) || (facts & kBlocking) != 0) continue;
     const std::string deviation = CompareProcesses(m, project, name);

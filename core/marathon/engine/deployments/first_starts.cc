@@ -130,7 +130,11 @@ std::vector<std::string> ServicesToSpare(const State& state,
   std::vector<std::string> ids;
   for (const auto& [id, entry] : change.specs) {
     const Workload& workload = *state.FindWorkload(id);
-    if (!IsFirstStart(entry) ||
+    // The instances of a service that was being deleted say nothing about the
+    // definition that has brought it back.
+    if (!IsFirstStart(entry) || !workload.active ||
+        workload.active->last_config_change_at !=
+            entry.after->last_config_change_at ||
         (workload.instances.Live(Config::kCurrent) == 0 &&
          workload.finished_runs == 0) ||
         (RunsOnce(*entry.after) && (workload.suspended || !is_first)))
