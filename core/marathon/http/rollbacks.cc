@@ -283,6 +283,8 @@ http::Response RestoreEarlierVersion(const Call& call,
       call, edit,
       [&](const Submitted& submitted) {
         if (!app) call.engine.projects().OnRollback(call.id, number);
+        if (const std::string id = ProjectOf(app); !id.empty())
+          call.engine.projects().OnRollback(id, Project::kOneService);
         call.engine.operations().TrackRollback(call.id,
                                                submitted.deployment_id);
         return DeploymentResult(submitted);

@@ -51,6 +51,9 @@ struct ProjectVersion {
 };
 
 struct Project {
+  // The value of `restoring` during the rollback of a single service.
+  static constexpr int64_t kOneService = -1;
+
   // Null unless that version is kept.
   const ProjectVersion* Find(int64_t number) const;
   // The current version or, if that was interrupted, the one before it.

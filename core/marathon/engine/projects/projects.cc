@@ -187,7 +187,7 @@ void ConfirmVersion(const State& state, ProjectVersion& version) {
 // Whether one of `services` has been rolled back from its definition in
 // `version`. A rollback restores the time of the earlier configuration. A
 // change that keeps the containers also keeps that time, so it counts as undone
-// if the service has returned to an earlier definition without a new file.
+// if the rollback of a service has returned to an earlier definition.
 bool IsUndone(const Project& project, const ProjectVersion& version,
               const Catalog::Specs& services) {
   const auto was_earlier = [&](const RunSpec& live) {
@@ -206,7 +206,7 @@ bool IsUndone(const Project& project, const ProjectVersion& version,
     return spec->last_config_change_at >= live.last_config_change_at &&
            ConfigDiffers(*spec, live) &&
            (spec->last_config_change_at > live.last_config_change_at ||
-            (!project.proposed && was_earlier(live)));
+            (project.restoring == Project::kOneService && was_earlier(live)));
   });
 }
 
@@ -453,6 +453,7 @@ void Projects::Flush() {
     const bool is_idle = DeploymentsOf(context_.state, id).empty();
     if (is_idle) {
       Settle(id, interrupted);
+      projects_.at(id).restoring = 0;
       projects_.at(id).requester.clear();
       projects_.at(id).proposed.reset();
     }
@@ -481,8 +482,7 @@ void Projects::Settle(const std::string& id, bool interrupted) {
   project.unfinished = std::move(unfinished);
   // The rollback of one service may return the project to an earlier version.
   for (const int64_t number :
-       {std::exchange(project.restoring, 0), project.current,
-        PredecessorOf(project, services)}) {
+       {project.restoring, project.current, PredecessorOf(project, services)}) {
     const ProjectVersion* known = project.Find(number);
     if (known != nullptr &&
         DifferingServices(WithoutScaling(services, *known, requested),

@@ -306,6 +306,8 @@ io::Duration Transfer::WaitBeforePause() const {
     for (const auto& [id, instance] : user->instances.all()) {
       if (instance.paused) return kWaitForOtherPauses;
     }
+    // A deployment stops the replicas in turn, and each one returns.
+    if (user->deploying) return kWaitForOtherPauses;
   }
   if (!record_.scheduled()) return kWaitBeforePause;
   return std::min<io::Duration>(

@@ -489,7 +489,11 @@ bool Transfer::OnlyWaits() const {
 }
 
 Transfer::Done Transfer::AwaitOthers() {
-  if (record_.force() || !volume_->CoversForAnother()) return !is_passed_;
+  if (record_.force() || !volume_->CoversForAnother()) {
+    // The wait for a backup does not use up the time for the other instances.
+    if (is_passed_) step_began_ = context_.Now();
+    return !is_passed_;
+  }
   if (!Lasts(kWaitForUsers)) return false;
   return absl::FailedPreconditionError(
       "another instance of the app is down; repair it, or add --force");

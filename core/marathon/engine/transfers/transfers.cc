@@ -332,7 +332,8 @@ void Transfers::Finish(records::Transfer& record, const absl::Status& status) {
   if (record.kind() == record.RESTORE && record.switched() &&
       !record.has_undone_by())
     plans_.OnRestored(record);
-  if (record.kind() == record.MOVE && record.switched())
+  if (record.kind() == record.MOVE && record.switched() &&
+      !record.has_undone_by())
     RedirectBackups(record);
   record.clear_kept_backups();
   record.clear_settings();
