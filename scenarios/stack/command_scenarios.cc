@@ -5,6 +5,7 @@
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
+#include "sim/volume_tasks/volume_tasks.h"
 
 namespace quorate::scenarios {
 namespace {
@@ -59,6 +60,37 @@ SCENARIO(Commands, AFailedMigrationKeepsNoServiceThatWasBeingDeleted) {
           .code == 3);
   EXPECT_NOW(!s.kiosk.Says("show kiosk/web --json", "sleep 999"));
   EXPECT_SOON(s.kiosk.Only("web") == nullptr, 2min);
+}
+
+SCENARIO(Commands, ABackupOfAServiceIsRestoredAfterOneOfEachReplica) {
+  CommandSite s(world, 1);
+  const auto& agents = s.stack.product.cluster.agents();
+  std::string first;
+  sim::AddVolumeTasks({agents.begin(), agents.end()},
+                      [&](const sim::ObservedBackup& backup) {
+                        if (first.empty()) first = backup.id;
+                      });
+  REQUIRE_NOW(s.kiosk
+                  .Deploy(s.kiosk.Service("db", s.kiosk.kForever,
+                                          "scale: 2, volumes: ['db:/data']") +
+                          "\nvolumes: {db: {name: 'db-{{.Task.Slot}}'}}")
+                  .status.ok());
+  REQUIRE_NOW(
+      s.stack.mesos.Run("secret set kiosk/key", {.user = "admin", .input = "1"})
+          .status.ok());
+  const std::string line =
+      "volume backup /kiosk --repository=s3:b --secret=kiosk/key";
+  REQUIRE_NOW(s.Does(line));
+  REQUIRE_NOW(s.Does(line + " --all --every=1d"));
+  EXPECT_NOW(s.Does("volume restore /kiosk/db --backup=" + first));
+}
+
+SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {
+  CommandSite s(world, 1);
+  REQUIRE_NOW(s.Deploys("restart: always"));
+  sim::stack::Kiosk::Crash(*s.kiosk.Only("web"));
+  world.RunFor(10s);
+  EXPECT_NOW(s.kiosk.Says("stats kiosk", "kiosk_web"));
 }
 
 // The user still reaches the first Marathon of the profile.

@@ -171,6 +171,11 @@ std::vector<TaskSummary> TasksInAnswer(const json::Value& answer,
   }
   if (const auto failure =
           client::As<client::AppSummary>(summary).last_failure) {
+    // A process that has restarted in place keeps its task.
+    const auto listed =
+        std::ranges::find(tasks, failure->task_id, &TaskSummary::id);
+    if (listed != tasks.end() && listed->state == mesos::v1::TASK_RUNNING)
+      return tasks;
     TaskSummary task = SummarizeListed(failure->task_id, failure->host,
                                        failure->agent_id, failure->state);
     SetLastUpdate(failure->message, failure->timestamp, task);

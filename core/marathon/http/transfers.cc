@@ -454,6 +454,9 @@ std::map<std::string, std::string> PlansWithin(const Call& call) {
     if (!IsReplicasKey(key)) {
       found[key] = "";
     } else if (schedules || !all.is_null() ||
+               std::ranges::count(plans.HistoryOf(key, key).backups(),
+                                  call.body["backup"].AsString()) > 0 ||
+
                !TakesEveryReplica(plans, call.state(),
                                   *call.catalog().FindSpec(id))) {
       found[key] = id;

@@ -38,6 +38,7 @@
 #include "core/crypto/secret.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
+#include "sim/stack/shell/readers.h"
 
 namespace quorate::sim::stack {
 namespace {
@@ -64,6 +65,8 @@ void Dispatch(const std::string& name, Session& session) {
       {"down", commands::TakeProjectDown},
       {"drain", commands::Drain},
       {"follow", commands::FollowRepository},
+      {"logs", ReadLogs},
+      {"stats", ReadUsage},
       {"maintain", commands::Maintain},
       {"operations", commands::ManageOperations},
       {"promote", commands::Promote},
