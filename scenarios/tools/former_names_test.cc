@@ -75,8 +75,8 @@ TEST(MutationNamesTest, TheTableUsesCurrentScenarioNames) {
 TEST(MutationNamesTest, TheSwarmsDrawTheKnobsOfTheTable) {
   for (const Mutation& mutation : Mutations()) {
     uint64_t seed = 1;
-    while (seed < 200 && !HasKnobs(mutation, seed)) ++seed;
-    EXPECT_LT(seed, 200) << mutation.name;
+    while (seed < 2000 && !HasKnobs(mutation, seed)) ++seed;
+    EXPECT_LT(seed, 2000) << mutation.name;
   }
 }
 

@@ -238,6 +238,13 @@ void Faults::Slow(Node& node, io::Duration late, io::Duration time) {
   OnFault({Outages::Effect::kSlow, &node, time});
 }
 
+void Faults::FailReloads(HaproxyNode& balancer, io::Duration time) {
+  balancer.failure_chance = 0.7;
+  injector_.For(time, {}, [&balancer] { balancer.failure_chance = 0; });
+  OnFault({Outages::Effect::kSlow, &balancer, time});
+  NoteSilence(time);
+}
+
 // Only the answers to requests that change something count.
 void Faults::LoseAnswer(const Host* client, int nth) {
   product_.cluster.network().loses_segment =

@@ -69,6 +69,7 @@ class Faults {
 
   // Its callbacks run up to `late` too late.
   void Slow(Node& node, io::Duration late, io::Duration time);
+  void FailReloads(HaproxyNode& balancer, io::Duration time);
   // The `nth` answer from now to `client` is lost with its connection. Null
   // stands for the user.
   void LoseAnswer(const Host* client, int nth);

@@ -151,6 +151,8 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
   options.engine.max_file_bytes = kSmallFileBytes;
   if (plan.at("steps") != 0 && plan.at("master-hosts") != 0)
     options.engine.port_beside_balancers = 8080;
+  if (plan.at("steps-expiry") != 0)
+    options.engine.volume_retention = kShortRetention;
   options.engine.principal = "marathon";
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
   return options;

@@ -34,7 +34,8 @@ inline constexpr size_t kSmallDefinitionBytes = 2 << 20;
 inline constexpr size_t kSmallFileBytes = 200 << 10;
 
 // How long the masters keep an unused image, and the agents an ended task's
-// files, in a run with short deadlines.
+// files, in a run with short deadlines. With steps-expiry, former volumes last
+// as long.
 inline constexpr io::Duration kShortRetention = std::chrono::seconds(90);
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group);

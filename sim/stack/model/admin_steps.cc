@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/json/copy.h"
@@ -100,12 +101,21 @@ bool Look(Model& m) {
       project.open_commands == 0 && project.state.contains(name);
   std::string line = m.OneOf<std::string>(
       {"show $APP", "why $APP", "apps", "names", "ps $PROJECT", "projects",
-       "history $PROJECT", "status", "volume list", "volume backups"});
+       "history $PROJECT", "status", "volume list", "volume backups", "ps $APP",
+       "show $PROJECT", "why $PROJECT"});
   if (project.is_group &&
       absl::StrContains(absl::AsciiStrToLower(line), "project"))
     line = "tasks";
-  if (line == "status" && m.checks.is_calm()) CheckProblems(m);
-  if (line == "status") return m.checks.is_calm();
+  if (line == "status") {
+    const bool had_leader = m.stack.product.cluster.Leader() != nullptr;
+    const Exit exit = m.stack.mesos.Run(line);
+    m.checks.Always("a cluster without a leader is not healthy",
+                    !exit.status.ok() || had_leader ||
+                        m.stack.product.cluster.Leader() != nullptr,
+                    exit.output);
+    if (m.checks.is_calm()) CheckProblems(m);
+    return true;
+  }
   const Exit exit = m.Run(
       absl::StrReplaceAll(
           line, {{"$APP", project.IdOf(name)}, {"$PROJECT", project.name}}),
@@ -113,6 +123,45 @@ bool Look(Model& m) {
   if (exit.status.ok() && exists && (line == "apps" || line.ends_with("$APP")))
     m.checks.Always("a view has its service",
                     absl::StrContains(exit.output, name), exit.output);
+  return true;
+}
+
+// Each process has printed the number of its release.
+bool ReadOutput(Model& m) {
+  const Instance* const process = m.AnyProcess();
+  if (process == nullptr || !m.is_authorized()) return false;
+  Project& project = m.ProjectOf(process->app);
+  const auto [line, has_output] = m.OneOf<std::pair<std::string, bool>>(
+      {{"logs", true},
+       {"logs --tail=1", true},
+       {"logs --tail=0", false},
+       {"logs --follow", true},
+       {"logs --since=0", true},
+       {"logs --since=9000000000000", false},
+       {absl::StrCat("logs --search=", process->revision), true},
+       {"logs --search=absent", false},
+       {"stats", true},
+       {"stats --seconds=600", true}});
+  const Exit exit = m.Run(
+      line + " " +
+          (project.is_group || m.Chance(70) ? process->app : project.name),
+      FactsOf(m, project) | FactsOfJobs(m) |
+          If(project.open_commands > 0 || !m.IsInTouch(*process->host),
+             kMissing));
+  if (!exit.status.ok() || !project.steady.contains(NameOf(process->app)) ||
+      process->started > exit.began - 2s || !m.IsInTouch(*process->host))
+    return true;
+  const std::string expected =
+      absl::StrCat(process->Variable("MESOS_TASK_ID"), " ",
+                   line.starts_with("logs")
+                       ? process->revision
+                       : std::ranges::count(m.programs.Live(process->app),
+                                            process->host, &Instance::host),
+                   "\n");
+  m.checks.WhenCalm("the logs and the usage of a process can be read",
+                    exit.began,
+                    absl::StrContains(exit.output, expected) == has_output,
+                    exit.command, ": ", expected, exit.output);
   return true;
 }
 
@@ -134,7 +183,9 @@ void CheckEntries(Model& m) {
 }
 
 std::vector<Step> AdminSteps() {
-  return {{"step-entry", 4, AddOrRemoveEntry}, {"step-look", 5, Look}};
+  return {{"step-entry", 4, AddOrRemoveEntry},
+          {"step-look", 5, Look},
+          {"step-logs", 4, ReadOutput}};
 }
 
 }  // namespace quorate::sim::stack::model

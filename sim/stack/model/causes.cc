@@ -66,8 +66,16 @@ constexpr Wording kRefusals[] = {
     {"No transfer of", kMissing},
     {"would stay empty", kLosesData | kFault},
     {"needs a host of its own", kNeedsLost | kDrained | kFault | kMistake},
+    {"A new volume has the name", kExists},
+    {"are not all available", kFault | kDefect | kNotRunning},
+    {"wait for it, or add --force",
+     kFault | kDefect | kNotRunning | kNeedsLost | kDeploying | kTransfer},
+    {"has no task", kFault | kDefect | kNotRunning | kDeploying | kTransfer},
+    {"is being deployed", kDeploying},
+    {"have backups of their own", kLosesData},
+    {"has ended", kMissing},
+    {"No repository is known", kNoVersion},
     {"extra", kMistake},
-
 };
 
 // The work has begun, and a fault explains any of these too.
@@ -82,7 +90,7 @@ constexpr Wording kFailures[] = {
     {"no load balancer can connect", kDefect},
 
     {"an earlier run was still running", kInUse},
-    {"has no known backup", kNeedsLost},
+    {"has no known backup", kNeedsLost | kNoVersion},
     {"connection reset by peer", kNoRepository},
     {"Failed to pull image", kNoRegistry},
     {"goes on, and is still", kDrained},
@@ -94,10 +102,10 @@ constexpr Wording kFailures[] = {
     {"cannot resolve secret", kNoSecret},
     {"its new definition waits", kDeploying | kDefect | kNotRunning},
     {"Chronos has not confirmed", kNeedsLost},
-    {"finds no repository", kNeedsLost},
-    {"the repository has no backup", kNeedsLost},
+    {"finds no repository", kNeedsLost | kNoVersion},
+    {"the repository has no backup", kNeedsLost | kNoVersion},
     {"another deployment has changed it", kDeploying},
-
+    {"the volume was deleted meanwhile", kTransfer | kMissing},
 };
 
 }  // namespace
@@ -123,8 +131,10 @@ Cause CauseOf(const Exit& exit) {
     if (exit.code == 1 && absl::StrContains(exit.message, words))
       return {any_of | If(has_repeated, kFault), !has_repeated};
   }
-  const std::string& text =
-      exit.message.ends_with("shows its output") ? exit.output : exit.message;
+  // These commands state the cause before their last line.
+  const bool is_earlier = exit.message.ends_with("shows its output") ||
+                          absl::StrContains(exit.command, "restore --");
+  const std::string text = exit.message + (is_earlier ? exit.output : "");
   for (const auto& [words, any_of] : kFailures) {
     if (absl::StrContains(text, words)) return {any_of | kFault};
   }

@@ -34,6 +34,12 @@ Facts Permit(Model& m, Project& project, const Change& change,
     return each.second.replicas == 0;
   });
   for (const std::string& name : was_known ? change.services : AllServices()) {
+    // A failed deployment spares the new services that have started, and the
+    // orphans.
+    project.may_mix |=
+        std::ranges::any_of(project.possible, [&](const State& each) {
+          return each.contains(name) != project.state.contains(name);
+        });
     project.changing.insert(name);
     if (was_known && !change.restarts && !project.is_group &&
         !IsOneShot(name) && KeepsContainers(project, name)) {
@@ -65,7 +71,7 @@ void RecordOutcome(Model& m, Project& project, const Exit& exit) {
       (absl::StrContains(exit.output, "retrying") ||
        (!has_started && !exit.status.ok()))) {
     project.has_lost_request = true;
-    project.halfway = project.changing;
+    if (!exit.status.ok() || m.overlaps()) project.halfway = project.changing;
   }
 }
 
@@ -184,15 +190,16 @@ bool Apply(Model& m, Project& project, const Change& change) {
   const Exit exit =
       m.Run(change.line + flags,
             facts & ~If(absl::StrContains(flags, "--replace"), kLosesData));
-  if (!exit.status.ok() && CauseOf(exit).is_refusal) {
+  if (m.was_refused) {
     project.possible = before.possible;
     project.open_commands = before.open_commands;
   } else {
     RecordOutcome(m, project, exit);
   }
   if (exit.held()) CheckCanaries(m, project, exit);
-  if (m.overlaps() || !Observe(m, project) || !exit.status.ok() || exit.held())
-    return false;
+  const bool is_done = exit.status.ok() && !exit.held() && !m.overlaps();
+  if (is_done && was_known) project.Require(effect);
+  if (m.overlaps() || !Observe(m, project) || !is_done) return false;
   State predicted = project.state;
   effect(predicted);
   m.checks.Always("after exit status 0, the change is in effect",
@@ -242,9 +249,6 @@ bool Deploy(Model& m, Project& project, State file) {
     if (!before.contains(name) || !file.contains(name) ||
         before.at(name).replicas != file.at(name).replicas)
       resized.insert(name);
-    // A failed deployment spares the new services that have started, and the
-    // orphans.
-    project.may_mix |= before.contains(name) != file.contains(name);
   }
   for (const auto& [name, service] : file) {
     if (project.open_commands > 0 && project.file.contains(name) &&

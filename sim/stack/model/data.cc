@@ -22,7 +22,20 @@ Row ParseRow(const std::string& text) {
   return text.empty() || absl::SimpleAtoi(text, &row) ? row : -1;
 }
 
+void AddRows(const FileSystem::Node& directory, Rows& rows) {
+  for (const auto& [name, child] : directory.children) {
+    if (name == "row") rows.insert(ParseRow(child->content));
+    AddRows(*child, rows);
+  }
+}
+
 }  // namespace
+
+Rows Data::RowsOn(Host& host) {
+  Rows rows;
+  AddRows(*host.files().root(), rows);
+  return rows;
+}
 
 Data::Data(Stack& stack, Checks& checks) : stack_(stack), checks_(checks) {
   const std::vector<AgentNode*>& agents = stack.product.cluster.agents();

@@ -79,6 +79,8 @@ class Data {
 
   // `copy` is one of Model::Copies. Has no value unless some host has it.
   std::optional<Row> RowOfCopy(const json::Value& copy) const;
+  // The rows of all copies on the host's disk.
+  static Rows RowsOn(Host& host);
   // Checks a row that `reader` has found in the current copy.
   void Check(Volume& volume, Row row, const std::string& reader);
 

@@ -33,15 +33,17 @@ void DrawPolicies(Model& m, const Project& project, const std::string& name,
     r.port =
         project.PortOf(name) + (!r.is_app && has("other port", 20) ? 10 : 0);
   if (!r.host_name.empty())
-    r.host_name = absl::StrCat(name, has("other name", 30) ? "2." : ".",
+    r.host_name = absl::StrCat(name, has("other name", 50) ? "2." : ".",
                                project.name, ".test");
   if (can_overlap)
     r.order = m.OneOf<std::string>({"", "start-first", "stop-first"});
-  r.has_canary = m.Knob("canaries") != 0 && can_overlap && has("canary", 30);
+  r.has_canary = m.Knob("canaries") != 0 && can_overlap &&
+                 has("canary", r.is_app ? 60 : 30);
   if (r.has_canary) r.order = "start-first";
   r.promote_seconds = has("promotion", 40) ? 5 : 0;
-  r.uptime_seconds = m.Knob("long-uptime") != 0 && has("uptime", 10) ? 30
-                     : m.is_short()                                  ? 1
+  r.uptime_seconds =
+      m.Knob("long-uptime") != 0 && has("uptime", r.is_app ? 30 : 5) ? 30
+      : m.is_short()                                                 ? 1
                                                                      : 0;
   r.deadline_seconds = has("deadline", 10) ? 240 : 0;
   if (r.is_app) return;
@@ -60,7 +62,8 @@ void DrawContainer(Model& m, const Project& project, const std::string& name,
   const bool is_pod = project.pods.contains(name);
   r.has_health_check = m.Chance(40) || has_replicas;
   r.port = !is_pod && m.Chance(r.is_app ? 80 : 50) ? project.PortOf(name) : 0;
-  if (has("route", 35) && (!r.is_app || r.port != 0)) r.host_name = name;
+  if (has("route", r.is_app ? 80 : 35) && (!r.is_app || r.port != 0))
+    r.host_name = name;
   if (name != "db" && m.Chance(30))
     r.needs_db = has("healthy", 50) ? "healthy" : "started";
   if (r.is_app || has("memory", 30))
@@ -106,6 +109,8 @@ Release& Renew(Model& m, Project& project, State& file,
     r.is_built = r.storage != Storage::kImageVolume &&
                  m.Knob("step-build") != 0 && has("build", 20);
   }
+  if (IsOneShot(name) && has("constraint", 30))
+    r.avoided_host = m.AnyHost().ip();
   if (name == "web" && file.contains(kMigration))
     r.migration = file.at(kMigration).release;
   Service& service = file[name];

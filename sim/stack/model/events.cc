@@ -152,9 +152,12 @@ void OnStarted(Model& m, const Instance& instance) {
   if (volume.has_log) volume.name += "-main";
   // The name of such a volume has a hash of its path.
   if (release.storage == Storage::kImageVolume) volume.name += "/data-bd47413b";
+  const int index = NumberIn(instance.Variable("QUORATE_INSTANCE_INDEX"));
+  // After a rollback, further replicas may each have one, which gets no rows.
+  if (release.storage == Storage::kImageVolume && index > 1) return;
   if (release.storage == Storage::kVolumePerReplica) {
-    volume.replica = NumberIn(instance.Variable("QUORATE_INSTANCE_INDEX"));
-    absl::StrAppend(&volume.name, "-", volume.replica);
+    volume.replica = index;
+    absl::StrAppend(&volume.name, "-", index);
   }
   m.data.OnStarted(instance, volume);
 }

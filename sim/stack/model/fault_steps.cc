@@ -180,6 +180,15 @@ bool WriteToUpload(Model& m) {
   return false;
 }
 
+// A reload fails before, while or after it takes effect.
+bool BreakReloads(Model& m) {
+  HaproxyNode& balancer = *m.OneOf(m.stack.product.balancers);
+  const io::Duration time = m.AnyOutage();
+  m.Note(balancer.name() + " fails to reload" + For(time));
+  m.stack.faults.FailReloads(balancer, time);
+  return true;
+}
+
 bool RefuseAlerts(Model& m) {
   m.Note("the webhook refuses all alerts");
   m.stack.product.webhook.refuses = true;
@@ -196,7 +205,11 @@ bool CrashAnyProcess(Model& m, bool is_agent_sound) {
     return false;
   Project& project = m.ProjectOf(process->app);
   const std::string name = NameOf(process->app);
-  const bool was_steady = project.steady.erase(name) > 0;
+  // Without leaders, nothing else ends a process that no command has touched.
+  const bool was_steady = project.steady.erase(name) > 0 ||
+                          (is_agent_sound && !project.changing.contains(name) &&
+                           m.Obstructions() == 0 && !m.has_transfers &&
+                           m.programs.Of(*process).works());
   const io::Instant began = m.now();
   m.Note(process->ToString() + " crashes");
   m.traffic.Disturb(process->app);
@@ -235,6 +248,7 @@ std::vector<Step> FaultSteps() {
       {"step-lose-answer", 3, LoseAnswer},
       {"step-vanish", 1, Vanish},
       {"step-break-transfer", 3, BreakTransfers},
+      {"step-break-reload", 1, BreakReloads},
       {"step-refused-alerts", 1, RefuseAlerts}};
 }
 

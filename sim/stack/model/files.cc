@@ -198,7 +198,8 @@ std::string YamlOfProject(const Project& project, const State& file) {
   Items volumes;
   for (const auto& [name, service] : file)
     services += YamlOfService(project, file, name, volumes);
-  return absl::StrCat("secrets: {key: {external: true}}\nvolumes: {",
+  return absl::StrCat("# Edit ", project.comment,
+                      "\nsecrets: {key: {external: true}}\nvolumes: {",
                       volumes.text, "}\nservices:", services);
 }
 

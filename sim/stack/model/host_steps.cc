@@ -131,19 +131,26 @@ void Exchange(Model& m, AgentNode& host) {
   CheckEmpty(m, host, "an agent has left");
   m.stack.transcript.Add(host.name(), " is exchanged for a new host");
   m.stack.faults.PowerOff(host, 20s);
+  for (const Row row : Data::RowsOn(host)) {
+    for (auto& [name, volume] : m.data.volumes) volume.replaced.erase(row);
+  }
   const FileSystem::NodePtr disk = FileSystem::Copy(*host.files().root());
   std::erase_if(disk->children,
                 [](const auto& each) { return each.first != "usr"; });
   RestoreDisk(m.stack.product.cluster, host, disk);
   AddHeldSecretsDirectory(host);
   m.checks.OnFault();
-  for (auto& [name, volume] : m.data.volumes) volume.replaced.clear();
 }
 
-void GiveUpData(Model& m, const Host& host) {
+void GiveUpData(Model& m, Host& host) {
   m.stack.faults.PowerOff(host, 20s);
+  const Rows lost = Data::RowsOn(host);
+  const auto is_lost = [&](Row row) { return lost.contains(row); };
   for (auto& [name, volume] : m.data.volumes) {
-    if (!volume.writer->ended) continue;
+    if (volume.writer->host != &host &&
+        std::ranges::none_of(volume.rows, is_lost) &&
+        std::ranges::none_of(volume.requested, is_lost))
+      continue;
     PermitRestoreOfLost(m, volume);
     volume.may_be_missing = true;
     volume.rows.insert(0);
@@ -325,6 +332,7 @@ bool RestoreCluster(Model& m) {
   }
   // The operator restores onto hosts that work.
   ReleaseLastingFault(m);
+  const bool had_faults = m.stack.faults.active();
   m.stack.faults.End();
   Product& product = m.stack.product;
   absl::Status status = file.status();
@@ -347,6 +355,7 @@ bool RestoreCluster(Model& m) {
   m.checks.Always("the stores can be replaced", status.ok(), status.message());
   // Each restored log has one member until the others have joined.
   if (product.marathon.instances().size() > 1) m.stack.world.RunFor(1min);
+  if (had_faults) m.stack.faults.Begin();
   return true;
 }
 

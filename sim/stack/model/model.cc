@@ -1,5 +1,3 @@
-
-
 #include "sim/stack/model/model.h"
 
 #include <algorithm>
@@ -169,6 +167,8 @@ Exit Model::Run(const std::string& line, Facts facts,
       "exit ", exit.code, ": ",
       exit.message.substr(0, std::min<size_t>(exit.message.find('\n'), 160))));
   facts |= If(!checks.IsCalmSince(exit.began), kFault);
+  last_output = exit.output;
+  was_refused = !exit.status.ok() && CauseOf(exit).is_refusal;
 
   if (!is_authorized_)
     checks.Always("a user without rights is refused", !exit.status.ok(),
@@ -262,7 +262,14 @@ void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
   const bool hits_all =
       hits_master || std::ranges::any_of(product.marathon.instances(), is_near);
   has_master_failed |= hits_master && !(is_restarting_ && is_careful_);
-  if (is_restarting_ || effect == kBadClock) return;
+  const auto is_among = [&](const auto& nodes) {
+    return std::ranges::count(nodes, node) > 0;
+  };
+  const bool is_bystander =
+      effect <= kSlow &&
+      (is_among(product.chronos.instances()) || is_among(product.balancers) ||
+       is_among(product.name_servers));
+  if (is_restarting_ || effect == kBadClock || is_bystander) return;
   for (const AgentNode* agent : product.cluster.agents()) {
     if (hits_all || is_near(agent)) out_of_touch.insert(agent->ip());
   }

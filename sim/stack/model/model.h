@@ -159,6 +159,8 @@ class Model {
   std::vector<std::pair<Facts, std::function<void()>>> repairs;
   std::set<std::string> out_of_touch;  // Addresses.
   io::Instant obstructed_at;  // When an obstruction last began or ended.
+  std::string last_output;
+  bool was_refused = false;  // The last command claims to have changed nothing.
   bool has_master_failed = false;
   bool has_transfers = false;  // Some command may have begun one.
   // It is called at every tick, and must not run the world.

@@ -95,18 +95,27 @@ void CheckVersions(Model& m, const Project& project) {
                   ToString(previous));
 }
 
-// Only a deployment that has failed leaves its services halfway.
-void ReadOutcomes(Model& m, Project& project) {
-  for (const auto& [id, began] : std::exchange(project.deployments, {})) {
-    const json::Value outcome = m.Ask("/v2/quorate/deployments/" + id);
+// Only a failure without a successful rollback leaves services halfway. Returns
+// false if Marathon may just not have answered.
+bool ReadOutcomes(Model& m, Project& project) {
+  const std::string path = "/v2/quorate/deployments/";
+  for (const auto& [id, began] : project.deployments) {
+    const json::Value outcome = m.Ask(path + id);
+    if (outcome.is_null() && !m.checks.is_calm()) return false;
     if (outcome["state"].AsString("failed") != "failed") continue;
-    project.halfway = project.changing;
+    const std::string rollback(outcome["rollbackId"].AsString());
+    if (rollback.empty() || project.deployments.size() > 1 ||
+        m.Ask(path + rollback)["state"].AsString() != "succeeded" ||
+        absl::StrContains(outcome["reason"].AsString(), "stay"))
+      project.halfway = project.changing;
     m.checks.WhenCalm("a deployment fails only for a cause", began,
                       ((project.hindrances | FactsOf(m, project)) &
                        ~(kDeploying | kNotRunning)) != 0,
                       json::ToText(outcome));
   }
+  project.deployments.clear();
   project.hindrances = 0;
+  return true;
 }
 
 // The processes do not show a restart that was cancelled, a migration that has
@@ -162,8 +171,7 @@ bool Observe(Model& m, Project& project) {
       absl::StrJoin(project.possible, " ", [](auto* out, const State& each) {
         *out += ToString(each);
       }));
-  if (m.stack.world.failure()) return false;
-  ReadOutcomes(m, project);
+  if (m.stack.world.failure() || !ReadOutcomes(m, project)) return false;
   project.Learn(shown);
   CheckVersions(m, project);
   if (m.checks.is_calm()) MarkSteady(m, project);

@@ -154,7 +154,7 @@ void CheckCopies(Model& m, Volume& volume) {
   volume.latest_is_requested = volume.may_be_given_up = false;
   Rows lost = volume.replaced;
   lost.erase(0);
-  if (lost.empty()) return;
+  if (lost.empty() || m.Knob("steps-expiry") != 0) return;
   for (const json::Value& copy : m.Copies(volume.name))
     lost.erase(m.data.RowOfCopy(copy).value_or(0));
   m.checks.Always("a restore keeps the data that it replaces", lost.empty(),
@@ -178,9 +178,15 @@ void CorrectProject(Model& m, Project& project) {
 
 void RestartLeaders(Model& m) {
   Product& product = m.stack.product;
-  // A process that has just started is not yet shown as ready.
-  m.stack.world.RunFor(std::max<io::Duration>(
-      m.stack.instances.last_change() + 10s - m.now(), 0s));
+  // A process that has just started is not yet shown as ready, and a host that
+  // has just returned is still shown as silent.
+  m.stack.world.RunFor(
+      std::max<io::Duration>({m.stack.instances.last_change() + 10s - m.now(),
+                              m.stack.faults.quiet_at() + 15s - m.now(), 0s}));
+  m.checks.Await("the warning about a late port ends", kRecoveryTime, [&] {
+    const std::string apps = json::ToText(m.Ask("/v2/quorate/apps"));
+    return absl::StrContains(apps, "does not listen") ? apps : "";
+  });
   const std::string changes = ChangesAfter(m.stack, m.client, m.random(), [&] {
     std::vector<Node*> left = {product.cluster.Leader(),
                                product.marathon.Leader(),
@@ -332,7 +338,7 @@ void Audit(Model& m, bool is_last) {
         [](const auto& disk) { return !disk.second.empty(); });
     m.stack.world.RunFor(!m.is_short() ? 12min
                          : has_images  ? kShortRetention + 2 * kPeriod
-                                       : 0s);
+                                       : kShortRetention);
     // After a jump of the clock, Chronos needs a minute to resume a schedule.
     m.checks.Await("every schedule goes on", 4 * kPeriod, [&] {
       return FindIdleSchedule(m, restarted - kTimeToCatchUp);

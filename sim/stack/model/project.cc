@@ -1,6 +1,7 @@
 #include "sim/stack/model/project.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -67,6 +68,13 @@ void Project::Allow(const Effect& effect) {
     possible.insert(std::move(next));
   }
   may_mix |= ++open_commands > 1;
+}
+
+void Project::Require(const Effect& effect) {
+  for (State next : std::exchange(possible, {})) {
+    effect(next);
+    possible.insert(std::move(next));
+  }
 }
 
 void Project::AllowAnyEarlierState() {

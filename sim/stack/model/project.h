@@ -73,6 +73,8 @@ struct Project {
 
   // Adds what a command may make of each possible state.
   void Allow(const Effect& effect);
+  // The command has surely had its effect.
+  void Require(const Effect& effect);
   // Adds every state that the project has ever had or was asked to have.
   void AllowAnyEarlierState();
   bool Allows(const State& shown) const;
@@ -99,7 +101,9 @@ struct Project {
   // them.
   std::map<std::string, io::Instant> deployments;
   Facts hindrances = 0;
+  int comment = 0;  // The file has this number in a comment.
   // Whether each service may end up as in a different one of those states.
+
   bool may_mix = false;
   // The services that commands have changed, and that were not yet seen to run.
   std::set<std::string> changing;

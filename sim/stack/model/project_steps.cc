@@ -85,6 +85,23 @@ bool EditPolicy(Model& m) {
   return true;
 }
 
+// No process has a cause to end, but the version gets the new comment.
+bool DeployAgain(Model& m) {
+  Project& project = m.AnyProject();
+  State file = project.open_commands == 0 ? project.state : project.file;
+  CompleteFile(m, project, file);
+  project.comment += m.Draw(0, 2);
+  const io::Instant began = m.now();
+  if (!Deploy(m, project, file) || !project.state_is_version) return true;
+  const Exit exit = m.Run("files " + project.name);
+  m.checks.WhenCalm(
+      "a project has the files of its last deployment", began,
+      absl::StrContains(exit.output,
+                        absl::StrCat("# Edit ", project.comment, "\n")),
+      exit.output);
+  return true;
+}
+
 // The files of the current version are those that made it.
 bool PrintFiles(Model& m) {
   Project& project = m.AnyProject();
@@ -233,6 +250,12 @@ bool DeleteService(Model& m) {
         return !project.ReleaseOf(each).needs_db.empty();
       });
   const State before = project.state;
+  if (m.Knob("steps-expiry") != 0 &&
+      m.data.volumes.contains(project.IdOf(name))) {
+    Volume& volume = m.data.volumes.at(project.IdOf(name));
+    volume.may_be_missing = true;
+    volume.requested.insert(0);
+  }
   const bool is_deleted =
       Apply(m, project,
             {"delete " + project.IdOf(name),
@@ -451,6 +474,7 @@ std::vector<Step> ProjectSteps() {
       {"step-roll-back-to", 1, RollBackToNamedVersion},
       {"step-project-job", 3,
        [](Model& m) { return DeployEdit(m, kScheduled, 30); }},
+      {"step-deploy-again", 3, DeployAgain},
       {"step-files", 2, PrintFiles},
       {"step-build", 3,
        [](Model& m) { return DeployEdit(m, nullptr, 0, /*builds=*/true); }},
@@ -458,7 +482,7 @@ std::vector<Step> ProjectSteps() {
        [](Model& m) { return DeployEdit(m, kMigration, 40); }},
       {"step-global", 2, [](Model& m) { return DeployEdit(m, kGlobal, 25); }},
       {"step-edit-policy", 2, EditPolicy},
-      {"step-delete", 1, DeleteService},
+      {"step-delete", 2, DeleteService},
       {"step-promote", 10,
        [](Model& m) { return PromoteCanaries(m, m.AnyProject()); }}};
 }

@@ -68,7 +68,7 @@ void TakeStep(Model& m, int number, bool is_frozen, Pairs& pairs) {
     m.BeginStep(random->Split("choices"), /*is_careful=*/false);
     if (m.stack.world.failure() || !step.run(m)) continue;
     ++pairs[{step.knob, state}];
-    CountJudged(m.stack.world, "a step is taken", false);
+    CountJudged(m.stack.world, kStepIsTaken, false);
     break;
   }
   m.stack.world.RunFor(
@@ -93,8 +93,8 @@ void RunRound(Model& m, int first, Pairs& pairs) {
         m.Knob("steps-freeze") != 0) {
       has_faults = false;
       begin("freeze ", number);
-      is_frozen = Freeze(m);
-      if (!is_frozen) Checkpoint(m);
+      for (is_frozen = true; !Freeze(m) && !stack.world.failure();)
+        Checkpoint(m);
     }
     if ((steps >> number & 1) == 0) continue;
     if (has_faults) stack.faults.BeginOperation();
@@ -124,6 +124,8 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
        kAllSteps >> (is_short && random.Below(3) == 0 ? 0 : kRoundSteps), 0,
        kAllSteps});
   add({"steps-short", Kind::kOption, is_short, 0, 1});
+  add({"steps-expiry", Kind::kOption, random.Split("expiry")->Below(4) / 3, 0,
+       1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   // These inputs show faults that the product still has; see open_seeds.txt in
   // scenarios/stack.

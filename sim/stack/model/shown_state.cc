@@ -45,7 +45,7 @@ constexpr const char* kMayDiffer[][2] = {
     {"/ui/alerts", "queued"},
     {"/maintenance/status", "statuses"},
     // The user keeps writing, and a new leader measures later.
-    {"/containers /v2/quorate/volumes", "used_bytes disk_used_bytes usedBytes"},
+    {"/containers /v2/quorate/volumes", "used_bytes statistics usedBytes"},
     {"/v2/queue", "processedOffersSummary since"},
     {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess message"},
     // A replaced volume of a pod is shown with the task of an app.
@@ -307,6 +307,8 @@ void ShownState::Disregard(const std::string& name) {
 
 void ShownState::DisregardNumbers() {
   for (Page& page : pages_) {
+    if (page.server == "marathon" && !absl::StrContains(page.target, "history"))
+      continue;
     // Ports are listed as text, and a resource that is unused is not listed.
     std::erase_if(page.missing, [](const auto& each) {
       return absl::StrContains(each.first, ".used_resources") ||
@@ -384,11 +386,11 @@ void DisregardScheduled(Stack& stack, ShownState& shown, bool had_transfer) {
           .value_or(json::Value());
   for (const json::Value& plan : all["backups"].items()) {
     if (plan["everySeconds"].AsInt() > 0)
-      busy.insert({"backup", "transfers", "operations", "volume"});
+      busy.insert({"backup", "transfers", "operations", "quorate-volume"});
   }
   if (!busy.empty()) busy.insert(",chronos,");
   // The task of a former leader's transfer lasts until a reconciliation.
-  if (had_transfer) busy.insert("volume");
+  if (had_transfer) busy.insert("quorate-volume");
   for (const std::string& name : busy) shown.Disregard(name);
   if (!busy.empty()) shown.DisregardNumbers();
 }

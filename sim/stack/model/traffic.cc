@@ -218,7 +218,8 @@ void Traffic::CheckServers(const Project& project, const std::string& service) {
         programs_.Of(*each).served_at[route] = now();
       const io::Instant since =
           programs_.Of(*each).served_at.emplace(route, now()).first->second;
-      if (now() > since + kTimeToPublish)
+      // A hook that has failed is repeated after up to a minute.
+      if (now() > since + kTimeToPublish + (release.has_hooks ? 1min : 0s))
         checks_.WhenCalm("a service that works gets requests",
                          now() - kTimeToPublish, false, route, " lacks ",
                          each->ToString());
@@ -303,6 +304,10 @@ std::string Traffic::CompareRoutes(const Project& project,
     const Programs::Process& process = programs_.Of(*each);
     if (!process.release->has_primary || primaries_[app] == each)
       wanted.insert(process.address);
+    // Two replicas on one host share a marker, so both claim the role.
+    if (process.release->has_primary && primaries_[app] != nullptr &&
+        primaries_[app] != each && primaries_[app]->host == each->host)
+      return "";
   }
   if (project.state.contains(service) && !project.changing.contains(service)) {
     for (const auto& [route, found] :

@@ -53,6 +53,20 @@ bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
                      [&](Row row) { return rows.contains(row); });
 }
 
+// A refusal takes back what the user has permitted since `before`.
+bool CompletesOn(Model& m, Volume& volume, const Volume& before,
+                 const std::string& line, Facts facts) {
+  const bool has_completed = m.Completes(line, facts);
+  if (m.was_refused && volume.found.size() == before.found.size() &&
+      volume.backups.size() == before.backups.size()) {
+    volume.requested = before.requested;
+    volume.latest_is_requested = before.latest_is_requested;
+    volume.may_be_given_up = before.may_be_given_up;
+    volume.may_be_missing = before.may_be_missing;
+  }
+  return has_completed;
+}
+
 // The ids of the backups that Marathon lists, oldest first.
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
   const json::Value list = m.Ask("/v2/quorate/transfers" + volume.name);
@@ -82,7 +96,12 @@ bool BackUpOnce(Model& m) {
   // A schedule would remember --stop, and then stop the service at any time.
   const bool stops = m.Chance(25) && m.stack.plan.at("step-schedule") == 0;
   if (stops) m.Disturb(volume->app);
-  BackUp(m, *volume, m.Draw(1, 3), stops ? " --stop" : " --no-stop");
+  // Without a pause, two volumes would be of different moments.
+  const char* const method = stops ? " --stop"
+                             : !volume->has_log && m.Has("live", 15)
+                                 ? " --live"
+                                 : " --no-stop --no-live";
+  BackUp(m, *volume, m.Draw(1, 3), method);
   return true;
 }
 
@@ -145,6 +164,7 @@ bool BackUpProject(Model& m) {
 // Runs a command that gives the volume one of `rows`.
 void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
              Facts facts) {
+  const Volume before = volume;
   const bool is_latest = absl::StrContains(flags, "latest");
   const size_t backups = volume.backups.size();
   const size_t findings = volume.found.size();
@@ -155,7 +175,8 @@ void SetBack(Model& m, Volume& volume, const std::string& flags, Rows rows,
   }
   // One replica alone would fall behind the others.
   const bool forces = m.Chance(volume.replica > 0 ? 80 : 20);
-  if (!m.Completes(absl::StrCat("volume restore ", volume.name, flags,
+  if (!CompletesOn(m, volume, before,
+                   absl::StrCat("volume restore ", volume.name, flags,
                                 forces ? " --force" : ""),
                    facts | If(volume.replica > 0 && !forces, kLosesData)))
     return;
@@ -188,9 +209,29 @@ bool Restore(Model& m) {
   if (volume == nullptr) return false;
   const Facts facts = FactsOf(m, *volume);
   const Backup backup = AnyBackup(m, *volume);
-  SetBack(m, *volume, absl::StrCat(kRepository, " --backup=", backup.id),
+  // Marathon remembers the repository of the backups that it lists.
+  const bool is_known = backup.id != "latest" && m.Has("remembered", 50);
+  SetBack(m, *volume,
+          absl::StrCat(is_known ? "" : kRepository, " --backup=", backup.id),
           backup.rows, facts);
   return true;
+}
+
+// The last answer has said how all replicas return to their former data.
+void UndoRestore(Model& m, const std::vector<Volume*>& replicas) {
+  const size_t begin = m.last_output.rfind("volume restore ");
+  if (begin == std::string::npos) return;
+  const std::string line =
+      m.last_output.substr(begin, m.last_output.find('\'', begin) - begin);
+  std::map<const Volume*, Volume> before;
+  for (const Volume* each : replicas) before[each] = *each;
+  if (!m.Completes(line, FactsOf(m, *replicas[0]))) return;
+  for (const auto& [each, former] : before) {
+    m.checks.Always("the undo of a restore returns all replicas to their data",
+                    former.replaced.empty() ||
+                        HasFound(*each, former.found.size(), former.replaced),
+                    each->name);
+  }
 }
 
 // One replica gets the backup, and the others begin empty.
@@ -217,21 +258,27 @@ bool RestoreService(Model& m) {
   const Facts facts = FactsOf(m, *any);
   const Backup backup = m.data.service_backups.at(app).back();
 
+  const bool is_off = (facts & kNeedsLost) != 0 && m.Has("off", 70);
   std::map<std::string, size_t> findings;
   for (Volume* each : replicas) {
     findings[each->name] = each->found.size();
     if (!m.is_authorized()) continue;
     m.Disturb(app);
     each->may_be_missing = true;
+    each->may_be_given_up |= is_off;
     each->requested.insert(0);
     if (each->name == backup.volume || each->replica == 1)
       each->requested.merge(Rows(backup.rows));
   }
-  if (!m.Completes(absl::StrCat("volume restore ", app, kRepository,
-                                " --backup=", backup.id),
-                   facts | If(!is_whole, kMissing) |
-                       If(m.data.volumes.size() > replicas.size(), kInUse)) ||
-      !is_whole || (facts & kDeploying) != 0)
+  if (!m.Completes(
+          absl::StrCat("volume restore ", app, kRepository,
+                       " --backup=", backup.id, is_off ? " --host_is_off" : ""),
+          facts | If(!is_whole, kMissing) |
+              If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
+                     (facts & kDeploying) != 0,
+                 kNoVersion) |
+              If(m.data.volumes.size() > replicas.size(), kInUse)) ||
+      !is_whole || is_off || (facts & kDeploying) != 0)
     return true;
   for (const Volume* each : replicas) {
     m.checks.Always(
@@ -240,6 +287,31 @@ bool RestoreService(Model& m) {
                  each->name == backup.volume ? backup.rows : Rows{0}),
         each->name);
   }
+  if (m.Knob("steps-expiry") == 0 && m.Has("undo", 60))
+    UndoRestore(m, replicas);
+  return true;
+}
+
+// Each volume gets its latest backup, or the answer says that it has none.
+bool RestoreProject(Model& m) {
+  const Volume* const any = m.AnyVolume(HasBackup);
+  if (any == nullptr || !m.is_authorized()) return false;
+  const Project& project = m.ProjectOf(any->app);
+  const Volume before = *any;
+  Facts facts = 0;
+  for (auto& [name, each] : m.data.volumes) {
+    if (&m.ProjectOf(name) != &project) continue;
+    facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData);
+    const bool was_given_up = each.may_be_given_up;
+    PermitRestoreOfLost(m, each);
+    each.may_be_given_up = was_given_up;
+  }
+  if (m.Completes("volume restore --backup=latest /" + project.name,
+                  facts | kNoVersion) &&
+      facts == 0 && !any->writer->ended)
+    m.checks.Always("the restore of a project has all of its volumes",
+                    HasFound(*any, before.found.size(), any->requested),
+                    any->name);
   return true;
 }
 
@@ -293,6 +365,8 @@ bool RestoreUnderANewName(Model& m) {
 }
 
 bool ReturnToCopy(Model& m) {
+  // A copy that may expire at any moment was not promised.
+  if (m.Knob("steps-expiry") != 0) return false;
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
   const Facts facts = FactsOf(m, *volume);
@@ -365,8 +439,15 @@ bool Move(Model& m) {
   const bool ran = !before.ended;
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
-  const std::string line = "volume move " + volume->name + AnyForce(m);
-  if (!m.Completes(line, facts | UnlessRoomFor(m, *volume)) || !ran)
+  std::string line = "volume move " + volume->name + AnyForce(m);
+  const Host& target = m.AnyHost();
+  const bool has_target = facts == 0 && ran && volume->replica == 0 &&
+                          &target != before.host && m.Has("target", 40);
+  if (has_target) line += " --to=" + target.ip();
+  if (!m.Completes(line, facts | UnlessRoomFor(m, *volume) |
+                             If(has_target && m.stack.faults.IsLost(target),
+                                kNeedsLost | kNoRoom)) ||
+      !ran)
     return true;
   m.checks.Always("after a move, the former writer has ended",
                   before.ended.has_value(), before.ToString());
@@ -374,6 +455,7 @@ bool Move(Model& m) {
   // That is the time for a stop, the copy of the last changes, and a start.
   m.checks.WhenCalm("a move stops its service briefly", began,
                     volume->writer->host != before.host &&
+                        (!has_target || volume->writer->host == &target) &&
                         volume->writer->started <= *before.ended + 20s,
                     volume->name);
   return true;
@@ -456,16 +538,55 @@ bool CancelTransfer(Model& m) {
   return false;
 }
 
+// The other replicas have no cause to end.
+bool RestartReplica(Model& m) {
+  const Volume* const volume = m.AnyVolume([](const Volume& each) {
+    return each.replica > 0 && !each.writer->ended;
+  });
+  if (volume == nullptr) return false;
+  const Facts facts = FactsOf(m, *volume);
+  const Instances::List before = m.programs.Live(volume->app);
+  const Instance* const former = volume->writer;
+  const bool was_steady =
+      m.ProjectOf(volume->app).steady.contains(NameOf(volume->app));
+  const io::Instant began = m.now();
+  if (m.is_authorized()) m.Disturb(volume->app);
+  if (!m.Completes("restart " + volume->name + AnyForce(m), facts)) return true;
+  m.checks.Always("after exit status 0, a replica has restarted",
+                  volume->writer != former, volume->name);
+  for (const Instance* each : before)
+    m.checks.WhenCalm("a replica restarts alone", began,
+                      !was_steady || each == former || !each->ended,
+                      each->ToString());
+  return true;
+}
+
 bool ReplaceReplica(Model& m) {
   Volume* const volume =
       m.AnyVolume([](const Volume& each) { return each.replica > 0; });
   if (volume == nullptr) return false;
+  const Volume before = *volume;
+  const io::Instant began = m.now();
   const bool forces = m.Chance(30);
   const Instances::List live = m.programs.Live(volume->app);
   const bool is_last = std::ranges::none_of(live, [&](const Instance* each) {
     return each != volume->writer && m.programs.Of(*each).works();
   });
-  const Facts facts = FactsOf(m, *volume) | If(is_last, kLosesData) |
+  const bool has_primary = m.ProjectOf(volume->app)
+                               .releases.at(volume->writer->revision)
+                               .has_primary;
+  // Marathon has had the time to learn that.
+  const bool is_long_last =
+      !volume->writer->ended && m.stack.instances.last_change() < began - 25s &&
+      std::ranges::all_of(
+          live,
+          [&](const Instance* each) {
+            return each == volume->writer ||
+                   (FailsCheck(m.programs.Of(*each).defect) &&
+                    m.programs.Of(*each).since < began - 25s);
+          });
+  const Facts facts = FactsOf(m, *volume) |
+                      If(is_last || has_primary, kLosesData) |
                       If(volume->writer->ended.has_value(), kMissing);
   if (m.is_authorized()) {
     m.Disturb(volume->app);
@@ -473,14 +594,14 @@ bool ReplaceReplica(Model& m) {
     volume->may_be_given_up = volume->may_be_missing = true;
   }
   const size_t findings = volume->found.size();
-  if (!m.Completes("replace " + volume->name + (forces ? " --force" : ""),
+  if (!CompletesOn(m, *volume, before,
+                   "replace " + volume->name + (forces ? " --force" : ""),
                    facts))
     return true;
   m.checks.Always("a replaced replica starts empty",
                   HasFound(*volume, findings, {0}), volume->name);
-  if (!forces && (facts & kBlocking) == 0)
-    m.checks.Always("only --force replaces the last replica", !is_last,
-                    volume->name);
+  m.checks.WhenCalm("only --force replaces the last replica", began - 25s,
+                    forces || !is_long_last, volume->name);
   return true;
 }
 
@@ -490,12 +611,19 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
   m.Disturb(volume.app);
   volume.may_be_given_up = volume.latest_is_requested = true;
   if (HasBackup(volume)) volume.requested.merge(Rows(LatestOf(volume).rows));
-  if (volume.replica == 0 || !m.data.service_backups.contains(volume.app))
-    return;
+  if (volume.replica == 0) return;
+  // One replica gets the backup of any, and the others begin empty.
+  Rows rows;
+  if (m.data.service_backups.contains(volume.app))
+    rows = m.data.service_backups.at(volume.app).back().rows;
+  for (const auto& [name, each] : m.data.volumes) {
+    if (each.app == volume.app && &each != &volume && HasBackup(each))
+      rows.merge(Rows(LatestOf(each).rows));
+  }
+  if (rows.empty()) return;
   volume.may_be_missing = true;
   volume.requested.insert(0);
-  volume.requested.merge(
-      Rows(m.data.service_backups.at(volume.app).back().rows));
+  volume.requested.merge(rows);
 }
 
 void RedeemData(Model& m) {
@@ -531,9 +659,11 @@ std::vector<Step> VolumeSteps() {
           {"step-restore-lost", 1, RestoreAfterLoss},
           {"step-move", 3, Move},
           {"step-cancel-transfer", 6, CancelTransfer},
+          {"step-restart-replica", 3, RestartReplica},
           {"step-replace", 2, ReplaceReplica},
           {"step-back-up-project", 5, BackUpProject},
           {"step-restore-service", 4, RestoreService},
+          {"step-restore-project", 2, RestoreProject},
           {"step-restore-all-lost", 1, RestoreLostVolumes},
           {"step-import", 1, Import},
           {"step-delete-volume", 1, DeleteVolume}};
