@@ -73,6 +73,7 @@ constexpr Wording kRefusals[] = {
     {"has no task", kFault | kDefect | kNotRunning | kDeploying | kTransfer},
     {"is being deployed", kDeploying},
     {"have backups of their own", kLosesData},
+    {"choose the host with", kNeedsLost | kFault},
     {"has ended", kMissing},
     {"No repository is known", kNoVersion},
     {"extra", kMistake},

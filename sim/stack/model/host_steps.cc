@@ -33,6 +33,10 @@ Facts PermitMoves(Model& m, const Host* host, bool is_gentle) {
       If(host == m.stack.product.cluster.agents().front() && !m.entries.empty(),
          kInUse);
   if (!m.is_authorized()) return facts;
+  // The volume of a replica that was scaled away keeps others off its host.
+  for (const auto& [name, volume] : m.data.volumes)
+    facts |= If(volume.replica > 1, kNoRoom);
+
   for (Project& project : m.projects) {
     facts |= If(project.MayHave([&](const std::string&, const Service& each) {
       return project.ReleaseOf(each).needs_own_host() && each.replicas > 1;

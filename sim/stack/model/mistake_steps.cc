@@ -51,6 +51,8 @@ constexpr Trial kTrials[] = {
      "ports: [{target: 80, published: 81, mode: host}], scale: 40"},
     {Trial::kRefusedByHosts, "load balancers have",
      "ports: [{target: 80, published: 443, mode: host}]"},
+    {Trial::kAccepted, "warning",
+     "deploy: {placement: {constraints: [node.labels.tier == none]}}"},
     {Trial::kAccepted, "exposure", "ports: ['123:123/udp']"},
     {Trial::kAccepted, "extra", "network_mode: host"},
     {Trial::kAccepted, "extra", "ports: ['127.0.0.1:91:80']",

@@ -170,6 +170,10 @@ Exit Model::Run(const std::string& line, Facts facts,
   last_output = exit.output;
   was_refused = !exit.status.ok() && CauseOf(exit).is_refusal;
 
+  if (was_refused && absl::StrContains(line, " --force"))
+    checks.Always("a refusal asks for no flag that was given",
+                  !absl::StrContains(exit.message, "add --force"), exit.command,
+                  ": ", exit.message);
   if (!is_authorized_)
     checks.Always("a user without rights is refused", !exit.status.ok(),
                   exit.command, ": ", exit.output);

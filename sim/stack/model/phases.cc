@@ -181,8 +181,8 @@ void RestartLeaders(Model& m) {
   // A process that has just started is not yet shown as ready, and a host that
   // has just returned is still shown as silent.
   m.stack.world.RunFor(
-      std::max<io::Duration>({m.stack.instances.last_change() + 10s - m.now(),
-                              m.stack.faults.quiet_at() + 15s - m.now(), 0s}));
+      std::max<io::Duration>(m.stack.instances.last_change() + 10s - m.now(),
+                             m.checks.IsCalmSince(m.now() - 10s) ? 0s : 10s));
   m.checks.Await("the warning about a late port ends", kRecoveryTime, [&] {
     const std::string apps = json::ToText(m.Ask("/v2/quorate/apps"));
     return absl::StrContains(apps, "does not listen") ? apps : "";

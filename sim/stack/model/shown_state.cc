@@ -43,6 +43,8 @@ constexpr const char* kMayDiffer[][2] = {
     {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
     {"/ui/tasks", "total"},
     {"/ui/alerts", "queued"},
+    // A schedule repeats its events. CheckHistory compares their counts.
+    {"/quorate/history", "last count"},
     {"/maintenance/status", "statuses"},
     // The user keeps writing, and a new leader measures later.
     {"/containers /v2/quorate/volumes", "used_bytes statistics usedBytes"},

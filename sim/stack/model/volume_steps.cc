@@ -90,6 +90,10 @@ bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
   return true;
 }
 
+bool MayHaveSchedules(Model& m) {
+  return m.Knob("step-schedule") + m.Knob("step-back-up-project") != 0;
+}
+
 bool BackUpOnce(Model& m) {
   Volume* const volume = m.AnyVolume();
   if (volume == nullptr) return false;
@@ -101,7 +105,17 @@ bool BackUpOnce(Model& m) {
                              : !volume->has_log && m.Has("live", 15)
                                  ? " --live"
                                  : " --no-stop --no-live";
-  BackUp(m, *volume, m.Draw(1, 3), method);
+  const bool was_sound = FactsOf(m, *volume) == 0;
+  const io::Instant began = m.now();
+  if (!BackUp(m, *volume, m.Draw(1, 3), method) || !was_sound ||
+      MayHaveSchedules(m) || !m.Has("again", 40))
+    return true;
+  const std::string former = volume->backups.back().id;
+  if (!BackUp(m, *volume, 1, method)) return true;
+  const bool is_listed =
+      std::ranges::count(ListedBackups(m, *volume), former) > 0;
+  m.checks.WhenCalm("a backup beyond --keep is removed", began, !is_listed,
+                    former);
   return true;
 }
 
@@ -194,10 +208,7 @@ Backup AnyBackup(Model& m, const Volume& volume) {
   if (ids.empty() || m.Chance(40))
     return {.id = "latest", .rows = LatestOf(volume).rows};
   const std::string id =
-      m.Knob("step-schedule") + m.Knob("step-back-up-project") != 0 ||
-              !m.is_careful()
-          ? ids.back()
-          : m.OneOf(ids);
+      MayHaveSchedules(m) || !m.is_careful() ? ids.back() : m.OneOf(ids);
   const auto found = std::ranges::find(volume.backups, id, &Backup::id);
   if (found != volume.backups.end()) return *found;
   m.checks.Always("a listed backup is complete", false, id);
