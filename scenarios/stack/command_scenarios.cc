@@ -62,27 +62,44 @@ SCENARIO(Commands, AFailedMigrationKeepsNoServiceThatWasBeingDeleted) {
   EXPECT_SOON(s.kiosk.Only("web") == nullptr, 2min);
 }
 
+// Two replicas with volumes have a first backup.
+struct BackupSite : CommandSite {
+  explicit BackupSite(sim::World& world) : CommandSite(world, 1) {
+    const auto& agents = stack.product.cluster.agents();
+    sim::AddVolumeTasks(
+        {agents.begin(), agents.end()},
+        [this](const sim::ObservedBackup& backup) {
+          if (backup.is_complete) ids.push_back(backup.id);
+        },
+        [this] { return ids.size() < 2 ? sim::TaskFate::kRuns : later_fate; });
+    kiosk.Deploy(
+        kiosk.Service("db", kiosk.kForever, "scale: 2, volumes: ['db:/data']") +
+        "\nvolumes: {db: {name: 'db-{{.Task.Slot}}'}}");
+    stack.mesos.Run("secret set kiosk/key", {.user = "admin", .input = "1"});
+    BacksUp("");
+  }
+
+  bool BacksUp(const std::string& flags) {
+    return Does("volume backup /kiosk --repository=s3:b --secret=kiosk/key" +
+                flags);
+  }
+
+  std::vector<std::string> ids;                     // Of the complete backups.
+  sim::TaskFate later_fate = sim::TaskFate::kRuns;  // After the second one.
+};
+
 SCENARIO(Commands, ABackupOfAServiceIsRestoredAfterOneOfEachReplica) {
-  CommandSite s(world, 1);
-  const auto& agents = s.stack.product.cluster.agents();
-  std::string first;
-  sim::AddVolumeTasks({agents.begin(), agents.end()},
-                      [&](const sim::ObservedBackup& backup) {
-                        if (first.empty()) first = backup.id;
-                      });
-  REQUIRE_NOW(s.kiosk
-                  .Deploy(s.kiosk.Service("db", s.kiosk.kForever,
-                                          "scale: 2, volumes: ['db:/data']") +
-                          "\nvolumes: {db: {name: 'db-{{.Task.Slot}}'}}")
-                  .status.ok());
-  REQUIRE_NOW(
-      s.stack.mesos.Run("secret set kiosk/key", {.user = "admin", .input = "1"})
-          .status.ok());
-  const std::string line =
-      "volume backup /kiosk --repository=s3:b --secret=kiosk/key";
-  REQUIRE_NOW(s.Does(line));
-  REQUIRE_NOW(s.Does(line + " --all --every=1d"));
-  EXPECT_NOW(s.Does("volume restore /kiosk/db --backup=" + first));
+  BackupSite s(world);
+  REQUIRE_NOW(s.BacksUp(" --all --every=1d") && s.ids.size() == 3);
+  EXPECT_NOW(s.Does("volume restore /kiosk/db --backup=" + s.ids[0]));
+}
+
+SCENARIO(Commands, ABackupThatFailsAtItsEndReplacesTheListedOne) {
+  BackupSite s(world);
+  s.later_fate = sim::TaskFate::kLosesAnswer;
+  REQUIRE_NOW(!s.BacksUp(" --keep=1") && s.ids.size() == 2);
+  EXPECT_NOW(s.kiosk.Says("volume backups --json",
+                          R"("ids":[")" + s.ids[1] + R"("])"));
 }
 
 SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {

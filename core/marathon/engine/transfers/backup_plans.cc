@@ -238,8 +238,17 @@ void BackupPlans::Remember(const records::Transfer& backup) {
 
 void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   const bool succeeded = backup.state() == records::Transfer::SUCCEEDED;
-  if (!succeeded && !backup.scheduled()) return;
   const std::string& key = PlanOf(backup);
+  // A backup that fails at its end is complete, and may have removed old ones.
+  if (!succeeded && !backup.kept_backups().empty() && plans_.contains(key) &&
+      Of(key).settings().repository() == backup.settings().repository()) {
+    for (SeriesHistory& each : *plans_.at(key).mutable_series()) {
+      if (each.id() == BackupSeriesOf(backup) && !each.backups().empty())
+        *each.mutable_backups() = backup.kept_backups();
+    }
+    Save(key);
+  }
+  if (!succeeded && !backup.scheduled()) return;
   if (!backup.single() && !backup.scheduled()) Remember(backup);
   if (!plans_.contains(key) ||
       Of(key).settings().repository() != backup.settings().repository())
