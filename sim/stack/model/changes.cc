@@ -26,8 +26,11 @@ Facts Permit(Model& m, Project& project, const Change& change,
              const Effect& effect) {
   const bool was_known = project.open_commands == 0;
   project.Allow(effect);
-  const Facts facts =
+  Facts facts =
       (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;
+  for (const auto& [name, volume] : m.data.volumes)
+    facts |=
+        If(volume.may_be_missing && &m.ProjectOf(name) == &project, kLosesData);
   project.hindrances |= facts & kBlocking;
   // A start that fails spares the services that it has started.
   project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {

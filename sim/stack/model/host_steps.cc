@@ -62,14 +62,19 @@ bool Drain(Model& m) {
   const Facts facts = PermitMoves(m, &host, !is_at_once);
   if (m.is_authorized())
     m.Obstruct(kDrained, [&m, &host] {
-      m.Run("drain --reactivate " + host.ip(), kMissing);
+      // A drain with --now must first have stopped all tasks.
+      m.checks.Await("a drained host can be reactivated", 2min, [&] {
+        const Exit exit = m.Run("drain --reactivate " + host.ip(), kMissing);
+        return absl::StrContains(exit.message, "DRAINING") ? exit.message : "";
+      });
     });
   if (is_at_once) m.Run("drain --deactivate " + host.ip(), facts);
   const bool is_impatient = m.Knob("interrupt-drain") != 0 && m.Chance(50);
   const std::string flags =
-      is_at_once ? " --now"
-                 : absl::StrCat(" --wait=", is_impatient ? 1 : 60, "secs",
-                                m.Chance(40) ? " --move_volumes" : "");
+      is_at_once
+          ? " --now"
+          : absl::StrCat(is_impatient ? " --wait=100ms" : " --wait=60secs",
+                         m.Chance(40) ? " --move_volumes" : "");
   const Exit exit = m.Run("drain " + host.ip() + flags, facts);
   if (exit.status.ok()) CheckEmpty(m, host, "a drain exits with 0");
   const std::string report = "/maintenance/drains?agent_id=" + host.ip();
@@ -79,7 +84,7 @@ bool Drain(Model& m) {
         m.overlaps())
       continue;
     const std::string id(each["id"].AsString());
-    if (is_impatient && m.Chance(50)) {
+    if (is_impatient && m.Chance(75)) {
       if (m.Succeeds("operations cancel " + id, facts))
         m.checks.Always("a cancelled drain leaves its host active",
                         m.AskMaster(report)["agents"][0]["state"].AsString(

@@ -183,6 +183,9 @@ void RestartLeaders(Model& m) {
   m.stack.world.RunFor(
       std::max<io::Duration>(m.stack.instances.last_change() + 10s - m.now(),
                              m.checks.IsCalmSince(m.now() - 10s) ? 0s : 10s));
+  // No kept volume may expire between the two readings.
+  if (m.Knob("steps-expiry") != 0 && m.has_transfers)
+    m.stack.world.RunFor(kShortRetention + kPeriod);
   m.checks.Await("the warning about a late port ends", kRecoveryTime, [&] {
     const std::string apps = json::ToText(m.Ask("/v2/quorate/apps"));
     return absl::StrContains(apps, "does not listen") ? apps : "";

@@ -352,7 +352,12 @@ void RollBackTo(Model& m, Project& project, const std::string& subject,
              each.second.release > target.at(each.first).release;
     });
   };
-  while (!history.empty() && is_undone(history.back())) history.pop_back();
+  for (; !history.empty() && is_undone(history.back()); history.pop_back()) {
+    // Another service can still return to its release in that version.
+    if (Differences(history.back().state, target).size() > 1 &&
+        subject != project.name)
+      return project.ForgetHistory();
+  }
   if (history.empty() || !HaveSameReleases(history.back().state, target))
     return;
   // A version that differs only in its replicas is one of its own.

@@ -45,6 +45,17 @@ Facts UnlessRoomFor(Model& m, const Volume& volume) {
       kNoRoom);
 }
 
+// A cancelled import leaves a volume that never opens.
+Facts FactsOfImports(Model& m, const Project& project) {
+  const json::Value all = m.Ask("/v2/quorate/transfers/" + project.name);
+  return If(std::ranges::any_of(all["transfers"].items(),
+                                [](const json::Value& each) {
+                                  return each["kind"].AsString() == "import" &&
+                                         !each["switched"].AsBool();
+                                }),
+            kTransfer);
+}
+
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
 
 bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
@@ -156,6 +167,7 @@ bool BackUpProject(Model& m) {
   for (const auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) == &project) facts |= FactsOf(m, each);
   }
+  facts |= FactsOfImports(m, project);
   std::string line =
       absl::StrCat("volume backup /", project.name, kRepository, " --no-stop",
                    m.Chance(25) ? " --all" : " --no-all");
@@ -309,7 +321,7 @@ bool RestoreProject(Model& m) {
   if (any == nullptr || !m.is_authorized()) return false;
   const Project& project = m.ProjectOf(any->app);
   const Volume before = *any;
-  Facts facts = 0;
+  Facts facts = FactsOfImports(m, project);
   for (auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) != &project) continue;
     facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData);
@@ -562,7 +574,11 @@ bool RestartReplica(Model& m) {
       m.ProjectOf(volume->app).steady.contains(NameOf(volume->app));
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
-  if (!m.Completes("restart " + volume->name + AnyForce(m), facts)) return true;
+  if (!m.Completes("restart " + volume->name + AnyForce(m),
+                   facts | If((facts & (kDeploying | kNotRunning)) != 0 ||
+                                  !m.IsInTouch(*former->host),
+                              kMissing)))
+    return true;
   m.checks.Always("after exit status 0, a replica has restarted",
                   volume->writer != former, volume->name);
   for (const Instance* each : before)
