@@ -110,6 +110,28 @@ SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {
   EXPECT_NOW(s.kiosk.Says("stats kiosk", "kiosk_web"));
 }
 
+SCENARIO(Commands, AForcedEditFinishesAnUpgradeThatAwaitsALostHost) {
+  CommandSite s(world, 1);
+  const auto deploy = [&](const std::string& script, const std::string& label,
+                          const char* flags) {
+    const std::string keys = absl::StrCat(
+        "volumes: ['db:/data'], labels: [edit=", label,
+        "], deploy: {placement: {constraints: [node.hostname == 10.0.3.2]}}");
+    return s.kiosk
+        .Deploy(s.kiosk.Service("db", script, keys) + "\nvolumes: {db: {}}",
+                flags)
+        .status.ok();
+  };
+  REQUIRE_NOW(deploy("sleep 9998", "one", ""));
+  const sim::stack::Instance& old = *s.kiosk.Only("db");
+  s.stack.faults.Isolate(sim::stack::Kiosk::AgentOf(old), 4min);
+  world.RunFor(3min);
+  REQUIRE_NOW(deploy("sleep 9999", "one", "--detach"));
+  world.RunFor(10s);
+  REQUIRE_NOW(deploy("sleep 9999", "two", "--force"));
+  EXPECT_NOW(old.ended && s.kiosk.Only("db") != nullptr);
+}
+
 // The user still reaches the first Marathon of the profile.
 SCENARIO(Commands, AChangePassesAServerWithoutALeader) {
   CommandSite s(world, 3);

@@ -7,6 +7,7 @@
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/preconditions.h"
+#include "core/marathon/engine/deployments/takeover.h"
 #include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/requests/authorization.h"
 #include "core/marathon/spec/encoding.h"
@@ -168,7 +169,7 @@ void RepeatUnfinishedCanaries(const State& state, Change& change) {
   for (auto& [id, entry] : change.specs) {
     if (!entry.before || !entry.after || entry.Restarts()) continue;
     const Workload& workload = *state.FindWorkload(id);
-    if (workload.canary || workload.instances.Live(Config::kOutdated) == 0 ||
+    if (workload.canary || !HasOutdatedInstances(workload) ||
         !UpgradePolicyOf(*entry.after).canaries ||
         !ConfigDiffers(*entry.before, *entry.after))
       continue;

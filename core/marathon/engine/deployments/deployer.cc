@@ -143,7 +143,7 @@ bool IsSameVersion(const RunSpecPtr& a, const RunSpecPtr& b) {
 // stopped halfway. They are in effect only once that is finished. A version
 // with canaries must not spread without a promotion, though.
 bool ResumesUpgrade(const Workload& workload, const SpecChange& change) {
-  return change.after && workload.instances.Live(Config::kOutdated) > 0 &&
+  return change.after && HasOutdatedInstances(workload) &&
          ConfigDiffers(*change.before, *change.after) &&
          !UpgradePolicyOf(*change.after).canaries;
 }

@@ -30,9 +30,7 @@ RunSpecPtr StillServing(const State& state, const Workload& workload) {
   // Nothing may return to the definition that a rollback removes.
   if (!plan.rollback_of.empty() && !IsVerified(state, workload)) return nullptr;
   const bool is_due = SpecChange{workload.active, upgrade.after}.Restarts();
-  return is_due || workload.instances.Live(Config::kOutdated) > 0
-             ? upgrade.before
-             : nullptr;
+  return is_due || HasOutdatedInstances(workload) ? upgrade.before : nullptr;
 }
 
 RunSpecPtr ScaledLike(RunSpec stable, const RunSpec& wanted) {
@@ -86,6 +84,14 @@ void TakeOverMigrations(const State& state, const Change& forced,
 }
 
 }  // namespace
+
+bool HasOutdatedInstances(const Workload& workload) {
+  const InstanceSet& all = workload.instances;
+  return all.Live(Config::kOutdated) +
+             all.Count(Config::kOutdated, Availability::kInactive) +
+             all.Count(Config::kOutdated, Availability::kLeaving) >
+         0;
+}
 
 Takeover PlanTakeover(const State& state, const Change& forced, bool verify) {
   Takeover takeover{.change = FromStableDefinitions(state, forced),

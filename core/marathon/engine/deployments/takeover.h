@@ -15,6 +15,10 @@
 
 namespace quorate::marathon {
 
+// Whether an instance of an earlier definition runs, or may return with its
+// host.
+bool HasOutdatedInstances(const Workload& workload);
+
 struct Takeover {
   // What the forced deployment carries out. An unfinished upgrade starts from
   // the definition that still serves, to which a rollback then returns.
