@@ -31,6 +31,8 @@ Facts Permit(Model& m, Project& project, const Change& change,
   for (const auto& [name, volume] : m.data.volumes)
     facts |=
         If(volume.may_be_missing && &m.ProjectOf(name) == &project, kLosesData);
+  facts |= If(!project.state_is_version && project.state.contains(kScheduled),
+              kNoVersion);
   project.hindrances |= facts & kBlocking;
   // A start that fails spares the services that it has started.
   project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {
@@ -120,6 +122,10 @@ void CheckSpread(Model& m, const std::string& app, io::Instant since) {
 void CheckOutage(Model& m, const std::string& app, const Exit& exit) {
   io::Instant served_until = exit.began;
   for (const Instance& each : m.stack.instances.history()) {
+    // A process that has just started may not have served yet.
+    if (each.app == app && each.started <= exit.began &&
+        each.started > exit.began - 2s)
+      return;
     if (each.app == app && each.started <= served_until)
       served_until = std::max(served_until, each.ended.value_or(m.now()));
   }

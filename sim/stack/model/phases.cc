@@ -87,7 +87,10 @@ void Cure(Model& m) {
           !project.ContainerOf(service).is_incurable)
         project.ailing.insert(name);
       // Such a service is not restarted after its last failure.
-      if (project.ailing.contains(name) &&
+      const bool could_not_start =
+          (m.Obstructions() & (kNoRegistry | kNoSecret)) != 0 &&
+          !project.steady.contains(name);
+      if ((project.ailing.contains(name) || could_not_start) &&
           project.ReleaseOf(service).restart == "on-failure:3") {
         project.changing.insert(name);
         project.halfway.insert(name);

@@ -90,7 +90,9 @@ std::string CompareProblems(Model& m) {
       const std::string subject = ":app:" + project.IdOf(name);
       if (IsOneShot(name) || project.open_commands > 0) continue;
       if (project.steady.contains(name) &&
-          (lists("app_down" + subject) || lists("app_route" + subject)))
+          (lists("app_down" + subject) ||
+           (lists("app_route" + subject) &&
+            std::ranges::none_of(product.balancers, is_lost))))
         return "a sound service is listed: " + subject;
       for (const Instance* each : m.programs.Live(project.IdOf(name))) {
         if (project.steady.contains(name) &&

@@ -299,7 +299,7 @@ bool RestoreService(Model& m) {
           facts | If(!is_whole, kMissing) |
               If(!m.ProjectOf(app).state.contains(NameOf(app)) ||
                      (facts & kDeploying) != 0,
-                 kNoVersion) |
+                 kNoVersion | kMissing) |
               If(m.data.volumes.size() > replicas.size(), kInUse)) ||
       !is_whole || is_off || (facts & kDeploying) != 0)
     return true;
