@@ -213,6 +213,11 @@ std::string FindIdleSchedule(Model& m, io::Instant since) {
   for (const auto& [name, volume] : m.data.volumes) {
     const Project& project = m.ProjectOf(name);
     if (!project.steady.contains(NameOf(volume.app))) continue;
+    // A deleted volume gets no backups.
+    if (volume.writer->ended &&
+        (volume.may_be_missing ||
+         (volume.is_persistent && !project.state.contains(NameOf(name)))))
+      continue;
     if (volume.is_scheduled && volume.backups.back().began < since)
       return name + " gets no backup";
     if (m.data.scheduled_projects.contains(project.name) &&

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/json/copy.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -85,6 +86,11 @@ std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
   for (const json::Value& id : list["backups"][size_t{0}]["ids"].items())
     ids.emplace_back(id.AsString());
   return ids;
+}
+
+bool IsListed(Model& m, const std::string& app, const Backup& backup) {
+  const json::Value list = m.Ask("/v2/quorate/transfers" + app);
+  return absl::StrContains(json::ToText(list["backups"]), backup.id);
 }
 
 bool BackUp(Model& m, Volume& volume, int keep, const std::string& flags) {
@@ -246,10 +252,10 @@ void UndoRestore(Model& m, const std::vector<Volume*>& replicas) {
   if (begin == std::string::npos) return;
   const std::string line =
       m.last_output.substr(begin, m.last_output.find('\'', begin) - begin);
-  std::map<const Volume*, Volume> before;
-  for (const Volume* each : replicas) before[each] = *each;
+  const std::map<std::string, Volume> before = m.data.volumes;
   if (!m.Completes(line, FactsOf(m, *replicas[0]))) return;
-  for (const auto& [each, former] : before) {
+  for (const Volume* each : replicas) {
+    const Volume& former = before.at(each->name);
     m.checks.Always("the undo of a restore returns all replicas to their data",
                     former.replaced.empty() ||
                         HasFound(*each, former.found.size(), former.replaced),
@@ -278,8 +284,10 @@ bool RestoreService(Model& m) {
   const bool is_whole = std::ranges::none_of(replicas, [](const Volume* each) {
     return each->writer->ended.has_value();
   });
-  const Facts facts = FactsOf(m, *any);
   const Backup backup = m.data.service_backups.at(app).back();
+  // Marathon does not list a backup that was cancelled at its last moment.
+  const Facts facts =
+      FactsOf(m, *any) | If(!IsListed(m, app, backup), kNoVersion);
 
   const bool is_off = (facts & kNeedsLost) != 0 && m.Has("off", 70);
   std::map<std::string, size_t> findings;
