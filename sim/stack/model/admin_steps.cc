@@ -104,7 +104,8 @@ bool Look(Model& m) {
        "history $PROJECT", "status", "volume list", "volume backups", "ps $APP",
        "show $PROJECT", "why $PROJECT"});
   if (project.is_group &&
-      absl::StrContains(absl::AsciiStrToLower(line), "project"))
+      (line.starts_with("ps") ||
+       absl::StrContains(absl::AsciiStrToLower(line), "project")))
     line = "tasks";
   if (line == "status") {
     const bool had_leader = m.stack.product.cluster.Leader() != nullptr;

@@ -669,8 +669,10 @@ void RedeemData(Model& m) {
 
 void CheckKeptBackups(Model& m) {
   for (const auto& [name, volume] : m.data.volumes) {
-    // A replica that is replaced leaves the list with its volume.
-    if (!HasBackup(volume) || volume.replica > 0) continue;
+    // A replaced replica or an expired app leaves the list with its volume.
+    if (!HasBackup(volume) || volume.replica > 0 ||
+        (volume.is_persistent && volume.may_be_missing))
+      continue;
     const std::vector<std::string> listed = ListedBackups(m, volume);
     int newer = volume.unfinished ? 1 : 0;
     for (auto each = volume.backups.rbegin();
