@@ -41,10 +41,13 @@ void Spoil(Model& m, Project& project, const State& file,
   // once.
   bool is_open = IsOfPort(defect) && m.Knob("steps-open-ports") == 0 &&
                  !IsPlainUpgrade(m, project, file);
-  // It takes a first start on a silent host for a success.
+  // It takes a first start, or an app's upgrade, on a silent host for a
+  // success.
+  const bool is_first =
+      UnlessDeployed(project, name) != 0 && name != kMigration;
   is_open |= m.Knob("steps-open-silence") == 0 &&
-             (!m.checks.is_calm() || m.overlaps()) &&
-             UnlessDeployed(project, name) != 0 && name != kMigration;
+             (m.checks.is_calm() ? is_first && m.overlaps()
+                                 : is_first || release.is_app);
   if (m.Chance(20) || is_open)
     return BeginEpisode(m, {defect, project.IdOf(name), nullptr, m.now(),
                             m.now() + (is_open ? 3 : 1) * m.AnyOutage()});
