@@ -68,6 +68,8 @@ void HostUpdater::OnOutput(const absl::StatusOr<std::string>& output) {
     LOG(ERROR) << "cannot reset connections: " << status.message();
     return CallNext();
   }
+  if (status.ok() && (action == "check" || action == "rules"))
+    rules_seen_at_ = clock_.Now();
   if (status.ok()) return CallNext();
   calls_.clear();
   intact_ = false;
@@ -82,9 +84,14 @@ void HostUpdater::Finish(const absl::Status& status) {
   LOG_IF(INFO, status.ok() && rebuilding_)
       << "the cluster network is up, with the subnet " << config_.subnet_text();
   problem_ = status;
-  timer_ = clock_.RunAfter(
-      status.ok() && !plan_.tasks().empty() ? kCheckInterval : kSlowInterval,
-      [this] { Check(); });
+  // An update that changes no rule proves nothing, so it must not put off the
+  // next check.
+  const io::Instant next_check =
+      !status.ok() ? clock_.Now() + kSlowInterval
+                   : rules_seen_at_ + (plan_.tasks().empty() ? kSlowInterval
+                                                             : kCheckInterval);
+  timer_ = clock_.RunAfter(std::max(next_check - clock_.Now(), io::Duration()),
+                           [this] { Check(); });
   on_result_();
   for (const io::Job::Done& done : std::exchange(served_, {})) done(status);
   if (calls_.empty() && !waiting_.empty()) return Begin();

@@ -70,6 +70,7 @@ class HostUpdater {
   std::vector<io::Job::Done> waiting_;  // For the next batch.
   std::vector<io::Job::Done> served_;   // By the current batch.
   std::unique_ptr<io::Job> job_;
+  io::Instant rules_seen_at_;  // A call that needs the rules has succeeded.
   io::Timer timer_;  // The deadline of a call, or else the next check.
 };
 
