@@ -102,6 +102,20 @@ SCENARIO(Commands, ABackupThatFailsAtItsEndReplacesTheListedOne) {
                           R"("ids":[")" + s.ids[1] + R"("])"));
 }
 
+SCENARIO(Commands, ACancelledImportDoesNotBlockTheBackupOfItsProject) {
+  BackupSite s(world);
+  s.stack.mesos.login = sim::stack::LoginOf("admin");
+  REQUIRE_NOW(s.stack.mesos
+                  .Marathon({.method = "POST",
+                             .target = "/v2/quorate/imports/kiosk/old",
+                             .body = "{}"})
+                  .ok());
+  REQUIRE_NOW(s.Does("volume cancel /kiosk/old"));
+  world.RunFor(10s);
+  EXPECT_NOW(s.kiosk.Says("volume backup /kiosk", "/kiosk/old is left out"));
+  EXPECT_NOW(s.ids.size() == 2);
+}
+
 SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {
   CommandSite s(world, 1);
   REQUIRE_NOW(s.Deploys("restart: always"));

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/secret_name.h"
+#include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -468,10 +469,31 @@ std::map<std::string, std::string> PlansWithin(const Call& call) {
   return found;
 }
 
+// A volume whose import has not finished has no data. It must not keep the
+// others from being backed up or restored.
+std::map<std::string, std::string> WithoutImports(
+    const Call& call, std::map<std::string, std::string> plans,
+    WantedTransfers& wanted) {
+  const auto awaits_import = [&](const auto& plan) {
+    const VolumeCopy* copy = call.state().FindVolume(plan.first);
+    return copy != nullptr && AwaitsImport(*copy);
+  };
+  if (call.id == kRootId || std::ranges::all_of(plans, awaits_import))
+    return plans;
+  for (const auto& plan : plans) {
+    if (awaits_import(plan))
+      wanted.left_out.push_back(
+          plan.first + " is left out, because its import has not finished");
+  }
+  std::erase_if(plans, awaits_import);
+  return plans;
+}
+
 absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
   BackupPlans& plans = call.engine.transfers().plans();
   const bool schedules = !call.body["settings"]["everySeconds"].is_null();
-  for (const auto& [key, service] : PlansWithin(call)) {
+  for (const auto& [key, service] :
+       WithoutImports(call, PlansWithin(call), wanted)) {
     const records::BackupPlan& plan = plans.Of(key);
     if (schedules && plan.settings().every_seconds() > 0 &&
         !(plan.has_scope() && IsWithin(call.id, plan.scope()))) {
@@ -540,7 +562,7 @@ bool IsLostPlan(const Call& call, const std::string& key,
 absl::Status WantRestoresWithin(const Call& call, WantedTransfers& wanted) {
   const BackupPlans& plans = call.engine.transfers().plans();
   const bool only_lost = call.id == kRootId;
-  const auto within = PlansWithin(call);
+  const auto within = WithoutImports(call, PlansWithin(call), wanted);
   if (within.empty() && !only_lost) return NoSuchVolume(call);
   const bool has_several = within.size() > 1 || only_lost;
   if (has_several && (call.body["backup"].AsString() != "latest" ||

@@ -86,6 +86,8 @@ class Https final : public Feature {
     if (!stack_.world.RunUntil([&] { return AllServe(); }, 20min)) {
       return Fail("the certificate is not renewed after the faults");
     }
+    // One renewal is judged without faults, however short the run was.
+    stack_.world.RunFor(kCertificateLifetime + 5s);
     const json::Value list = AsAdmin({.target = "/v2/quorate/certificates"});
     std::map<std::string, std::string> problems;
     for (const json::Value& each : list["certificates"].items()) {

@@ -147,6 +147,8 @@ bool ReadOutput(Model& m) {
       line + " " +
           (project.is_group || m.Chance(70) ? process->app : project.name),
       FactsOf(m, project) | FactsOfJobs(m) |
+          // A follower waits for each task's agent.
+          If(m.stack.faults.lasting() && line.ends_with("follow"), kNeedsLost) |
           If(project.open_commands > 0 || !m.IsInTouch(*process->host),
              kMissing));
   if (!exit.status.ok() || !project.steady.contains(NameOf(process->app)) ||

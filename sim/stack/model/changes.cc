@@ -31,8 +31,7 @@ Facts Permit(Model& m, Project& project, const Change& change,
   for (const auto& [name, volume] : m.data.volumes)
     facts |=
         If(volume.may_be_missing && &m.ProjectOf(name) == &project, kLosesData);
-  facts |= If(!project.state_is_version && project.state.contains(kScheduled),
-              kNoVersion);
+
   project.hindrances |= facts & kBlocking;
   // A start that fails spares the services that it has started.
   project.may_mix |= std::ranges::any_of(project.state, [](const auto& each) {

@@ -133,7 +133,8 @@ void MarkSteady(Model& m, Project& project) {
   for (const std::string name : kServices) {
     if (project.ailing.contains(name) || NeedsLost(m, project, name) ||
         (project.halfway.contains(name) &&
-         IsShownAsHalfway(m, project.IdOf(name))) ||
+         (m.stack.instances.last_change() > m.now() - 10s ||
+          IsShownAsHalfway(m, project.IdOf(name)))) ||
         !m.checks.is_calm() || !CompareProcesses(m, project, name).empty() ||
         (project.state.contains(name) &&
          project.IsDefective(project.state.at(name))))

@@ -77,10 +77,12 @@ bool DeleteSecret(Model& m) {
       m, secret, 0, "secret delete " + name + (forces ? " --force" : ""),
       If(was_used && !forces, kInUse) | FactsOfJobs(m));
   if (is_used && !forces)
-    m.checks.Always(
-        "a secret in use is not deleted silently",
-        !exit.status.ok() || absl::StrContains(exit.output, "warning"),
-        exit.output);
+    m.checks.Always("a secret in use is not deleted silently",
+                    !exit.status.ok() ||
+                        absl::StrContains(exit.output, "warning") ||
+                        absl::StrContains(
+                            exit.output, "not all apps and jobs were searched"),
+                    exit.output);
   if (!m.is_authorized()) return true;
   m.Obstruct(kNoSecret, [&m, &secret, former, name] {
     if (!secret.is_known) {

@@ -397,6 +397,19 @@ void DisregardScheduled(Stack& stack, ShownState& shown, bool had_transfer) {
   if (!busy.empty()) shown.DisregardNumbers();
 }
 
+std::vector<std::string> ReleasedReservations(Stack& stack) {
+  const json::Value all =
+      stack.mesos.Marathon({.target = "/v2/quorate/reservations"})
+          .value_or(json::Value());
+  std::vector<std::string> places;
+  for (const json::Value& each : all["reservations"].items()) {
+    if (each["goal"].AsString() == "release" && each["expiresAt"].is_null())
+      places.push_back(absl::StrCat(".reservations[", each["appId"].AsString(),
+                                    ",", each["host"].AsString()));
+  }
+  return places;
+}
+
 }  // namespace
 
 std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
@@ -408,6 +421,9 @@ std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
   if (shown.Has(".problems[") || shown.Has("HTTP status")) {
     for (const char* word : {"problems", "alerts"}) shown.Disregard(word);
   }
+  // Marathon forgets a released reservation some minutes later.
+  for (const std::string& place : ReleasedReservations(stack))
+    shown.Disregard(place);
   // Marathon does not store this warning.
   shown.Disregard("counted as ready without listening");
   const bool had_transfer = shown.Has("tasks[quorate-volume.");

@@ -299,16 +299,33 @@ std::string Traffic::CompareRoutes(const Project& project,
                                    const std::string& service) {
   if (IsOneShot(service)) return "";
   const std::string app = project.IdOf(service);
-  Addresses wanted;
+  Addresses wanted, claimants;
   for (const Instance* each : programs_.Live(app)) {
     const Programs::Process& process = programs_.Of(*each);
-    if (!process.release->has_primary || primaries_[app] == each)
+    if (!process.release->has_primary) {
       wanted.insert(process.address);
-    // Two replicas on one host share a marker, so both claim the role.
-    if (process.release->has_primary && primaries_[app] != nullptr &&
-        primaries_[app] != each && primaries_[app]->host == each->host)
-      return "";
+    } else if (primaries_[app] != nullptr &&
+               primaries_[app]->host == each->host) {
+      claimants.insert(process.address);
+    }
   }
+  if (claimants.empty()) return CompareServers(project, service, wanted);
+  // The replicas of one host share a marker. If both claim the role, exactly
+  // one of them gets the requests.
+  std::string deviation;
+  for (const std::string& primary : claimants) {
+    Addresses servers = wanted;
+    servers.insert(primary);
+    deviation = CompareServers(project, service, servers);
+    if (deviation.empty()) break;
+  }
+  return deviation;
+}
+
+std::string Traffic::CompareServers(const Project& project,
+                                    const std::string& service,
+                                    const Addresses& wanted) {
+  const std::string app = project.IdOf(service);
   if (project.state.contains(service) && !project.changing.contains(service)) {
     for (const auto& [route, found] :
          Published(project.ReleaseOf(project.state.at(service)))) {

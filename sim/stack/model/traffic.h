@@ -73,6 +73,8 @@ class Traffic {
                     const std::string& name) const;
   // The servers of the release's port and host name, by route and balancer.
   std::map<std::string, Addresses> Published(const Release& release) const;
+  std::string CompareServers(const Project& project, const std::string& service,
+                             const Addresses& wanted);
   std::string CompareNames(const Project& project, const std::string& service,
                            const Addresses& wanted);
   void Call(const Project& project, const std::string& service);

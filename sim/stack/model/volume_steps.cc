@@ -46,17 +46,6 @@ Facts UnlessRoomFor(Model& m, const Volume& volume) {
       kNoRoom);
 }
 
-// A cancelled import leaves a volume that never opens.
-Facts FactsOfImports(Model& m, const Project& project) {
-  const json::Value all = m.Ask("/v2/quorate/transfers/" + project.name);
-  return If(std::ranges::any_of(all["transfers"].items(),
-                                [](const json::Value& each) {
-                                  return each["kind"].AsString() == "import" &&
-                                         !each["switched"].AsBool();
-                                }),
-            kTransfer);
-}
-
 std::string AnyForce(Model& m) { return m.Chance(30) ? " --force" : ""; }
 
 bool HasFound(const Volume& volume, size_t since, const Rows& rows) {
@@ -173,7 +162,7 @@ bool BackUpProject(Model& m) {
   for (const auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) == &project) facts |= FactsOf(m, each);
   }
-  facts |= FactsOfImports(m, project);
+
   std::string line =
       absl::StrCat("volume backup /", project.name, kRepository, " --no-stop",
                    m.Chance(25) ? " --all" : " --no-all");
@@ -329,7 +318,7 @@ bool RestoreProject(Model& m) {
   if (any == nullptr || !m.is_authorized()) return false;
   const Project& project = m.ProjectOf(any->app);
   const Volume before = *any;
-  Facts facts = FactsOfImports(m, project);
+  Facts facts = 0;
   for (auto& [name, each] : m.data.volumes) {
     if (&m.ProjectOf(name) != &project) continue;
     facts |= FactsOf(m, each) | If(each.replica > 0, kLosesData);
@@ -620,9 +609,10 @@ bool ReplaceReplica(Model& m) {
                    (FailsCheck(m.programs.Of(*each).defect) &&
                     m.programs.Of(*each).since < began - 25s);
           });
-  const Facts facts = FactsOf(m, *volume) |
-                      If(is_last || has_primary, kLosesData) |
-                      If(volume->writer->ended.has_value(), kMissing);
+  const Facts facts =
+      FactsOf(m, *volume) | If(is_last || has_primary, kLosesData) |
+      If(volume->writer->ended || m.ProjectOf(volume->app).open_commands > 0,
+         kMissing);
   if (m.is_authorized()) {
     m.Disturb(volume->app);
     volume->requested.insert(0);
