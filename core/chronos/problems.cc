@@ -45,8 +45,10 @@ void AddProblemsOfJob(const Job& job, Millis now,
     add("job_late",
         "has waited for an agent since " + FormatTime(next->due_ms()));
   }
-  if (std::max(last.due_ms(), job.definition.posted_ms()) > now &&
-      job.HasPassedTimeAfter(now + kMinute)) {
+  Millis latest = job.definition.posted_ms();
+  for (const auto& [number, run] : job.history)
+    latest = std::max(latest, run.due_ms());
+  if (latest > now && job.HasPassedTimeAfter(now + kMinute)) {
     add("job_clock",
         "has runs in the future, and pauses until " +
             FormatTime(job.state.next_ms()),

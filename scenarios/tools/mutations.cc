@@ -442,7 +442,7 @@ const Mutation kMutations[] = {
             {"long-uptime", "steps-group"}),
     InStack(NamedBug("marathon.force_takes_over_all"),
             "a forced change leaves another app with two versions",
-            "instead of", {"steps-group", "step-scale"}),
+            "no old instance outlasts", {"steps-overlap", "step-scale"}),
     InStack(NamedBug("marathon.newest_routes_only"),
             "a canary's wrong host name takes the old one away",
             "works gets requests", {"canaries", "steps-group"}),

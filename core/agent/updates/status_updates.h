@@ -106,6 +106,7 @@ class StatusUpdates {
   // master. Resume forwards the pending updates. The initial state is paused.
   void Resume(io::Instant now, Outputs* out);
   void Pause();
+  bool paused() const { return paused_; }
   // Forwards the pending updates of a framework that has subscribed again: at
   // once, or kMinRetry after their last forwarding if that is recent. Does
   // nothing while paused.

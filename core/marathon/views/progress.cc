@@ -157,7 +157,7 @@ int64_t CountUnsettled(const Engine& engine, const Workload& workload,
                        const Instances& instances) {
   const bool is_closed = engine.routes().HasFailedDeployment(workload);
   return std::ranges::count_if(instances, [&](const Instance* each) {
-    return !each->decommissioned &&
+    return !each->decommissioned && !each->inactive &&
            (is_closed || each->healthy() == false ||
             (each->awaits_readiness &&
              each->tasks.front().process.restarts > 1));

@@ -26,6 +26,8 @@ constexpr Wording kRefusals[] = {
     {"the registry refused the username", kMistake},
 
     {"App is locked", kDeploying},
+    {"roll back to a version instead", kDeploying},
+    {"It could not start, because the volume", kApart},
     {"running deployments; roll", kDeploying},
     {"does not exist", kMissing},
     {"is not deployed", kMissing},

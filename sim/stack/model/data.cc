@@ -47,6 +47,8 @@ Data::Data(Stack& stack, Checks& checks) : stack_(stack), checks_(checks) {
 void Data::OnStarted(const Instance& instance, const Volume& description) {
   Volume& volume =
       volumes.try_emplace(description.name, description).first->second;
+  if (auto early = early_backups_.extract(volume.name))
+    volume.unfinished = std::move(early.mapped());
   if (given_up_.contains(instance.spec.id)) return;
   if (volume.writer != nullptr && !volume.writer->ended) {
     checks_.Always(
@@ -152,7 +154,10 @@ void Data::OnBackupTask(const ObservedBackup& task) {
   // A project's schedule may name a backup of two volumes after the second.
   if (task.is_complete && name.ends_with("-log"))
     backed_up_at[name.substr(0, name.find('-'))] = stack_.world.now();
-  if (!volumes.contains(name)) return;
+  if (!volumes.contains(name)) {
+    early_backups_[name] = {id, stack_.world.now(), {0}, name};
+    return;
+  }
   Volume& volume = volumes.at(name);
   std::optional<Backup>& backup = volume.unfinished;
   if (!backup || backup->id != id) {

@@ -101,6 +101,8 @@ class Data {
   std::set<std::string> given_up_;  // The ids of former writers' containers.
   // The directories on the writer's host, by the volume's name.
   std::map<std::string, std::vector<std::string>> directories_;
+  // Those that have begun before their volumes' first processes.
+  std::map<std::string, Backup> early_backups_;
   Row last_row_ = 0;
   Rows failed_rows_;
 };

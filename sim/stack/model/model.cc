@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/stack/model/observation.h"
 
 namespace quorate::sim::stack::model {
 namespace {
@@ -167,6 +168,10 @@ Exit Model::Run(const std::string& line, Facts facts,
       "exit ", exit.code, ": ",
       exit.message.substr(0, std::min<size_t>(exit.message.find('\n'), 160))));
   facts |= If(!checks.IsCalmSince(exit.began), kFault);
+  // A name without a slash may also be a job's.
+  facts |= If(absl::StrContains(exit.output + exit.message,
+                                "To ask only one framework"),
+              FactsOfJobs(*this));
   last_output = exit.output;
   was_refused = !exit.status.ok() && CauseOf(exit).is_refusal;
 
@@ -255,6 +260,9 @@ void Model::Restart(Node& node) {
 // has a cause to end only if its own host fails.
 void Model::OnFault(const Host* node, FaultInjector::Report::Effect effect) {
   using enum FaultInjector::Report::Effect;
+  const std::string place = node == nullptr ? "" : node->ip();
+  if (std::exchange(place_of_fault_, place) != place && !checks.is_calm())
+    traffic.ForgetLosses();
   checks.OnFault();
   traffic.EndPlans();
   Product& product = stack.product;

@@ -176,6 +176,7 @@ class Model {
   std::unique_ptr<io::Random> random_;
   const Instance* chosen_ = nullptr;
   io::Instant step_began_;
+  std::string place_of_fault_;  // The address of the latest one.
   bool is_careful_ = true;
   bool overlaps_ = false;
   bool is_authorized_ = true;

@@ -127,6 +127,22 @@ bool IsShownAsHalfway(Model& m, const std::string& app) {
          absl::StrContains(json::ToText(shown), " stopping");
 }
 
+// An instance that is being stopped may outlast its deployment.
+void CheckLeftovers(Model& m, const Project& project) {
+  for (const auto& [name, service] : project.state) {
+    if (project.halfway.contains(name) || IsOneShot(name)) continue;
+    const auto running = [&] { return m.programs.Live(project.IdOf(name)); };
+    const int release = project.ReleaseOf(service).container;
+    m.checks.Await("no old instance outlasts the deployments", 2min, [&] {
+      for (const Instance* each : running()) {
+        if (each->revision != release && m.checks.is_calm())
+          return each->ToString();
+      }
+      return std::string();
+    });
+  }
+}
+
 void MarkSteady(Model& m, Project& project) {
   const bool is_at_rest =
       m.Obstructions() == 0 && (FactsOfVolumes(m, project) & kTransfer) == 0;
@@ -175,6 +191,7 @@ bool Observe(Model& m, Project& project) {
   if (m.stack.world.failure() || !ReadOutcomes(m, project)) return false;
   project.Learn(shown);
   CheckVersions(m, project);
+  CheckLeftovers(m, project);
   if (m.checks.is_calm()) MarkSteady(m, project);
   return true;
 }

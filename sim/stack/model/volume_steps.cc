@@ -642,7 +642,8 @@ void PermitRestoreOfLost(Model& m, Volume& volume) {
   if (m.data.service_backups.contains(volume.app))
     rows = m.data.service_backups.at(volume.app).back().rows;
   for (const auto& [name, each] : m.data.volumes) {
-    if (each.app == volume.app && &each != &volume && HasBackup(each))
+    if (each.app == volume.app && HasBackup(each) &&
+        (&each != &volume || volume.writer->ended))
       rows.merge(Rows(LatestOf(each).rows));
   }
   if (rows.empty()) return;

@@ -244,6 +244,8 @@ void Tracker::OnUnknownTask(const TaskStatus& status) {
   const Condition condition = ConditionOf(status.state());
   if (IsKillable(condition) && !Mutated(Bug::kMarathonOrphansKept)) {
     LOG(INFO) << "killing task " << task_id << ": it belongs to no instance";
+    // Its host may just have returned, with the next attempt a minute away.
+    if (condition != Condition::kKilling) killer_.Forget(task_id);
     return killer_.Kill(task_id, status.agent_id().value());
   }
   const std::optional<TaskIdParts> parts = ParseTaskId(task_id);
