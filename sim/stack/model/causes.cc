@@ -74,6 +74,7 @@ constexpr Wording kRefusals[] = {
     {"are not all available", kFault | kDefect | kNotRunning},
     {"wait for it, or add --force",
      kFault | kDefect | kNotRunning | kNeedsLost | kDeploying | kTransfer},
+    {"while a lower index is not available", kBlocking | kLosesData},
     {"has no task", kFault | kDefect | kNotRunning | kDeploying | kTransfer},
     {"is being deployed", kDeploying},
     {"have backups of their own", kLosesData},
@@ -81,6 +82,12 @@ constexpr Wording kRefusals[] = {
     {"still in the DRAINING state", kDrained},
     {"has ended", kMissing},
     {"No repository is known", kNoVersion},
+    {"There is no project", kMissing},
+    {"There is no such instance", kMissing},
+    {"There is no named volume", kMissing},
+    {"No volumes of a deleted app", kMissing},
+    {"cannot be deleted now", kTransfer | kInUse},
+    {"not every agent has said which volumes", kNeedsLost | kFault},
     {"extra", kMistake},
 };
 
@@ -114,7 +121,20 @@ constexpr Wording kFailures[] = {
     {"finds no repository", kNeedsLost | kNoVersion},
     {"the repository has no backup", kNeedsLost | kNoVersion},
     {"another deployment has changed it", kDeploying},
-    {"the volume was deleted meanwhile", kTransfer | kMissing},
+    {"was deleted meanwhile", kTransfer | kMissing | kDeploying},
+    {"was scaled away meanwhile", kDeploying},
+    {"the pause was ended early", kDefect | kDeploying},
+    {"started or ended during each pause", kDefect | kDeploying},
+    {"its replica is not healthy", kDefect | kNotRunning | kDeploying},
+    {"another instance of the app is down",
+     kDefect | kNotRunning | kDeploying | kNeedsLost},
+    {"its user keeps failing there", kDefect | kNoSecret | kNoRegistry},
+    {"its users have not become available", kBlocking},
+    {"is not up again yet", kBlocking},
+    {"is stored, but cannot run", kBlocking},
+    {"but its canaries are healthy", kDefect},
+    {"Make sure that the host is off", kNeedsLost},
+    {"makes no progress", kNoRepository | kNeedsLost},
 };
 
 }  // namespace

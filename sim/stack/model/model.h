@@ -40,6 +40,7 @@ inline constexpr io::Duration kPeriod = 60s;
 
 struct Secret {
   int current = 0;  // The values are ascending numbers. 0 stands for none.
+  int deleted = 0;  // The value that was deleted last.
   // Until when a new process may get each value.
   std::map<int, io::Instant> valid_until;
   bool is_known = true;  // No command about it has failed.

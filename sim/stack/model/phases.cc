@@ -254,7 +254,8 @@ void SetUp(Model& m) {
   for (Project& project : m.projects) {
     m.BeginStep(m.stack.world.NewRandom("model set-up of " + project.name),
                 /*is_careful=*/true);
-    m.secrets[project.name] = {1, {{1, io::Instant::max()}}};
+    m.secrets[project.name] = {.current = 1,
+                               .valid_until = {{1, io::Instant::max()}}};
     m.Run("secret set " + project.name + "/key", 0, "1");
     State file;
     for (const std::string name : {"db", "web", "api"}) {

@@ -61,8 +61,8 @@ bool ReplaceSecret(Model& m) {
 bool DeleteSecret(Model& m) {
   const std::string project = m.AnyProject().name;
   Secret& secret = m.secrets.at(project);
-  const int former = secret.current;
-  if (former == 0) return false;
+  if (secret.current == 0) return false;
+  secret.deleted = secret.current;
   const std::string name = project + "/key";
   const Project& users = m.ProjectOf(project);
   const bool forces = m.Chance(60);
@@ -84,12 +84,12 @@ bool DeleteSecret(Model& m) {
                             exit.output, "not all apps and jobs were searched"),
                     exit.output);
   if (!m.is_authorized()) return true;
-  m.Obstruct(kNoSecret, [&m, &secret, former, name] {
+  m.Obstruct(kNoSecret, [&m, &secret, name] {
     if (!secret.is_known) {
       secret.is_known = true;
       SetValue(m, secret, NextValue(secret), "secret set " + name);
     } else if (secret.current == 0) {
-      SetValue(m, secret, former, "secret restore " + name);
+      SetValue(m, secret, secret.deleted, "secret restore " + name);
     }
   });
   return true;

@@ -49,7 +49,8 @@ constexpr const char* kMayDiffer[][2] = {
     // The user keeps writing, and a new leader measures later.
     {"/containers /v2/quorate/volumes", "used_bytes statistics usedBytes"},
     {"/v2/queue", "processedOffersSummary since"},
-    {"/v2/apps /v2/pods /v2/groups /v2/tasks", "lastSuccess message"},
+    {"/v2/apps /v2/pods /v2/groups /v2/tasks",
+     "lastSuccess lastChanged lastUpdated message"},
     // A replaced volume of a pod is shown with the task of an app.
     {"/v2/quorate/reservations", "taskId"},
 };

@@ -195,9 +195,12 @@ void Traffic::CheckServers(const Project& project, const std::string& service) {
   const std::string app = project.IdOf(service);
   const Instances::List running = programs_.Live(app);
   // The routes of an app are those of its instances' own releases.
-  if (running.empty() || (!project.is_group && project.open_commands > 0) ||
-      !project.state.contains(service))
+  if ((!project.is_group && project.open_commands > 0) ||
+      !project.state.contains(service) ||
+      project.state.at(service).replicas == 0) {
+    for (const Instance* each : running) programs_.Of(*each).served_at.clear();
     return;
+  }
   for (const Instance* each : running) {
     const Programs::Process& process = programs_.Of(*each);
     const Release& release = project.is_group

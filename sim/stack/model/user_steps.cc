@@ -123,7 +123,16 @@ bool LogInOrOut(Model& m) {
       !answer.is_null() ||
           m.stack.faults.IsLost(*m.stack.product.marathon.instances()[0]));
   EndLogins(dana, !answer.is_null(), {&dana.session});
-  if (logs_in && !answer.is_null())
+  // A session that a master has begun days in the past ends with that mistake.
+  const bool has_right_clocks = std::ranges::all_of(
+      m.stack.product.cluster.masters(), [&](const Host* each) {
+        return m.checks.is_calm() ||
+               m.stack.world.faults_of(each->name()).of(Fault::kClockJump) +
+                       m.stack.world.faults_of(each->name())
+                           .of(Fault::kClockOffset) ==
+                   0;
+      });
+  if (logs_in && !answer.is_null() && has_right_clocks)
     dana.session = absl::StrCat("Bearer ", answer["token"].AsString());
   return EndAccountStep(m);
 }

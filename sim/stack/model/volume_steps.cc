@@ -27,6 +27,10 @@ Facts FactsOf(Model& m, const Volume& volume) {
   Facts facts = FactsOf(m, m.ProjectOf(volume.app)) |
                 If(volume.requested.contains(0) || volume.may_be_missing,
                    kMissing | kTransfer);
+  // Such a volume belongs to no project once its app is deleted.
+  for (const State& each : m.ProjectOf(volume.app).possible)
+    facts |= If(volume.is_persistent && !each.contains(NameOf(volume.app)),
+                kMissing);
   if (!m.stack.faults.lasting() || !m.checks.is_calm()) return facts;
   for (const json::Value& copy : m.Copies(volume.name))
     facts |= If(copy["host"].AsString() == m.stack.faults.lasting()->node->ip(),
@@ -367,7 +371,9 @@ bool RestoreUnderANewName(Model& m) {
   for (size_t i = backups; backup.id == "latest" && i < volume->backups.size();
        ++i)
     backup.rows.merge(Rows(volume->backups[i].rows));
-  if (volume->has_log) name += "/" + NameOf(volume->name);
+  // Two volumes share a backup only while a service has both.
+  if (volume->has_log && absl::StrContains(m.last_output, "-log"))
+    name += "/" + NameOf(volume->name);
   const io::Instant asked = m.now();
   const std::vector<json::Value> copies = m.Copies(name);
   m.checks.WhenCalm("a restored volume is listed", asked, !copies.empty(),

@@ -26,6 +26,12 @@ bool IsVerified(const State& state, const Workload& workload) {
 RunSpecPtr StillServing(const State& state, const Workload& workload) {
   const DeploymentPlan& plan = PlanOf(state, workload);
   const SpecChange& upgrade = plan.change->specs.at(workload.id);
+  // An app that is created again may have instances from before its deletion.
+  for (const auto& [id, instance] : workload.instances.all()) {
+    if (!upgrade.before && !instance.decommissioned &&
+        SpecChange{instance.spec, upgrade.after}.Restarts())
+      return instance.spec;
+  }
   if (!upgrade.Restarts()) return nullptr;
   // Nothing may return to the definition that a rollback removes.
   if (!plan.rollback_of.empty() && !IsVerified(state, workload)) return nullptr;

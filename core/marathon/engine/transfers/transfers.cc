@@ -425,7 +425,10 @@ void Transfers::StartDueBackups() {
     // An empty volume of the same name would push the good backups out. A
     // restored Marathon may know only a former copy for a while.
     if (all.empty() && context_.engine.state.CopiesOf(volume).empty() &&
-        !IsReplicaVolume(context_.engine.state, volume))
+        std::ranges::none_of(context_.engine.state.catalog.specs(),
+                             [&](const auto& app) {
+                               return ReplicaOfVolume(*app.second, volume) > 0;
+                             }))
       plans_.Unschedule(volume);
     for (const VolumeSeries& series : all) {
       if (!plans_.IsDue(volume, series) ||
