@@ -116,6 +116,20 @@ SCENARIO(Commands, ACancelledImportDoesNotBlockTheBackupOfItsProject) {
   EXPECT_NOW(s.ids.size() == 2);
 }
 
+SCENARIO(Commands, AReplicaThatIsScaledAwayKeepsItsScheduleThroughARestore) {
+  BackupSite s(world);
+  REQUIRE_NOW(
+      s.Does("volume backup /db-2 --repository=s3:b --secret=kiosk/key "
+             "--every=60secs"));
+  REQUIRE_NOW(s.Does("scale /kiosk/db 1"));
+  REQUIRE_NOW(s.Does("volume restore /kiosk/db --backup=" + s.ids[0]));
+  world.RunFor(2min);
+  const size_t before = s.ids.size();
+  REQUIRE_NOW(s.Does("scale /kiosk/db 2"));
+  world.RunFor(2min);
+  EXPECT_NOW(s.ids.size() > before);
+}
+
 SCENARIO(Commands, AProcessThatHasRestartedInPlaceCountsAsRunning) {
   CommandSite s(world, 1);
   REQUIRE_NOW(s.Deploys("restart: always"));

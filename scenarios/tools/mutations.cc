@@ -429,7 +429,7 @@ const Mutation kMutations[] = {
     InStack(NamedBug("marathon.trusts_failed_probes"),
             "a Marathon that is cut from the agents ends the services",
             "last servers are not withdrawn",
-            {"cut-marathon-agents", "steps-group"}),
+            {"cut-marathon-agents", "step-cut-leader"}),
     {NamedBug("marathon.trusts_returned_instance"),
      "a dead instance displaces its replacement",
      "SilentHost.ALateReportOfHealthDoesNotEndTheOldInstance",

@@ -69,6 +69,8 @@ class Faults {
 
   // Its callbacks run up to `late` too late.
   void Slow(Node& node, io::Duration late, io::Duration time);
+  void CutRoles(const std::vector<const Node*>& side,
+                const std::vector<const Node*>& other, io::Random& random);
   void FailReloads(HaproxyNode& balancer, io::Duration time);
   // The `nth` answer from now to `client` is lost with its connection. Null
   // stands for the user.
@@ -95,7 +97,7 @@ class Faults {
   void OnExit(Node& node);
   void AddAgentFaults();
   void AddRoleCuts();
-  void CutRoles(const Nodes& side, const Nodes& other, io::Random& random);
+
   void Aim();
   // Another fault's end may have undone a part of the lasting one.
   void Enforce(bool lasts);

@@ -216,6 +216,9 @@ Plan DrawStackPlan(uint64_t seed) {
   for (const model::FormerScript& script : kFormerScripts)
     plan.Add({script.knob, Kind::kWork, 0, 0, 1000});
   model::DrawSteps(*random->Split("steps"), has_steps, plan);
+  // Only Marathon's own apps have the probes that this cut makes fail.
+  if (has_steps && plan.at("cut-marathon-agents") * plan.at("http-probes") != 0)
+    CHECK(plan.Set("steps-group", 1).ok());
   AddGeneralFaults(*random, plan);
   return plan;
 }

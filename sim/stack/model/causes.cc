@@ -109,6 +109,7 @@ constexpr Wording kFailures[] = {
     {"Failed to pull image", kNoRegistry},
     {"goes on, and is still", kDrained},
     {"does not answer", kNeedsLost},
+    {"has not created the volume", kNeedsLost},
     {"exists; ", kExists},
     {"not on the published port", kDefect},
     {"post_start hook", kDefect},

@@ -28,9 +28,13 @@ Facts Permit(Model& m, Project& project, const Change& change,
   project.Allow(effect);
   Facts facts =
       (FactsOf(m, project) & ~If(was_known, kDeploying)) | change.facts;
-  for (const auto& [name, volume] : m.data.volumes)
-    facts |=
-        If(volume.may_be_missing && &m.ProjectOf(name) == &project, kLosesData);
+  for (auto& [name, volume] : m.data.volumes) {
+    if (!volume.may_be_missing || &m.ProjectOf(name) != &project) continue;
+    facts |= kLosesData;
+    // A schedule needs either its volume or its service.
+    for (const State& each : project.possible)
+      volume.is_scheduled &= each.contains(NameOf(volume.app));
+  }
 
   project.hindrances |= facts & kBlocking;
   // A start that fails spares the services that it has started.

@@ -70,6 +70,20 @@ bool Isolate(Model& m) {
   return true;
 }
 
+// A leader keeps its peers, but loses all agents. The user looks away until its
+// timeouts have passed.
+bool CutLeaderFromAgents(Model& m) {
+  if (m.Knob("master-hosts") != 0) return false;
+  Product& product = m.stack.product;
+  const std::vector<AgentNode*>& agents = product.cluster.agents();
+  m.stack.faults.CutRoles(
+      {m.OneOf<Node*>({product.marathon.Leader(), product.marathon.Leader(),
+                       product.cluster.Leader()})},
+      {agents.begin(), agents.end()}, m.random());
+  m.stack.world.RunFor(m.Seconds(20, 60));
+  return true;
+}
+
 // Connections to a stalled program are accepted, and never answered.
 bool Stall(Model& m) {
   Node& node = m.AnyProgram();
@@ -239,6 +253,7 @@ std::vector<Step> FaultSteps() {
       {"step-restart-program", 4, RestartAProgram},
       {"step-power-off", 2, CutPower},
       {"step-cut-off", 1, Isolate},
+      {"step-cut-leader", 6, CutLeaderFromAgents},
       {"step-stall", 1, Stall},
       {"step-outdated", 1, ReturnOutdated},
       {"step-clock", 2, JumpClock},
