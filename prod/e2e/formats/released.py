@@ -14,10 +14,12 @@ VARIABLE = "QUORATE_RELEASED_PROGRAMS"
 VERSION_3 = "6e3436c6"
 VERSION_3_1 = "0fcd6efc"
 VERSION_3_2 = "292598d7"
+VERSION_3_3 = "de35b03c"
 # The releases whose process tests must pass.
-TESTED = {"3.1": VERSION_3_1, "3.2": VERSION_3_2}
+TESTED = {"3.1": VERSION_3_1, "3.2": VERSION_3_2, "3.3": VERSION_3_3}
 _VARIABLES = {VERSION_2: VARIABLE, VERSION_3: VARIABLE + "_3",
-              VERSION_3_1: VARIABLE + "_3_1", VERSION_3_2: VARIABLE + "_3_2"}
+              VERSION_3_1: VARIABLE + "_3_1", VERSION_3_2: VARIABLE + "_3_2",
+              VERSION_3_3: VARIABLE + "_3_3"}
 # In a test's runfiles, this file is a link into the checkout.
 CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # Bazel points HOME to a temporary directory.
@@ -44,6 +46,9 @@ def bazel(source: pathlib.Path, *arguments: str) -> str:
 
 def _build(commit: str, directory: pathlib.Path) -> pathlib.Path:
     source = check_out(commit, directory / "source")
+    # Its settings are part of each key in Bazel's cache.
+    if (settings := CHECKOUT / ".bazelrc.local").exists():
+        shutil.copy(settings, source)
     bazel(source, "build", "--curses=no", "//prod:all_programs")
     programs = directory / "programs"
     programs.mkdir()
