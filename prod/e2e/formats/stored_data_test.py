@@ -262,3 +262,9 @@ class Format5Test(Format4Test):
         await_true("the unfinished drain ends",
                    lambda: secured.drain_states() == ends)
         secured.reactivate(stored["agent"])
+
+
+class Format6Test(Format5Test):
+    """Written by release 3.3."""
+
+    FIXTURE = "format6.tar.xz"

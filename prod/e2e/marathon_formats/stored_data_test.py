@@ -83,5 +83,11 @@ class Format4Test(Format3Test):
     FIXTURE = "format4.tar.xz"
 
 
+class Format5Test(Format4Test):
+    """Written by release 3.3."""
+
+    FIXTURE = "format5.tar.xz"
+
+
 if __name__ == "__main__":
     unittest.main()
