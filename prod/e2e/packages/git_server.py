@@ -40,8 +40,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 class GitServer(http.server.ThreadingHTTPServer):
     """Serves the repository in `tree` at `url` until it is closed."""
 
-    def __init__(self, tree: pathlib.Path) -> None:
-        super().__init__((hosts.OPERATOR_IP, 0), _Handler)
+    def __init__(self, tree: pathlib.Path, port: int = 0) -> None:
+        super().__init__((hosts.OPERATOR_IP, port), _Handler)
         self.tree = tree
         self.url = f"http://{hosts.OPERATOR_IP}:{self.server_port}/{tree.name}"
         tree.mkdir()

@@ -54,7 +54,8 @@ _OF_BOTH = {
     "test_deploy_waits_and_is_idempotent":
         "A deployment printed the values of variables, such as passwords.",
 }
-WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH, "3.2": _OF_3_2 | _OF_BOTH}
+WRONG_RESULTS = {"3.1": _OF_3_1 | _OF_BOTH, "3.2": _OF_3_2 | _OF_BOTH,
+                 "3.3": {}}
 
 # These compare the programs with the release's own reference pages, so every
 # new flag, metric or route fails them. //third_party:released_sources_test
@@ -76,4 +77,5 @@ UNRELIABLE: dict[str, tuple[str, ...]] = {
         "test_outputs_stay_valid_whatever_bytes_a_name_holds",
     ),
     "3.2": (),
+    "3.3": (),
 }

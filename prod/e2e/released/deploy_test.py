@@ -51,6 +51,10 @@ class Command32Test(Command31Test):
     RELEASE = released.VERSION_3_2
 
 
+class Command33Test(Command31Test):
+    RELEASE = released.VERSION_3_3
+
+
 class Marathon32Test(MarathonTest):
     RELEASE = released.VERSION_3_2
 
@@ -78,6 +82,10 @@ class Marathon32Test(MarathonTest):
             self.assertIn("--replace-volumes", deploy(mount, status=ERROR))
         deploy("'row:/data'", "--replace-volumes")
         deploy("'row:/data:ro'")
+
+
+class Marathon33Test(Marathon32Test):
+    RELEASE = released.VERSION_3_3
 
 
 class Marathon31Test(Marathon32Test):

@@ -65,6 +65,10 @@ class MixedReleases32Test(MixedReleases31Test):
     STORED = ["succeeded"] * 8
 
 
+class MixedReleases33Test(MixedReleases32Test):
+    RELEASE = released.VERSION_3_3
+
+
 class MixedHosts31Test(JoinedHostsTest):
     RELEASE = released.VERSION_3_1
 
@@ -97,6 +101,10 @@ class MixedHosts31Test(JoinedHostsTest):
 
 class MixedHosts32Test(MixedHosts31Test):
     RELEASE = released.VERSION_3_2
+
+
+class MixedHosts33Test(MixedHosts31Test):
+    RELEASE = released.VERSION_3_3
 
 
 if __name__ == "__main__":

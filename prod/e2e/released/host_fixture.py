@@ -3,8 +3,9 @@
     python3 -m prod.e2e.released.host_fixture RELEASE OUTPUT.tar.xz
 
 The archive has the host's settings and state as a power cut would leave them,
-the restic repository, and root's files. Those include the cluster's backup, and
-answers.json with the release's own description of its state. It needs root.
+the restic repositories, and root's files. Those include the cluster's backup,
+and the release's own description of its state in answers.json, logs and usage.
+It needs root, and release 3.3 or later.
 """
 
 import functools
@@ -14,7 +15,8 @@ import sys
 
 from prod.e2e.formats import answers, released
 from prod.e2e.packages import debian_trees, founded
-from prod.e2e.released import records, shop
+from prod.e2e.packages.support import eventually
+from prod.e2e.released import blog, records
 
 # Without the image store, the host needs its registry login again.
 # prod/e2e/formats has a fixture of that store.
@@ -31,17 +33,24 @@ tar -cf fixture.tar --one-file-system \
 
 
 def main(release: str, output: str) -> None:
-    founded.layers()  # This may download, which a site no longer can.
     with debian_trees.scratch_directory() as directory:
         packages = released.packages(released.TESTED[release], directory)
-        with shop.Shop() as site:
+        with blog.Blog() as site:
             host = site.boot(1, packages)
             host.run("mesos init")
             site.populate(host)
+            site.add_blog(host)
             site.add_wiki(host)
-            host.run("mesos keys rotate; mesos backup cluster.backup")
+            host.run("mesos keys rotate")
+            eventually(lambda: host.run(
+                "grep -rq --include=usage_history blog /var/lib/mesos-agent"),
+                360)
+            host.run(f"mesos {blog.LOGS} > logs; mesos {blog.USAGE} > usage")
+            blog.schedule_backups(host)
+            host.run("mesos backup cluster.backup")
             (host.root / "root/answers.json").write_text(json.dumps(
-                answers.read(records.OF_RELEASE[release] + records.OF_THE_HOSTS,
+                answers.read((*records.OF_RELEASE[release], records.SCHEDULE,
+                              *records.OF_THE_HOSTS),
                              functools.partial(founded.ask, host))))
             host.run(_ARCHIVE)
             with lzma.open(output, "wb") as archive:

@@ -33,7 +33,17 @@ _OF_3_2 = (
     Listing(MARATHON, "/v2/quorate/operations", "operations",
             "id kind subject state step started"),
 )
-OF_RELEASE = {"3.1": _OF_3_1, "3.2": _OF_3_2}
+_OF_3_3 = (
+    *(each for each in _OF_3_2 if each.port != CHRONOS),
+    # The scheduled service may be due, which changes its counts.
+    Listing(CHRONOS, "/v1/scheduler/jobs", fields="name schedule cron "
+            "scheduleTimeZone disabled command arguments container cpus mem"),
+    Listing(MARATHON, "/v2/quorate/projects?embed=files", "projects versions"),
+    Listing(MARATHON, "/v2/quorate/sources", "sources",
+            "id repository credentials variables intervalSeconds hook commit"),
+)
+OF_RELEASE = {"3.1": _OF_3_1, "3.2": _OF_3_2, "3.3": _OF_3_3}
+SCHEDULE = Listing(MASTER, "/ui/backup-schedule", fields="settings")
 
 # These hold only as long as the cluster keeps its hosts.
 HOSTS = Listing(MASTER, "/hosts", "hosts", "name ip joined agent_ids")

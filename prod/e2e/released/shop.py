@@ -28,7 +28,7 @@ _PRIVATE = f"{hosts.OPERATOR_IP}:{_PRIVATE_PORT}"
 _APPLETS = registry.tar(registry.directory("bin"), *(
     registry.symlink("bin/" + name, "busybox")
     for name in "cat httpd sh sleep test wget".split()))
-_BUSYBOX = "/lib/busybox:/bin/busybox:ro"
+BUSYBOX = "/lib/busybox:/bin/busybox:ro"
 _PASSWORD = "a-long-password"
 
 _FILES = {
@@ -39,7 +39,7 @@ services:
     <<: *image
     command: httpd -f -p 80 -h /site
     ports: ["{PORT}:80"]
-    volumes: [{_BUSYBOX}, ./site:/site:ro]
+    volumes: [{BUSYBOX}, ./site:/site:ro]
     secrets: [password]
     deploy: {{replicas: 3}}
     healthcheck: {{test: "wget -qO- 127.0.0.1", interval: 5s}}
@@ -49,12 +49,12 @@ services:
   migrate:
     <<: *image
     command: sh -c 'echo migrated >> /data/rows'
-    volumes: [{_BUSYBOX}, rows:/data]
+    volumes: [{BUSYBOX}, rows:/data]
     depends_on: [db]
   db:
     <<: *image
     command: httpd -f -p 80 -h /data
-    volumes: [{_BUSYBOX}, rows:/data]
+    volumes: [{BUSYBOX}, rows:/data]
 volumes:
   rows:
 secrets:
@@ -96,7 +96,7 @@ services:
       update_config: {order: start-first}
 volumes:
   rows: {name: "{{.Service.Name}}-{{.Task.Slot}}"}
-""" % (_PRIVATE, _BUSYBOX, _BUSYBOX)
+""" % (_PRIVATE, BUSYBOX, BUSYBOX)
 # This page needs an upload, a secret, the network's names and a named volume.
 PAGE = "/cgi-bin/rows"
 BACKED_UP = "uploaded sesame migrated\n"
@@ -111,8 +111,10 @@ def fetch(host: machine.Machine) -> str:
 
 
 class Shop(founded.Site):
+    TREE = "host"
+
     def __init__(self) -> None:
-        super().__init__()
+        super().__init__(founded.layers(self.TREE))
         private = registry.Registry(self.directory / "private", private=True,
                                     bind="0.0.0.0", port=_PRIVATE_PORT)
         self.callback(private.stop)
@@ -188,7 +190,7 @@ class Shop(founded.Site):
         """Fails unless all that add_wiki has left still works."""
         host.run("mesos alerts test ntfy")
         self.webhook.first("test", 0)
-        eventually(lambda: _expect(
+        eventually(lambda: expect(
             host, "mesos settings show agent.gc_delay", "settings +2days"))
         # The new container also needs the registry login and an old upload.
         founded.run(host, f"""mesos label set {host.name} disk=hdd
@@ -197,12 +199,12 @@ class Shop(founded.Site):
                 --user=alice --profile=alice \\
                 --ca_file=/etc/mesos-security/ca.pem""")
         as_alice = "MESOS_PROFILE=alice mesos "
-        _expect(host, as_alice + "exec wiki/page cat /edition", "^hdd-1$")
-        _expect(host, f"! {as_alice} exec shop/db cat /data/rows 2>&1", "shop")
-        eventually(lambda: _expect(
+        expect(host, as_alice + "exec wiki/page cat /edition", "^hdd-1$")
+        expect(host, f"! {as_alice} exec shop/db cat /data/rows 2>&1", "shop")
+        eventually(lambda: expect(
             host, "mesos exec wiki/page wget -qO- db/rows", "^two$"))
 
 
-def _expect(host: machine.Machine, script: str, pattern: str) -> None:
+def expect(host: machine.Machine, script: str, pattern: str) -> None:
     output = host.run(script)
     assert re.search(pattern, output), f"{script} printed {output!r}"

@@ -3,13 +3,15 @@
 import functools
 import json
 import lzma
+import os
 import pathlib
+import time
 import unittest
 
 from prod.e2e.formats import answers
 from prod.e2e.packages import founded, support
 from prod.e2e.packages.support import eventually
-from prod.e2e.released import records, shop
+from prod.e2e.released import blog, records, shop
 
 
 class Version31Test(unittest.TestCase):
@@ -17,9 +19,11 @@ class Version31Test(unittest.TestCase):
 
     FIXTURE = pathlib.Path("prod/e2e/released/host-3.1.tar.xz")
     RECORDS = records.OF_RELEASE["3.1"]
+    SITE = shop.Shop
+    BACKUP = "cluster.backup"
 
     def boot(self, number, paths):
-        self.site = self.enterContext(shop.Shop())
+        self.site = self.enterContext(self.SITE())
         self.host = self.site.boot(number)
         self.addCleanup(support.save_journal, self, self.host)
         (self.host.root / "fixture.tar").write_bytes(
@@ -68,7 +72,7 @@ class Version31Test(unittest.TestCase):
 
     def test_a_new_host_restores_the_backups(self):
         self.boot(2, "srv root")
-        founded.run(self.host, "mesos restore cluster.backup --agents=lost")
+        founded.run(self.host, f"mesos restore {self.BACKUP} --agents=lost")
         self.assert_kept(self.RECORDS)
         self.restore_the_volume()
 
@@ -87,3 +91,83 @@ class Version32Test(Version31Test):
         super().test_a_new_host_restores_the_backups()
         self.restore("/wiki/db-2", "--force")
         self.site.use_wiki(self.host)
+
+
+def first_period(usage):
+    """Omits the means, which include samples that were not yet stored."""
+    period = json.loads(usage)["services"][0]["history"][0]
+    return {key: period[key] for key in ("time", "seconds", "mem_peak_bytes")}
+
+
+def period_start(seconds):
+    """The bytes of StoredUsage.Period.start, which is a varint."""
+    return bytes([8, *(seconds >> bits & 127 | 128 for bits in (0, 7, 14, 21)),
+                  seconds >> 28])
+
+
+class Version33Test(Version32Test):
+    FIXTURE = pathlib.Path("prod/e2e/released/host-3.3.tar.xz")
+    RECORDS = *records.OF_RELEASE["3.3"], records.SCHEDULE
+    SITE = blog.Blog
+    BACKUP = f"--repository={blog.REPOSITORY} --password_file=/root/password"
+
+    def boot(self, number, paths):
+        super().boot(number, paths)
+        founded.write(self.host, {"password": "restic"})
+        self.old_snapshots = self.snapshots()
+        if "var" in paths:
+            self.make_the_usage_recent()
+
+    def make_the_usage_recent(self):
+        """An agent drops what is older than a week, so this moves the first
+        period of blog/web to two hours ago."""
+        self.period = first_period(self.host.run("cat usage"))
+        start = int(time.time()) // 3600 * 3600 - 7200
+        file = self.host.root / "var/lib/mesos-agent/usage_history"
+        file.write_bytes(file.read_bytes().replace(
+            period_start(self.period["time"] // 1000), period_start(start)))
+        self.period["time"] = start * 1000
+
+    def snapshots(self):
+        return set(self.host.run(
+            f"find {blog.REPOSITORY} -path '*/snapshots/*'").split())
+
+    def assert_the_old_backups_expire(self):
+        """Each schedule keeps one backup. The volume's is soon due by itself,
+        and the cluster's is told that its last backup is one period old."""
+        self.host.run("systemctl stop mesos-backup.timer; "
+                      "systemctl start mesos-backup")
+        schedule = founded.ask(self.host, records.MASTER, records.SCHEDULE.path)
+        founded.write(self.host, {"due": json.dumps({
+            **schedule, "everySeconds": 86400,
+            "lastSuccess": int(time.time()) - 86400})})
+        founded.run(self.host, f"""cd /etc/mesos-security
+            curl -fsS --cacert ca.pem -X PUT -d @/root/due \\
+                -u admin:$(jq -r .secret admin/credential.json) \\
+                https://{self.site.ip(self.host)}:5050{records.SCHEDULE.path}
+            mesos backup --if_due""")
+        eventually(lambda: self.assertEqual(
+            self.snapshots() & self.old_snapshots, set()), 400)
+        self.assertEqual(len(self.old_snapshots), 2)
+        self.assertEqual(set(map(os.path.dirname, self.snapshots())),
+                         set(map(os.path.dirname, self.old_snapshots)))
+
+    def test_the_host_starts_on_its_files(self):
+        super().test_the_host_starts_on_its_files()
+        # The first container's files expire; the second ran until the end.
+        _, line = self.host.run("cat logs").splitlines()
+        self.assertIn(line, self.host.mesos(blog.LOGS))
+        self.assertEqual(first_period(self.host.mesos(blog.USAGE)), self.period)
+        self.site.use_blog(self.host)
+        self.assert_the_old_backups_expire()
+
+    def test_a_new_host_restores_the_backups(self):
+        super().test_a_new_host_restores_the_backups()
+        founded.run(self.host, "mesos volume restore blog --backup=latest")
+        self.site.use_blog(self.host)
+        self.assert_the_old_backups_expire()
+
+    def test_a_new_host_restores_the_file(self):
+        self.boot(2, "srv root")
+        founded.run(self.host, "mesos restore cluster.backup --agents=lost")
+        self.assert_kept(self.RECORDS)

@@ -53,3 +53,6 @@ class StoredRecordsTest(unittest.TestCase):
 
     def test_3_2(self):
         self.check("3.2")
+
+    def test_3_3(self):
+        self.check("3.3")

@@ -8,10 +8,11 @@ import unittest
 from prod.e2e.formats import answers, released
 from prod.e2e.packages import debian_trees, founded, support
 from prod.e2e.packages.support import eventually
-from prod.e2e.released import records, shop
+from prod.e2e.released import blog, records, shop
 
 RELEASE = os.environ["QUORATE_RELEASE"]
 HAS_WIKI = RELEASE != "3.1"
+HAS_BLOG = RELEASE not in ("3.1", "3.2")
 
 
 def setUpModule():
@@ -24,7 +25,8 @@ def setUpModule():
 
 class UpgradeTest(unittest.TestCase):
     def setUp(self):
-        self.site = site = self.enterContext(shop.Shop())
+        self.site = site = self.enterContext(
+            blog.Blog() if HAS_BLOG else shop.Shop())
         self.hosts = {f"10.0.0.{n}": site.boot(n, OLD) for n in (1, 2, 3)}
         for host in self.hosts.values():
             self.addCleanup(support.save_journal, self, host)
@@ -33,6 +35,8 @@ class UpgradeTest(unittest.TestCase):
         for host in others:
             host.run(join)
         site.populate(self.first, *others)
+        if HAS_BLOG:
+            site.add_blog(self.first)
         if HAS_WIKI:
             site.add_wiki(self.first)
 
@@ -45,7 +49,7 @@ class UpgradeTest(unittest.TestCase):
     def upgrade(self):
         """Follows the manual, and deploys with each mix of releases."""
         before = self.tasks()
-        self.assertEqual(len(before), 7 if HAS_WIKI else 4)
+        self.assertEqual(len(before), 4 + 3 * HAS_WIKI + 2 * HAS_BLOG)
         ask = functools.partial(founded.ask, self.first)
         stored = answers.read(records.OF_RELEASE[RELEASE], ask)
         leader = founded.ask(self.first, 5050, "/state")["hostname"]
@@ -63,6 +67,16 @@ class UpgradeTest(unittest.TestCase):
         if HAS_WIKI:
             answers.assert_kept(records.OF_RELEASE[RELEASE], stored, ask)
             self.site.use_wiki(self.first)
+
+    def use_the_blog(self):
+        """Deploys the unchanged commit, and then rolls back to a version that
+        the earlier release has stored."""
+        before = self.tasks("/blog/web")
+        founded.run(self.first, "mesos follow blog --now")
+        self.assertEqual(self.tasks("/blog/web"), before)
+        self.site.use_blog(self.first)
+        # Its volume would keep a host from a drain.
+        founded.run(self.first, "mesos down blog")
 
     def use_the_project(self):
         """Makes a mistake, a change and its rollback, and drains a host."""
@@ -88,7 +102,8 @@ class UpgradeTest(unittest.TestCase):
 
     def test_no_task_restarts_and_no_request_fails(self):
         urls = [f"http://{ip}:{shop.PORT}{shop.PAGE}" for ip in self.hosts]
-        for phase in self.upgrade, self.use_the_project:
+        for phase in (self.upgrade, *[self.use_the_blog] * HAS_BLOG,
+                      self.use_the_project):
             with support.Load(*urls) as load:
                 phase()
             print(f"{phase.__name__}: {len(load.answers)} answers")
