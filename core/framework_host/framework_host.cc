@@ -64,6 +64,10 @@ class LeaderSink final : public http::Responder::Sink {
              std::shared_ptr<const TermResponses> term)
       : responder_(std::move(responder)), term_(std::move(term)) {}
 
+  void HoldUntilAnswered(std::shared_ptr<void> held) {
+    held_ = std::move(held);
+  }
+
   // Keeps a change from waiting for a store that cannot write. Its response
   // must not be a stream.
   void AnswerIfStuck(io::Clock& clock) {
@@ -94,6 +98,7 @@ class LeaderSink final : public http::Responder::Sink {
   const std::shared_ptr<const TermResponses> term_;
   bool answered_ = false;
   io::Timer stuck_check_;
+  std::shared_ptr<void> held_;
 };
 
 http::ServerOptions RequiringHost(http::ServerOptions options) {
@@ -308,11 +313,19 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
         store::DescribeLocation(options_.store)));
   }
 
+  bool IsAboutReporter(const http::Request& request) const {
+    return std::ranges::any_of(report_prefixes_, [&](const auto& prefix) {
+      return request.path.starts_with(prefix);
+    });
+  }
   bool IsReport(const http::Request& request) const {
-    return request.method == "PUT" &&
-           std::ranges::any_of(report_prefixes_, [&](const auto& prefix) {
-             return request.path.starts_with(prefix);
-           });
+    return request.method == "PUT" && IsAboutReporter(request);
+  }
+
+  // A copy that nobody uses still gets the reports of its own programs.
+  bool IsFromUser(const http::Request& change) const {
+    return !IsAboutReporter(change) && !change.path.ends_with("::report") &&
+           !absl::StrContains(change.target, "dryRun=true");
   }
 
   // Rights are checked by the instance that answers. GET routes change nothing.
@@ -404,6 +417,9 @@ class FrameworkHost::Core final : private store::Candidate::Listener,
     const bool reads = request.method == "GET" || request.method == "HEAD";
     auto sink = std::make_unique<LeaderSink>(std::move(client), responses_);
     if (!reads) sink->AnswerIfStuck(environment_.clock());
+    if (!reads && candidate_.log() != nullptr && IsFromUser(request))
+      sink->HoldUntilAnswered(candidate_.log()->BeginUserRequest(
+          absl::StrCat(request.method, " ", request.path)));
     http::Responder responder(std::move(sink));
     if (reads && request.path == kBackupPath) {
       if (IsFromReplica(request) ||

@@ -34,6 +34,7 @@
 namespace quorate::log {
 
 class LogMessage;
+class Usage;
 
 // Observes a replica's promises, votes, proposals, learned entries and
 // messages, for the simulator's checkers. Ids and hashes are 16 bytes.
@@ -127,6 +128,16 @@ struct LogOptions {
   // This disk holds `directory` and outlives the node. If it is null, the node
   // uses the environment's disk.
   io::Disk* disk = nullptr;
+
+  // Decides between two histories of the log, as after the copy of a disk.
+  enum class Rivalry {
+    kByLength,
+    kByUse,  // The application calls LogNode::BeginUserRequest.
+    // Likewise, but a replica that loses only waits, until another log of its
+    // host has decided; see LogNode::DecideForHost.
+    kAsHostDecides,
+  };
+  Rivalry rivalry = Rivalry::kByLength;
 };
 
 // This is the size limit of an entry, which must also fit into half of a
@@ -320,6 +331,19 @@ class LogNode {
   // leadership was lost meanwhile, in which case the entry may or may not be
   // chosen. Appends that wait share the next position, in order.
   void Append(std::string payload, OnAppended done);
+
+  // While the result lives, the next Append counts as a change by a user, which
+  // costs one more position. `request` describes it in messages.
+  [[nodiscard]] std::shared_ptr<void> BeginUserRequest(
+      absl::string_view request);
+
+  // Lets this replica judge by the use of all logs of its host. While it hears
+  // another history, and once it has given way, `on_dispute` is called at each
+  // tick, and must see to it that SetUsageOfHost follows. `defeat` says why the
+  // replica has given way, and is empty until then.
+  using OnDispute = std::function<void(const std::string& defeat)>;
+  void DecideForHost(OnDispute on_dispute);
+  void SetUsageOfHost(const std::vector<Usage>& others, bool is_whole);
 
   // Permanently discards the entries below `to` on every member. Everything
   // needed to rebuild the state must be at or above `to`. Fails with OutOfRange

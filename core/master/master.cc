@@ -20,6 +20,7 @@
 #include "core/files/files.h"
 #include "core/http/server.h"
 #include "core/http/tunnel.h"
+#include "core/log/hosts/host_arbiter.h"
 #include "core/master/accounts/account_routes.h"
 #include "core/master/agents/agent_suspicion.h"
 #include "core/master/agents/agents.h"
@@ -32,6 +33,7 @@
 #include "core/master/frameworks/frameworks.h"
 #include "core/master/frameworks/job_relay.h"
 #include "core/master/host_operations/operation_routes.h"
+#include "core/master/hosts/host_logs.h"
 #include "core/master/hosts/host_routes.h"
 #include "core/master/hosts/join_routes.h"
 #include "core/master/hosts/key_rotation.h"
@@ -394,6 +396,14 @@ class Master::Core final : public Leadership::Listener {
     if (!port.ok()) return port.status();
     port_ = *std::move(port);
     LOG(INFO) << "master " << id() << " at " << options_.advertise.ToString();
+    if (authority_.enabled() || !options_.other_logs.empty()) {
+      arbiter_.emplace(environment_, leadership_.log(), options_.advertise.ip,
+                       [this] {
+                         replica_logins_.clear();
+                         return OtherLogsOfHost(components_->context,
+                                                authority_, replica_logins_);
+                       });
+    }
     leadership_.Start();
     security_.guard().AcceptTokens(tokens_);
     if (security_.config().credentials) tokens_.Start();
@@ -451,6 +461,8 @@ class Master::Core final : public Leadership::Listener {
     components_->account_routes.emplace(
         components_->context, components_->endpoints, components_->agents,
         registry_accounts_);
+    components_->gate.begin_user_request =
+        std::bind_front(&log::LogNode::BeginUserRequest, &leadership_.log());
     components_->endpoints.SetGate(&components_->gate);
     components_->endpoints.SetUiProxy(&proxy_);
     components_->v0_gateway.emplace(environment_, options_.v0,
@@ -674,6 +686,8 @@ class Master::Core final : public Leadership::Listener {
   std::unique_ptr<wire::Port> port_;
   io::Timer recreate_timer_;
   std::optional<ProblemLog> problem_log_;
+  std::list<ReplicaLogin> replica_logins_;
+  std::optional<log_tool::HostArbiter> arbiter_;
 };
 
 std::vector<QueueSize> Master::Core::queues() const {

@@ -167,6 +167,11 @@ struct MasterOptions {
       image_registry;
   // How long a built image stays after Marathon has last named it.
   io::Duration image_retention = std::chrono::hours(1);
+
+  // The ports of other logs on this host, by name, which decide between two
+  // histories together with the registry's. With `joining`, those of Marathon
+  // and Chronos do anyway.
+  std::map<std::string, uint16_t> other_logs = {};
 };
 
 }  // namespace quorate::master

@@ -7,9 +7,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/log/tool/offline.h"
 #include "scenarios/scenario.h"
 #include "scenarios/support/cluster_steps.h"
 #include "sim/cluster.h"
+#include "sim/disk/process_disk.h"
 #include "sim/frameworks/api_client.h"
 #include "sim/swarm/log/operated_log.h"
 
@@ -41,6 +43,21 @@ class UnwatchedMasters {
   void Empty(int i) {
     host(i).LosePower();
     host(i).files().Replace(sim::FileSystem().root());
+  }
+
+  // Restarts master `i` as with --log_membership=found.
+  void Found(int i) {
+    host(i).Kill();
+    host(i).ChangeFlags([&](master::MasterOptions& flags) {
+      flags.quorum = 0;
+      flags.on_lost_leadership = master::LostLeadership::kStandby;
+      flags.masters = {host(i).address()};
+    });
+    host(i).Restart();
+  }
+
+  void CopyDisk(int from, int to) {
+    host(to).files().Replace(sim::FileSystem::Copy(*host(from).files().root()));
   }
 
   // Restarts master `i` as one of the first `count`.
@@ -115,10 +132,7 @@ SCENARIO(Mistakes, ASingleMasterIsCloned) {
   masters.Start(0, 1);
   REQUIRE_NOW(masters.SettledLeader() == 0 && masters.Write(0, "before"));
   masters.host(0).Kill();
-  for (const int i : {1, 2}) {
-    masters.host(i).files().Replace(
-        sim::FileSystem::Copy(*masters.host(0).files().root()));
-  }
+  for (const int i : {1, 2}) masters.CopyDisk(0, i);
   for (int i = 0; i < 3; ++i) masters.Start(i, 3);
   const int kept = masters.SettledLeader();
   REQUIRE_NOW(kept >= 0 && masters.Write(kept, "after"));
@@ -137,6 +151,59 @@ SCENARIO(Mistakes, ASingleMasterIsCloned) {
   REQUIRE_NOW(next >= 0);
   EXPECT_NOW(masters.Shows(next, "/weights", "before"));
   EXPECT_NOW(masters.Shows(next, "/weights", "after"));
+}
+
+// A founder has moved from host 0, which is off, to host 1, and is in use
+// there.
+void MoveFounder(sim::World& world, UnwatchedMasters& masters) {
+  masters.Found(0);
+  REQUIRE_NOW(masters.SettledLeader() == 0 && masters.Write(0, "before"));
+  masters.host(0).LosePower();
+  masters.CopyDisk(0, 1);
+  masters.Found(1);
+  REQUIRE_NOW(masters.SettledLeader() == 1 && masters.Write(1, "after"));
+}
+
+// Both servers boot after a power cut, which has left the last change as a
+// vote.
+SCENARIO(Mistakes, TheOldServerOfAMovedMasterGivesWay) {
+  UnwatchedMasters masters(world, 2);
+  MoveFounder(world, masters);
+  masters.host(1).LosePower();
+  for (const int i : {0, 1}) masters.Found(i);
+  REQUIRE_NOW(masters.SettledLeader() == 1);
+  EXPECT_NOW(masters.Shows(1, "/weights", "after"));
+  EXPECT_NOW(masters.Shows(0, "/quorum", "no user's change"));
+}
+
+// The old server is cleared, and a backup is restored on it.
+SCENARIO(Mistakes, ARestoreAtAFormerAddressStopsNobody) {
+  UnwatchedMasters masters(world, 2);
+  MoveFounder(world, masters);
+  sim::ProcessDisk disk(
+      masters.host(0).files(), [](io::Duration) { return absl::OkStatus(); },
+      [] { return io::WallTime(); });
+  const std::string log = "/var/lib/mesos/replicated_log";
+  REQUIRE_NOW(log_tool::Backup(disk, log, "/backup").ok() &&
+              disk.RemoveTree(log).ok());
+  REQUIRE_NOW(
+      log_tool::Restore(disk, "/backup", log, *world.NewRandom(kScenarioStream),
+                        {.segment_bytes = 1 << 20, .reserve_bytes = 1 << 20})
+          .ok());
+  masters.Found(0);
+  world.RunFor(30s);
+  EXPECT_NOW(masters.Leaders().size() == 2);
+  EXPECT_NOW(masters.Shows(1, "/quorum", R"("status":"healthy")"));
+}
+
+SCENARIO(Mistakes, AFormerAddressIsForgotten) {
+  UnwatchedMasters masters(world, 2);
+  MoveFounder(world, masters);
+  masters.host(1).LosePower();
+  masters.host(1).clock().JumpWall(std::chrono::days(91));
+  for (const int i : {0, 1}) masters.Found(i);
+  world.RunFor(30s);
+  EXPECT_NOW(masters.Leaders().size() == 2);
 }
 
 // Three of five masters get --quorum=2, and the other two reboot. They return

@@ -51,6 +51,10 @@ void LogSurvey::OnReply(const std::string& ip,
     const auto address = io::ParseEndpoint(peer.address());
     if (peer.member() && address.ok()) Ask(address->ip);
   }
+  for (const std::string& rival : reply->status().rivals()) {
+    if (const auto address = io::ParseEndpoint(rival); address.ok())
+      Ask(address->ip);
+  }
   FinishOne();
 }
 

@@ -22,8 +22,8 @@ struct LogView {
 
 class LogSurvey {
  public:
-  // Asks `ips`, which is not empty, and the members that the answers name.
-  // `done` must not destroy the survey.
+  // Asks `ips`, which is not empty, and the members and rivals that the answers
+  // name. `done` must not destroy the survey.
   LogSurvey(io::Environment& environment, HostLog log,
             const std::vector<std::string>& ips,
             std::function<void(LogView)> done);

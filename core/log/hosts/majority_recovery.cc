@@ -63,6 +63,11 @@ RecoveryStep ForcingStep(const std::string& name,
                          const log::LogStatusProto& own,
                          const Replicas& replicas) {
   RecoveryStep step{name, Action::kForce};
+  if (own.superseded())
+    step.description =
+        absl::StrCat(name,
+                     " has given way to another history, which does not "
+                     "answer. That one's changes are given up. ");
   std::optional<uint64_t> silent_ms;
   for (const log::PeerStatus& peer : own.peers()) {
     const auto address = io::ParseEndpoint(peer.address());
@@ -71,10 +76,11 @@ RecoveryStep ForcingStep(const std::string& name,
     if (peer.has_silent_ms() && !replicas.contains(address->ip))
       silent_ms = std::min(peer.silent_ms(), silent_ms.value_or(UINT64_MAX));
   }
-  step.description = absl::StrCat(
-      name, " has ", CountVoters(replicas, own.config()), " of ",
-      own.config().members_size(), " members, and goes on from position ",
-      own.learned_upto(), step.other_ips.empty() ? "" : " without ",
+  absl::StrAppend(
+      &step.description, name, " has ", CountVoters(replicas, own.config()),
+      " of ", own.config().members_size(),
+      " members, and goes on from position ", own.learned_upto(),
+      step.other_ips.empty() ? "" : " without ",
       absl::StrJoin(step.other_ips, ", "), "; ",
       silent_ms ? absl::StrCat("a lost member was last heard ",
                                *silent_ms / 1000, " s ago")
@@ -101,14 +107,17 @@ absl::StatusOr<RecoveryStep> NextStep(const std::string& name,
       *std::ranges::max_element(replicas, {}, [&ip](const auto& each) {
         return std::tuple(each.second.learned_upto(), each.first == ip);
       });
+  if (own.superseded() && !best.superseded() &&
+      best.member_id() == own.member_id())
+    return refuse("this host is a copy of ", best_ip,
+                  ", which runs; to keep this one's history instead, switch "
+                  "that host off first");
   RecoveryStep step{name};
   for (const auto& [other, status] : replicas) {
     if (other != ip) step.other_ips.insert(other);
   }
   if (CountVoters(replicas, best.config()) <
       log::WriteQuorum(best.config().members_size())) {
-    // This host may not even know the members of the history that went on.
-    if (own.superseded()) return refuse("this replica ", own.explanation());
     // They may be a working majority that has removed this host.
     if (!view.refusals.empty()) {
       return refuse("the replica at ", view.refusals.begin()->first,

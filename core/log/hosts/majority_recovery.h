@@ -2,7 +2,8 @@
 //
 // A log that has lost its majority goes on in a new generation, with this
 // host's replica as its only member. If another host has done that already,
-// this one sets its replica aside and joins. Every step follows from what the
+// this one sets its replica aside and joins. A replica that has given way goes
+// on in the same way, once its rival is gone. Every step follows from what the
 // replicas report, so an interrupted recovery can be repeated.
 
 #ifndef QUORATE_CORE_LOG_HOSTS_MAJORITY_RECOVERY_H_

@@ -10,7 +10,7 @@ namespace quorate::log {
 AdminService::AdminService(const LogOptions& options, Outbox& outbox,
                            Bootstrap& bootstrap, const ProposerDriver& proposer,
                            MemberChanges& changes, AppendQueue& appends,
-                           const LeaderWatch& watch,
+                           const LeaderWatch& watch, Rivals& rivals,
                            const StatusReporter& reporter)
     : options_(options),
       outbox_(outbox),
@@ -19,15 +19,13 @@ AdminService::AdminService(const LogOptions& options, Outbox& outbox,
       changes_(changes),
       appends_(appends),
       watch_(watch),
+      rivals_(rivals),
       reporter_(reporter) {}
 
 void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
   const uint64_t id = request->id();
   AdminReply reply;
-  if (request->has_status()) {
-    *reply.mutable_status() = reporter_.StatusProto();
-    return Answer(from, id, absl::OkStatus(), std::move(reply));
-  }
+  if (request->has_status()) return OnStatus(from, *request);
   if (request->has_reinitialize()) {
     return bootstrap_.OnReinitialize(
         request->reinitialize(),
@@ -53,17 +51,14 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
                                          watch_.LeaderAddress())),
                   std::move(reply));
   }
-  if (request->has_append()) {
-    return appends_.Append(std::move(*request->mutable_append()),
-                           [this, from, id](absl::StatusOr<uint64_t> position) {
-                             AdminReply appended;
-                             if (position.ok()) {
-                               appended.set_position(*position);
-                             }
-                             Answer(from, id, position.status(),
-                                    std::move(appended));
-                           });
-  }
+  const auto answer = [this, from, id](absl::StatusOr<uint64_t> position) {
+    AdminReply appended;
+    if (position.ok()) appended.set_position(*position);
+    Answer(from, id, position.status(), std::move(appended));
+  };
+  if (request->has_append())
+    return appends_.Append(std::move(*request->mutable_append()), answer);
+  if (request->has_record_move()) return appends_.MarkMove(answer);
   MemberChange change;
   const ChangeMembers& wanted = request->change_members();
   change.add.assign(wanted.add().begin(), wanted.add().end());
@@ -73,6 +68,20 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
   changes_.Request(change, [this, from, id](const absl::Status& status) {
     Answer(from, id, status, AdminReply());
   });
+}
+
+void AdminService::OnStatus(const MemberId& from, const AdminRequest& request) {
+  AdminReply reply;
+  *reply.mutable_status() = reporter_.StatusProto();
+  if (request.status().has_host_has_given_way()) {
+    const Standing standing = rivals_.OwnStanding();
+    if (!standing.usage().empty())
+      *reply.mutable_status()->mutable_usage() = standing.usage(0);
+  }
+  Answer(from, request.id(), absl::OkStatus(), std::move(reply));
+  if (const std::string& defeat = request.status().host_has_given_way();
+      !defeat.empty())
+    rivals_.GiveWayWithHost(defeat);
 }
 
 void AdminService::Answer(const MemberId& to, uint64_t id,

@@ -15,6 +15,7 @@
 #include "core/log/node/member_changes.h"
 #include "core/log/node/outbox.h"
 #include "core/log/node/proposer_driver.h"
+#include "core/log/node/rivals.h"
 #include "core/log/node/status_reporter.h"
 #include "core/log/paxos/types.h"
 
@@ -24,7 +25,7 @@ class AdminService {
  public:
   AdminService(const LogOptions& options, Outbox& outbox, Bootstrap& bootstrap,
                const ProposerDriver& proposer, MemberChanges& changes,
-               AppendQueue& appends, const LeaderWatch& watch,
+               AppendQueue& appends, const LeaderWatch& watch, Rivals& rivals,
                const StatusReporter& reporter);
 
   // Sends one AdminReply to `from`, now or when the request has finished. The
@@ -32,6 +33,7 @@ class AdminService {
   void OnRequest(const MemberId& from, AdminRequest* request);
 
  private:
+  void OnStatus(const MemberId& from, const AdminRequest& request);
   void Answer(const MemberId& to, uint64_t id, const absl::Status& status,
               AdminReply reply);
 
@@ -42,6 +44,7 @@ class AdminService {
   MemberChanges& changes_;
   AppendQueue& appends_;
   const LeaderWatch& watch_;
+  Rivals& rivals_;
   const StatusReporter& reporter_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
@@ -16,10 +17,11 @@ constexpr size_t kMaxBatchBytes = 2 << 20;
 
 }  // namespace
 
-AppendQueue::AppendQueue(const LogOptions& options, const LocalReplica& replica,
-                         const Applier& applier, ProposerDriver& proposer,
-                         std::function<void()> settle)
-    : options_(options),
+AppendQueue::AppendQueue(const io::Clock& clock, const LogOptions& options,
+                         const LocalReplica& replica, const Applier& applier,
+                         ProposerDriver& proposer, std::function<void()> settle)
+    : clock_(clock),
+      options_(options),
       replica_(replica),
       applier_(applier),
       proposer_(proposer),
@@ -37,6 +39,7 @@ void AppendQueue::Append(std::string payload, LogNode::OnAppended done) {
     rejection = absl::ResourceExhaustedError("too many appends are waiting");
   }
   if (!rejection.ok()) return done(rejection);
+  if (!unmarked_requests_.empty()) MarkUserRequests();
   queue_.push_back({APPEND, std::move(payload), std::move(done)});
   settle_();
 }
@@ -48,10 +51,58 @@ void AppendQueue::Truncate(uint64_t to, LogNode::OnAppended done) {
         absl::StrCat("position ", to, " is not committed; the log ends at ",
                      applier_.applied())));
   }
-  Truncation truncation;
-  truncation.set_to(to);
-  queue_.push_back({TRUNCATE, truncation.SerializeAsString(), std::move(done)});
+  queue_.push_back({.type = TRUNCATE, .done = std::move(done), .to = to});
   settle_();
+}
+
+std::shared_ptr<void> AppendQueue::BeginUserRequest(absl::string_view request) {
+  std::erase_if(unmarked_requests_,
+                [](const auto& each) { return each.expired(); });
+  const auto open =
+      std::make_shared<std::string>(request.substr(0, kMaxRequestBytes));
+  unmarked_requests_.push_back(open);
+  return open;
+}
+
+// The mark goes first, so that no acknowledged change lacks one.
+void AppendQueue::MarkUserRequests() {
+  auto open = std::exchange(unmarked_requests_, {});
+  std::erase_if(open, [](const auto& each) { return each.expired(); });
+  if (!open.empty()) MarkChange(*open.back().lock(), open.size());
+}
+
+// A mark fails only with the term, which the application learns anyway.
+void AppendQueue::MarkChange(std::string request, uint64_t count) {
+  if (options_.rivalry == LogOptions::Rivalry::kByLength) return;
+  queue_.push_back({.type = TRUNCATE,
+                    .payload = std::move(request),
+                    .done = [](const auto&) {},
+                    .changes = count});
+}
+
+void AppendQueue::MarkMove(LogNode::OnAppended done) {
+  queue_.push_back(
+      {.type = TRUNCATE, .done = std::move(done), .is_move = true});
+}
+
+std::string AppendQueue::PayloadOf(const PendingAppend& truncation) const {
+  Truncation payload;
+  payload.set_to(truncation.to);
+  if (truncation.changes == 0 && !truncation.is_move) {
+    if (options_.rivalry != LogOptions::Rivalry::kByLength)
+      *payload.mutable_usage() = applier_.usage();
+    return payload.SerializeAsString();
+  }
+  Usage::Mark& mark = *payload.mutable_usage()->add_marks() =
+      LastMark(applier_.usage());
+  mark.set_position(applier_.applied());
+  mark.set_process(replica_.boot_nonce());
+  mark.set_changes(mark.changes() + truncation.changes);
+  truncation.is_move ? mark.set_moved_at(mark.position())
+                     : mark.set_changed_at(mark.position());
+  mark.set_time(clock_.WallNow().time_since_epoch() / std::chrono::seconds(1));
+  mark.set_request(truncation.payload);
+  return payload.SerializeAsString();
 }
 
 // The vote for a batch must fit into a segment of the journal.
@@ -71,7 +122,8 @@ void AppendQueue::ProposeBatch() {
     if (append.type == TRUNCATE && !in_flight_.empty()) break;
     bytes += append.payload.size();
     if (Mutated(Bug::kAckBeforeChosen)) append.done(applier_.applied());
-    entry->add_payload(std::move(append.payload));
+    entry->add_payload(append.type == TRUNCATE ? PayloadOf(append)
+                                               : std::move(append.payload));
     in_flight_.push_back(std::move(append.done));
     queue_.pop_front();
   }

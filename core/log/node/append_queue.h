@@ -24,13 +24,19 @@ namespace quorate::log {
 class AppendQueue {
  public:
   // `settle` runs after a request has been queued.
-  AppendQueue(const LogOptions& options, const LocalReplica& replica,
-              const Applier& applier, ProposerDriver& proposer,
-              std::function<void()> settle);
+  AppendQueue(const io::Clock& clock, const LogOptions& options,
+              const LocalReplica& replica, const Applier& applier,
+              ProposerDriver& proposer, std::function<void()> settle);
 
   // These implement LogNode::Append and LogNode::Truncate.
   void Append(std::string payload, LogNode::OnAppended done);
   void Truncate(uint64_t to, LogNode::OnAppended done);
+
+  // These add the marks of usage.h. The last two require leadership, and the
+  // caller settles.
+  std::shared_ptr<void> BeginUserRequest(absl::string_view request);
+  void MarkChange(std::string request, uint64_t count = 1);
+  void MarkMove(LogNode::OnAppended done);
 
   // Returns the number of requests that have not been proposed yet.
   size_t queued() const { return queue_.size(); }
@@ -52,10 +58,18 @@ class AppendQueue {
     EntryType type = APPEND;
     std::string payload;
     LogNode::OnAppended done;
+    // For a TRUNCATE, whose payload is made when its position is known. Until
+    // then, `payload` describes the last of the changes.
+    uint64_t to = 0;
+    uint64_t changes = 0;
+    bool is_move = false;
   };
 
   size_t max_batch_bytes() const;
+  void MarkUserRequests();
+  std::string PayloadOf(const PendingAppend& truncation) const;
 
+  const io::Clock& clock_;
   const LogOptions& options_;
   const LocalReplica& replica_;
   const Applier& applier_;
@@ -64,6 +78,7 @@ class AppendQueue {
 
   std::deque<PendingAppend> queue_;
   std::vector<LogNode::OnAppended> in_flight_;
+  std::vector<std::weak_ptr<std::string>> unmarked_requests_;
   uint64_t appended_ = 0;
   uint64_t batches_ = 0;
 };

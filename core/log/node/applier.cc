@@ -9,6 +9,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/mutation.h"
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
@@ -104,6 +105,7 @@ void Applier::ApplyEntry(uint64_t position, const EntryProto& entry) {
   if (options_.observer != nullptr) {
     options_.observer->OnLearned(position, entry.SerializeAsString());
   }
+  if (entry.type() != APPEND) RecordUsage(entry, usage_);
   switch (entry.type()) {
     case NOOP:
       break;
@@ -185,6 +187,7 @@ void Applier::AdoptBase(const Base& base) {
             << " were truncated before this replica had them";
   configs_.clear();
   terms_.clear();
+  usage_.Clear();
   configs_[base.config_position()] = base.config();
   applied_ = base.position();
   epoch_ = 0;  // The skipped entries may have begun another one.
@@ -239,6 +242,10 @@ std::optional<Term> Applier::term() const {
 bool Applier::Contradicts(const LogMessage& message) const {
   const uint64_t upto = message.learned_upto();
   if (RefutesLatest(configs_, applied_, message.config_position(), upto))
+    return true;
+  // Unlike the other proofs, this one outlasts a truncation.
+  if (const auto& usage = message.hello().standing().usage();
+      !usage.empty() && LacksLastMark(usage[0], upto, usage_))
     return true;
   if (!message.has_term()) return false;
   const Term& term = message.term();

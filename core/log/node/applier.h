@@ -77,6 +77,8 @@ class Applier {
   // Whether the header proves that its sender, which is of this cluster and
   // generation, has learned other entries than this replica.
   bool Contradicts(const LogMessage& message) const;
+  // What the applied entries record.
+  const Usage& usage() const { return usage_; }
   // Returns the base together with the configuration that applies there.
   Base BaseInForce() const;
 
@@ -105,6 +107,7 @@ class Applier {
   std::map<uint64_t, Config> configs_;
   // The checksums of the latest LEADER entries, by position, without gaps.
   std::map<uint64_t, uint32_t> terms_;
+  Usage usage_;
 };
 
 }  // namespace quorate::log

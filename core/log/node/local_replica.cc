@@ -21,7 +21,8 @@ MemberId FreshId(const LogOptions& options, io::Random& random) {
 }
 
 Storage::Options StorageOptions(const LogOptions& options,
-                                const MemberId& fresh_id, uint64_t boot_nonce) {
+                                const MemberId& fresh_id, uint64_t boot_nonce,
+                                io::WallTime now) {
   Storage::Options storage;
   storage.directory = options.directory;
   storage.fresh_id = fresh_id;
@@ -29,6 +30,7 @@ Storage::Options StorageOptions(const LogOptions& options,
   storage.segment_bytes = options.segment_bytes;
   storage.reserve_bytes = options.reserve_bytes;
   storage.disk = options.disk;
+  storage.now_seconds = now.time_since_epoch() / std::chrono::seconds(1);
   if (options.quorum == 0) storage.address = options.address.ToString();
   return storage;
 }
@@ -42,10 +44,10 @@ LocalReplica::LocalReplica(io::Environment& environment,
       options_(options),
       boot_nonce_(boot_nonce),
       listener_(listener),
-      persistence_(
-          environment,
-          StorageOptions(options, FreshId(options, random), boot_nonce), this) {
-}
+      persistence_(environment,
+                   StorageOptions(options, FreshId(options, random), boot_nonce,
+                                  environment.clock().WallNow()),
+                   this) {}
 
 void LocalReplica::Open(std::function<void(ReplicaState)> done) {
   persistence_.Open(
@@ -130,8 +132,8 @@ void LocalReplica::NoteGeneration(uint32_t generation) {
 std::string LocalReplica::OutdatedReason() const {
   return absl::StrCat("this replica is of generation ", identity().generation(),
                       " of its log, and generation ", newest_generation_,
-                      " has taken its place: move ", options_.directory,
-                      " away and start it empty");
+                      " has taken its place; if that is a mistake, stop the "
+                      "other one and restart this replica");
 }
 
 void LocalReplica::Flush(PeerHistory& history) {

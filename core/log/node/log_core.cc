@@ -56,7 +56,8 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
                   proposer_, StepDownCallback()),
       changes_(clock_, options_, replica_, applier_, proposer_,
                StepDownCallback(), SettleCallback()),
-      appends_(options_, replica_, applier_, proposer_, SettleCallback()),
+      appends_(clock_, options_, replica_, applier_, proposer_,
+               SettleCallback()),
       watch_(
           clock_, running_time_, options_, application, replica_, applier_,
           outbox_, proposer_, [this] { leadership_.Campaign(); },
@@ -76,7 +77,7 @@ LogNode::Core::Core(io::Environment& environment, LogOptions options,
                 catch_up_, bootstrap_, proposer_, changes_, appends_, watch_,
                 gate_, rivals_, admission_),
       admin_(options_, outbox_, bootstrap_, proposer_, changes_, appends_,
-             watch_, reporter_) {}
+             watch_, rivals_, reporter_) {}
 
 LogNode::Core::~Core() = default;
 
@@ -137,10 +138,9 @@ void LogNode::Core::DialPeers() {
     }
   }
   // An only member that has moved may be a copy, whose original still runs.
-  if (applier_.Alone()) {
-    const auto former = io::ParseEndpoint(replica_.identity().former_address());
-    if (former.ok()) addresses.push_back(*former);
-  }
+  if (const auto former = io::ParseEndpoint(rivals_.FormerAddress());
+      former.ok())
+    addresses.push_back(*former);
   if (needs_given) {
     addresses.insert(addresses.end(), addresses_.begin(), addresses_.end());
   }
@@ -177,6 +177,7 @@ void LogNode::Core::Activate() {
   gate_.Activate(!addresses_.empty() ||
                  (options_.quorum == 0 && !options_.auto_initialize));
   peer_table_.history().OnConfig(applier_.members());
+  member_count_ = applier_.members().size();
   watch_.Activate(*random_);
   gate_.Update();
   replica_.LearnGenesis();
@@ -188,7 +189,7 @@ void LogNode::Core::OnRecovered() {
   if (applier_.recovered()) return;
   applier_.MarkRecovered();
   if (applier_.Alone() && (options_.quorum > 1 || !addresses_.empty() ||
-                           replica_.identity().has_former_address())) {
+                           !rivals_.FormerAddress().empty())) {
     gate_.AwaitRivals(/*dials_none=*/false);
   } else if (options_.quorum == 0 &&
              rivals_.OwnStanding().unused_generation()) {
@@ -236,6 +237,11 @@ void LogNode::Core::OnConfig(uint64_t position) {
     on_members_(absl::StrJoin(applier_.config().members(), " ", describe),
                 applier_.config().reason());
   }
+  // Only an operator grows or shrinks a log.
+  if (std::exchange(member_count_, members.size()) != members.size() &&
+      proposer_.leading())
+    appends_.MarkChange(
+        absl::StrCat("the log got ", members.size(), " members"));
   changes_.OnConfig(position);
 }
 
@@ -291,8 +297,8 @@ void LogNode::Core::CheckMajority() {
 }
 
 bool LogNode::Core::MayRest() const {
-  return quiet_ticks_ == kTicksBeforeRest && addresses_.empty() &&
-         replica_.ready() && !replica_.failed() &&
+  return quiet_ticks_ == kTicksBeforeRest && !rivals_.HasDispute() &&
+         addresses_.empty() && replica_.ready() && !replica_.failed() &&
          !replica_.disk().disk_full() && proposer_.CanPropose() &&
          applier_.config().members_size() == 1 && !changes_.changing();
 }

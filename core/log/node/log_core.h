@@ -80,6 +80,7 @@ class LogNode::Core final : private Peers::Listener,
   MemberChanges& changes() { return changes_; }
   AppendQueue& appends() { return appends_; }
   Leadership& leadership() { return leadership_; }
+  Rivals& rivals() { return rivals_; }
   const StatusReporter& reporter() const { return reporter_; }
 
  private:
@@ -154,6 +155,7 @@ class LogNode::Core final : private Peers::Listener,
   // The last time with links to a majority, and what on_majority_ was told.
   std::optional<io::Instant> last_majority_;
   bool has_majority_ = true;
+  size_t member_count_ = 0;  // That of the latest configuration.
   io::Timer tick_;
 };
 

@@ -49,6 +49,15 @@ void LogNode::TransferLeadershipTo(const std::string& address) {
 void LogNode::Append(std::string payload, OnAppended done) {
   core_->appends().Append(std::move(payload), std::move(done));
 }
+std::shared_ptr<void> LogNode::BeginUserRequest(absl::string_view request) {
+  return core_->appends().BeginUserRequest(request);
+}
+void LogNode::DecideForHost(OnDispute on_dispute) {
+  core_->rivals().DecideForHost(std::move(on_dispute));
+}
+void LogNode::SetUsageOfHost(const std::vector<Usage>& others, bool is_whole) {
+  core_->rivals().SetUsageOfHost(others, is_whole);
+}
 void LogNode::Truncate(uint64_t to, OnAppended done) {
   core_->appends().Truncate(to, std::move(done));
 }

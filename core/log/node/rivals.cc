@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
@@ -19,6 +21,10 @@ constexpr io::Duration kLeaderHeardWithin = std::chrono::seconds(1);
 constexpr io::Duration kEarlierGenerationWorks = std::chrono::seconds(5);
 // Longer than a failover takes, even through ZooKeeper.
 constexpr io::Duration kEarlierGenerationElects = std::chrono::seconds(15);
+
+// A provider soon gives the address of a removed server to someone else.
+constexpr io::Duration kFormerAddressLifetime = std::chrono::days(90);
+constexpr size_t kMaxDefeatBytes = 1024;
 
 // A partition or a restart of a cluster that was seen to work must not give the
 // lead back to the replica that waits for it.
@@ -76,7 +82,80 @@ Standing Rivals::OwnStanding() const {
                                  applier_.config().reason() == kForcedReason &&
                                  length == applier_.config_position() + 1);
   for (const auto& [nonce, heard] : forks_) standing.add_forks(nonce);
+  standing.set_former_address(FormerAddress());
+  AddUsage(standing);
   return standing;
+}
+
+void Rivals::AddUsage(Standing& standing) const {
+  if (options_.rivalry == LogOptions::Rivalry::kByLength ||
+      Mutated(NamedBug("log.length_decides")))
+    return;
+  Usage& own = *standing.add_usage() = applier_.usage();
+  // After a power cut, its latest entries are only votes.
+  if (standing.alone()) {
+    for (const auto& [position, slot] : replica_.acceptor().Unsettled()) {
+      if (position >= applier_.applied() && slot.entry)
+        RecordUsage(*slot.entry, own);
+    }
+  }
+  if (!on_dispute_) return;
+  standing.set_survey(survey_);
+  if (!Mutated(NamedBug("log.masters_ignore_other_logs")))
+    standing.mutable_usage()->Add(usage_of_host_.begin(), usage_of_host_.end());
+}
+
+std::string Rivals::FormerAddress() const {
+  const SuperblockProto& identity = replica_.identity();
+  const io::WallTime moved_at{std::chrono::seconds(identity.moved_at())};
+  return options_.quorum == 0 && applier_.Alone() &&
+                 clock_.WallNow() - moved_at < kFormerAddressLifetime
+             ? identity.former_address()
+             : "";
+}
+
+// A backup that was restored at the former address of a replica is no copy of
+// that one. The two would never have met at any other address.
+bool Rivals::IsUnrelatedRestore(const LogMessage& message) const {
+  const Hello& hello = message.hello();
+  return replica_.active() && message.cluster_id() == replica_.cluster_id() &&
+         message.generation() != replica_.identity().generation() &&
+         message.from() != replica_.me() && !hello.address().empty() &&
+         (hello.address() == FormerAddress() ||
+          hello.standing().former_address() == options_.address.ToString());
+}
+
+bool Rivals::HasDispute() const {
+  return std::ranges::any_of(rivals_, [](const auto& each) {
+    return each.second.relation <= Relation::kFork &&
+           each.second.claim.status == ACTIVE;
+  });
+}
+
+void Rivals::SetUsageOfHost(const std::vector<Usage>& others, bool is_whole) {
+  usage_of_host_ = others;
+  const auto survey = is_whole ? Standing::WHOLE : Standing::PARTIAL;
+  if (std::exchange(survey_, survey) != survey && replica_.ready())
+    hellos_.Send();
+}
+
+// A member of a working log stays, whatever has happened to its host's master.
+void Rivals::GiveWayWithHost(const std::string& reason) {
+  if (options_.rivalry == LogOptions::Rivalry::kAsHostDecides &&
+      (applier_.Alone() || HasDispute()))
+    gate_.Quarantine(reason.substr(0, kMaxDefeatBytes), /*superseded=*/true);
+}
+
+std::set<std::string> Rivals::Winners() const {
+  std::set<std::string> addresses = {replica_.identity().rival_address(),
+                                     FormerAddress()};
+  for (const auto& [address, rival] : rivals_) addresses.insert(address);
+  addresses.erase("");
+  return addresses;
+}
+
+std::string Rivals::DescribeOutdatedChanges() const {
+  return DescribeOwnChanges(OwnStanding(), later_generation_);
 }
 
 // A replica may be given one of its own addresses as a peer's.
@@ -124,7 +203,8 @@ bool Rivals::IsStaleCopy(const LogMessage& message) const {
 }
 
 bool Rivals::Screen(const LogMessage& message) {
-  if (IsOwn(message)) return false;
+  if (IsUnrelatedRestore(message)) unrelated_ = message.boot_nonce();
+  if (IsOwn(message) || unrelated_ == message.boot_nonce()) return false;
   const std::optional<Relation> relation = RelationOf(message);
   if (message.has_hello()) OnHello(relation, message);
   if (!replica_.ready() || replica_.superseded()) return false;
@@ -141,12 +221,13 @@ bool Rivals::Screen(const LogMessage& message) {
   if (const auto upto = applier_.AloneUpto();
       upto && message.learned_upto() > *upto && !replica_.quarantined()) {
     gate_.Quarantine(
-        absl::StrCat("replica ", ShortId(message.from()), " has learned ",
-                     message.learned_upto(),
-                     " positions, and this only member ", *upto,
-                     ": its directory was copied, or restored from a "
-                     "snapshot"),
-        /*superseded=*/true);
+        absl::StrCat(
+            "replica ", ShortId(message.from()), " has learned ",
+            message.learned_upto(), " positions, and this only member ", *upto,
+            ": its directory was copied, or restored from a "
+            "snapshot; ",
+            DescribeOwnChanges(OwnStanding(), message.hello().standing())),
+        /*superseded=*/true, message.hello().address());
     return false;
   }
   if (message.has_heartbeat()) last_heartbeat_ = clock_.Now();
@@ -157,6 +238,9 @@ void Rivals::OnHello(std::optional<Relation> relation,
                      const LogMessage& message) {
   const Hello& hello = message.hello();
   if (hello.standing().replaying()) return;
+  if (relation == Relation::kOtherGeneration &&
+      message.generation() > replica_.identity().generation())
+    later_generation_ = hello.standing();
   // Between generations that have both led, the later one wins (Admission).
   if (relation == Relation::kOtherGeneration &&
       !hello.standing().unused_generation() &&
@@ -176,6 +260,11 @@ void Rivals::OnTick() {
   const io::Instant now = clock_.Now();
   if (!first_tick_) first_tick_ = now;
   if (!first_led_ && proposer_.leading()) first_led_ = now;
+  if (on_dispute_ && (replica_.superseded() || HasDispute())) {
+    on_dispute_(replica_.superseded() ? replica_.identity().reason() : "");
+  } else {
+    survey_ = Standing::ASKING;  // The next dispute needs new answers.
+  }
   if (rivals_.empty() && forks_.empty()) return;
   std::erase_if(forks_, [now](const auto& each) {
     return now - each.second > PeerTable::kSilentAfter;
@@ -212,9 +301,17 @@ bool Rivals::HearsEarlierMajority(const Claim& mine, const Rival& rival) const {
 void Rivals::Rule() {
   if (!replica_.active() || !applier_.recovered()) return;
   const SuperblockProto& identity = replica_.identity();
-  const Claim mine{identity.status(), identity.generation(),
-                   identity.incarnation(), replica_.boot_nonce(),
-                   OwnStanding()};
+  Claim mine{identity.status(),
+             identity.generation(),
+             identity.incarnation(),
+             replica_.boot_nonce(),
+             OwnStanding(),
+             options_.rivalry == LogOptions::Rivalry::kAsHostDecides};
+  // Only a leader of several members is judged, so one that waits remains one.
+  if (std::exchange(waits_for_fork_, false)) {
+    mine.standing->set_leads(true);
+    mine.standing->set_has_leader(false);
+  }
   const auto waited_since = std::exchange(waiting_since_, std::nullopt);
   Explanation obstacle;
   for (const auto& [address, rival] : rivals_) {
@@ -231,6 +328,7 @@ void Rivals::Rule() {
             " has the id of this replica: its directory was copied"));
       case Ruling::kWait:
         obstacle = ObstacleOf(address, rival);
+        waits_for_fork_ |= rival.relation <= Relation::kFork;
         if (rival.relation != Relation::kOtherGeneration) break;
         waiting_since_ = waited_since.value_or(clock_.Now());
         if (rival.heard - *waiting_since_ >= kEarlierGenerationWorks)
@@ -240,25 +338,32 @@ void Rivals::Rule() {
   gate_.SetObstacle(std::move(obstacle));
 }
 
-void Rivals::GiveWay(const std::string& address, const Rival& rival) {
-  gate_.Quarantine(
+std::string Rivals::Defeat(const std::string& address,
+                           const Rival& rival) const {
+  return absl::StrCat(
       rival.relation == Relation::kOtherGeneration
-          ? absl::StrCat("it was forced or restored, although the log works "
-                         "at ",
-                         address, "; those commands are for one host only")
+          ? absl::StrCat(
+                "it was forced or restored, although the log works at ",
+                address, "; those commands are for one host only")
           : absl::StrCat("the log goes on at ", address,
                          " with another history: a directory was copied, or "
                          "restored from a snapshot"),
-      /*superseded=*/true);
+      "; ", DescribeOwnChanges(OwnStanding(), *rival.claim.standing));
+}
+
+void Rivals::GiveWay(const std::string& address, const Rival& rival) {
+  gate_.Quarantine(Defeat(address, rival), /*superseded=*/true, address);
 }
 
 Explanation Rivals::ObstacleOf(const std::string& address,
                                const Rival& rival) const {
-  if (rival.relation == Relation::kOtherGeneration) {
-    return {absl::StrCat("does not vote: it was forced or restored, although "
-                         "the log works at ",
-                         address),
-            SupersededRemedy(options_.directory)};
+  if (rival.relation != Relation::kOtherCluster) {
+    return {"does not vote: " + Defeat(address, rival),
+            rival.relation == Relation::kOtherGeneration
+                ? SupersededRemedy(options_.directory)
+                : absl::StrCat("stop one of the two; ", options_.directory,
+                               " is unchanged, and this replica resumes once "
+                               "the other is off")};
   }
   const auto& standing = rival.claim.standing;
   return {
@@ -267,24 +372,31 @@ Explanation Rivals::ObstacleOf(const std::string& address,
                    address, " belongs to another cluster"),
       absl::StrCat(
           "if this one has only run alone by mistake, stop it, move ",
-          options_.directory, " away and start it empty; ",
+          options_.directory, " away and start it empty (",
+          DescribeOwnChanges(OwnStanding(), {}), "); ",
           standing && standing->alone()
               ? absl::StrCat("if that one has (its log has ",
                              standing->length(), " entries, and this one ",
                              applier_.applied(), "), do so with ",
-                             standing->directory(), " there; ")
+                             standing->directory(), " there (",
+                             DescribeOwnChanges(*standing, {}), "); ")
               : "",
           "if that is a cluster of its own, correct this one's list of peers "
           "and restart it")};
 }
 
 std::string Rivals::ForkRemedy(const Standing& rival) const {
-  if (rival.has_leader() == OwnStanding().has_leader())
-    return "keep one of the two, and start the other's replicas empty";
+  const Standing own = OwnStanding();
+  const std::string here = DescribeOwnChanges(own, rival);
+  const std::string there = DescribeOwnChanges(rival, own);
+  if (rival.has_leader() == own.has_leader())
+    return absl::StrCat(
+        "keep one of the two, and start the other's replicas empty; here, ",
+        here, "; there, ", there);
   return absl::StrCat(
       rival.has_leader() ? "stop this replica" : "stop that replica", ", move ",
       rival.has_leader() ? options_.directory : rival.directory(),
-      " away and start it empty");
+      " away and start it empty; ", rival.has_leader() ? here : there);
 }
 
 std::vector<LogStatus::Refusal> Rivals::Report() const {
@@ -297,7 +409,8 @@ std::vector<LogStatus::Refusal> Rivals::Report() const {
     if (standing.superseded()) {
       refusal.reason =
           "its replica has given way, because its directory holds a copy or "
-          "another history of this log";
+          "another history of this log; " +
+          DescribeOwnChanges(standing, OwnStanding());
       refusal.remedy = SupersededRemedy(directory);
     } else if (replica_.superseded() || !gate_.obstacle().why.empty()) {
       continue;  // This replica's own explanation names the one to empty.
@@ -306,9 +419,9 @@ std::vector<LogStatus::Refusal> Rivals::Report() const {
       // The other one may be the real cluster, if this one is alone.
       if (standing.alone() &&
           (!applier_.Alone() || standing.length() < applier_.applied())) {
-        refusal.remedy =
-            absl::StrCat("if it should belong to this one, stop it, move ",
-                         directory, " away and start it empty");
+        refusal.remedy = absl::StrCat(
+            "if it should belong to this one, stop it, move ", directory,
+            " away and start it empty; ", DescribeOwnChanges(standing, {}));
       }
     } else if (rival.relation != Relation::kOtherGeneration) {
       refusal.reason =

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,22 @@ class Rivals {
   Standing OwnStanding() const;
   // See Standing.expects_more.
   bool ExpectsMore() const;
+  // Where an only member that has moved looks for its original, or "".
+  std::string FormerAddress() const;
+
+  // See LogNode::DecideForHost.
+  void DecideForHost(LogNode::OnDispute on_dispute) {
+    on_dispute_ = std::move(on_dispute);
+  }
+  void SetUsageOfHost(const std::vector<Usage>& others, bool is_whole);
+  void GiveWayWithHost(const std::string& reason);
+  // Whether it hears an active replica with another history of its generation.
+  bool HasDispute() const;
+
+  // Where the history to which this replica has given way may run.
+  std::set<std::string> Winners() const;
+  // Says which changes a later generation lacks.
+  std::string DescribeOutdatedChanges() const;
   // Describes each rival to operators.
   std::vector<LogStatus::Refusal> Report() const;
 
@@ -50,12 +67,15 @@ class Rivals {
   };
 
   std::optional<Relation> RelationOf(const LogMessage& message);
+  void AddUsage(Standing& standing) const;
+  bool IsUnrelatedRestore(const LogMessage& message) const;
   bool IsOwn(const LogMessage& message) const;
   bool IsStaleCopy(const LogMessage& message) const;
   void OnHello(std::optional<Relation> relation, const LogMessage& message);
   void Rule();
   bool HearsEarlierMajority(const Claim& mine, const Rival& rival) const;
   std::string ForkRemedy(const Standing& rival) const;
+  std::string Defeat(const std::string& address, const Rival& rival) const;
   void GiveWay(const std::string& address, const Rival& rival);
   Explanation ObstacleOf(const std::string& address, const Rival& rival) const;
 
@@ -77,6 +97,14 @@ class Rivals {
   std::optional<io::Instant> last_heartbeat_;
   // Since when the replica has waited for an earlier generation.
   std::optional<io::Instant> waiting_since_;
+  bool waits_for_fork_ = false;
+  std::optional<uint64_t>
+      unrelated_;  // The boot nonce of an unrelated restore.
+  Standing later_generation_;
+
+  LogNode::OnDispute on_dispute_;
+  std::vector<Usage> usage_of_host_;
+  Standing::Survey survey_ = Standing::ASKING;
 };
 
 }  // namespace quorate::log

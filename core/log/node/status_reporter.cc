@@ -79,8 +79,10 @@ LogStatus::State StatusReporter::State() const {
 Explanation StatusReporter::Explain() const {
   if (Mutated(Bug::kHaltUnexplained)) return {};
   if (replica_.outdated()) {
-    return {replica_.OutdatedReason(),
-            "move its directory away, start it empty"};
+    return {absl::StrCat(replica_.OutdatedReason(), "; ",
+                         rivals_.DescribeOutdatedChanges()),
+            absl::StrCat("otherwise move its directory away, start it empty (",
+                         options_.directory, ")")};
   }
   if (!gate_.obstacle().why.empty() &&
       State() != LogStatus::State::kQuarantined)
@@ -384,7 +386,11 @@ LogStatusProto StatusReporter::StatusProto() const {
   if (replica_.active()) proto.set_cluster_id(replica_.cluster_id());
   proto.set_generation(view.generation);
   proto.set_status(replica_.identity().status());
-  if (replica_.superseded()) proto.set_superseded(true);
+  if (replica_.superseded()) {
+    proto.set_superseded(true);
+    for (const std::string& address : rivals_.Winners())
+      proto.add_rivals(address);
+  }
   proto.set_role(ToString(view.state));
   proto.set_explanation(absl::StrCat(
       view.explanation, view.remedy.empty() ? "" : "; ", view.remedy));

@@ -100,7 +100,8 @@ void VotingGate::OnHelloReply(const LogMessage& message) {
   Update();
 }
 
-void VotingGate::Quarantine(const std::string& reason, bool superseded) {
+void VotingGate::Quarantine(const std::string& reason, bool superseded,
+                            const std::string& rival_address) {
   if (replica_.quarantined()) return;
   LOG(ERROR) << "this replica of the log does not vote any more: " << reason
              << (superseded
@@ -112,13 +113,17 @@ void VotingGate::Quarantine(const std::string& reason, bool superseded) {
                            "members replace)"));
   if (options_.observer != nullptr) options_.observer->OnQuarantined(reason);
   replica_.acceptor().set_voting(false);
-  leadership_.StepDown(absl::FailedPreconditionError(reason));
+
   SuperblockProto identity = replica_.identity();
   identity.set_status(QUARANTINED);
   identity.set_reason(reason);
   if (superseded) identity.set_superseded(true);
-  // A pending Elect fails once the new identity is durable.
-  replica_.SaveIdentity(identity, [] {});
+  identity.set_rival_address(rival_address);
+  // An application may exit when its term ends, so the identity is saved first.
+  // Nothing is chosen meanwhile. A pending Elect fails afterwards.
+  replica_.SaveIdentity(identity, [this, reason] {
+    leadership_.StepDown(absl::FailedPreconditionError(reason));
+  });
 }
 
 // Replicas that `mesos-log force` or `restore` has left behind would otherwise

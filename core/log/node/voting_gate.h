@@ -48,8 +48,9 @@ class VotingGate {
   // The replica does not vote while `obstacle.why` is not empty.
   void SetObstacle(Explanation obstacle);
   const Explanation& obstacle() const { return obstacle_; }
-  // Ends the replica's vote for good. See SuperblockProto for `superseded`.
-  void Quarantine(const std::string& reason, bool superseded = false);
+  // Ends the replica's vote for good. See SuperblockProto for the last two.
+  void Quarantine(const std::string& reason, bool superseded = false,
+                  const std::string& rival_address = "");
   void OnConfig(const std::vector<MemberId>& members);
   void OnHelloReply(const LogMessage& message);
   // A peer belongs to this other generation of the same log.

@@ -213,7 +213,7 @@ Result Acceptor::Accept(const Ballot& ballot, uint64_t position,
   if (ballot < promised_) return REJECT;
   if (position < base_ || OnDisk(position)) return KNOWN;
   if (position >= frontier() + max_votes_ahead_) return NOT_READY;
-  if (disk_full_ && request->entry().type() != TRUNCATE) return NOT_READY;
+  if (disk_full_ && !FreesSpace(request->entry())) return NOT_READY;
   // A learned position whose record is damaged accepts only the learned value.
   if (InHole(position)) return NOT_READY;
   auto found = slots_.find(position);

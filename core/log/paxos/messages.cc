@@ -4,11 +4,13 @@
 
 #include "absl/strings/escaping.h"
 #include "core/budget/decoded_size.h"
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
 
 constexpr size_t kMaxAddressBytes = 64;
+constexpr int kMaxLogsOfHost = 8;
 
 bool IsMemberId(const std::string& id) { return id.size() == kMemberIdBytes; }
 
@@ -37,7 +39,7 @@ bool IsEntry(const EntryProto& entry) {
       Truncation truncation;
       return entry.payload_size() == 1 &&
              truncation.ParseFromString(entry.payload(0)) &&
-             IsPosition(truncation.to());
+             IsPosition(truncation.to()) && IsUsage(truncation.usage());
     }
     case CONFIG: {
       Config config;
@@ -110,6 +112,8 @@ bool IsFetchReply(const FetchReply& reply) {
 
 bool IsHello(const Hello& hello) {
   return IsPosition(hello.standing().length()) &&
+         hello.standing().usage_size() <= kMaxLogsOfHost &&
+         std::ranges::all_of(hello.standing().usage(), IsUsage) &&
          hello.standing().directory().size() <= kMaxReasonBytes &&
          (hello.status() == FORMATTED || IsConfig(hello.members())) &&
          (!hello.has_promised() || IsPromised(hello.promised())) &&

@@ -1,6 +1,9 @@
 #include "core/log/paxos/rivalry.h"
 
+#include <compare>
 #include <tuple>
+
+#include "core/log/paxos/usage.h"
 
 namespace quorate::log {
 namespace {
@@ -43,15 +46,61 @@ Ruling JudgeOtherCluster(const Claim& mine, const Claim& rival) {
              : Ruling::kWait;
 }
 
+bool RecordsUse(const Claim& claim) { return !claim.standing->usage().empty(); }
+
+// A live copy may have been given its new address as if it had moved. So a move
+// outranks an original that has never stopped only once the copy is used too.
+std::tuple<bool, bool, bool> RankOfUse(const Claim& claim, const Claim& other) {
+  if (!RecordsUse(claim) || !RecordsUse(other)) return {};
+  const Use use = UseSinceFork(*claim.standing, *other.standing);
+  const bool has_led_throughout =
+      HasLed(claim.boot_nonce, other.standing->usage(0));
+  if (use.changes > 0) return {true, use.moved, has_led_throughout};
+  return {false, has_led_throughout, use.moved};
+}
+
+bool IsUsed(const Claim& claim, const Claim& other) {
+  return std::get<0>(RankOfUse(claim, other));
+}
+
+bool IsOnlyOneUsed(const Claim& claim, const Claim& other) {
+  return IsUsed(claim, other) && !IsUsed(other, claim);
+}
+
+// Giving way is permanent, so a replica that has lost only waits while a fact
+// that it lacks could still favor it.
+Ruling Concede(const Claim& mine, const Claim& rival) {
+  const Standing& own = *mine.standing;
+  const Standing& other = *rival.standing;
+  if (!RecordsUse(mine) || (own.alone() && HasWorkingMajority(other) &&
+                            (!RecordsUse(rival) || IsUsed(rival, mine))))
+    return Ruling::kGiveWay;
+  if (!RecordsUse(rival))
+    return own.usage(0).marks().empty() ? Ruling::kGiveWay : Ruling::kWait;
+  // The answers take a moment, which must not cost the right history its
+  // leader.
+  if (own.leads() && own.has_leader() &&
+      (own.survey() == Standing::ASKING || other.survey() == Standing::ASKING))
+    return Ruling::kGoOn;
+  const bool knows_all = !mine.follows_host &&
+                         own.survey() == Standing::WHOLE &&
+                         other.survey() == Standing::WHOLE;
+  return knows_all ? Ruling::kGiveWay : Ruling::kWait;
+}
+
 Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
   const Standing& own = *mine.standing;
   const Standing& other = *rival.standing;
+  const auto by_use = RankOfUse(mine, rival) <=> RankOfUse(rival, mine);
   if (own.alone()) {
-    const bool is_outranked =
-        (relation == Relation::kCopy || other.alone()) &&
-        RankOfOnlyMember(mine, rival) < RankOfOnlyMember(rival, mine);
-    return is_outranked || HasWorkingMajority(other) ? Ruling::kGiveWay
-                                                     : Ruling::kGoOn;
+    // The majority's leader gives way, but may not hear this replica.
+    if (HasWorkingMajority(other))
+      return IsOnlyOneUsed(mine, rival) ? Ruling::kWait : Concede(mine, rival);
+    const bool is_outranked = (relation == Relation::kCopy || other.alone()) &&
+                              (by_use != 0 ? by_use < 0
+                                           : RankOfOnlyMember(mine, rival) <
+                                                 RankOfOnlyMember(rival, mine));
+    return is_outranked ? Concede(mine, rival) : Ruling::kGoOn;
   }
   if (relation == Relation::kCopy) {
     // The other members decide in the same way, if they hear both.
@@ -61,9 +110,11 @@ Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
   }
   // A follower may lag, so only a leader knows the length of its history. Its
   // successors give way too, until no majority is left.
-  return own.leads() && HasWorkingMajority(other) && IsShorter(mine, rival)
-             ? Ruling::kGiveWay
-             : Ruling::kGoOn;
+  const bool is_outranked =
+      other.alone() ? IsOnlyOneUsed(rival, mine)
+                    : HasWorkingMajority(other) &&
+                          (by_use != 0 ? by_use < 0 : IsShorter(mine, rival));
+  return own.leads() && is_outranked ? Concede(mine, rival) : Ruling::kGoOn;
 }
 
 }  // namespace

@@ -3,6 +3,9 @@
 // default flags, or a log forced twice. Paxos cannot, because each history has
 // a majority by its own count.
 //
+// The history that people use goes on; usage.h records that. Length decides
+// only where the records are equal or missing.
+//
 // Both replicas apply Judge to their own claim and the other's latest Hello.
 // Every field by which claims are ranked only grows while a process runs, and a
 // replica that gives way stops growing. So however old the Hellos are, two
@@ -28,6 +31,8 @@ struct Claim {
   uint64_t incarnation = 0;
   uint64_t boot_nonce = 0;
   std::optional<Standing> standing;  // Absent before release 3.3.
+  // Another log of its host decides. A process knows this only of itself.
+  bool follows_host = false;
 };
 // `message` is a Hello.
 Claim ClaimOf(const LogMessage& message);

@@ -18,6 +18,15 @@ std::string Bytes(XXH128_hash_t hash) {
 }  // namespace
 
 // Hashes the hashes of the payloads, so that their boundaries matter.
+bool FreesSpace(const EntryProto& entry) {
+  if (entry.type() != TRUNCATE) return false;
+  Truncation truncation;
+  const bool is_mark = entry.payload_size() == 1 &&
+                       truncation.ParsePartialFromString(entry.payload(0)) &&
+                       truncation.has_usage() && truncation.to() == 0;
+  return !is_mark;
+}
+
 std::string EntryHash(const EntryProto& entry) {
   std::string parts(1, static_cast<char>(entry.type()));
   for (const std::string& payload : entry.payload()) {

@@ -70,6 +70,10 @@ inline bool IsMember(const Config& config, const MemberId& id) {
   return false;
 }
 
+// Whether the entry truncates the log. Only such an entry may use the reserve
+// of a full disk.
+bool FreesSpace(const EntryProto& entry);
+
 // Returns a 16-byte hash that detects accidents, but not forgery.
 std::string EntryHash(const EntryProto& entry);
 

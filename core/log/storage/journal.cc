@@ -48,7 +48,7 @@ void Keep(uint64_t position, Slot slot, std::map<uint64_t, Slot>* slots) {
 
 bool MakesRoom(const std::map<uint64_t, Slot>& accepted) {
   return std::any_of(accepted.begin(), accepted.end(), [](const auto& vote) {
-    return vote.second.entry->type() == TRUNCATE;
+    return FreesSpace(*vote.second.entry);
   });
 }
 

@@ -164,8 +164,12 @@ void RecordAddress(const Storage::Options& options, SuperblockProto& content) {
   const uint32_t directory = Crc32c(options.directory);
   if (content.has_address() && content.address() != options.address &&
       (host_of(content.address()) != host_of(options.address) ||
-       content.directory_checksum() != directory))
+       content.directory_checksum() != directory)) {
     content.set_former_address(content.address());
+    content.clear_moved_at();
+  }
+  if (content.has_former_address() && !content.has_moved_at())
+    content.set_moved_at(options.now_seconds);
   content.set_address(options.address);
   content.set_directory_checksum(directory);
 }
@@ -358,7 +362,11 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   *content.mutable_members() = identity.members();
   content.set_reason(identity.reason());
   content.clear_superseded();
-  if (identity.superseded()) content.set_superseded(true);
+  content.clear_rival_address();
+  if (identity.superseded()) {
+    content.set_superseded(true);
+    content.set_rival_address(identity.rival_address());
+  }
   if (identity.initialized()) content.set_initialized(true);
   content.set_blind_below(
       std::min(content.blind_below(), identity.blind_below()));

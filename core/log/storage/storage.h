@@ -48,6 +48,7 @@ class Storage {
     io::Disk* disk = nullptr;  // For Persistence; as in LogOptions.
     // If set, it becomes SuperblockProto.address.
     std::string address = {};
+    int64_t now_seconds = 0;  // For SuperblockProto.moved_at.
   };
 
   // Opens the storage and durably increments the incarnation. Returns

@@ -148,7 +148,46 @@ Gate::Refusal RequireSmallBody(const Request& head) {
           max_bytes));
 }
 
+// The other routes that take a change serve timers and sessions, or pass the
+// request on.
+bool IsForUsersChanges(const RouteRule& rule) {
+  constexpr absl::string_view kOthers[] = {
+      "/images/*",         "/ui/backup-schedule", "/ui/chronos/*",
+      "/ui/marathon/*",    "/ui/session",         "/ui/terminal",
+      "/ui/terminal/input"};
+  return rule.realm == Realm::kReadWrite &&
+         std::ranges::count(kOthers, rule.path) == 0;
+}
+
+class HoldingSink final : public http::Responder::Sink {
+ public:
+  HoldingSink(http::Responder inner, std::shared_ptr<void> held)
+      : inner_(std::move(inner)), held_(std::move(held)) {}
+
+  void Send(Response response) override { inner_.Send(std::move(response)); }
+  std::unique_ptr<http::Stream> StartStream(
+      int status, http::Headers headers,
+      std::optional<uint64_t> length) override {
+    return inner_.StartStream(status, std::move(headers), length);
+  }
+  std::unique_ptr<http::Stream> StartDocument(int status,
+                                              http::Headers headers) override {
+    return inner_.StartDocument(status, std::move(headers));
+  }
+
+ private:
+  http::Responder inner_;
+  const std::shared_ptr<void> held_;
+};
+
 }  // namespace
+
+void MasterGate::NoteUserRequest(const std::string& request,
+                                 http::Responder& responder) const {
+  if (!begin_user_request) return;
+  responder = http::Responder(std::make_unique<HoldingSink>(
+      std::move(responder), begin_user_request(request)));
+}
 
 MasterGate::MasterGate(Context& context)
     : context_(context),
@@ -198,6 +237,9 @@ Gate::Refusal MasterGate::CheckRoute(const RouteInfo& route, Request& request,
   }
   if (rule->realm != Realm::kFrameworks) guard.WatchStream(request, responder);
 
+  if (request.method != "GET" && request.method != "HEAD" &&
+      IsForUsersChanges(*rule))
+    NoteUserRequest(absl::StrCat(request.method, " ", request.path), responder);
   Intent intent{.action = request.method, .object = request.path};
   if (rule->call) {
     const CallRule& call_rule = *FindCallRule(*rule->call);
@@ -233,6 +275,8 @@ Gate::Refusal MasterGate::CheckOperatorCall(const Request& request,
   auth::HttpGuard& guard = context_.security->guard();
   const CallRule* rule = FindCallRule(call.type());
   if (rule == nullptr) return guard.RefuseUnlisted(request);
+  if (rule->changes)
+    NoteUserRequest(OperatorCall::Type_Name(call.type()), responder);
   return guard.Authorize(
       request,
       LimitAgents(context_, request, IntentOf(*rule, call, context_.cluster)),

@@ -34,7 +34,12 @@ class MasterGate final : public Gate {
                              const Framework* framework,
                              http::Responder& responder) override;
 
+  // See log::LogNode::BeginUserRequest. It may be null.
+  std::function<std::shared_ptr<void>(const std::string&)> begin_user_request;
+
  private:
+  void NoteUserRequest(const std::string& request,
+                       http::Responder& responder) const;
   auth::RequestShares& SharesFor(absl::string_view path);
 
   Context& context_;

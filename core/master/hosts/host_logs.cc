@@ -19,11 +19,14 @@ constexpr struct {
 
 }  // namespace
 
-absl::StatusOr<std::vector<log_tool::HostLog>> MasterHostLogs(
+absl::StatusOr<std::vector<log_tool::HostLog>> OtherLogsOfHost(
     Context& context, const HostAuthority& authority,
     std::list<ReplicaLogin>& logins) {
-  const hosts::Files& files = authority.shared().files;
   std::vector<log_tool::HostLog> logs;
+  for (const auto& [name, port] : context.options.other_logs)
+    logs.push_back({name, port});
+  if (!authority.enabled()) return logs;
+  const hosts::Files& files = authority.shared().files;
   for (const auto& [name, port, credential] : kFrameworkLogs) {
     if (!files.contains(credential)) continue;
     ReplicaLogin& login =
@@ -34,6 +37,13 @@ absl::StatusOr<std::vector<log_tool::HostLog>> MasterHostLogs(
         {name, is_marathon ? MarathonPortOf(context.registry->state()) : port,
          &login.links});
   }
+  return logs;
+}
+
+absl::StatusOr<std::vector<log_tool::HostLog>> MasterHostLogs(
+    Context& context, const HostAuthority& authority,
+    std::list<ReplicaLogin>& logins) {
+  ASSIGN_OR_RETURN(auto logs, OtherLogsOfHost(context, authority, logins));
   // This comes last, because a change may end this master's own replica.
   logs.push_back(
       {"the masters' log", hosts::kMasterPort, context.security->links()});

@@ -27,6 +27,12 @@ struct ReplicaLogin {
   auth::LinkPolicy links;
 };
 
+// The same as MasterHostLogs without the masters' own, or
+// MasterOptions::other_logs.
+absl::StatusOr<std::vector<log_tool::HostLog>> OtherLogsOfHost(
+    Context& context, const HostAuthority& authority,
+    std::list<ReplicaLogin>& logins);
+
 // Returns the logs, that of the masters last. They refer to `logins`.
 absl::StatusOr<std::vector<log_tool::HostLog>> MasterHostLogs(
     Context& context, const HostAuthority& authority,

@@ -45,6 +45,7 @@ log::LogOptions LogOptionsOf(const MasterOptions& options) {
   }
   log.builtin_election = !options.masters.empty();
   log.observer = options.log_observer;
+  log.rivalry = log::LogOptions::Rivalry::kByUse;
   if (options.log_segment_bytes > 0) {
     log.segment_bytes = options.log_segment_bytes;
     log.reserve_bytes = options.log_reserve_bytes;
@@ -464,7 +465,12 @@ void Leadership::OnDeposed(const absl::Status& reason) {
 void Leadership::OnLost(absl::string_view reason) {
   if (leadership_state_.phase == LeadershipState::Phase::kFollowing) return;
   EndTerm();
-  if (options_.on_lost_leadership == LostLeadership::kExit) {
+  // An only member that waits for another history would lead again after a
+  // restart, until it hears that one anew.
+  const log::LogStatus log = registrar_.log().status();
+  const bool waits = log.members == std::vector{log.member_id} && !log.voting &&
+                     log.state != log::LogStatus::State::kQuarantined;
+  if (options_.on_lost_leadership == LostLeadership::kExit && !waits) {
     return environment_.Exit(io::kExitLostLeadership, reason);
   }
   StandBy(reason);

@@ -617,9 +617,10 @@ void AdviseJoinedHosts(QuorumReport& report) {
     std::string& remedy = problem.remedy;
     if (absl::StrContains(remedy, "unless its history is the one to keep")) {
       remedy =
-          "if that host is a copy of another, switch it off; if it was "
-          "reverted to a snapshot, run 'mesos leave HOST --dead' on another "
-          "master, and 'mesos join' on a new host";
+          "if that host is a copy of another, switch it off; if its history is "
+          "the one to keep, switch the other off and run 'mesos recover' on "
+          "it; if it was reverted to a snapshot, run 'mesos recover' there "
+          "while the other masters run";
     } else if (problem.kind == "no quorum" ||
                absl::StrContains(remedy, "mesos-log force")) {
       remedy =

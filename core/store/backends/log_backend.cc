@@ -26,6 +26,10 @@ log::LogOptions LogOptionsFor(const StoreOptions& options,
   log.auto_initialize = options.log_auto_initialize;
   log.address = self.endpoint;
   log.builtin_election = true;
+  // A log that declares no quorum is one of the three on a master's host.
+  log.rivalry = options.log_declares_quorum
+                    ? log::LogOptions::Rivalry::kByUse
+                    : log::LogOptions::Rivalry::kAsHostDecides;
   log.segment_bytes = options.log_segment_bytes;
   log.reserve_bytes = options.log_reserve_bytes;
   return log;

@@ -27,7 +27,7 @@ constexpr char kHostsUsage[] = R"(usage: mesos hosts
        mesos hosts token agent|master [--expires=TIME]
        mesos hosts tokens
        mesos hosts revoke ID|TOKEN
-       mesos hosts readdress [--ip=ADDRESS] [--masters=ADDRESS,...]
+       mesos hosts readdress [--ip=ADDRESS] [--masters=ADDRESS,...] [--copy]
        mesos hosts renew [--dir=PATH] [--until_removed]
 
 Lists the hosts of a cluster that 'mesos init' has founded.
@@ -37,7 +37,9 @@ master's token gives control of the whole cluster. Hosts that have joined stay
 when their token expires or is revoked.
 
 readdress runs as root on a host whose address has changed. The host keeps its
-name, volumes and votes, and its services' instances are restarted.
+name, volumes and votes, and its services' instances are restarted. The only
+master host records that it has moved, and so outranks its former server if users
+change both. --copy records nothing, for a clone whose original goes on.
 
 renew runs until it is stopped, as the unit mesos-renew. It renews this host's
 certificate, stores the current list of masters, and applies 'mesos settings'.
@@ -164,6 +166,8 @@ void RunHostsCommand(Session& session) {
   std::string masters;
   session.AddFlag(&ip, "ip");
   session.AddFlag(&masters, "masters");
+  bool is_copy = false;
+  session.AddFlag(&is_copy, "copy");
   const std::vector<std::string> words = session.Parse({kHostsUsage, 0, 2});
   const std::string verb = words.empty() ? "" : words[0];
   if (expires && verb != "token")
@@ -172,9 +176,12 @@ void RunHostsCommand(Session& session) {
     session.FailUsage("only 'renew' takes --dir and --until_removed");
   if ((!ip.empty() || !masters.empty()) && verb != "readdress")
     session.FailUsage("only 'readdress' takes --ip and --masters");
+  if (is_copy && verb != "readdress")
+    session.FailUsage("only 'readdress' takes --copy");
   if (words.empty()) return ListJoinedHosts(session);
   if (words.size() == 1) {
-    if (verb == "readdress") return ReaddressHost(session, ip, masters);
+    if (verb == "readdress")
+      return ReaddressHost(session, ip, masters, is_copy);
     if (verb == "tokens") return ListJoinTokens(session);
     if (verb == "renew")
       KeepRenewing(session, directory.value_or(hosts::kDefaultDirectory),

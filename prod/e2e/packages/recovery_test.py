@@ -101,7 +101,7 @@ class RecoveryTest(unittest.TestCase):
             systemctl restart mesos-agent mesos-renew""")
         self.assertRegex(run(third, "mesos recover || echo status=$?"),
                          "do not follow .* host4.*\nstatus=3")
-        self.agent.run(f"echo 10.0.0.3:5050 >{KEYS}/masters")
+        run(self.agent, "mesos hosts readdress --masters=10.0.0.3")
         self.assertNotIn("host4", run(third, "mesos recover"))
 
     def let_the_old_majority_return(self):
@@ -115,7 +115,8 @@ class RecoveryTest(unittest.TestCase):
                 mesos apps >apps && ! grep /shop apps && echo forked""",
                               "forked")
             run(first, "echo x | mesos secret set forked/word; "
-                "mesos label set host1 forked=yes")
+                "mesos label set host1 forked=yes; "
+                "mesos drain --deactivate host1")
             self.agent.run("systemctl stop mesos-renew")
             network.heal()
             self.cut([first, second], [third])
@@ -134,7 +135,8 @@ class RecoveryTest(unittest.TestCase):
                        for host in (first, second)]
         for output in outputs:
             for text in ("is a master", "/shop/web deleted by admin",
-                         "the secret forked/word", "set forked=yes"):
+                         "the secret forked/word", "set forked=yes",
+                         "the drain of the agent"):
                 self.assertIn(text, output)
             self.assertNotRegex(output, "created by|cannot be compared")
         self.await_output(first, "mesos status && echo sound", "sound")

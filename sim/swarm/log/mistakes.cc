@@ -25,6 +25,10 @@ class FallibleOperator {
       : world_(world), choices_(choices), log_(world) {}
 
   void Run(uint64_t mistakes) {
+    const auto releases = world_.NewRandom("releases of the hosts");
+    for (uint64_t n = releases->Below(2) * 3; n > 0; --n)
+      log_.JudgeByLength(
+          static_cast<int>(releases->Below(OperatedLog::kHosts)));
     Form();
     while (!steps_.empty() && !OneIn(4)) TakeNextStep();
     for (; mistakes > 0 && !world_.failure(); --mistakes) {

@@ -91,6 +91,7 @@ void OperatedLog::WriteEverywhere() {
     if (!up(i) || sites_[i].is_neglected) continue;
     log::LogNode& node = replica(i)->node;
     sites_[i].process->Run([this, i, &node, payload = next_payload_++] {
+      const auto request = node.BeginUserRequest("a write");
       node.Append(absl::StrCat(payload), [=, this, &node](const auto& at) {
         if (!at.ok()) return;
         writes_.push_back(
@@ -125,6 +126,8 @@ void OperatedLog::Start(int i, Flags flags) {
   options.quorum = flags.quorum;
   options.address = address(i);
   options.builtin_election = true;
+  if (!site.judges_by_length)
+    options.rivalry = log::LogOptions::Rivalry::kByUse;
   options.segment_bytes = kOperatedSegmentBytes;
   options.reserve_bytes = kOperatedReserveBytes;
   std::vector<io::Endpoint> peers;

@@ -70,6 +70,9 @@ class OperatedLog {
   // The client stops writing to that host.
   void Neglect(int i) { sites_[i].is_neglected = true; }
 
+  // From its next start, that host judges its rivals as release 3.3 does.
+  void JudgeByLength(int i) { sites_[i].judges_by_length = true; }
+
   // Heals the network, lets the replicas settle, and fails the run if two
   // histories take writes, a replica mixes two, or a status is untrue.
   void Check();
@@ -91,6 +94,7 @@ class OperatedLog {
     Process* process = nullptr;
     Flags flags = {};
     bool is_neglected = false;
+    bool judges_by_length = false;
   };
 
   Replica* replica(int i) const;

@@ -125,6 +125,32 @@ DatedLines UnrecordedItems(const registry::RegistryState& state) {
   return items;
 }
 
+// The settings that have no date, each with its value.
+std::map<std::string, std::string> UndatedItems(
+    const registry::RegistryState& state) {
+  std::map<std::string, std::string> items;
+  for (const auto& [role, quota] : state.quotas())
+    items["the quota of " + role] = quota.ShortDebugString();
+  for (const auto& [role, weight] : state.weights())
+    items["the weight of " + role] = absl::StrCat(weight);
+  for (const auto& [id, drain] : state.deactivations())
+    items["the drain of the agent " + id] = "requested";
+  items["the maintenance schedule"] = state.maintenance().ShortDebugString();
+  return items;
+}
+
+void CompareUndated(const registry::RegistryState& old,
+                    const registry::RegistryState& current, DatedLines& lost) {
+  auto there = UndatedItems(old), here = UndatedItems(current);
+  for (const auto& [name, value] : here) there.try_emplace(name);
+  for (const auto& [name, value] : there) {
+    if (value != here[name])
+      lost.emplace(
+          absl::InfiniteFuture(),
+          absl::StrCat(name, " was ", value.empty() ? "unset" : value));
+  }
+}
+
 // The registry of an outdated log, and the items that it has ever had.
 struct OutdatedRegistry {
   registry::SnapshotAssembly assembly;
@@ -171,6 +197,7 @@ absl::StatusOr<DatedLines> CompareRegistry(io::Disk& disk,
     if (!old_items.contains(item) && current_items.contains(item))
       lost.emplace(item.first, item.second + " of this date is back");
   }
+  CompareUndated(old.state, current->state, lost);
   return lost;
 }
 
@@ -193,10 +220,13 @@ absl::StatusOr<std::vector<std::string>> WriteChangeList(
   std::vector<std::string> lines;
   std::string text;
   for (const auto& [time, what] : *lost) {
-    lines.push_back(absl::StrCat(
-        "  ",
-        absl::FormatTime("%Y-%m-%dT%H:%M:%SZ ", time, absl::UTCTimeZone()),
-        cli::Printable(what)));
+    lines.push_back(
+        absl::StrCat("  ",
+                     time == absl::InfiniteFuture()
+                         ? ""
+                         : absl::FormatTime("%Y-%m-%dT%H:%M:%SZ ", time,
+                                            absl::UTCTimeZone()),
+                     cli::Printable(what)));
     absl::StrAppend(&text, lines.back(), "\n");
   }
   RETURN_IF_ERROR(disk.WriteFileDurably(directory + kChangeListSuffix, text));

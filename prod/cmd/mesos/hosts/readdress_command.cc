@@ -120,6 +120,25 @@ absl::Status InstallAddress(Session& session, const HostPlan& plan,
   return StartUnits(session, plan.role);
 }
 
+void RecordMove(Session& session, const std::string& ip) {
+  OwnCluster cluster(session, {{ip, hosts::kMasterPort}});
+  log::AdminRequest request;
+  request.set_record_move(true);
+  for (const log_tool::HostLog& log : session.Check(cluster.Logs())) {
+    log_tool::Client client(
+        cluster.environment(),
+        {.servers = {{ip, log.port}}, .authenticator = log.authenticator});
+    const auto reply = session.Await<absl::StatusOr<log::AdminReply>>(
+        [&](auto done) { client.Ask(request, done); });
+    RequireReaddressStep(session, reply.status());
+    RequireReaddressStep(session, {static_cast<absl::StatusCode>(reply->code()),
+                                   reply->message()});
+  }
+  session.Progress(
+      "recorded the move; keep the former server off, because it gives way "
+      "once users change this one");
+}
+
 void ShowReaddressed(Session& session, const std::string& name,
                      const HostPlan& plan) {
   std::vector<std::string> lines = {absl::StrCat(
@@ -135,7 +154,7 @@ void ShowReaddressed(Session& session, const std::string& name,
 }  // namespace
 
 void ReaddressHost(Session& session, const std::string& ip,
-                   const std::string& masters) {
+                   const std::string& masters, bool is_copy) {
   const UniqueFd lock = session.Check(LockHost());
   std::optional<LocalMember> member = session.Check(ReadLocalMember());
   if (!member || PathExists(KeyPath(kLeavingFile)))
@@ -175,6 +194,7 @@ void ReaddressHost(Session& session, const std::string& ip,
     RequireReaddressStep(
         session, OwnCluster(session, grant->masters)
                      .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
+    if (plan.other_masters.empty() && !is_copy) RecordMove(session, plan.ip);
     if (plan.ip != host.ip)
       RetireReporter(session, "dns@" + host.ip, host.ip, grant->masters);
   }

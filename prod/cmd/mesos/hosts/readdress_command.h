@@ -11,7 +11,7 @@ namespace quorate::prod {
 
 // `ip` and `masters` are the values of those flags, and may be empty.
 void ReaddressHost(Session& session, const std::string& ip,
-                   const std::string& masters);
+                   const std::string& masters, bool is_copy);
 
 // Names that command if this host has joined with an address that it has lost.
 void NoteLostAddress(Session& session);

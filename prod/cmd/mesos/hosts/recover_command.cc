@@ -41,6 +41,9 @@ On a former master of a cluster that was recovered elsewhere, it sets the
 outdated logs aside, lists the changes that only they have, and makes the host a
 master again.
 
+On a host that has given way to a copy of itself, it revives this host's history,
+once the copy is switched off.
+
 It leaves a log alone that has a majority. If it is interrupted, run it again.
 
   --yes   do not ask; without a terminal, nothing is given up without this
@@ -333,9 +336,9 @@ void ShowOutcome(Session& session, const hosts::Enrollment& self, bool changed,
       absl::StrCat(
           "these hosts run, but do not follow this cluster's masters: ",
           absl::StrJoin(strays.running, ", "),
-          ". On each, start mesos-renew, and see that ",
-          KeyPath(hosts::kMastersFile), " names ", self.ip, ":",
-          hosts::kMasterPort, "; then run this command again"),
+          ". On each, start mesos-renew, or else run 'mesos hosts readdress "
+          "--masters=",
+          self.ip, "'; then run this command again"),
       Session::kFailed);
 }
 

@@ -1,0 +1,162 @@
+#include "core/log/paxos/usage.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+
+namespace quorate::log {
+namespace {
+
+using Mark = Usage::Mark;
+
+// This many of the latest marks stay for messages, whoever wrote them.
+constexpr size_t kNamedMarks = 5;
+
+void MergeMarks(const Usage& added, Usage& usage) {
+  std::map<uint64_t, Mark, std::greater<>> latest_first;
+  for (Mark& mark : *usage.mutable_marks())
+    latest_first[mark.position()].Swap(&mark);
+  for (const Mark& mark : added.marks()) latest_first[mark.position()] = mark;
+  usage.clear_marks();
+  std::set<uint64_t> processes;
+  for (auto& [position, mark] : latest_first) {
+    if (usage.marks_size() == kMaxMarks) break;
+    if (processes.insert(mark.process()).second ||
+        usage.marks_size() < kNamedMarks)
+      usage.add_marks()->Swap(&mark);
+  }
+}
+
+void AddLeader(uint64_t process, Usage& usage) {
+  auto& leaders = *usage.mutable_leaders();
+  leaders.erase(std::remove(leaders.begin(), leaders.end(), process),
+                leaders.end());
+  leaders.Add(process);
+  if (leaders.size() > kMaxRecordedLeaders) leaders.erase(leaders.begin());
+}
+
+// The latest mark that both histories are known to have.
+const Mark& LastSharedMark(const Usage& a, const Usage& b) {
+  const Mark* shared = &Mark::default_instance();
+  for (const Mark& one : a.marks()) {
+    for (const Mark& other : b.marks()) {
+      const Mark& earlier = one.position() < other.position() ? one : other;
+      if (one.process() == other.process() &&
+          earlier.position() > shared->position())
+        shared = &earlier;
+    }
+  }
+  return *shared;
+}
+
+// The count begins anew after a leader of release 3.3 has truncated the log.
+uint64_t ChangesAfter(const Mark& shared, const Usage& usage) {
+  const Mark& last = LastMark(usage);
+  if (last.changed_at() <= shared.position()) return 0;
+  return last.changes() > shared.changes() ? last.changes() - shared.changes()
+                                           : 1;
+}
+
+const Usage* FindUsage(const Standing& standing, const std::string& log) {
+  const auto found = std::ranges::find(standing.usage(), log, &Usage::log);
+  return found == standing.usage().end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+void RecordUsage(const EntryProto& entry, Usage& usage) {
+  if (BallotProto ballot; entry.type() == LEADER &&
+                          ballot.ParseFromString(entry.payload(1)) &&
+                          ballot.has_boot_nonce())
+    AddLeader(ballot.boot_nonce(), usage);
+  Truncation truncation;
+  if (entry.type() != TRUNCATE || !truncation.ParseFromString(entry.payload(0)))
+    return;
+  MergeMarks(truncation.usage(), usage);
+  for (const uint64_t process : truncation.usage().leaders())
+    AddLeader(process, usage);
+}
+
+const Mark& LastMark(const Usage& usage) {
+  return usage.marks().empty() ? Mark::default_instance() : usage.marks(0);
+}
+
+bool IsUsage(const Usage& usage) {
+  return usage.marks_size() <= kMaxMarks &&
+         usage.leaders_size() <= kMaxRecordedLeaders &&
+         std::ranges::all_of(usage.marks(), [](const Mark& mark) {
+           return mark.request().size() <= kMaxRequestBytes;
+         });
+}
+
+// From its oldest mark on, a record has the last mark of every process.
+bool LacksLastMark(const Usage& other, uint64_t learned_upto,
+                   const Usage& own) {
+  const Mark& last = LastMark(own);
+  return !other.marks().empty() &&
+         other.marks().rbegin()->position() < last.position() &&
+         learned_upto > last.position() &&
+         LastSharedMark(own, other).position() < last.position();
+}
+
+Use UseSinceFork(const Standing& own, const Standing& other) {
+  Use use;
+  for (const Usage& usage : own.usage()) {
+    const Usage* const counterpart = FindUsage(other, usage.log());
+    if (counterpart == nullptr) continue;
+    const Mark& shared = LastSharedMark(usage, *counterpart);
+    use.changes += ChangesAfter(shared, usage);
+    use.moved |= LastMark(usage).moved_at() > shared.position();
+  }
+  return use;
+}
+
+bool HasLed(uint64_t boot_nonce, const Usage& usage) {
+  return std::ranges::count(usage.leaders(), boot_nonce) > 0 ||
+         std::ranges::count(usage.marks(), boot_nonce, &Mark::process) > 0;
+}
+
+std::string DescribeOwnChanges(const Standing& own, const Standing& other) {
+  if (own.usage().empty())
+    return "it may have changes that the other lacks, and has not recorded "
+           "which";
+  uint64_t changes = 0;
+  bool is_certain = true;
+  std::multimap<int64_t, std::string, std::greater<>> requests;
+  for (const Usage& usage : own.usage()) {
+    const Usage* const counterpart = FindUsage(other, usage.log());
+    const Mark& shared = LastSharedMark(
+        usage, counterpart ? *counterpart : Usage::default_instance());
+    changes += ChangesAfter(shared, usage);
+    // A log that was made from a backup has its changes without their marks.
+    is_certain &= shared.position() > 0 || ChangesAfter(shared, usage) == 0;
+    for (const Mark& mark : usage.marks()) {
+      if (mark.position() > shared.position() &&
+          mark.changed_at() == mark.position())
+        requests.emplace(mark.time(), mark.request());
+    }
+  }
+  if (changes == 0)
+    return "it has recorded no user's change that the other lacks";
+  std::vector<std::string> latest;
+  for (const auto& [time, request] : requests) {
+    if (latest.size() == kNamedMarks) break;
+    latest.push_back(absl::CHexEscape(request).substr(0, kMaxRequestBytes) +
+                     absl::FormatTime(" at %Y-%m-%dT%H:%M:%SZ",
+                                      absl::FromUnixSeconds(time),
+                                      absl::UTCTimeZone()));
+  }
+  return absl::StrCat(
+      is_certain ? "only it has " : "the other may lack its ", changes,
+      changes == 1 ? " change by a user (" : " changes by users (",
+      absl::StrJoin(latest, ", "),
+      changes > latest.size() ? ", and earlier ones)" : ")");
+}
+
+}  // namespace quorate::log
