@@ -426,8 +426,9 @@ void FinishTransfers(Session& session, const std::string& verb,
     last = AwaitTransfers(session, started.transfers,
                           TransferDeadline(session, flags.wait));
   }
-  if (verb == "backup" && !flags.detach && !last.backups.empty() &&
-      last.backups.front().every_seconds > 0 && !flags.Given().empty()) {
+  if (verb == "backup" && !flags.detach && !started.transfers.empty() &&
+      !last.backups.empty() && last.backups.front().every_seconds > 0 &&
+      !flags.Given().empty()) {
     session.Progress(absl::StrCat(
         flags.every ? "schedule: " : "schedule, which only --every changes: ",
         BackupScheduleText(last.backups.front())));

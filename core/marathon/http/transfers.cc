@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/secret_name.h"
+#include "core/backup/schedule.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/http/call.h"
@@ -91,8 +92,7 @@ void ReadScheduleSettings(const Field& in, records::BackupSettings& out) {
     at < 0 ? out.clear_at_seconds() : out.set_at_seconds(at);
   }
   if (const int64_t every = out.every_seconds();
-      every > 0 && out.has_at_seconds() && every % kBackupDaySeconds != 0 &&
-      kBackupDaySeconds % every != 0) {
+      every > 0 && out.has_at_seconds() && !backup::SuitsTimeOfDay(every)) {
     in["everySeconds"].Fail(
         "must be whole days or divide a day, since there is a time of day");
   }
@@ -239,6 +239,9 @@ absl::Status ReadTransferRequest(const Call& call, TransferRequest& request) {
   RETURN_IF_ERROR(problems.ToStatus());
   const records::BackupSettings& settings = record.settings();
   if (settings.repository().empty()) return NoRepositoryFor(call);
+  if (kind == record.BACKUP)
+    RETURN_IF_ERROR(
+        CheckWritable(call.engine.transfers().trial(), settings.repository()));
   if (settings.secret().empty() && settings.password_file().empty()) {
     return absl::FailedPreconditionError(
         "The repository needs a password; give --secret or --password_file");
@@ -407,6 +410,10 @@ absl::Status WantForPlan(const Call& call, const TransferRecord& record,
       each.set_kept_copy(each.target());
       each.clear_target();
     }
+    if (each.kind() == each.RESTORE) {
+      *each.mutable_owner() = call.engine.transfers().plans().OwnerOf(
+          call.id, series.id, each.settings().repository());
+    }
     wanted.transfers.emplace_back(std::move(each), series);
   }
   return absl::OkStatus();
@@ -489,6 +496,23 @@ std::map<std::string, std::string> WithoutImports(
   return plans;
 }
 
+std::string OwnScheduleText(const Call& call, const std::string& key) {
+  const BackupPlans& plans = call.engine.transfers().plans();
+  const records::BackupPlan& plan = plans.Of(key);
+  const std::string to(call.body["settings"]["repository"].AsString(
+      plans.OfScope(call.id).settings().repository()));
+  std::string text = absl::StrCat(
+      SubjectOfPlan(key),
+      " keeps its own schedule, so this command has sent nothing of it to ",
+      WithoutPasswords(to, to));
+  // Ending the schedule of another project would leave that without backups.
+  if (plan.has_scope() && !IsWithin(plan.scope(), call.id)) return text;
+  return absl::StrCat(text, "; to hand it over, run ",
+                      problems::Advice(problems::Remedy::kEndSchedule,
+                                       plan.has_scope() ? plan.scope() : key),
+                      " and repeat this command");
+}
+
 absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
   BackupPlans& plans = call.engine.transfers().plans();
   const bool schedules = !call.body["settings"]["everySeconds"].is_null();
@@ -497,8 +521,7 @@ absl::Status WantBackupsWithin(const Call& call, WantedTransfers& wanted) {
     const records::BackupPlan& plan = plans.Of(key);
     if (schedules && plan.settings().every_seconds() > 0 &&
         !(plan.has_scope() && IsWithin(call.id, plan.scope()))) {
-      wanted.left_out.push_back(
-          absl::StrCat(SubjectOfPlan(key), " keeps its own schedule"));
+      wanted.left_out.push_back(OwnScheduleText(call, key));
       continue;
     }
     RETURN_IF_ERROR(WantWithin(call, key, service, wanted));

@@ -11,6 +11,8 @@
 #include "absl/time/time.h"
 #include "core/auth/security.h"
 #include "core/backup/cluster_backup.h"
+#include "core/backup/schedule.h"
+#include "core/backup/trial.h"
 #include "core/json/value.h"
 #include "core/json/writer.h"
 #include "core/master/auth/protected_changes.h"
@@ -22,7 +24,6 @@ namespace {
 
 using problems::BackupSchedule;
 
-constexpr int64_t kBackupSlackSeconds = 1800;
 constexpr size_t kMaxBackupScheduleBytes = 16 << 10;
 
 auto SchedulesOfHosts(const registry::RegistryState& state) {
@@ -51,8 +52,8 @@ int64_t AgeOfClusterBackup(Context& context, const BackupSchedule& schedule) {
 }
 
 bool IsRecentBackup(Context& context, const BackupSchedule& schedule) {
-  return AgeOfClusterBackup(context, schedule) - kBackupSlackSeconds <=
-         schedule.every_seconds();
+  return !backup::Schedule::OfCluster(schedule.every_seconds())
+              .IsOverdue(schedule.last_success(), UnixSecondsOf(context));
 }
 
 std::string LastBackupText(Context& context, const BackupSchedule& schedule) {
@@ -79,6 +80,7 @@ void GetBackupSchedule(Context& context, const http::Request&,
   if (stored) {
     out.Key("settings").String(stored->settings());
     out.Key("lastSuccess").Int(stored->last_success());
+    if (stored->removal_failed()) out.Key("removalFailed").Bool(true);
   }
   out.EndObject();
   responder.Send(http::Response::Json(std::move(body)));
@@ -101,6 +103,14 @@ auth::Refusal CheckClusterSchedule(Context& context,
   if (body["ifUnchanged"].AsBool() &&
       (!stored || stored->settings() != body["settings"].AsString()))
     return http::Response::Text(409, "The schedule was changed meanwhile");
+  const auto trial = registry::ReadRecord<backup::Trial>(
+      context.registry->state(), backup::kTrialKey);
+  const auto settings = json::Parse(body["settings"].AsString());
+  if (trial && settings.ok()) {
+    const absl::Status writable =
+        CheckWritable(*trial, (*settings)["repository"].AsString());
+    if (!writable.ok()) return ErrorResponse(writable);
+  }
   return std::nullopt;
 }
 
@@ -128,6 +138,7 @@ void PutBackupSchedule(Context& context, const http::Request& request,
     if (auto refusal = CheckClusterSchedule(context, request, body, responder))
       return responder.Send(*std::move(refusal));
     key = backup::kClusterSchedule;
+    if (body["removalFailed"].AsBool()) schedule.set_removal_failed(true);
     schedule.set_settings(std::string(body["settings"].AsString()));
   }
   registry::Operation write;
@@ -175,6 +186,13 @@ void AddOverdueBackups(Context& context, ProblemList& out) {
                    .subject = "cluster",
                    .summary = "the cluster's backup is overdue: " +
                               LastBackupText(context, *stored),
+                   .remedy = "see 'journalctl -u mesos-backup' on " +
+                             HostNameAt(state, context.info.hostname())});
+  } else if (stored && stored->removal_failed()) {
+    out.push_back({.kind = "backup_failing",
+                   .subject = "cluster",
+                   .summary = "the cluster's backup is recent, but older ones "
+                              "could not be removed",
                    .remedy = "see 'journalctl -u mesos-backup' on " +
                              HostNameAt(state, context.info.hostname())});
   }

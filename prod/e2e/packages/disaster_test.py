@@ -182,9 +182,13 @@ class DisasterTest(unittest.TestCase):
 
         self.lose_all_hosts()
         restore, restore_volumes = commands_under("## Restoring the cluster")
-        self.join(self.shell(restore))
+        output = self.shell(restore)
+        self.assertIn("host3: no labels", output)
+        self.assertIn("'mesos rebalance'", output)
+        self.join(output)
         eventually(lambda: self.assertIn(
-            restore_volumes.strip(), self.shell("mesos status || true")), 60)
+            restore_volumes.splitlines()[0],
+            self.shell("mesos status || true")), 60)
         self.assertNotRegex(
             self.shell("mesos status || true"),
             r"is on 10\.|start their|by operator|NoCorresponding")
@@ -204,6 +208,86 @@ class DisasterTest(unittest.TestCase):
         undo = self.undo_a_mistake()
         self.fill_the_primarys_disk()
         self.undo_that_restore(undo)
+
+
+class SharedLocationTest(unittest.TestCase):
+    """The set-up script of a lost cluster runs again on a new server."""
+
+    TO = "--repository=/mnt/shared/b --password_file=/root/password"
+    RESTIC = "restic --no-cache -p /root/password -r /mnt/shared/b/"
+    SCHEDULES = [f"mesos {words} --every=1d --keep=1" for words in (
+        f"volume backup shop {TO}", f"backup {TO}", "backup /mnt/shared")]
+    SHOP = json.dumps({"volumes": {"rows": {}}, "services": {"db": {
+        "image": founded.BUSYBOX, "command": "sleep 9999", "init": True,
+        "volumes": ["rows:/data"]}}})
+
+    def setUp(self):
+        self.site = self.enterContext(founded.Site(founded.layers("builds")))
+        self.shared = pathlib.Path(self.site.enter_context(
+            tempfile.TemporaryDirectory(dir="/dev/shm")))
+        self.site.shared["/mnt/shared"] = self.shared
+
+    def shell(self, script):
+        return founded.run(self.host, script)
+
+    def set_up_cluster(self, number):
+        """Returns whether each schedule has advised a restore."""
+        self.host = self.site.boot(number)
+        founded.write(self.host, {"password": "sesame",
+                                  "shop/compose.yaml": self.SHOP})
+        self.shell(f"""mesos init; mesos deploy shop
+            mesos exec shop/db touch /data/of-host{number}""")
+        return ["'mesos restore'" in self.shell(each)
+                for each in self.SCHEDULES]
+
+    def snapshots(self, name="_cluster"):
+        return {path.name[:8]
+                for path in (self.shared / "b" / name / "snapshots").iterdir()}
+
+    def meet_a_lock(self):
+        self.shell("systemctl stop mesos-backup.timer")
+        self.shell("systemd-run --unit=other "
+                   f"sh -c 'sleep 999 | {self.RESTIC}_cluster backup --stdin'")
+        eventually(lambda: self.host.run("ls /mnt/shared/b/_cluster/locks/*"))
+        self.assertIn("was written and counts",
+                      self.shell("! " + self.SCHEDULES[1]))
+        both = self.snapshots()
+        self.assertIn("locked", self.shell("! mesos backup --if_due"))
+        self.assertEqual(self.snapshots(), both)
+        self.assertIn("not be removed", self.shell("mesos status || true"))
+        self.shell("systemctl kill --signal=KILL other")
+        eventually(lambda: self.shell("mesos backup --if_due"))
+        self.assertLess(self.snapshots(), both)
+        self.assertNotIn("not be removed", self.shell("mesos status || true"))
+
+    def test_the_lost_cluster_keeps_its_backups_and_continues_them(self):
+        self.assertEqual(self.set_up_cluster(1), [False] * 3)
+        self.meet_a_lock()
+        # These are the tags of a doubtful backup of release 3.3.
+        self.shell(self.RESTIC + "_cluster tag --set cluster,order=2,spare")
+        (lost,), (rows,) = self.snapshots(), self.snapshots("shop_rows")
+        file, = self.shared.glob("*.backup")
+        file = file.rename(self.shared / file.name.replace("host1", "host2"))
+        self.site.cut_power(self.host)
+
+        self.assertEqual(self.set_up_cluster(2), [True] * 3)
+        self.assertTrue(file.exists())
+        new, = self.snapshots() - {lost}
+        empty, = self.snapshots("shop_rows") - {rows}
+        restore = f"mesos restore --agents=lost {self.TO}"
+        self.assertIn(lost, self.shell(f"""mesos leave --force
+            echo {founded.REGISTRY} >/etc/mesos-agent/insecure_registries
+            ! {restore}"""))
+        self.assertIn("is doubtful", self.shell(f"{restore} --backup={lost}"))
+        eventually(lambda: self.assertIn(
+            "passed over", self.shell("mesos volume restore --lost")), 120)
+        self.assertIn("of-host1", self.shell("mesos exec shop/db ls /data"))
+        for each in self.SCHEDULES:
+            self.shell(each)
+        self.assertEqual(self.snapshots() & {lost, new}, {new})
+        self.assertEqual(self.snapshots("shop_rows") & {rows, empty}, {empty})
+        self.assertFalse(file.exists())
+        self.assertEqual(len(list(self.shared.glob("*.backup"))), 2)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,8 @@
 #include <functional>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/schedule.h"
+#include "core/http/message.h"
 #include "core/marathon/engine/transfers/repository.h"
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/monitoring/exposition.h"
@@ -18,11 +20,10 @@ using SeriesHistory = records::BackupPlan::Series;
 
 constexpr absl::string_view kBackupsKey = "backups:";
 constexpr absl::string_view kBackupScopeKey = "backup-scope:";
+constexpr char kBackupClusterKey[] = "backup-cluster";
 // Each attempt may stop the app, so a period has few of them.
 constexpr int kBackupAttemptsPerPeriod = 4;
-constexpr int64_t kSecondsPerDay = 24 * 3600;
 constexpr int64_t kMaxClockStepSeconds = 60;
-constexpr int64_t kMaxLatenessSeconds = 600;
 
 absl::Status LoadBackupPlans(const store::State& stored,
                              absl::string_view prefix,
@@ -51,11 +52,21 @@ void SetBackupSettings(const records::BackupSettings& settings, int64_t now,
       known.at_seconds() != settings.at_seconds()) {
     const bool is_aligned = every > 0 && settings.has_at_seconds();
     plan.set_since(is_aligned
-                       ? now - (now + kSecondsPerDay - settings.at_seconds()) %
-                                   std::min(every, kSecondsPerDay)
+                       ? backup::FirstPeriod(every, settings.at_seconds(), now)
                        : now);
   }
   *plan.mutable_settings() = settings;
+}
+
+backup::Schedule ScheduleOfPlan(const records::BackupPlan& plan) {
+  return backup::Schedule::OfVolume(plan.settings().every_seconds(),
+                                    plan.since());
+}
+
+void ListKeptBackups(const records::Transfer& made, SeriesHistory& history) {
+  const auto& ids = *history.mutable_backups() = made.kept_backups();
+  history.mutable_foreign_backups()->Assign(
+      ids.begin(), ids.begin() + std::min(made.foreign_count(), ids.size()));
 }
 
 template <typename Predicate>
@@ -93,6 +104,8 @@ const std::string& BackupIdOf(const records::Transfer& transfer) {
 absl::Status BackupPlans::Load(const store::State& stored) {
   RETURN_IF_ERROR(LoadBackupPlans(stored, kBackupsKey, plans_));
   RETURN_IF_ERROR(LoadBackupPlans(stored, kBackupScopeKey, scopes_));
+  if (stored.contains(kBackupClusterKey))
+    cluster_ = stored.at(kBackupClusterKey);
   // Release 3.1 left passwords in errors.
   for (auto& [key, plan] : plans_) {
     for (SeriesHistory& each : *plan.mutable_series()) {
@@ -124,30 +137,26 @@ bool BackupPlans::IsDue(const std::string& key,
   const int64_t every = plan.settings().every_seconds();
   if (every == 0 || series.deleted || !series.has_data) return false;
   const int64_t now = context_.WallSeconds();
-  // A time in the future was taken from a wrong clock, and delays nothing.
-  const int64_t period_began =
-      now - ((now - plan.since()) % every + every) % every;
   const SeriesHistory& history = HistoryOf(key, series.id);
-  return (history.last_success() < period_began ||
-          history.last_success() > now) &&
+  return ScheduleOfPlan(plan).IsDue(history.last_success(), now) &&
          std::abs(now - history.last_failure()) >=
              every / kBackupAttemptsPerPeriod;
 }
 
-int64_t BackupPlans::AgeOf(const std::string& key,
-                           const VolumeSeries& series) const {
+int64_t BackupPlans::LastTimeOf(const std::string& key,
+                                const VolumeSeries& series) const {
   const SeriesHistory& history = HistoryOf(key, series.id);
-  return std::abs(
-      context_.WallSeconds() -
-      (history.has_last_success()
-           ? history.last_success()
-           : std::max(Of(key).since(), EpochSeconds(series.created_at))));
+  return history.has_last_success()
+             ? history.last_success()
+             : std::max(Of(key).since(), EpochSeconds(series.created_at));
 }
 
 bool BackupPlans::IsOverdue(const std::string& key,
                             const VolumeSeries& series) const {
   const int64_t every = Of(key).settings().every_seconds();
-  return every > 0 && !series.deleted && AgeOf(key, series) > every + every / 2;
+  return every > 0 && !series.deleted &&
+         ScheduleOfPlan(Of(key)).IsOverdue(LastTimeOf(key, series),
+                                           context_.WallSeconds());
 }
 
 int64_t BackupPlans::ClockOffset() const {
@@ -160,12 +169,11 @@ bool BackupPlans::IsUntimely(const records::Transfer& backup) const {
   const std::string& series = BackupSeriesOf(backup);
   const SeriesHistory& history = HistoryOf(PlanOf(backup), series);
   if (!backup.scheduled() || !history.has_last_success()) return false;
-  const int64_t every = backup.settings().every_seconds();
-  const int64_t gap = context_.WallSeconds() - history.last_success();
   const int64_t offset =
       offsets_.contains(series) ? offsets_.at(series) : first_offset_;
-  return std::abs(ClockOffset() - offset) > kMaxClockStepSeconds || gap < 0 ||
-         gap > every + std::max(every / 2, kMaxLatenessSeconds);
+  return std::abs(ClockOffset() - offset) > kMaxClockStepSeconds ||
+         ScheduleOfPlan(Of(PlanOf(backup)))
+             .IsUntimely(history.last_success(), context_.WallSeconds());
 }
 
 std::string BackupPlans::Metrics() const {
@@ -173,7 +181,8 @@ std::string BackupPlans::Metrics() const {
   for (const auto& [key, plan] : plans_) {
     if (ages.size() == monitoring::kMaxLabelValues) break;
     for (const VolumeSeries& each : SeriesOfPlan(key)) {
-      if (!each.deleted) ages[key] = std::max(ages[key], AgeOf(key, each));
+      const int64_t age = context_.WallSeconds() - LastTimeOf(key, each);
+      if (!each.deleted) ages[key] = std::max(ages[key], std::abs(age));
     }
   }
   monitoring::Exposition out;
@@ -207,8 +216,39 @@ void BackupPlans::OnVolumeCreated(const std::string& name) {
   }
 }
 
-void BackupPlans::ChooseOrigin(records::Transfer& backup) const {
+// The name is Marathon's first framework id, and not a random one, so that a
+// store which is restored from before the first backup arrives at the same.
+records::BackupOwner BackupPlans::OwnerOf(const std::string& key,
+                                          const std::string& series,
+                                          const std::string& repository) {
+  if (Context& engine = context_.engine; cluster_.empty()) {
+    const std::string& id = engine.state.framework_id;
+    cluster_ = id.empty() ? engine.random.Uuid() : http::PercentEncode(id);
+    engine.journal.Put(kBackupClusterKey, cluster_);
+  }
+  const SeriesHistory& history = HistoryOf(key, series);
+  records::BackupOwner owner;
+  owner.set_cluster(cluster_);
+  *owner.mutable_foreign() = history.foreign_backups();
+  for (const std::string& id : history.backups()) {
+    if (std::ranges::count(owner.foreign(), id) == 0) owner.add_own(id);
+  }
+  // Before release 3.3, all clusters had the empty origin.
+  if (!owner.own().empty() && (!history.origin().empty() ||
+                               repository == Of(key).settings().repository()))
+    owner.set_origin(history.origin());
+  return owner;
+}
+
+void BackupPlans::ChooseOrigin(records::Transfer& backup) {
   const std::string& key = PlanOf(backup);
+  *backup.mutable_owner() =
+      OwnerOf(key, BackupSeriesOf(backup), backup.settings().repository());
+  if (backup.settings().every_seconds() > 0 && !backup.single()) {
+    records::BackupPlan plan = Of(key);
+    SetBackupSettings(backup.settings(), backup.started_at(), plan);
+    backup.set_period(ScheduleOfPlan(plan).PeriodAt(context_.WallSeconds()));
+  }
   const SeriesHistory& history = HistoryOf(key, BackupSeriesOf(backup));
   if (backup.settings().repository() != Of(key).settings().repository()) {
     // Nothing is recorded of such a single backup, so all have one origin.
@@ -237,14 +277,17 @@ void BackupPlans::Remember(const records::Transfer& backup) {
 }
 
 void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
-  const bool succeeded = backup.state() == records::Transfer::SUCCEEDED;
+  // A period is done once its backup is complete. A later failure, as in the
+  // removal of old ones, is only reported.
+  const bool succeeded = backup.state() == records::Transfer::SUCCEEDED ||
+                         (backup.scheduled() && !backup.kept_backups().empty());
   const std::string& key = PlanOf(backup);
   // A backup that fails at its end is complete, and may have removed old ones.
   if (!succeeded && !backup.kept_backups().empty() && plans_.contains(key) &&
       Of(key).settings().repository() == backup.settings().repository()) {
     for (SeriesHistory& each : *plans_.at(key).mutable_series()) {
       if (each.id() == BackupSeriesOf(backup) && !each.backups().empty())
-        *each.mutable_backups() = backup.kept_backups();
+        ListKeptBackups(backup, each);
     }
     Save(key);
   }
@@ -269,7 +312,7 @@ void BackupPlans::OnBackupEnded(const records::Transfer& backup) {
   history.set_last_order(std::max(history.last_order(), backup.order()));
   if (succeeded) {
     if (history.backups().empty()) history.set_origin(backup.origin());
-    *history.mutable_backups() = backup.kept_backups();
+    ListKeptBackups(backup, history);
     // The damaged part is checked again until it is repaired.
     history.set_checks(backup.check_number() + (backup.found_damage() ? 0 : 1));
     if (backup.found_damage()) history.set_last_error(kDamageBesideBackup);

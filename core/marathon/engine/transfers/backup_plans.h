@@ -76,7 +76,13 @@ class BackupPlans {
 
   void OnVolumeCreated(const std::string& name);
   // Gives the backup a new origin if its data may not continue the last one's.
-  void ChooseOrigin(records::Transfer& backup) const;
+  // Also sets its owner and its period.
+  void ChooseOrigin(records::Transfer& backup);
+  // What tells this cluster's backups of the series in `repository` from
+  // others.
+  records::BackupOwner OwnerOf(const std::string& key,
+                               const std::string& series,
+                               const std::string& repository);
   // Settings are remembered only when they have worked.
   void OnBackupEnded(const records::Transfer& backup);
   void OnRestored(const records::Transfer& restore);
@@ -90,7 +96,8 @@ class BackupPlans {
   bool UnscheduleScope(const std::string& id);
 
  private:
-  int64_t AgeOf(const std::string& key, const VolumeSeries& series) const;
+  // That of the last good backup, or else when the first one became due.
+  int64_t LastTimeOf(const std::string& key, const VolumeSeries& series) const;
   // The wall clock less the monotonic one, in seconds.
   int64_t ClockOffset() const;
   void Remember(const records::Transfer& backup);
@@ -99,6 +106,7 @@ class BackupPlans {
   void Save(const std::string& key);
 
   const TransferContext& context_;
+  std::string cluster_;  // Its name in repositories. Empty until it is needed.
   Plans plans_;
   Plans scopes_;
   // The ClockOffset at this leader's start, and at its last backup of a series.

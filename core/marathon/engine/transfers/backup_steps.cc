@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/backup/retention.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 #include "core/marathon/engine/volumes/replicas.h"
@@ -89,6 +90,7 @@ std::string TagsOfBackup(const records::Transfer& record, bool unchanged) {
   if (!record.origin().empty()) tags += ",origin=" + record.origin();
   if (record.order() > record.started_at())
     absl::StrAppend(&tags, ",order=", record.order());
+  if (record.has_period()) absl::StrAppend(&tags, ",period=", record.period());
   return tags;
 }
 
@@ -164,6 +166,9 @@ Transfer::Done Transfer::OpenRepository() {
     out_of_reach.insert(each.agent->id);
   for (const VolumeCopy* each : OtherReplicas())
     out_of_reach.insert(each->agent->id);
+  // Where another cluster may write, an unknown agent's task may still run.
+  if (record_.owner().own().empty() || !record_.owner().foreign().empty())
+    out_of_reach.merge(found->LockingAgents());
   std::erase_if(out_of_reach, [&](const std::string& id) {
     const KnownAgent* known = state.agents.Find(id);
     return id == source_.agent->id || (known && known->listed);
@@ -408,7 +413,7 @@ Transfer::Done Transfer::Seal() {
        {"VOLUME_TAGS", TagsOfBackup(record_, unchanged_)}});
   if (!done.ok() || !*done) return done;
   record_.set_found_damage(task_->Said("check") == "failed");
-  const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
+  const auto found = Repository::Parse(task_->lines(), record_.owner());
   RETURN_IF_ERROR(found.status());
   const auto made = found->Find(BackupIdOf(record_), BackupSeriesOf(record_));
   if (!made.ok()) {
@@ -421,10 +426,15 @@ Transfer::Done Transfer::Seal() {
     record_.set_order(last + 1);
     return Then({steps_[step_]});
   }
-  auto [kept, forgotten] = found->Retain(
-      *made, record_.found_damage() ? 0 : record_.settings().keep());
+  auto [kept, foreign, forgotten] = found->Retain(
+      *made, record_.found_damage() ? 0 : record_.settings().keep(),
+      record_.settings().every_seconds());
+  if (!foreign.empty()) record_.add_warnings(backup::kSharedLocation);
+  const int own = static_cast<int>(kept.size());
+  kept.insert(kept.begin(), foreign.begin(), foreign.end());
   record_.mutable_kept_backups()->Assign(
       kept.end() - std::min(std::ssize(kept), kMaxListedBackups), kept.end());
+  record_.set_foreign_count(std::max(0, record_.kept_backups_size() - own));
   if (record_.found_damage()) {
     record_.add_warnings(kDamageBesideBackup);
     return true;
@@ -436,8 +446,14 @@ Transfer::Done Transfer::Seal() {
 }
 
 Transfer::Done Transfer::Forget() {
-  return RunTask(source_,
-                 {{"VOLUME_SNAPSHOTS", absl::StrJoin(forgotten_, " ")}});
+  Done done =
+      RunTask(source_, {{"VOLUME_SNAPSHOTS", absl::StrJoin(forgotten_, " ")}});
+  if (done.ok()) return done;
+  return absl::Status(
+      done.status().code(),
+      absl::StrCat(
+          done.status().message(),
+          "; the new backup is whole, and the next one removes the old ones"));
 }
 
 // The next backup of the same app must not stop a second instance.

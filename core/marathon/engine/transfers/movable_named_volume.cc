@@ -15,6 +15,7 @@
 #include "core/marathon/engine/volumes/replicas.h"
 #include "core/marathon/engine/volumes/volume_placement.h"
 #include "core/marathon/spec/named_mounts.h"
+#include "io/status_macros.h"
 
 namespace quorate::marathon {
 namespace {
@@ -67,11 +68,13 @@ class MovableNamedVolume final : public MovableVolume {
     VolumeSharers sharers(state_, names_);
     if (replaces_replicas_) sharers.DisregardReplicas();
     if (agent->id != source.agent->id && !sharers.Fit(slot.offer, match)) {
+      for (const RunSpecPtr& user : sharers.specs())
+        RETURN_IF_ERROR(CheckConstraintsOn(*agent, *user));
       return absl::FailedPreconditionError(absl::StrCat(
           !replaces_replicas_ && IsReplicaVolume(state_, names_.front())
-              ? "it has another replica, "
+              ? "it has another replica, or "
               : "",
-          "its users lack room, or their constraints exclude it"));
+          "its users lack room"));
     }
     std::vector<std::string> ids;
     ids.reserve(names_.size());

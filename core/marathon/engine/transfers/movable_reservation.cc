@@ -176,6 +176,7 @@ class MovableReservation final : public MovableVolume {
         return absl::FailedPreconditionError("InsufficientDisk");
       return Allocation{.volumes = disks.Take(offer)};
     }
+    RETURN_IF_ERROR(CheckConstraintsOn(*offer.agent(), spec));
     Spread spread;
     for (const Constraint& constraint : spec.constraints)
       spread.try_emplace(constraint.field);

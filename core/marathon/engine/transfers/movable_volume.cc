@@ -1,6 +1,9 @@
 #include "core/marathon/engine/transfers/movable_volume.h"
 
+#include "absl/strings/str_cat.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
+#include "core/marathon/placement/constraints.h"
+#include "core/marathon/spec/names.h"
 
 namespace quorate::marathon {
 
@@ -37,6 +40,19 @@ KeptCopy FindKeptCopy(const State& state, const std::string& volume,
       it->second.goal != VolumeCopy::Goal::kSpare)
     return {};
   return {volume, WasCurrent(it->second)};
+}
+
+absl::Status CheckConstraintsOn(const Agent& agent, const RunSpec& user) {
+  for (const Constraint& each : user.constraints) {
+    Spread nobody;
+    nobody.try_emplace(each.field);
+    if (Constraints({each}).Allow(agent, nobody)) continue;
+    return absl::OutOfRangeError(absl::StrCat(
+        "the constraint '", each.field, " ",
+        kConstraintOpNames[static_cast<int>(each.op)],
+        each.value ? " " + *each.value : "", "' of ", user.id, " excludes it"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace quorate::marathon

@@ -45,6 +45,10 @@ struct KeptCopy {
 KeptCopy FindKeptCopy(const State& state, const std::string& volume,
                       const std::string& copy);
 
+// Fails with OutOfRange, and names the constraint, if one of `user` excludes
+// `agent` wherever its other instances run.
+absl::Status CheckConstraintsOn(const Agent& agent, const RunSpec& user);
+
 class MovableVolume {
  public:
   virtual ~MovableVolume() = default;
@@ -58,7 +62,7 @@ class MovableVolume {
   virtual volumes::Question WhereIs(const std::string& copy) const = 0;
 
   // Adds an empty copy on the offer's agent, and returns its id. The error says
-  // why the volume or its users do not fit there.
+  // why the volume or its users do not fit there. See CheckConstraintsOn.
   virtual absl::StatusOr<std::string> AddCopy(OfferSlot& slot,
                                               const MatchContext& match,
                                               bool original_layout) = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 #include <initializer_list>
 #include <ranges>
 #include <utility>
@@ -13,6 +14,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/backup/retention.h"
+#include "core/base/mutation.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::marathon {
@@ -48,11 +51,68 @@ absl::string_view PasswordInUrl(absl::string_view url) {
   return url.substr(colon + 1, at - colon - 1);
 }
 
+using SnapshotTags = std::map<std::string, std::string>;
+
+SnapshotTags ParseSnapshotTags(absl::string_view text) {
+  SnapshotTags tags;
+  int64_t order = 0;
+  for (absl::string_view tag : absl::StrSplit(text, ',')) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(tag, '=');
+    tags.insert(parts);
+    // A backup may have got its order a second time.
+    if (int64_t each = 0;
+        parts.first == "order" && absl::SimpleAtoi(parts.second, &each))
+      order = std::max(order, each);
+  }
+  tags["order"] = absl::StrCat(order);
+  return tags;
+}
+
+bool IsOwnBackup(const StoredBackup& stored,
+                 const records::BackupOwner& owner) {
+  if (!owner.has_cluster()) return true;
+  if (!stored.cluster.empty()) return stored.cluster == owner.cluster();
+  return std::ranges::count(owner.own(), stored.id) > 0 ||
+         (owner.has_origin() && stored.origin == owner.origin() &&
+          std::ranges::count(owner.foreign(), stored.id) == 0);
+}
+
+StoredBackup BackupOfSnapshot(SnapshotTags tags,
+                              const records::BackupOwner& owner) {
+  StoredBackup stored{.id = tags["backup"],
+                      .series = tags["series"],
+                      .order = TimeOfBackup(tags["backup"]).value_or(0),
+                      .live = tags.contains("live"),
+                      .origin = tags["origin"],
+                      .extra = tags.contains("extra"),
+                      .doubtful = tags.contains("doubtful"),
+                      .untimely = tags.contains("untimely"),
+                      .cluster = tags["cluster"]};
+  if (int64_t order = 0; absl::SimpleAtoi(tags["order"], &order))
+    stored.order = std::max(stored.order, order);
+  if (int64_t period = 0; absl::SimpleAtoi(tags["period"], &period))
+    stored.period = period;
+  stored.is_own = IsOwnBackup(stored, owner);
+  return stored;
+}
+
+// A doubtful backup is not worth keeping for its origin.
+backup::Retained RetainedOfVolume(const StoredBackup& stored, bool is_torn) {
+  using enum backup::Kind;
+  const backup::Kind timely = is_torn ? kTorn : kRegular;
+  const backup::Kind untimely = is_torn ? kTornSpare : kSpare;
+  return {stored.untimely ? untimely : timely,
+          {stored.extra, stored.doubtful, stored.doubtful ? "" : stored.origin},
+          stored.period,
+          stored.is_own};
+}
+
 }  // namespace
 
-absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
+absl::StatusOr<Repository> Repository::Parse(
+    absl::string_view output, const records::BackupOwner& owner) {
   Repository found;
-  std::map<std::string, size_t> sizes;  // Release 3.1 did not record them.
+  std::map<IdAndCluster, size_t> sizes;  // Release 3.1 did not record them.
   bool has_end = false;
   for (absl::string_view line : absl::StrSplit(output, '\n')) {
     const std::vector<std::string> words = absl::StrSplit(line, ' ');
@@ -65,32 +125,17 @@ absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
                          absl::SimpleAtoi(words[1], &age))
       found.locks_.push_back({age, words[2]});
     if (words.size() != 4 || words[0] != "snapshot") continue;
-    std::map<std::string, std::string> tags;
-    int64_t order = 0;
-    for (absl::string_view tag : absl::StrSplit(words[3], ',')) {
-      const std::pair<std::string, std::string> parts =
-          absl::StrSplit(tag, '=');
-      tags.insert(parts);
-      // A backup may have got its order a second time.
-      if (int64_t each = 0;
-          parts.first == "order" && absl::SimpleAtoi(parts.second, &each))
-        order = std::max(order, each);
-    }
-    found.series_of_[words[1]] = tags["series"];
-    if (!tags.contains("complete") || !tags.contains("backup")) continue;
-    StoredBackup& backup = found.backups_[tags["backup"]];
-    backup.id = tags["backup"];
-    backup.series = tags["series"];
-    backup.order = std::max(order, TimeOfBackup(backup.id).value_or(0));
-    backup.snapshots[tags["volume"]] = words[1];
-    backup.torn |= words[2] == "live" && !tags.contains("unchanged");
-    backup.live = tags.contains("live");
-    backup.origin = tags["origin"];
-    backup.extra = tags.contains("extra");
-    backup.doubtful = tags.contains("doubtful");
-    backup.untimely = tags.contains("untimely");
+    SnapshotTags tags = ParseSnapshotTags(words[3]);
+    const StoredBackup& part = found.snapshots_[words[1]] =
+        BackupOfSnapshot(tags, owner);
+    if (!tags.contains("complete") || part.id.empty()) continue;
+    const IdAndCluster key(part.id, part.cluster);
+    StoredBackup& whole = found.backups_.try_emplace(key, part).first->second;
+    whole.order = std::max(whole.order, part.order);
+    whole.snapshots[tags["volume"]] = words[1];
+    whole.torn |= words[2] == "live" && !tags.contains("unchanged");
     if (size_t size = 0; absl::SimpleAtoi(tags["volumes"], &size))
-      sizes[backup.id] = size;
+      sizes[key] = size;
   }
   if (!has_end) {
     return absl::AbortedError(
@@ -103,7 +148,7 @@ absl::StatusOr<Repository> Repository::Parse(absl::string_view output) {
     if (snapshots.size() >= size) continue;
     // What is only missing from the listing must not have the rest forgotten.
     for (const auto& [volume, snapshot] : snapshots) {
-      if (!is_whole) found.series_of_.erase(snapshot);
+      if (!is_whole) found.snapshots_.erase(snapshot);
     }
     found.backups_.erase(id);
   }
@@ -126,6 +171,8 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
   std::vector<std::string> others;
   std::vector<const StoredBackup*> all = OldestFirst();
   if (latest) std::ranges::stable_partition(all, &StoredBackup::doubtful);
+  if (!Mutated(NamedBug("marathon.latest_of_any_cluster")))
+    std::ranges::stable_partition(all, std::not_fn(&StoredBackup::is_own));
   for (const StoredBackup* each : std::views::reverse(all)) {
     if (latest ? each->series == series : each->id == id) return *each;
     if (std::ssize(others) < kMaxSuggestedBackups) others.push_back(each->id);
@@ -136,42 +183,80 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
                    others.empty() ? "none" : absl::StrJoin(others, " ")));
 }
 
+std::vector<StoredBackup> Repository::LatestOfOthers(
+    const std::string& series) const {
+  std::vector<const StoredBackup*> all = OldestFirst();
+  std::ranges::stable_partition(all, &StoredBackup::doubtful);
+  std::set<std::string> clusters;
+  std::vector<StoredBackup> found;
+  for (const StoredBackup* each : std::views::reverse(all)) {
+    if (each->series == series && !each->is_own &&
+        clusters.insert(each->cluster).second)
+      found.push_back(*each);
+  }
+  return found;
+}
+
 int64_t Repository::LastOrder(const std::string& series) const {
   int64_t last = 0;
   for (const auto& [id, backup] : backups_) {
-    if (backup.series == series) last = std::max(last, backup.order);
+    if (backup.series == series && backup.is_own)
+      last = std::max(last, backup.order);
   }
   return last;
 }
 
-Repository::Selection Repository::Retain(const StoredBackup& made,
-                                         int keep) const {
+Repository::Selection Repository::Retain(const StoredBackup& made, int keep,
+                                         int64_t every) const {
+  std::vector<const StoredBackup*> others = OldestFirst();
+  std::erase_if(others, [&](const StoredBackup* each) {
+    return each->series != made.series || each->snapshots == made.snapshots;
+  });
+  std::vector<backup::Retained> earlier;
+  for (const StoredBackup* each : std::views::reverse(others))
+    earlier.push_back(RetainedOfVolume(*each, each->torn));
+  // A user who asks for --live accepts torn files in place of whole ones.
+  const std::set<size_t> displaced = backup::Displaced(
+      RetainedOfVolume(made, made.torn && !made.live), earlier, {keep, every});
+
+  // An unfinished snapshot of an earlier release has no origin. It is ours if
+  // all backups of such releases are, and there is one.
+  std::set<bool> unnamed_are_own;
+  for (const StoredBackup* each : others) {
+    if (each->cluster.empty()) unnamed_are_own.insert(each->is_own);
+  }
+  std::set<std::string> forgotten;
+  for (const auto& [id, part] : snapshots_) {
+    if (part.series == made.series &&
+        (part.is_own ||
+         (part.cluster.empty() && unnamed_are_own == std::set{true})))
+      forgotten.insert(id);
+  }
   Selection selection;
-  std::vector<std::string>& kept = selection.kept_backups;
-  kept = {made.id};
-  int alike = 1;
-  const std::vector<const StoredBackup*> all = OldestFirst();
-  for (const StoredBackup* each : std::views::reverse(all)) {
-    if (each->series != made.series || each->id == made.id) continue;
-    const bool is_alike = each->extra == made.extra &&
-                          each->doubtful == made.doubtful &&
-                          (made.doubtful || each->origin == made.origin) &&
-                          (each->untimely || !made.untimely) &&
-                          (each->torn || !made.torn || made.live);
-    if (!is_alike || keep == 0 || alike < keep) kept.push_back(each->id);
-    alike += is_alike && each->untimely == made.untimely;
+  for (size_t i = 0; i < others.size(); ++i) {
+    const StoredBackup& each = *others[i];
+    if (displaced.contains(others.size() - 1 - i)) {
+      for (const auto& [volume, id] : each.snapshots) forgotten.insert(id);
+      continue;
+    }
+    for (const auto& [volume, id] : each.snapshots) forgotten.erase(id);
+    (each.is_own ? selection.kept_backups : selection.foreign_backups)
+        .push_back(each.id);
   }
-  std::ranges::reverse(kept);
-  std::map<std::string, std::string> rest = series_of_;
-  for (const std::string& id : kept) {
-    for (const auto& [volume, snapshot] : backups_.at(id).snapshots)
-      rest.erase(snapshot);
-  }
-  for (const auto& [snapshot, series] : rest) {
-    if (series == made.series)
-      selection.forgotten_snapshots.push_back(snapshot);
-  }
+  for (const auto& [volume, id] : made.snapshots) forgotten.erase(id);
+  selection.kept_backups.push_back(made.id);
+  selection.forgotten_snapshots.assign(forgotten.begin(), forgotten.end());
   return selection;
+}
+
+std::set<std::string> Repository::LockingAgents() const {
+  std::set<std::string> ids;
+  for (const RepositoryLock& lock : locks_) {
+    if (absl::string_view id = lock.host;
+        absl::ConsumePrefix(&id, kLockHostPrefix))
+      ids.emplace(id);
+  }
+  return ids;
 }
 
 const RepositoryLock* Repository::LiveLock(

@@ -12,11 +12,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/marathon/engine/transfers/transfer.pb.h"
 
 namespace quorate::marathon {
 
@@ -41,9 +43,12 @@ struct StoredBackup {
       false;  // It was made with --live. Release 3.1 did not record that.
   // It changes when a volume begins empty. Releases before 3.3 left it empty.
   std::string origin;
-  bool extra = false;     // It was made by hand, beside a schedule.
-  bool doubtful = false;  // Its replica was not healthy.
-  bool untimely = false;  // A wrong clock may have made it due.
+  bool extra = false;             // It was made by hand, beside a schedule.
+  bool doubtful = false;          // Its replica was not healthy.
+  bool untimely = false;          // A wrong clock may have made it due.
+  std::optional<int64_t> period;  // The beginning of that of its schedule.
+  std::string cluster;            // Releases before 3.4 left it empty.
+  bool is_own = true;
 };
 
 struct RepositoryLock {
@@ -54,28 +59,34 @@ struct RepositoryLock {
 class Repository {
  public:
   // Reads the output of volume_task.sh, which may lack its beginning.
-  static absl::StatusOr<Repository> Parse(absl::string_view output);
+  static absl::StatusOr<Repository> Parse(
+      absl::string_view output, const records::BackupOwner& owner = {});
 
-  // `id` may be "latest", which means the latest of `series`. That is doubtful
-  // only if all are.
+  // `id` may be "latest", which means the latest of `series`. That is another
+  // cluster's only if all are, and among the rest doubtful only if all are.
   absl::StatusOr<StoredBackup> Find(const std::string& id,
                                     const std::string& series) const;
 
-  // The highest order in `series`, or 0.
+  // The latest backup in `series` of each other cluster.
+  std::vector<StoredBackup> LatestOfOthers(const std::string& series) const;
+
+  // The highest order of this cluster in `series`, or 0.
   int64_t LastOrder(const std::string& series) const;
 
   struct Selection {
-    std::vector<std::string> kept_backups;  // Oldest first.
+    // Those of this cluster and those of others, each oldest first.
+    std::vector<std::string> kept_backups;
+    std::vector<std::string> foreign_backups;
     std::vector<std::string> forgotten_snapshots;
   };
-  // Keeps `made`, even if a clock was wrong, and the latest others of its kind
-  // up to a total of `keep`. 0 keeps all that are complete. A backup never
-  // displaces one that differs in `series`, `extra` or `doubtful`, nor a good
-  // one of another `origin`. One that is untimely, or torn against the user's
-  // wish, displaces only its like. Untimely ones do not count among the others.
-  Selection Retain(const StoredBackup& made, int keep) const;
+  // Keeps `made`, even if a clock was wrong, and the complete backups of its
+  // series that it does not displace. `keep` and `every` are a
+  // backup::Retention.
+  Selection Retain(const StoredBackup& made, int keep, int64_t every = 0) const;
 
   bool is_locked() const { return !locks_.empty(); }
+  // The ids of the agents whose tasks have locks.
+  std::set<std::string> LockingAgents() const;
   // A lock whose restic may still run, or null. The transfers of a volume never
   // overlap, so a task's lock is abandoned unless its agent is `out_of_reach`.
   const RepositoryLock* LiveLock(
@@ -84,8 +95,11 @@ class Repository {
  private:
   std::vector<const StoredBackup*> OldestFirst() const;
 
-  std::map<std::string, StoredBackup> backups_;   // Complete ones, by id.
-  std::map<std::string, std::string> series_of_;  // By id, for all snapshots.
+  // Two clusters with one schedule may give their backups the same id.
+  using IdAndCluster = std::pair<std::string, std::string>;
+  std::map<IdAndCluster, StoredBackup> backups_;  // The complete ones.
+  // What each snapshot says of its backup, by the snapshot's id.
+  std::map<std::string, StoredBackup> snapshots_;
   std::vector<RepositoryLock> locks_;
   std::string damage_;  // Why a snapshot could not be read.
 };

@@ -109,6 +109,51 @@ TEST(Repository, TheLatestIsDoubtfulOnlyIfAllAre) {
   EXPECT_EQ(all.Find("latest", "/t")->id, "4");
 }
 
+// The cluster "lost" has made 1 with an earlier release, and 2. It never
+// finished b and d. The cluster "new" has made another 2, and 4.
+Repository SharedListing(const records::BackupOwner& owner) {
+  return Repository::Parse(
+             "listing\n"
+             "snapshot a paused series=/s,backup=1,complete,origin=1\n"
+             "snapshot b paused series=/s,backup=0\n"
+             "snapshot c paused "
+             "series=/s,backup=2,cluster=lost,complete,origin=1\n"
+             "snapshot d paused series=/s,backup=3,cluster=lost\n"
+             "snapshot e paused "
+             "series=/s,backup=2,cluster=new,complete,origin=1\n"
+             "snapshot f paused "
+             "series=/s,backup=4,cluster=new,complete,origin=1\n"
+             "listed\n",
+             owner)
+      .value();
+}
+
+TEST(Repository, AClusterPrefersAndRemovesOnlyItsOwnBackups) {
+  records::BackupOwner owner;
+  const auto forgotten = [&] {
+    const Repository all = SharedListing(owner);
+    return all.Retain(*all.Find("latest", "/s"), 1).forgotten_snapshots;
+  };
+  owner.set_cluster("new");
+  EXPECT_EQ(forgotten(), Ids{"e"});
+  owner.set_origin("1");
+  owner.add_foreign("1");
+  EXPECT_EQ(forgotten(), Ids{"e"});
+
+  owner.set_cluster("lost");
+  owner.clear_foreign();
+  EXPECT_EQ(SharedListing(owner).Find("latest", "/s")->snapshots.at(""), "c");
+  EXPECT_EQ(SharedListing(owner).LatestOfOthers("/s").at(0).id, "4");
+  EXPECT_EQ(forgotten(), (Ids{"a", "b", "d"}));
+  owner.clear_origin();
+  owner.add_own("1");
+  EXPECT_EQ(forgotten(), (Ids{"a", "b", "d"}));
+
+  owner.Clear();
+  owner.set_cluster("third");
+  EXPECT_EQ(SharedListing(owner).Find("latest", "/s")->id, "4");
+}
+
 TEST(Repository, AnUnreadableSnapshotMayBeAnyOne) {
   const Repository all = Listing(kSnapshots, "could not load snapshot h");
   EXPECT_TRUE(absl::IsDataLoss(all.Find("latest", "/s").status()));

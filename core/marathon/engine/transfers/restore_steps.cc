@@ -48,14 +48,34 @@ absl::Status CheckNamesAreFree(const State& state,
 // The latest backup may be that of a volume which has lost its data.
 void WarnOfEarlierData(const Repository& repository, const StoredBackup& latest,
                        records::Transfer& record) {
-  const auto ids = repository.Retain(latest, 0).kept_backups;
+  const Repository::Selection all = repository.Retain(latest, 0);
+  const auto& ids = latest.is_own ? all.kept_backups : all.foreign_backups;
   for (const std::string& id : std::views::reverse(ids)) {
     const auto other = repository.Find(id, latest.series);
-    if (!other.ok() || other->doubtful || other->origin == latest.origin)
+    if (!other.ok() || other->doubtful || other->origin == latest.origin ||
+        (!latest.is_own && other->cluster != latest.cluster))
       continue;
     return record.add_warnings(
         absl::StrCat("the volume has begun empty after the backup ", id,
                      "; --backup=", id, " restores its earlier data"));
+  }
+}
+
+void WarnOfOtherClusters(const Repository& repository,
+                         const StoredBackup& chosen,
+                         records::Transfer& record) {
+  if (!chosen.is_own) {
+    record.add_warnings(absl::StrCat(
+        "this cluster has not made the backup ", chosen.id,
+        "; 'mesos restore' on a new host brings back a whole lost cluster"));
+  }
+  if (record.backup() != "latest") return;
+  for (const StoredBackup& other : repository.LatestOfOthers(chosen.series)) {
+    if (other.snapshots == chosen.snapshots) continue;
+    record.add_warnings(absl::StrCat(
+        "the backups of another cluster were passed over; --backup=", other.id,
+        " restores its latest, and 'mesos restore' on a new host all of that "
+        "cluster"));
   }
 }
 
@@ -103,14 +123,16 @@ Transfer::Done Transfer::ChooseReader() {
 Transfer::Done Transfer::FindBackup() {
   Done done = RunTask(reader_);
   if (!done.ok() || !*done) return done;
-  const absl::StatusOr<Repository> found = Repository::Parse(task_->lines());
+  const auto found = Repository::Parse(task_->lines(), record_.owner());
   RETURN_IF_ERROR(found.status());
   auto backup = found->Find(record_.backup(), BackupSeriesOf(record_));
   RETURN_IF_ERROR(backup.status());
   if (record_.backup() == "latest") WarnOfEarlierData(*found, *backup, record_);
+  WarnOfOtherClusters(*found, *backup, record_);
   backup_ = *std::move(backup);
   record_.set_backup(backup_.id);
-  record_.set_origin(backup_.origin);
+  // Another cluster's origin would make its unnamed backups count as ours.
+  record_.set_origin(backup_.is_own ? backup_.origin : record_.id());
   if (backup_.doubtful) {
     record_.add_warnings(absl::StrCat(
         "the backup ", backup_.id, " is from a replica that was not healthy"));

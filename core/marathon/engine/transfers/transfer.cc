@@ -37,6 +37,10 @@ constexpr io::Duration kUploadStallWhileStopped = std::chrono::minutes(2);
 constexpr io::Duration kWaitForFormerHost = std::chrono::seconds(15);
 constexpr io::Duration kWaitForHostThatIsOff = std::chrono::seconds(3);
 constexpr size_t kMaxUnfitHosts = 5;
+constexpr char kMeetConstraint[] =
+    "give a host with room that label ('mesos label set HOST KEY=VALUE'), join "
+    "one with that name, or deploy without the constraint ('mesos deploy "
+    "--detach'); then repeat this command";
 // Bounds the restarts of a transfer that crashes each new leader.
 constexpr int kMaxTransferRestarts = 20;
 
@@ -255,6 +259,7 @@ absl::StatusOr<bool> Transfer::Advance() {
 }
 
 void Transfer::End() {
+  record_.clear_owner();
   if (server_) server_->Kill();
   if (task_) task_->Kill();
   if (holds_) volume_->Release();
@@ -285,6 +290,7 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
       new_volumes_ ? AddNewVolumes(slot.offer.agent())
                    : volume_->AddCopy(slot, match, record_.original_layout());
   if (!copy.ok()) {
+    is_excluded_ |= absl::IsOutOfRange(copy.status());
     if (unfit_.size() < kMaxUnfitHosts)
       unfit_[agent.name()] = std::string(copy.status().message());
     return;
@@ -376,10 +382,10 @@ Transfer::Done Transfer::ChooseTarget() {
   AskForOffers();
   if (!Lasts(kWaitForTarget)) return false;
   if (!unfit_.empty()) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("no agent fits (",
-                     absl::StrJoin(unfit_, "; ", absl::PairFormatter(": ")),
-                     "); make room, or choose another agent"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "no agent fits (",
+        absl::StrJoin(unfit_, "; ", absl::PairFormatter(": ")), "); ",
+        is_excluded_ ? kMeetConstraint : "make room, or choose another agent"));
   }
   return absl::UnavailableError(
       absl::StrCat("no offer in the role '", volume_->Role(), "' came from ",

@@ -180,6 +180,7 @@ class Transfer {
   Place target_;
   std::unique_ptr<VolumeTask> server_;
   std::map<std::string, std::string> unfit_;  // The reasons, by host.
+  bool is_excluded_ = false;  // A constraint is among those reasons.
   bool holds_ = false;
   bool is_passed_ = false;
   io::Instant quiet_since_;

@@ -59,6 +59,7 @@ void SetResticVariables(const records::Transfer& transfer,
       task);
   SetPlainVariable("VOLUME_SERIES", BackupSeriesOf(transfer), task);
   SetPlainVariable("VOLUME_BACKUP", BackupIdOf(transfer), task);
+  SetPlainVariable("VOLUME_CLUSTER", transfer.owner().cluster(), task);
   SetPlainVariable("VOLUME_HOST", kLockHostPrefix + task.agent_id().value(),
                    task);
   std::vector<std::string> secrets(settings.secret_variables().begin(),

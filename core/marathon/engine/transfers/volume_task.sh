@@ -38,6 +38,7 @@ readonly MAX_LIVE_PASSES=4
 readonly BOOT_ID=/proc/sys/kernel/random/boot_id
 readonly EXACT_TAR=(--format=posix --numeric-owner --xattrs '--xattrs-include=*')
 readonly WORK_BY_DESCRIPTOR=dev/fd/7
+readonly THIS_BACKUP=backup=${VOLUME_BACKUP-}${VOLUME_CLUSTER:+,cluster=$VOLUME_CLUSTER}
 exec 9>&1
 
 say() { echo "$*" >&9 || true; }
@@ -519,7 +520,7 @@ report_unreadable() {
 # which trusts the times of files only within one host name. So $1 keeps a
 # stopped volume from being compared with a live one.
 upload() {
-  local status=0 tags="series=$VOLUME_SERIES,backup=$VOLUME_BACKUP"
+  local status=0 tags="series=$VOLUME_SERIES,$THIS_BACKUP"
   cd "${2%/*}/"
   RESTIC_PROGRESS_FPS=1 try_restic backup --json "--host=$1" "${@:3}" \
     "--tag=$tags,volume=${names[i]},volumes=${#names[@]}" "./${2##*/}" \
@@ -608,7 +609,7 @@ action_upload_snapshot() {
 
 read_back() {
   try_restic dump --no-lock --host=paused --host=stopped --host=live \
-    "--tag=backup=$VOLUME_BACKUP,volume=${names[i]}" latest / >/dev/null ||
+    "--tag=$THIS_BACKUP,volume=${names[i]}" latest / >/dev/null ||
     fail_as restic "$complaint"
 }
 
@@ -618,7 +619,7 @@ action_seal() {
   try_restic check --no-lock "--read-data-subset=$VOLUME_CHECK" >/dev/null ||
     complaint="$? $errors"
   [[ -z $complaint ]] || each_volume read_back
-  run_restic tag "--add=$VOLUME_TAGS" "--tag=backup=$VOLUME_BACKUP" \
+  run_restic tag "--add=$VOLUME_TAGS" "--tag=$THIS_BACKUP" \
     --host=paused --host=stopped --host=live >/dev/null
   action_list
   [[ -z $complaint ]] || say check failed

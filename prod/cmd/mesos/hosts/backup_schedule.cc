@@ -2,13 +2,19 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <optional>
+#include <ranges>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "core/backup/cluster_backup.h"
+#include "core/backup/cluster_repository.h"
+#include "core/backup/retention.h"
+#include "core/backup/schedule.h"
 #include "core/client/decode.h"
 #include "core/json/writer.h"
 #include "core/problems/problems.pb.h"
@@ -24,7 +30,6 @@ namespace {
 constexpr char kScheduleFile[] = "host/backup-schedule.json";
 constexpr char kBackupTimer[] = "mesos-backup.timer";
 constexpr char kBackupTime[] = "-%Y-%m-%d-%H%M%S.backup";
-constexpr int64_t kOverdueSeconds = 1800;
 
 struct StoredSchedule {
   static constexpr char kSubject[] = "the schedule of backups";
@@ -34,6 +39,12 @@ struct StoredSchedule {
   int64_t keep = 0;
   std::string after;
   int64_t last_success = 0;  // Seconds since 1970.
+  int64_t since = 0;  // When this host began. Release 3.3 did not record that.
+
+  // Each success begins a period.
+  backup::Schedule times() const {
+    return backup::Schedule::OfCluster(every_seconds, last_success);
+  }
 
   void Read(const client::Field& in) {
     in.Required("directory", directory);
@@ -41,6 +52,7 @@ struct StoredSchedule {
     in.Required("keep", keep);
     in.Required("after", after);
     in.Required("lastSuccess", last_success);
+    in.Optional("since", since);
   }
 
   std::string Text() const {
@@ -48,6 +60,7 @@ struct StoredSchedule {
     json::JsonWriter out(&text);
     out.StartObject().Key("directory").String(directory);
     out.Key("everySeconds").Int(every_seconds).Key("keep").Int(keep);
+    out.Key("since").Int(since);
     out.Key("after")
         .String(after)
         .Key("lastSuccess")
@@ -61,11 +74,6 @@ int64_t UnixSeconds(Session& session) {
   return session.clock().WallNow().time_since_epoch() / std::chrono::seconds(1);
 }
 
-// A backup from the future, after a wrong clock, must not stop the later ones.
-int64_t AgeOfBackup(Session& session, const StoredSchedule& schedule) {
-  return std::abs(UnixSeconds(session) - schedule.last_success);
-}
-
 [[noreturn]] void FailWithoutSchedule(Session& session) {
   session.Fail("this host takes no backups; see 'mesos backup --help'",
                Session::kFailed);
@@ -75,7 +83,11 @@ StoredSchedule ReadSchedule(Session& session) {
   const auto text =
       session.environment().disk().ReadFile(KeyPath(kScheduleFile));
   if (absl::IsNotFound(text.status())) FailWithoutSchedule(session);
-  return session.Check(client::DecodeText<StoredSchedule>(text));
+  StoredSchedule schedule =
+      session.Check(client::DecodeText<StoredSchedule>(text));
+  if (schedule.every_seconds <= 0)
+    session.Fail("this host's schedule of backups is invalid; set it again");
+  return schedule;
 }
 
 // The masters list a backup that is overdue. An interval of 0 ends that, also
@@ -105,9 +117,11 @@ bool ReportSchedule(Session& session, const StoredSchedule& schedule) {
   return false;
 }
 
-// Hosts may share a directory, so each removes only its own files.
+// Hosts may share a directory, so each removes only its own files. A host of
+// another cluster may have had the same name.
 void RemoveOldBackups(Session& session, const StoredSchedule& schedule,
-                      const std::string& prefix, const std::string& newest) {
+                      const std::string& prefix, const std::string& newest,
+                      const std::string& cluster) {
   io::Disk& disk = session.environment().disk();
   std::map<absl::Time, std::string> files;
   for (const std::string& name : session.Check(disk.List(schedule.directory))) {
@@ -119,9 +133,21 @@ void RemoveOldBackups(Session& session, const StoredSchedule& schedule,
                         nullptr))
       files[time] = path;
   }
-  for (; !files.empty() && std::ssize(files) >= schedule.keep;
-       files.erase(files.begin()))
-    RequireOk(session, disk.Remove(files.begin()->second));
+  std::vector<std::string> paths;
+  std::vector<backup::Retained> earlier;
+  for (const auto& [time, path] : std::views::reverse(files)) {
+    const auto maker =
+        backup::ClusterOfBackup(session.Check(disk.ReadFile(path)));
+    paths.push_back(path);
+    // The command of --after may have encrypted the file in its place.
+    earlier.push_back(
+        {.is_own = maker.ok() ? *maker == cluster
+                              : absl::ToUnixSeconds(time) >= schedule.since});
+  }
+  if (!std::ranges::all_of(earlier, &backup::Retained::is_own))
+    session.Note(absl::StrCat("warning: ", backup::kSharedLocation));
+  for (const size_t i : backup::Displaced({}, earlier, {schedule.keep}))
+    RequireOk(session, disk.Remove(paths[i]));
 }
 
 void TakeScheduledBackup(Session& session, StoredSchedule schedule,
@@ -145,8 +171,9 @@ void TakeScheduledBackup(Session& session, StoredSchedule schedule,
         addition);
   }
   write(file, addition);
-  absl::Status status =
-      backup::DecodeCluster(session.Check(disk.ReadFile(file))).status();
+  const auto cluster =
+      backup::ClusterOfBackup(session.Check(disk.ReadFile(file)));
+  absl::Status status = cluster.status();
   if (status.ok() && !schedule.after.empty()) {
     status = RunHostTool(session, {"bash", "-eo", "pipefail", "-c",
                                    schedule.after, "--after", file})
@@ -162,7 +189,7 @@ void TakeScheduledBackup(Session& session, StoredSchedule schedule,
   RequireOk(session,
             disk.WriteFileDurably(KeyPath(kScheduleFile), schedule.Text()));
   ReportSchedule(session, schedule);
-  RemoveOldBackups(session, schedule, prefix, file);
+  RemoveOldBackups(session, schedule, prefix, file, *cluster);
 }
 
 void FailAsOverdue(Session& session) {
@@ -199,9 +226,15 @@ void ScheduleBackups(Session& session, const BackupSchedule& schedule,
   if (!session.environment().disk().List(schedule.directory).ok())
     session.Fail(schedule.directory +
                  " is not a directory; create or mount it");
-  const StoredSchedule stored{schedule.directory,
-                              schedule.every / std::chrono::seconds(1),
-                              schedule.keep, schedule.after};
+  StoredSchedule stored{schedule.directory,
+                        schedule.every / std::chrono::seconds(1), schedule.keep,
+                        schedule.after};
+  // This command also replaces a schedule that cannot be read.
+  const auto former = client::DecodeText<StoredSchedule>(
+      session.environment().disk().ReadFile(KeyPath(kScheduleFile)));
+  stored.since = former.ok() && former->directory == stored.directory
+                     ? former->since
+                     : UnixSeconds(session);
   TakeScheduledBackup(session, stored, write);
   session.Check(RunHostTool(
       session, {"systemctl", "enable", "--now", "--quiet", kBackupTimer}));
@@ -212,23 +245,24 @@ void ScheduleBackups(Session& session, const BackupSchedule& schedule,
 
 void BackUpIfDue(Session& session, const BackupWriter& write) {
   if (!PathExists(KeyPath(kScheduleFile))) {
-    if (!BackUpToRepositoryIfDue(session)) FailWithoutSchedule(session);
+    if (!BackUpToRepositoryIfDue(session, *NewBackupHost(session)))
+      FailWithoutSchedule(session);
     return;
   }
   const StoredSchedule schedule = ReadSchedule(session);
   ReportSchedule(session, schedule);
-  if (AgeOfBackup(session, schedule) >= schedule.every_seconds) {
+  if (schedule.times().IsDue(schedule.last_success, UnixSeconds(session))) {
     const auto lock = LockHost();
     RequireOk(session, lock.status());
     TakeScheduledBackup(session, ReadSchedule(session), write);
   }
-  BackUpToRepositoryIfDue(session);
+  BackUpToRepositoryIfDue(session, *NewBackupHost(session));
 }
 
 void ShowBackupSchedule(Session& session) {
   const bool has_own = PathExists(KeyPath(kScheduleFile));
-  const std::optional<ShownSchedule> stored =
-      DescribeRepositorySchedule(session, /*needs_answer=*/!has_own);
+  const auto stored = DescribeRepositorySchedule(
+      session, *NewBackupHost(session), /*needs_answer=*/!has_own);
   if (stored && has_own) session.Progress(stored->line);
   if (stored && !has_own) {
     session.Show(stored->json, {stored->line});
@@ -236,7 +270,8 @@ void ShowBackupSchedule(Session& session) {
     return;
   }
   const StoredSchedule schedule = ReadSchedule(session);
-  const int64_t age = AgeOfBackup(session, schedule);
+  const int64_t now = UnixSeconds(session);
+  const int64_t age = std::abs(now - schedule.last_success);
   session.Show(
       session.Check(json::Parse(schedule.Text())),
       {absl::StrCat("every ",
@@ -245,7 +280,7 @@ void ShowBackupSchedule(Session& session) {
                     "; the last one is ",
                     absl::FormatDuration(absl::Seconds(age)), " old")});
   WarnOfOwnDisk(session, schedule);
-  if (age > schedule.every_seconds + kOverdueSeconds ||
+  if (schedule.times().IsOverdue(schedule.last_success, now) ||
       (stored && stored->is_overdue))
     FailAsOverdue(session);
 }
@@ -254,7 +289,7 @@ void UnscheduleBackups(Session& session) {
   const auto lock = LockHost();
   RequireOk(session, lock.status());
   const bool reported = ReportSchedule(session, {});
-  if (reported && UnscheduleRepository(session))
+  if (reported && UnscheduleRepository(session, *NewBackupHost(session)))
     session.Progress("The cluster takes no more backups to its repository.");
   if (!PathExists(KeyPath(kScheduleFile))) {
     if (!reported) session.Fail("this host has no schedule to end");

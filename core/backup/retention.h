@@ -1,0 +1,61 @@
+// Which earlier backups a new one displaces. Volumes and the cluster share
+// these rules: a cluster removes only its own backups, a lesser backup never
+// displaces a better one, and a period counts once.
+
+#ifndef QUORATE_CORE_BACKUP_RETENTION_H_
+#define QUORATE_CORE_BACKUP_RETENTION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quorate::backup {
+
+enum class Kind {
+  kRegular,
+  kTorn,  // Its files changed while they were read.
+  // A wrong clock may have made it due, or it has a flaw. It stays until it is
+  // older than all regular backups that are kept.
+  kSpare,
+  kTornSpare,
+};
+
+// Backups of different lines never displace each other.
+struct Line {
+  bool operator==(const Line&) const = default;
+
+  bool is_extra = false;     // Made by hand, beside a schedule.
+  bool is_doubtful = false;  // Read from a replica that was not healthy.
+  std::string origin = {};   // Changes when a volume begins empty.
+};
+
+struct Retained {
+  Kind kind = Kind::kRegular;
+  Line line = {};
+  // Schedule::PeriodAt. A backup without one counts by itself.
+  std::optional<int64_t> period = {};
+  bool is_own = true;  // This cluster is known to have made it.
+};
+
+struct Retention {
+  int64_t keep = 0;   // Includes the new backup. 0 keeps all.
+  int64_t every = 0;  // Periods that begin closer together count as one.
+};
+
+// Returns indexes into `earlier`, which has the latest backup first.
+std::set<size_t> Displaced(const Retained& made,
+                           const std::vector<Retained>& earlier,
+                           Retention retention);
+
+// The warning for a location that has backups which are not `is_own`.
+inline constexpr char kSharedLocation[] =
+    "this location also has backups that this cluster has not made, and leaves "
+    "alone; if their cluster was lost, bring it back with 'mesos restore' on a "
+    "new host, and otherwise give each cluster its own location";
+
+}  // namespace quorate::backup
+
+#endif  // QUORATE_CORE_BACKUP_RETENTION_H_
