@@ -75,6 +75,7 @@ constexpr SwarmRun kRuns[] = {
     {kStack, "master-hosts=3,steps=7,step-build=9"},
     {kStack, "steps=3,step-restore-all-lost=9"},
     {kStack, "steps=1,step-project-job=9"},
+    {kStack, "steps=7,step-schedule-cluster=9"},
     {kStack, "steps=1073741823,step-entry=1"},
     {kStack, "fault-phase-ms=100000,quotas=2"},
     {kStack, "fault-phase-ms=250000,scripts=1"},

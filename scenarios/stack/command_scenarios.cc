@@ -71,7 +71,9 @@ struct BackupSite : CommandSite {
         [this](const sim::ObservedBackup& backup) {
           if (backup.is_complete) ids.push_back(backup.id);
         },
-        [this] { return ids.size() < 2 ? sim::TaskFate::kRuns : later_fate; });
+        [this] {
+          return ids.size() < sound_backups ? sim::TaskFate::kRuns : later_fate;
+        });
     kiosk.Deploy(
         kiosk.Service("db", kiosk.kForever, "scale: 2, volumes: ['db:/data']") +
         "\nvolumes: {db: {name: 'db-{{.Task.Slot}}'}}");
@@ -84,8 +86,9 @@ struct BackupSite : CommandSite {
                 flags);
   }
 
-  std::vector<std::string> ids;                     // Of the complete backups.
-  sim::TaskFate later_fate = sim::TaskFate::kRuns;  // After the second one.
+  std::vector<std::string> ids;  // Of the complete backups.
+  size_t sound_backups = 2;
+  sim::TaskFate later_fate = sim::TaskFate::kRuns;  // After that many.
 };
 
 SCENARIO(Commands, ABackupOfAServiceIsRestoredAfterOneOfEachReplica) {
@@ -100,6 +103,68 @@ SCENARIO(Commands, ABackupThatFailsAtItsEndReplacesTheListedOne) {
   REQUIRE_NOW(!s.BacksUp(" --keep=1") && s.ids.size() == 2);
   EXPECT_NOW(s.kiosk.Says("volume backups --json",
                           R"("ids":[")" + s.ids[1] + R"("])"));
+}
+
+SCENARIO(Commands, AFailedRemovalIsReportedAndCausesNoFurtherBackup) {
+  BackupSite s(world);
+  s.sound_backups = 3;
+  s.later_fate = sim::TaskFate::kFails;
+  REQUIRE_NOW(s.BacksUp(" --every=4mins --keep=1"));
+  REQUIRE_SOON(s.ids.size() == 3, 5min);
+  world.RunFor(20s);
+  s.later_fate = sim::TaskFate::kRuns;
+  world.RunFor(3min);
+  EXPECT_NOW(s.ids.size() == 3);
+  EXPECT_NOW(s.kiosk.Says("status", "the new backup is whole"));
+  world.RunFor(1min);
+  EXPECT_NOW(s.ids.size() == 4);
+  EXPECT_NOW(!s.kiosk.Says("status", "the new backup is whole"));
+}
+
+SCENARIO(Commands, APeriodOfAVolumeCountsOnce) {
+  BackupSite s(world);
+  for (int i = 0; i < 3; ++i) REQUIRE_NOW(s.BacksUp(" --every=4mins --keep=2"));
+  EXPECT_NOW(s.kiosk.Says("volume backups", s.ids[0]));
+  world.RunFor(4min);
+  EXPECT_NOW(!s.kiosk.Says("volume backups", s.ids[2]));
+  EXPECT_NOW(s.kiosk.Says("volume backups", s.ids[3]));
+}
+
+SCENARIO(Commands, AProjectsScheduleSaysHowToHandAVolumeOver) {
+  BackupSite s(world);
+  const std::string flags = " --secret=kiosk/key --every=1d --repository=";
+  for (const std::string name : {"/db-1", "/db-2"})
+    REQUIRE_NOW(s.Does(absl::StrCat("volume backup ", name, flags, "s3:b")));
+  const std::string line = "volume backup /kiosk --all" + flags + "/new";
+  EXPECT_NOW(s.kiosk.Says(line,
+                          "sent nothing of it to /new; to hand it over, run "
+                          "'mesos volume unschedule /db-1' and repeat"));
+  REQUIRE_NOW(s.Does("volume unschedule /db-1"));
+  EXPECT_NOW(s.kiosk.Says(line, "/db-1 has the new backup"));
+  EXPECT_NOW(s.kiosk.Says("volume backups /db-1", "/new"));
+}
+
+SCENARIO(Commands, ARestoreNamesTheConstraintThatExcludesEveryHost) {
+  BackupSite s(world);
+  sim::AgentNode& home = *s.stack.product.cluster.agents().back();
+  const auto deploys = [&](const std::string& keys, const char* flags) {
+    const std::string web = s.kiosk.Service("web", s.kiosk.kForever,
+                                            "volumes: ['rows:/data']" + keys);
+    return s.kiosk.Deploy(web + "\nvolumes: {rows: {}}", flags).status.ok();
+  };
+  REQUIRE_NOW(deploys(", deploy: {placement: {constraints: [node.hostname==" +
+                          home.ip() + "]}}",
+                      ""));
+  REQUIRE_NOW(s.BacksUp(""));
+  s.stack.faults.PowerOff(home, 1h);
+  world.RunFor(3min);
+  const std::string line = "volume restore --lost --host_is_off";
+  EXPECT_NOW(
+      s.kiosk.Says(line, "the constraint 'hostname IS " + home.ip() +
+                             "' of /kiosk/web excludes it); give a host"));
+  REQUIRE_NOW(deploys("", "--detach"));
+  EXPECT_NOW(s.Does(line));
+  EXPECT_SOON(s.kiosk.Only("web") != nullptr, 1min);
 }
 
 SCENARIO(Commands, ACancelledImportDoesNotBlockTheBackupOfItsProject) {

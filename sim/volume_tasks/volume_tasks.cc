@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "io/status_macros.h"
@@ -52,6 +53,8 @@ struct ResticRepository {
   };
   std::map<std::string, Snapshot> snapshots;
   std::map<std::string, Lock> locks;  // By container.
+  std::vector<std::string> foreign;   // The snapshots of the OtherCluster.
+  std::string last_backup;            // The id of the last complete one.
   int uploads = 0;
   std::string password;
 };
@@ -288,7 +291,9 @@ class VolumeProgram final : public Program {
       if (each.tags.starts_with(TagsOf(i)) && each.host != "warm_up")
         absl::StrAppend(&each.tags, ",", Variable("TAGS"));
     }
-    if (i + 1 == volumes()) Report(/*completes=*/true);
+    if (i + 1 < volumes()) return absl::OkStatus();
+    repository_->last_backup = Variable("BACKUP");
+    Report(/*completes=*/true);
     return absl::OkStatus();
   }
   absl::Status Forget() {
@@ -323,6 +328,7 @@ class VolumeProgram final : public Program {
   std::string TagsOf(size_t i) {
     return absl::StrCat(
         "series=", Variable("SERIES"), ",backup=", Variable("BACKUP"),
+        ",cluster=", Variable("CLUSTER"),
         ",volume=", spec_.arguments.at(kActionArgument + 2 * i + 1),
         ",volumes=", volumes());
   }
@@ -358,6 +364,36 @@ class VolumeProgram final : public Program {
   io::Timer timer_;
 };
 
+void AddForeignBackup(ResticRepository& repository, bool names_cluster) {
+  const std::string& last = repository.last_backup;
+  const std::string id = absl::StrCat(last.substr(0, last.find('-')), "-other",
+                                      repository.uploads);
+  for (const auto& [number, each] : std::map(repository.snapshots)) {
+    std::map<std::string, std::string> tags;
+    for (const absl::string_view tag : absl::StrSplit(each.tags, ',')) {
+      const std::pair<std::string, std::string> parts =
+          absl::StrSplit(tag, '=');
+      tags[parts.first] = parts.second;
+    }
+    if (tags["backup"] != last || !tags.contains("complete")) continue;
+    tags["backup"] = id;
+    tags.erase("cluster");
+    tags[names_cluster ? "cluster" : "origin"] = "other";
+    repository.foreign.push_back(absl::StrCat(++repository.uploads));
+    repository.snapshots[repository.foreign.back()] = {
+        each.host, absl::StrJoin(tags, ",", absl::PairFormatter("="))};
+  }
+}
+
+bool HasForeignBackups(const Outside& outside) {
+  for (const auto& [location, each] : outside.repositories) {
+    for (const std::string& id : each.foreign) {
+      if (!each.snapshots.contains(id)) return false;
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 void AddVolumeTasks(const std::vector<Host*>& hosts) {
@@ -368,8 +404,9 @@ void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer) {
   AddVolumeTasks(hosts, std::move(observer), [] { return TaskFate::kRuns; });
 }
 
-void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer,
-                    std::function<TaskFate()> fate) {
+OtherCluster AddVolumeTasks(const std::vector<Host*>& hosts,
+                            BackupObserver observer,
+                            std::function<TaskFate()> fate) {
   const auto outside = std::make_shared<Outside>();
   outside->observer = std::move(observer);
   outside->fate = std::move(fate);
@@ -382,6 +419,11 @@ void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer,
           };
         });
   }
+  return {[=](bool names_cluster) {
+            for (auto& [location, each] : outside->repositories)
+              AddForeignBackup(each, names_cluster);
+          },
+          [=] { return HasForeignBackups(*outside); }};
 }
 
 }  // namespace quorate::sim

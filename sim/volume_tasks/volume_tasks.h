@@ -35,9 +35,17 @@ enum class TaskFate {
   kLosesAnswer,  // It does all of its work, and then fails.
   kIsSlow,
 };
+// Another cluster that writes to the same repositories.
+struct OtherCluster {
+  // Follows the last backup in each repository with one of empty volumes, whose
+  // id contains "other". Releases before 3.4 did not name their cluster.
+  std::function<void(bool names_cluster)> back_up;
+  std::function<bool()> has_all_backups;
+};
 // The same. `fate` is asked at the start of each task.
-void AddVolumeTasks(const std::vector<Host*>& hosts, BackupObserver observer,
-                    std::function<TaskFate()> fate);
+OtherCluster AddVolumeTasks(const std::vector<Host*>& hosts,
+                            BackupObserver observer,
+                            std::function<TaskFate()> fate);
 
 }  // namespace quorate::sim
 

@@ -95,6 +95,7 @@ constexpr Wording kRefusals[] = {
 constexpr Wording kFailures[] = {
     {"it is interrupted", kBlocking},
     {"no answer from", kNeedsLost},
+    {"cannot back up", kNeedsLost},
     {"was not deployed within", kBlocking},
     {"but is not in effect", kDefect | kNotRunning | kDeploying | kNeedsLost},
     {"Command exited with status", kDefect},

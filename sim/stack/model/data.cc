@@ -39,9 +39,10 @@ Rows Data::RowsOn(Host& host) {
 
 Data::Data(Stack& stack, Checks& checks) : stack_(stack), checks_(checks) {
   const std::vector<AgentNode*>& agents = stack.product.cluster.agents();
-  AddVolumeTasks({agents.begin(), agents.end()},
-                 std::bind_front(&Data::OnBackupTask, this),
-                 [this] { return fate ? fate() : TaskFate::kRuns; });
+  other_cluster =
+      AddVolumeTasks({agents.begin(), agents.end()},
+                     std::bind_front(&Data::OnBackupTask, this),
+                     [this] { return fate ? fate() : TaskFate::kRuns; });
 }
 
 void Data::OnStarted(const Instance& instance, const Volume& description) {

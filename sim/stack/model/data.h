@@ -68,6 +68,15 @@ inline std::string IdOfCopy(const json::Value& copy) {
   return std::string(copy["copyId"].AsString(copy["instanceId"].AsString()));
 }
 
+// What the repository of the cluster's own backups must have.
+struct ClusterBackups {
+  int keep = 0;  // That of the schedule, or 0 without one.
+  int days_since_success = 0;
+  // The last regular snapshot of each day that is still to be kept.
+  std::map<int64_t, std::string> by_day;
+  std::set<std::string> foreign;  // The snapshots of the other cluster.
+};
+
 class Data {
  public:
   // Both arguments outlive this object.
@@ -92,6 +101,8 @@ class Data {
   // While this is set, it decides the fate of each task of a transfer.
   std::function<TaskFate()> fate;
   std::set<std::string> scheduled_projects;  // Others may be scheduled too.
+  OtherCluster other_cluster;
+  ClusterBackups cluster_backups;
 
  private:
   void OnBackupTask(const ObservedBackup& task);

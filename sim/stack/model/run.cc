@@ -25,12 +25,17 @@ struct Subject {
   std::vector<Step> (*steps)();
 };
 
-constexpr Subject kSubjects[] = {
-    {"projects", 90, ProjectSteps}, {"volumes", 60, VolumeSteps},
-    {"secrets", 25, SecretSteps},   {"jobs", 25, JobSteps},
-    {"faults", 70, FaultSteps},     {"hosts", 40, HostSteps},
-    {"users", 25, UserSteps},       {"administration", 40, AdminSteps},
-    {"mistakes", 80, MistakeSteps}};
+constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps},
+                                 {"volumes", 60, VolumeSteps},
+                                 {"secrets", 25, SecretSteps},
+                                 {"jobs", 25, JobSteps},
+                                 {"faults", 70, FaultSteps},
+                                 {"hosts", 40, HostSteps},
+                                 {"masters", 20, MasterHostSteps},
+                                 {"users", 25, UserSteps},
+                                 {"administration", 40, AdminSteps},
+                                 {"mistakes", 80, MistakeSteps},
+                                 {"cluster backups", 25, ClusterBackupSteps}};
 
 // How often each kind of step has met each state of the projects.
 using Pairs = std::map<std::pair<std::string, Facts>, uint64_t>;

@@ -30,10 +30,12 @@ struct Step {
 
 std::vector<Step> ProjectSteps();
 std::vector<Step> VolumeSteps();
+std::vector<Step> ClusterBackupSteps();
 std::vector<Step> SecretSteps();
 std::vector<Step> JobSteps();
 std::vector<Step> FaultSteps();
 std::vector<Step> HostSteps();
+std::vector<Step> MasterHostSteps();
 std::vector<Step> UserSteps();
 std::vector<Step> AdminSteps();
 std::vector<Step> MistakeSteps();

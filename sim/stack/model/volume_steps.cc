@@ -72,12 +72,14 @@ bool CompletesOn(Model& m, Volume& volume, const Volume& before,
   return has_completed;
 }
 
-// The ids of the backups that Marathon lists, oldest first.
+// The ids of its own backups that Marathon lists, oldest first.
 std::vector<std::string> ListedBackups(Model& m, const Volume& volume) {
   const json::Value list = m.Ask("/v2/quorate/transfers" + volume.name);
   std::vector<std::string> ids;
   for (const json::Value& id : list["backups"][size_t{0}]["ids"].items())
     ids.emplace_back(id.AsString());
+  std::erase_if(ids,
+                [](const auto& id) { return absl::StrContains(id, "other"); });
   return ids;
 }
 
@@ -236,6 +238,29 @@ bool Restore(Model& m) {
   SetBack(m, *volume,
           absl::StrCat(is_known ? "" : kRepository, " --backup=", backup.id),
           backup.rows, facts);
+  return true;
+}
+
+// Another cluster backs up empty volumes of the same names. The promises about
+// data forbid that any later restore takes them.
+bool ShareVolumeRepositories(Model& m) {
+  Volume* const volume = m.AnyVolume();
+  if (volume == nullptr) return false;
+  const auto back_up = [&] {
+    return BackUp(m, *volume, m.Draw(1, 3), " --no-stop --no-live");
+  };
+  if (!HasBackup(*volume) && (!back_up() || !HasBackup(*volume))) return true;
+  m.Note("another cluster backs its volumes up to the same location");
+  m.data.other_cluster.back_up(/*names_cluster=*/m.Chance(70));
+  if (m.Chance(50)) {
+    const Facts facts = FactsOf(m, *volume);
+    SetBack(m, *volume, absl::StrCat(kRepository, " --backup=latest"),
+            LatestOf(*volume).rows, facts);
+  } else if (back_up() && !volume->is_persistent) {
+    m.checks.Always("a backup beside another cluster's names 'mesos restore'",
+                    absl::StrContains(m.last_output, "'mesos restore'"),
+                    m.last_output);
+  }
   return true;
 }
 
@@ -665,6 +690,8 @@ void RedeemData(Model& m) {
 }
 
 void CheckKeptBackups(Model& m) {
+  m.checks.Always("another cluster keeps the backups of its volumes",
+                  m.data.other_cluster.has_all_backups());
   for (const auto& [name, volume] : m.data.volumes) {
     // A replaced replica or an expired app leaves the list with its volume.
     if (!HasBackup(volume) || volume.replica > 0 ||
@@ -699,6 +726,7 @@ std::vector<Step> VolumeSteps() {
           {"step-restore-service", 4, RestoreService},
           {"step-restore-project", 2, RestoreProject},
           {"step-restore-all-lost", 1, RestoreLostVolumes},
+          {"step-share-volume-backups", 2, ShareVolumeRepositories},
           {"step-import", 1, Import},
           {"step-delete-volume", 1, DeleteVolume}};
 }

@@ -53,7 +53,8 @@ struct Exited {
   int code;
 };
 
-void Dispatch(const std::string& name, Session& session) {
+void Dispatch(Terminal* terminal, const std::string& name, Session& session) {
+  if (name == "backup") return terminal->backups.Run(session);
   const std::map<std::string, void (*)(Session&)> all = {
       {"apps", commands::ShowApps},
       {"names", commands::ListNames},
@@ -289,7 +290,7 @@ Exit Terminal::Run(const std::string& line, const RunOptions& options) {
   on_step();
   Exit exit = Invocation(*this, options)
                   .Run(words.at(0), {words.begin() + 1, words.end()},
-                       std::bind_front(Dispatch, words[0]));
+                       std::bind_front(Dispatch, this, words[0]));
   exit.command = "mesos " + line;
   options_.record(absl::StrCat("exit ", exit.code, ": ", exit.message));
   if (exit.status.ok()) world_.Note("mesos", "succeeds with", "", words[0]);

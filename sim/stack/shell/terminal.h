@@ -21,6 +21,7 @@
 #include "core/http/message.h"
 #include "core/json/value.h"
 #include "sim/frameworks/api_client.h"
+#include "sim/stack/shell/backup_site.h"
 
 namespace quorate::sim::stack {
 
@@ -65,6 +66,7 @@ class Terminal {
 
   std::string login = LoginOf("alice");  // The Authorization header.
   cli::compose::MemoryFiles files;       // The working directory is "/".
+  BackupSite backups;
 
   // Called when a command begins or prints, and before a request that changes
   // something. It must not run the world.
