@@ -19,13 +19,14 @@ namespace {
 
 constexpr char kAlertsUsage[] = R"(usage: mesos alerts [list]
        mesos alerts add slack|ntfy|alertmanager|heartbeat URL
-       mesos alerts test|remove NAME
+       mesos alerts test|start|remove NAME
        mesos alerts prometheus
 
 Sends the problems of 'mesos status', and their ends, to webhooks. 'add' stores
 a URL only if it accepts a test message; '-' reads the URL from standard input.
 A heartbeat URL is requested every minute while the masters have a leader.
 'prometheus' prints a configuration that finds its targets through any master.
+'start' is for a webhook that 'mesos restore --trial' has paused.
 
   --name=NAME           with add: the default is the name of the format
   --replace             with add: changes the URL of an existing webhook
@@ -151,13 +152,15 @@ void RunAlertsCommand(Session& session) {
   std::vector<std::string> words = session.Parse({kAlertsUsage, 0, 3});
   if (words.empty()) words = {"list"};
   const std::string& verb = words[0];
-  const size_t expected = verb == "add"                            ? 3
-                          : verb == "test" || verb == "remove"     ? 2
-                          : verb == "list" || verb == "prometheus" ? 1
-                                                                   : 0;
+  const size_t expected =
+      verb == "add"                                           ? 3
+      : verb == "test" || verb == "start" || verb == "remove" ? 2
+      : verb == "list" || verb == "prometheus"                ? 1
+                                                              : 0;
   if (words.size() != expected)
     session.FailUsage(
-        "expected list, add FORMAT URL, test NAME, remove NAME or prometheus");
+        "expected list, add FORMAT URL, test NAME, start NAME, remove NAME or "
+        "prometheus");
   if ((name || replace) && verb != "add")
     session.FailUsage("--name and --replace need add");
   if ((keys || haproxy_port) && verb != "prometheus")
@@ -173,11 +176,12 @@ void RunAlertsCommand(Session& session) {
 
   const std::string chosen = name.value_or(words[1]);
   http::Request request{
-      .method = verb == "add"    ? "PUT"
+      .method = verb == "remove" ? "DELETE"
                 : verb == "test" ? "POST"
-                                 : "DELETE",
+                                 : "PUT",
       .target = "/ui/alerts?name=" + http::PercentEncode(chosen),
       .headers = {{"Content-Type", "application/json"}}};
+  if (verb == "start") request.body = R"({"start": true})";
   if (verb == "add") {
     request.body = json::ToText(json::Value(json::Value::Object{
         {"format", json::Value(words[1])},
@@ -188,7 +192,9 @@ void RunAlertsCommand(Session& session) {
                {absl::StrCat("The webhook ", chosen,
                              verb == "remove" ? " is removed"
                                               : " has accepted a test message",
-                             verb == "add" ? ", and is stored." : ".")});
+                             verb == "add"     ? ", and is stored."
+                             : verb == "start" ? ", and is started."
+                                               : ".")});
 }
 
 }  // namespace quorate::cli::commands

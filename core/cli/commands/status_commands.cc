@@ -152,9 +152,11 @@ State AddMastersAndAgents(Session& session, std::vector<Part>& parts) {
 
 // Notes in the last part why there is no answer.
 template <typename T>
-std::optional<T> AskForPart(Session& session, Session::Client& framework,
-                            const char* target, const char* subject,
-                            std::vector<Part>& parts) {
+std::optional<client::Answer<T>> AskForPart(Session& session,
+                                            Session::Client& framework,
+                                            const char* target,
+                                            const char* subject,
+                                            std::vector<Part>& parts) {
   const auto answer =
       client::Decode<T>(session.Send(framework, {.target = target}));
   if (answer.ok()) return *answer;
@@ -171,13 +173,17 @@ std::optional<T> AskForPart(Session& session, Session::Client& framework,
 // Returns the health of the whole.
 Health ShowWithProblems(Session& session, std::vector<Part> parts,
                         bool has_leader, bool apps_count) {
+  absl::StatusOr<client::Answer<client::ProblemList>> list;
+  if (has_leader) {
+    list = session.AskMaster<client::ProblemList>(
+        {.target = "/ui/problems?fresh=true"});
+  }
+  if (list.ok()) AddTrial(list->source["trial"], parts);
   json::Value::Object answer =
       session.Check(json::Parse(StatusJson(parts))).members();
   ProblemSummary summary{
       .lines = {"problems   unknown      only the leading master lists them"}};
   if (has_leader) {
-    const auto list = session.AskMaster<client::ProblemList>(
-        {.target = "/ui/problems?fresh=true"});
     summary =
         SummarizeProblems(list, session.clock().WallNow(), apps_count, parts);
     if (list.ok()) answer["problems"] = list->source["problems"];
@@ -239,6 +245,7 @@ void ShowStatus(Session& session) {
     const auto apps = AskForPart<client::AppList>(
         session, session.marathon(), "/v2/quorate/apps", "apps", parts);
     if (apps) AddApps(*apps, parts.back());
+    if (apps) AddCrowdedApps(apps->source["crowded"], parts.back());
     const auto balancers = AskForPart<client::BalancerList>(
         session, session.marathon(), "/v2/quorate/balancers", "load balancers",
         parts);

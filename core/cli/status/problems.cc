@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
@@ -56,6 +57,27 @@ ProblemSummary SummarizeProblems(
         "alone");
   if (has_failed_app) summary.health = Health::kDegraded;
   return summary;
+}
+
+void AddTrial(const json::Value& trial, std::vector<Part>& parts) {
+  if (trial.is_null()) return;
+  Part part{"trial", Health::kHealthy,
+            "a separate copy of a cluster, which only reads its repositories"};
+  for (const json::Value& each : trial["pauses"].items())
+    part.details.push_back(absl::StrCat("  ", each.AsString()));
+  if (!part.details.empty())
+    part.details.insert(part.details.begin(),
+                        "what the restore has paused, and how to start it:");
+  parts.insert(parts.begin(), std::move(part));
+}
+
+void AddCrowdedApps(const json::Value& crowded, Part& part) {
+  const size_t count = crowded.items().size();
+  if (count == 0) return;
+  part.details.push_back(
+      absl::StrCat("all replicas share one host: ", crowded[0].AsString(),
+                   count > 1 ? absl::StrCat(" and ", count - 1, " more") : "",
+                   "; 'mesos rebalance' spreads them"));
 }
 
 }  // namespace quorate::cli

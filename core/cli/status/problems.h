@@ -24,6 +24,13 @@ ProblemSummary SummarizeProblems(
     const absl::StatusOr<client::Answer<client::ProblemList>>& list,
     io::WallTime now, bool apps_count, std::vector<Part>& parts);
 
+// Adds a first part if `trial`, of the masters' list, says that the cluster is
+// one.
+void AddTrial(const json::Value& trial, std::vector<Part>& parts);
+
+// Names the apps of `crowded`, in Marathon's list. The health stays as it is.
+void AddCrowdedApps(const json::Value& crowded, Part& part);
+
 }  // namespace quorate::cli
 
 #endif  // QUORATE_CORE_CLI_STATUS_PROBLEMS_H_

@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
 #include "core/marathon/json/object.h"
+#include "core/marathon/storage/keys.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -44,6 +45,20 @@ CertificateRecord DecodeRecord(const json::Value& in) {
 }
 
 }  // namespace
+
+CertificateStore::CertificateStore(store::Store& store, io::Random& random,
+                                   const AcmeBackend& backend)
+    : store_(store),
+      random_(random),
+      backend_(backend),
+      orders_paused_(store.state().contains(keys::kOrdersPaused)) {}
+
+void CertificateStore::ResumeOrders() {
+  if (!std::exchange(orders_paused_, false)) return;
+  store::Transaction change;
+  change.Delete(std::string(keys::kOrdersPaused));
+  store_.Commit(std::move(change), nullptr);
+}
 
 bool CertificateStore::HasAccount() const {
   return store_.state().contains(kAccountKey);

@@ -34,8 +34,7 @@ class CertificateStore {
 
   // The arguments outlive this object.
   CertificateStore(store::Store& store, io::Random& random,
-                   const AcmeBackend& backend)
-      : store_(store), random_(random), backend_(backend) {}
+                   const AcmeBackend& backend);
 
   // Whether an account is stored, even one that cannot be decrypted.
   bool HasAccount() const;
@@ -46,6 +45,10 @@ class CertificateStore {
   const AcmeSettings& settings() const { return settings_; }
   const AcmeAccount& account() const { return account_; }
   const Records& records() const { return records_; }
+
+  // A trial has its original's account, and must not use it unasked.
+  bool orders_paused() const { return orders_paused_; }
+  void ResumeOrders();
 
   // Also ends every back-off, encrypts all records with the first key, and
   // deletes those that Load has left out.
@@ -66,6 +69,7 @@ class CertificateStore {
   store::Store& store_;
   io::Random& random_;
   const AcmeBackend& backend_;
+  bool orders_paused_;
   std::vector<std::string> keys_;
   bool uses_old_key_ = false;  // Whether a stored value needs a later key.
   AcmeSettings settings_;

@@ -90,6 +90,7 @@ absl::Status Issuer::Configure(AcmeSettings settings, bool discard_unreadable) {
   if (account->key.empty()) account = backend_.client->NewAccount();
   if (!account.ok()) return account.status();
   stored_.Configure(std::move(settings), *std::move(account));
+  stored_.ResumeOrders();
   load_error_ = absl::OkStatus();
   job_.reset();
   order_timeout_.Cancel();
@@ -286,6 +287,9 @@ void Issuer::OnOrdered(const std::string& name,
 
 std::string Issuer::Obstacle() const {
   if (!load_error_.ok()) return std::string(load_error_.message());
+  if (stored_.orders_paused())
+    return "this cluster is a trial, and orders none until 'mesos https "
+           "enable'";
   return stored_.settings().server.empty()
              ? "the cluster has no ACME server; an administrator chooses one "
                "with 'mesos https enable'"

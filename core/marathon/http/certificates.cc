@@ -146,7 +146,8 @@ http::Response ListCertificates(const Call& call) {
     }
   }
   return ObjectResponse([&](ObjectWriter& out) {
-    out.PutIfSet("server", stored.settings().server);
+    if (!stored.orders_paused())
+      out.PutIfSet("server", stored.settings().server);
     if (!stored.settings().wildcards.empty())
       out.Put("wildcards", stored.settings().wildcards);
     out.PutEach("certificates", apps,

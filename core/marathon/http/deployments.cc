@@ -10,6 +10,7 @@
 #include "core/haproxy/problems.h"
 #include "core/http/url.h"
 #include "core/marathon/engine/deployments/route_watch.h"
+#include "core/marathon/engine/operations/rebalancing.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -189,6 +190,7 @@ http::Response ListSummaries(const Call& call) {
         "apps", workloads, [&](const Workload* one, ObjectWriter& item) {
           WriteSummary(call.engine, *one, call.clock.Now(), item, warnings);
         });
+    out.PutIfSet("crowded", CrowdedAmong(workloads, call.state().agents));
   });
 }
 

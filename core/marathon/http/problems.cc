@@ -206,6 +206,7 @@ void AddWrittenFiles(const Call& call, const Workload& workload, Found& out) {
 }
 
 void AddCertificateProblems(const Call& call, const RunSpec& spec, Found& out) {
+  if (call.issuer->stored().orders_paused()) return;
   for (const std::string& name : CertifiedNamesOf(spec)) {
     const std::string error = call.issuer->ProblemOf(name);
     const IssuedCertificate held = call.issuer->CertificateOf(name);

@@ -183,8 +183,11 @@ void WriteSource(const Call& call, const std::string& id,
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);
-    out.PutIfSet("waitReason",
-                 call.engine.WaitReason(*call.state().FindWorkload(app->id)));
+    out.PutIfSet(
+        "waitReason",
+        app->instances == 0
+            ? "it is stopped; 'mesos follow --now PROJECT' starts it"
+            : call.engine.WaitReason(*call.state().FindWorkload(app->id)));
   }
   if (!call.caller.May(rights::Right::kDeploy, id)) return;
   out.PutIfSet("variables", record.variables()).PutIfSet("file", record.file());
@@ -302,7 +305,9 @@ http::Response DeploySource(const Call& call) {
   if (source == nullptr) return NoSource(call);
   SourceRecord record = source->record;
   record.clear_hold();
-  if (!call.catalog().FindSpec(call.id + wire::kFollowerSuffix)) {
+  const RunSpecPtr follower =
+      call.catalog().FindSpec(call.id + wire::kFollowerSuffix);
+  if (!follower || follower->instances == 0) {
     http::Response started =
         ChangeFollower(call, PutApp, FollowerApp(call, record));
     if (started.status / 100 != 2) return started;

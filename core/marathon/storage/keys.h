@@ -12,6 +12,8 @@ inline constexpr absl::string_view kFramework = "framework";
 inline constexpr absl::string_view kRestored = "restored";
 // The value is the load balancers' IPv4 address, or empty.
 inline constexpr absl::string_view kFloatingAddress = "floating-address";
+// While this key exists, no certificate is ordered. Its value is empty.
+inline constexpr absl::string_view kOrdersPaused = "orders-paused";
 
 // These are prefixes. The comments say what follows.
 inline constexpr absl::string_view kGroup = "group:";        // Group id.

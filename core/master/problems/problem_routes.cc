@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "core/auth/security.h"
+#include "core/backup/trial.h"
 #include "core/json/value.h"
 #include "core/master/auth/protected_changes.h"
 #include "core/master/problems/cluster_backups.h"
+#include "core/registry/records.h"
 #include "core/rights/accounts/account_view.h"
 #include "core/rights/caller.h"
 
@@ -46,6 +48,20 @@ std::vector<problems::Entry> VisibleTo(const Context& context,
   return entries;
 }
 
+// The pauses name the projects of all teams.
+void WriteTrial(const Context& context, const http::Request& request,
+                json::JsonWriter& out) {
+  const auto trial = registry::ReadRecord<backup::Trial>(
+      context.registry->state(), backup::kTrialKey);
+  if (!trial) return;
+  out.Key("trial").StartObject().Key("pauses").StartArray();
+  if (request.approver == nullptr ||
+      request.approver->AllowsEverything(auth::Action::kViewTask)) {
+    for (const std::string& each : trial->pauses()) out.String(each);
+  }
+  out.EndArray().EndObject();
+}
+
 void ListProblems(Context& context, ProblemWatch& watch,
                   const http::Request& request, http::Responder responder) {
   const auto answer =
@@ -59,7 +75,9 @@ void ListProblems(Context& context, ProblemWatch& watch,
           problems::WriteEntry(each, out);
         out.EndArray().Key("unknown").StartArray();
         for (const std::string& each : watch.unknown()) out.String(each);
-        out.EndArray().Key("older").Int(watch.older()).EndObject();
+        out.EndArray().Key("older").Int(watch.older());
+        WriteTrial(context, request, out);
+        out.EndObject();
         to->Send(http::Response::Json(std::move(body)));
       };
   request.query.contains("fresh") ? watch.Refresh(answer) : answer();
@@ -91,15 +109,15 @@ void ChangeWebhook(Context& context, Webhooks& webhooks, const char* action,
   if (auto refusal = AuthorizeAlerts(context, request, action, name, responder))
     return responder.Send(*std::move(refusal));
   const json::Value body = SmallBodyOf(request);
-  (webhooks.*method)(
-      {name, request.principal.value_or(""),
-       std::string(body["format"].AsString()),
-       std::string(body["url"].AsString()), body["replace"].AsBool()},
-      [to = std::make_shared<http::Responder>(std::move(responder))](
-          const absl::Status& outcome) {
-        to->Send(outcome.ok() ? http::Response::Json("{}")
-                              : ErrorResponse(outcome));
-      });
+  (webhooks.*method)({name, request.principal.value_or(""),
+                      std::string(body["format"].AsString()),
+                      std::string(body["url"].AsString()),
+                      body["replace"].AsBool(), body["start"].AsBool()},
+                     [to = std::make_shared<http::Responder>(
+                          std::move(responder))](const absl::Status& outcome) {
+                       to->Send(outcome.ok() ? http::Response::Json("{}")
+                                             : ErrorResponse(outcome));
+                     });
 }
 
 }  // namespace
@@ -131,7 +149,8 @@ void AddProblemRoutes(Dispatch& dispatch, Context& context,
   };
   add("PUT", "ADD_WEBHOOK", &Webhooks::Add,
       "Tests and stores the webhook `name`. The body is a JSON object with "
-      "`format`, `url` and optionally `replace`.");
+      "`format`, `url` and optionally `replace`, or with `start` for a paused "
+      "one.");
   add("POST", "TEST_WEBHOOK", &Webhooks::Test,
       "Sends a test message to the webhook `name`.");
   add("DELETE", "REMOVE_WEBHOOK", &Webhooks::Remove,

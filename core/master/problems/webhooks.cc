@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/backup/trial.h"
 #include "core/master/changes/change_log.h"
 #include "core/master/secrets/keyring.h"
 #include "core/master/state/events.h"
@@ -26,9 +27,14 @@ std::string QueuePrefix(const std::string& name) {
   return "webhook-queue/" + name + "/";
 }
 
+// Under the same name, a trial's messages would end the original's alerts.
 std::string ClusterNameOf(const Context& context) {
-  if (!context.options.cluster.empty()) return context.options.cluster;
-  return absl::BytesToHexString(context.term.cluster_id().substr(0, 4));
+  std::string name = context.options.cluster;
+  if (name.empty())
+    name = absl::BytesToHexString(context.term.cluster_id().substr(0, 4));
+  if (context.registry->state().network().contains(backup::kTrialKey))
+    name += "-trial";
+  return name;
 }
 
 absl::Status NoSuchWebhook() {
@@ -48,6 +54,22 @@ std::map<std::string, problems::Receiver> Webhooks::receivers() const {
                                                    kReceiverPrefix);
 }
 
+std::map<std::string, problems::Receiver> Webhooks::WithPaused() const {
+  auto all = receivers();
+  all.merge(registry::ReadRecords<problems::Receiver>(
+      context_.registry->state(), backup::kPausedWebhookPrefix));
+  return all;
+}
+
+void Webhooks::Start(const Request& request, const Done& done) {
+  const auto all = WithPaused();
+  if (!all.contains(request.name)) return done(NoSuchWebhook());
+  const problems::Receiver& receiver = all.at(request.name);
+  const absl::StatusOr<std::string> url = UrlOf(request.name, receiver);
+  if (!url.ok()) return done(url.status());
+  Add({request.name, request.actor, receiver.format(), *url}, done);
+}
+
 absl::Status Webhooks::CheckAddable(const std::string& name) const {
   if (name.empty() || name.size() > kMaxNameBytes ||
       !std::ranges::all_of(
@@ -65,6 +87,7 @@ absl::Status Webhooks::CheckAddable(const std::string& name) const {
 }
 
 void Webhooks::Add(const Request& request, const Done& done) {
+  if (request.start) return Start(request, done);
   const auto receiver = problems::CheckReceiver(request.format, request.url);
   const absl::Status valid =
       receiver.ok() ? CheckAddable(request.name) : receiver.status();
@@ -101,6 +124,7 @@ void Webhooks::Store(const Request& request, problems::Receiver receiver,
   }
   registry::Operation write;
   registry::PutRecord(kReceiverPrefix + request.name, receiver, write);
+  registry::EraseRecord(backup::kPausedWebhookPrefix + request.name, write);
   RecordChange(context_,
                {kUrlPrefix + request.name, history::kind::kChanged,
                 "the webhook goes to " + receiver.host(), request.actor},
@@ -120,8 +144,9 @@ void Webhooks::Store(const Request& request, problems::Receiver receiver,
 
 void Webhooks::Remove(const Request& request, const Done& done) {
   if (changing_ || test_) return done(WebhooksBusy());
-  if (!receivers().contains(request.name)) return done(NoSuchWebhook());
+  if (!WithPaused().contains(request.name)) return done(NoSuchWebhook());
   registry::Operation write;
+  registry::EraseRecord(backup::kPausedWebhookPrefix + request.name, write);
   registry::EraseRecord(kReceiverPrefix + request.name, write);
   for (const std::string& key : QueueOf(request.name))
     registry::EraseRecord(key, write);
@@ -153,7 +178,7 @@ void Webhooks::Change(registry::Operation first, registry::Operation second,
 }
 
 void Webhooks::Test(const Request& request, const Done& done) {
-  const auto all = receivers();
+  const auto all = WithPaused();
   if (!all.contains(request.name)) return done(NoSuchWebhook());
   const absl::StatusOr<std::string> url =
       UrlOf(request.name, all.at(request.name));
@@ -327,16 +352,18 @@ std::string Webhooks::ListJson() const {
   std::string body;
   json::JsonWriter out(&body);
   out.StartObject().Key("receivers").StartArray();
-  for (const auto& [name, receiver] : receivers()) {
+  for (const auto& [name, receiver] : WithPaused()) {
+    std::string error;
+    if (deliveries_.contains(name)) error = deliveries_.at(name).error;
+    if (!receivers().contains(name))
+      error = "paused until 'mesos alerts start NAME'";
     out.StartObject().Key("name").String(name).Key("format").String(
         receiver.format());
     out.Key("host")
         .String(receiver.host())
         .Key("queued")
         .Uint(QueueOf(name).size());
-    out.Key("error")
-        .String(deliveries_.contains(name) ? deliveries_.at(name).error : "")
-        .EndObject();
+    out.Key("error").String(error).EndObject();
   }
   out.EndArray().EndObject();
   return body;

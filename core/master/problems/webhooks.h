@@ -1,6 +1,7 @@
 // The webhooks and their queues of messages, which are both in the registry:
 //
 //   webhook/NAME               problems::Receiver
+//   webhook-paused/NAME        the same, in a trial until it is started
 //   webhook-queue/NAME/NUMBER  problems::Notice
 //   the secret "webhook:NAME"  the URL
 //
@@ -40,6 +41,7 @@ class Webhooks {
     std::string format = {};  // These three are for Add.
     std::string url = {};
     bool replace = false;
+    bool start = false;  // Add takes the format and URL of a paused webhook.
   };
 
   // Both arguments outlive this object.
@@ -74,6 +76,8 @@ class Webhooks {
     std::string error;  // Of the latest request.
   };
 
+  std::map<std::string, problems::Receiver> WithPaused() const;
+  void Start(const Request& request, const Done& done);
   absl::Status CheckAddable(const std::string& name) const;
   void Store(const Request& request, problems::Receiver receiver,
              const Done& done);

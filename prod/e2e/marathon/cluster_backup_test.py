@@ -1,5 +1,6 @@
 """`mesos backup` and `mesos restore` on a cluster that was set up by hand."""
 
+import re
 import shutil
 import subprocess
 import unittest
@@ -17,18 +18,31 @@ class ClusterBackupTest(BackupTest):
     def refused(self, phrase, *arguments, status=fixture.ERROR):
         self.assertIn(phrase, self.command(*arguments, status=status))
 
-    def restore(self, file, agents):
+    def restore(self, file, kind):
         master, marathon = self.cluster.masters[0], self.cluster.frameworks[0]
         for process in marathon, master:
             process.stop(10)
             shutil.rmtree(process.folder / "work")
             (process.folder / "work").mkdir()
-        self.assertIn("marathon restore", self.mesos(
-            "restore", file, "--agents=" + agents,
-            f"--work_dir={master.folder}/work"))
+        file = re.search(r"marathon restore (\S+)", self.mesos(
+            "restore", file, kind, f"--work_dir={master.folder}/work"))[1]
         subprocess.run([RUNFILES / "prod/marathon", "restore", file,
                         f"--work_dir={marathon.folder}/work"], check=True)
         self.cluster.up()
+
+    def lose_all_hosts(self):
+        self.cluster.down()
+        for process in self.cluster.agents:
+            shutil.rmtree(process.folder / "work")
+
+    def make_a_trial(self, file):
+        self.lose_all_hosts()
+        self.restore(file, "--trial")
+        self.mesos("volume", "restore", "db/store", "--backup=latest")
+        self.assertEqual(self.running_tasks(), set())
+        self.mesos("scale", "db/store", "1")
+        self.await_log("++")
+        self.refused("is a trial", "volume", "backup", "db/store")
 
     def running_tasks(self):
         tasks = local.get_json(self.cluster.layout.master_port(0), "/tasks")
@@ -66,7 +80,7 @@ class ClusterBackupTest(BackupTest):
         self.refused("already has a log", "restore", file, *flags)
         self.refused("--agents", "restore", file, status=fixture.USAGE)
 
-        self.restore(file, "alive")
+        self.restore(file, "--agents=alive")
         self.refused("restored meanwhile", "operations", "follow", "drain-1",
                      status=fixture.FAILED)
         for agent in agents:
@@ -74,14 +88,13 @@ class ClusterBackupTest(BackupTest):
         self.deploy("PUT", "/v2/apps/later", fixture.sleeper("/later"))
         self.assertLess(tasks, self.running_tasks())
 
-        self.cluster.down()
-        for process in self.cluster.agents:
-            shutil.rmtree(process.folder / "work")
-        self.restore(file, "lost")
+        self.lose_all_hosts()
+        self.restore(file, "--agents=lost")
         await_true("the app runs again", lambda: self.task_ids("web") - tasks)
         self.assertEqual(self.running_tasks(), self.task_ids("web"))
         self.mesos("volume", "restore", "db/store", "--backup=latest")
         self.await_log("++")
+        self.make_a_trial(file)
 
 
 if __name__ == "__main__":

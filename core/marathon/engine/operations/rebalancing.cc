@@ -75,4 +75,23 @@ std::vector<Rebalancing> PlanRebalancing(
   return plans;
 }
 
+std::vector<std::string> CrowdedAmong(
+    const std::vector<const Workload*>& workloads, const AgentTable& agents) {
+  std::vector<std::string> ids;
+  std::vector<Destination> destinations;
+  for (const Workload* workload : workloads) {
+    const auto& all = workload->instances.all();
+    const auto is_elsewhere = [&](const auto& each) {
+      return each.second.agent->id != all.begin()->second.agent->id;
+    };
+    if (!workload->active || all.size() < 2 ||
+        std::ranges::any_of(all, is_elsewhere))
+      continue;
+    if (destinations.empty()) destinations = DestinationsOf(agents);
+    if (!PlanFor(*workload, destinations).moves.empty())
+      ids.push_back(workload->id);
+  }
+  return ids;
+}
+
 }  // namespace quorate::marathon

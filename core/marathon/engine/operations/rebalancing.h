@@ -32,6 +32,11 @@ std::vector<Rebalancing> PlanRebalancing(
     const State& state, const std::string& id,
     std::vector<Destination>& destinations);
 
+// The ids of those `workloads` that have all their instances on one agent,
+// although a rebalancing would spread them.
+std::vector<std::string> CrowdedAmong(
+    const std::vector<const Workload*>& workloads, const AgentTable& agents);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ENGINE_OPERATIONS_REBALANCING_H_

@@ -65,6 +65,9 @@ absl::Status Transfers::Load(const store::State& stored) {
     record.set_error(WithoutPasswords(record.error(), ""));
     records_[record.number()] = record;
   }
+  if (const auto mark = stored.find(backup::kTrialKey);
+      mark != stored.end() && !trial_.ParseFromString(mark->second))
+    return absl::DataLossError("cannot load Marathon's record 'trial'");
   return plans_.Load(stored);
 }
 
@@ -76,6 +79,11 @@ void Transfers::Recover() {
     } else if (const absl::Status status = Transfer::Rewind(context_, record);
                !status.ok()) {
       Finish(record, status);
+      continue;
+    }
+    if (number <= trial_.last_transfer()) {
+      Finish(record, absl::AbortedError(
+                         "a trial does not continue its original's transfers"));
       continue;
     }
     SaveTransfer(context_, record);
@@ -290,9 +298,16 @@ void Transfers::Begin(records::Transfer& record) {
   if (record.scheduled()) *record.mutable_settings() = known;
   const auto& history =
       plans_.HistoryOf(PlanOf(record), BackupSeriesOf(record));
+  // A trial restores its original's backups until it has made its own.
+  if (record.kind() == record.RESTORE && trial_.has_original_name() &&
+      !backup::CheckWritable(trial_, known.repository()).ok())
+    record.mutable_owner()->set_cluster(trial_.original_name());
   // A known repository that is missing, as on a share that is not mounted, is
   // an error.
   if (record.kind() == record.BACKUP) {
+    const absl::Status writable =
+        backup::CheckWritable(trial_, record.settings().repository());
+    if (!writable.ok()) return Finish(record, writable);
     const bool is_known = record.settings().repository() == known.repository();
     record.set_creates_repository(
         !is_known || (plan.has_scope() && !history.has_last_success()));

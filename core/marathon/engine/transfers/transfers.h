@@ -13,6 +13,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/backup/trial.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/transfer.h"
 
@@ -33,6 +34,8 @@ class Transfers {
   // By number, and so oldest first.
   const std::map<uint64_t, records::Transfer>& all() const { return records_; }
   BackupPlans& plans() { return plans_; }
+  // Empty unless the cluster is a trial.
+  const backup::Trial& trial() const { return trial_; }
   // Null unless the series has a transfer that is queued or runs.
   const records::Transfer* UnfinishedOf(const std::string& series) const;
   // The same, without the transfers that a new one of this kind would pass.
@@ -78,6 +81,7 @@ class Transfers {
   BackupPlans plans_{context_};
   std::map<uint64_t, records::Transfer> records_;
   std::map<uint64_t, std::unique_ptr<Transfer>> running_;
+  backup::Trial trial_;
   io::Instant restart_at_;  // For the transfers of an earlier leader.
   io::Timer advance_;
   io::Timer schedule_;

@@ -168,8 +168,10 @@ void AwaitFounder(Session& session, OwnCluster& cluster,
       const auto list = client::DecodeText<client::FrameworkList>(
           cluster.Ask(JsonPost("/api/v1", R"({"type": "GET_FRAMEWORKS"})")));
       RETURN_IF_ERROR(list.status());
-      return std::ranges::count(list->frameworks, name,
-                                &client::FrameworkAddress::name) > 0;
+      // A restored registry lists the frameworks before they run.
+      return std::ranges::any_of(list->frameworks, [&](const auto& each) {
+        return each.name == name && each.connected;
+      });
     });
   }
 }

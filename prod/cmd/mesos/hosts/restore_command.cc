@@ -1,5 +1,7 @@
 #include "prod/cmd/mesos/hosts/restore_command.h"
 
+#include <sys/stat.h>
+
 #include <filesystem>
 #include <functional>
 #include <optional>
@@ -12,6 +14,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
 #include "core/backup/registry_backup.h"
+#include "core/backup/trial.h"
+#include "core/cli/restore/restored_parts.h"
+#include "core/cli/restore/trial_keys.h"
 #include "core/master/settings/stored.h"
 #include "core/problems/problems.pb.h"
 #include "core/registry/records.h"
@@ -28,16 +33,21 @@
 namespace quorate::prod {
 namespace {
 
+using cli::RestoreKind;
+
 constexpr char kRestoreUsage[] =
     R"(usage: mesos restore --agents=lost|alive [flags] FILE
        mesos restore --agents=lost|alive --repository=URL --password_file=PATH
+       mesos restore --trial [flags] FILE|--repository=URL
 
 Makes this host the first master of the cluster that 'mesos backup' has saved.
-No old master may run. It never overwrites a cluster. If it is interrupted, run
-it again.
+No old master may run, except beside a trial. It never overwrites a cluster. If
+it is interrupted, run it again.
 
   --agents=lost     all old hosts are gone for good; their apps start elsewhere
   --agents=alive    some old agents will return, with their tasks and volumes
+  --trial           make a separate cluster, which leaves the original alone and
+                    only reads its repositories; everything in it is paused
 
 instead of FILE
   --repository=URL  that of 'mesos backup'; restic reads its keys, such as
@@ -49,6 +59,8 @@ instead of FILE
 
 for a cluster from 'mesos init', which this command starts
   --ip=ADDRESS, --name=NAME, --no-check_kernel  as for 'mesos init'
+  --cluster_network=CIDR
+                    with --trial: other addresses for its containers
 
 for a cluster that was set up by hand
   --work_dir=PATH   that of this host's master, which must exist
@@ -60,29 +72,70 @@ constexpr char kOldSettingsFile[] = "host/old-settings";
 
 struct OpenedBackup {
   std::string path;
-  bool agents_are_lost = false;
+  RestoreKind kind = RestoreKind::kAgentsAlive;
   std::string hash;
+  // These two are as they are to be written.
   backup::Parts parts;
   backup::RegistryBackup registry;
+  std::vector<std::string> former_hosts;
   std::function<void(const std::string&)> download_images = {};
 };
 
 OpenedBackup OpenBackup(Session& session, const std::string& word,
-                        bool agents_are_lost) {
+                        RestoreKind kind, const std::string& repository) {
   if (word.empty()) session.FailUsage("the name of the file is empty");
-  OpenedBackup opened{std::filesystem::absolute(word).lexically_normal(),
-                      agents_are_lost};
+  OpenedBackup opened{std::filesystem::absolute(word).lexically_normal(), kind};
   io::Disk& disk = session.environment().disk();
   if (session.Check(disk.Stat(opened.path)).size > kMaxBackupBytes) {
     session.Fail(word + " is larger than a backup can be (1 GiB)");
   }
   const std::string bytes = session.Check(disk.ReadFile(opened.path));
-  opened.hash =
-      absl::StrCat(hosts::HexHash(bytes), agents_are_lost ? " lost" : " alive");
+  constexpr const char* kNameOfKind[] = {" alive", " lost", " trial"};
+  opened.hash = hosts::HexHash(bytes) + kNameOfKind[static_cast<int>(kind)];
+  const auto masters = [&] {
+    return session.Check(
+        backup::RegistryBackup::Decode(opened.parts[backup::kMastersPart]));
+  };
   opened.parts = session.Check(backup::DecodeCluster(bytes));
-  opened.registry = session.Check(
-      backup::RegistryBackup::Decode(opened.parts[backup::kMastersPart]));
+  opened.former_hosts = cli::FormerHostLines(masters().state);
+  opened.parts = session.Check(cli::PartsToRestore(
+      std::move(opened.parts), kind, session.clock().WallNow(),
+      session.environment().random(), repository));
+  opened.registry = masters();
   return opened;
+}
+
+// The directory lasts as long as the command.
+void MakeDownloadDirectory(Session& session) {
+  RequireStep(session, MakePrivateDirectory(kDownloadDirectory));
+  session.set_cleanup([&disk = session.environment().disk()] {
+    disk.RemoveTree(kDownloadDirectory).IgnoreError();  // /run is in memory.
+  });
+}
+
+// The frameworks restore themselves from `opened.path`, which must then have
+// their paused states.
+void WriteFileOfTrial(Session& session, OpenedBackup& opened,
+                      const std::string& directory) {
+  opened.path = directory + "/trial.backup";
+  const std::string bytes = session.Check(backup::EncodeCluster(opened.parts));
+  const mode_t mask = umask(S_IRWXG | S_IRWXO);
+  const absl::Status written =
+      session.environment().disk().WriteFileDurably(opened.path, bytes);
+  umask(mask);
+  if (!written.ok()) session.Fail(written.message());
+}
+
+void ShowPauses(Session& session, const OpenedBackup& opened) {
+  const auto trial = registry::ReadRecord<backup::Trial>(opened.registry.state,
+                                                         backup::kTrialKey);
+  if (!trial) return;
+  session.Progress(
+      "This cluster is a trial. What you start in it has the original's "
+      "secrets, and can reach the same outside services.");
+  if (!trial->pauses().empty())
+    session.Progress("What is paused, and how to start it:");
+  for (const std::string& each : trial->pauses()) session.Progress("  " + each);
 }
 
 // The log appears whole or not at all, and belongs to the owner of `work_dir`.
@@ -91,8 +144,6 @@ absl::Status WriteMastersLog(Session& session, OpenedBackup& opened,
   io::Environment& environment = session.environment();
   io::Disk& disk = environment.disk();
   const io::WallTime now = environment.clock().WallNow();
-  if (opened.agents_are_lost)
-    RETURN_IF_ERROR(opened.registry.GiveUpAgents(now));
   const std::string draft = work_dir + "/replicated_log.draft";
   if (PathExists(draft)) RETURN_IF_ERROR(disk.RemoveTree(draft));
   RETURN_IF_ERROR(
@@ -116,6 +167,12 @@ void RestoreByHand(Session& session, OpenedBackup& opened,
                  " already has a log; stop all masters, and move the "
                  "replicated_log of each aside");
   }
+  if (opened.kind == RestoreKind::kTrial) {
+    WriteFileOfTrial(session, opened, work_dir);
+    session.Note(
+        "give the trial's programs their own --zk, --master and peers, and "
+        "none of the original's");
+  }
   const absl::Status written = WriteMastersLog(session, opened, work_dir);
   if (!written.ok()) session.Fail(written.message());
   std::vector<std::string> lines = {"restored the masters' registry to " +
@@ -130,6 +187,7 @@ void RestoreByHand(Session& session, OpenedBackup& opened,
   session.Show(
       json::Value(json::Value::Object{{"work_dir", json::Value(work_dir)}}),
       lines);
+  ShowPauses(session, opened);
 }
 
 // Records this host in place of the lost ones. Old join tokens may have been
@@ -141,7 +199,7 @@ absl::Status EnrollFounder(OpenedBackup& opened,
   for (const auto& [id, token] : state.join_tokens())
     changes.emplace_back().set_revoke_join_token(id);
   for (const auto& [name, host] : state.hosts()) {
-    if (opened.agents_are_lost || name == founder.name ||
+    if (opened.kind != RestoreKind::kAgentsAlive || name == founder.name ||
         host.ip() == founder.ip)
       changes.emplace_back().set_forget_host(name);
   }
@@ -167,6 +225,10 @@ absl::Status EnrollFounder(OpenedBackup& opened,
 absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
                           const hosts::Enrollment& founder) {
   RETURN_IF_ERROR(EnrollFounder(opened, founder));
+  if (opened.kind == RestoreKind::kTrial) {
+    MakeDownloadDirectory(session);
+    WriteFileOfTrial(session, opened, kDownloadDirectory);
+  }
   for (const HostService& service : ServicesOf(hosts::Role::kMaster)) {
     if (service.log.empty()) continue;
     RETURN_IF_ERROR(MakePrivateDirectory(service.state));
@@ -192,14 +254,30 @@ absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
   return InstallKeys({{kFormedFile, ""}});
 }
 
-void RestoreFounded(Session& session, OpenedBackup& opened,
-                    NewHostFlags flags) {
+const char* StepsAfter(RestoreKind kind) {
+  if (kind == RestoreKind::kTrial)
+    return "run 'mesos volume restore --lost' before you start a project; "
+           "'mesos leave --force' ends the trial";
+  return kind == RestoreKind::kAgentsLost
+             ? "apps with volumes wait; join the other hosts, and then run "
+               "'mesos volume restore --lost' and 'mesos rebalance'"
+             : "repeat 'mesos join' on each surviving agent, run 'mesos leave "
+               "HOST --dead' for each lost host, and then 'mesos rebalance'";
+}
+
+// An empty `network` stands for that of the backup.
+void RestoreFounded(Session& session, OpenedBackup& opened, NewHostFlags flags,
+                    std::string network) {
   flags.settings = master::StoredSettings(opened.registry.state);
   store::State keys =
       session.Check(store::DecodeBackup(kKeysPart, opened.parts[kKeysPart]));
-  const auto shared =
-      session.Check(hosts::SharedFiles::Parse(keys[kSharedFilesKey]));
-  const std::string& network = keys[kClusterNetworkKey];
+  auto shared = session.Check(hosts::SharedFiles::Parse(keys[kSharedFilesKey]));
+  if (opened.kind == RestoreKind::kTrial) {
+    shared = session.Check(
+        cli::KeysOfTrial(OpenSslPki(), shared, session.environment().random()));
+  }
+  opened.hash += network;
+  if (network.empty()) network = keys[kClusterNetworkKey];
   const auto old_keys = [&](const hosts::Identity& identity) {
     hosts::Files files = session.Check(hosts::FounderFiles(
         OpenSslPki(), shared.authority, identity, shared.files, shared.lifetime,
@@ -214,6 +292,8 @@ void RestoreFounded(Session& session, OpenedBackup& opened,
   const std::string marker = KeyPath(kRestoringFile);
   if (!PathExists(marker) ||
       session.Check(ReadSmallFile(marker)) != opened.hash) {
+    if (opened.kind == RestoreKind::kTrial && !PathExists(marker))
+      session.Fail("this host already has a cluster; use a spare host");
     session.Fail(
         "this host already has a cluster, or has begun another restore; use a "
         "new host, or first run 'mesos leave'");
@@ -234,11 +314,9 @@ void RestoreFounded(Session& session, OpenedBackup& opened,
         "a schedule of backups to a directory ends with its host; set it again "
         "with 'mesos backup --every'");
   }
-  session.Note(opened.agents_are_lost
-                   ? "apps with volumes wait; join the other hosts, and then "
-                     "run 'mesos volume restore --lost'"
-                   : "repeat 'mesos join' on each surviving agent, and run "
-                     "'mesos leave HOST --dead' for each lost host");
+  for (const std::string& line : opened.former_hosts) session.Progress(line);
+  ShowPauses(session, opened);
+  session.Note(StepsAfter(opened.kind));
 }
 
 struct BackupSource {
@@ -257,20 +335,16 @@ struct BackupSource {
         ((id || !with_images) && !repository))
       session.FailUsage("give FILE, or else --repository and --password_file");
     if (!repository) return {words.front()};
-    RequireStep(session, MakePrivateDirectory(kDownloadDirectory));
-    session.set_cleanup([&disk = session.environment().disk()] {
-      disk.RemoveTree(kDownloadDirectory).IgnoreError();  // /run is in memory.
-    });
+    MakeDownloadDirectory(session);
     const auto absolute = [](const std::string& path) {
       return std::filesystem::absolute(path).string();
     };
     if (repository->empty() || password_file->empty())
       session.FailUsage("--repository and --password_file must not be empty");
-    return DownloadBackup(
-        session,
-        absl::StrContains(*repository, ':') ? *repository
-                                            : absolute(*repository),
-        absolute(*password_file), id.value_or("latest"), kDownloadDirectory);
+    if (!absl::StrContains(*repository, ':'))
+      repository = absolute(*repository);
+    return DownloadBackup(session, *repository, absolute(*password_file),
+                          id.value_or("latest"), kDownloadDirectory);
   }
 
   std::optional<std::string> repository;
@@ -279,25 +353,41 @@ struct BackupSource {
   bool with_images = true;
 };
 
+RestoreKind KindOfRestore(Session& session, bool trial,
+                          const std::string& agents) {
+  if (trial && !agents.empty())
+    session.FailUsage("a trial has none of the old agents; omit --agents");
+  if (trial) return RestoreKind::kTrial;
+  if (agents == "lost") return RestoreKind::kAgentsLost;
+  if (agents == "alive") return RestoreKind::kAgentsAlive;
+  session.FailUsage(
+      "add --agents=alive if any old agent may return, and otherwise "
+      "--agents=lost; if the cluster still runs, add --trial instead");
+}
+
 }  // namespace
 
 void RestoreCluster(Session& session) {
   NewHostFlags flags;
   std::string agents;
   std::string work_dir;
+  std::string network;
+  bool trial = false;
   flags.AddTo(session);
+  session.AddFlag(&trial, "trial");
+  session.AddFlag(&network, "cluster_network");
   session.AddFlag(&agents, "agents");
   session.AddFlag(&work_dir, "work_dir");
   BackupSource source;
   source.AddTo(session);
   const std::vector<std::string> words = session.Parse({kRestoreUsage, 0, 1});
-  if (agents != "lost" && agents != "alive") {
+  const RestoreKind kind = KindOfRestore(session, trial, agents);
+  if (!network.empty() && (!trial || !work_dir.empty() || network == "none"))
     session.FailUsage(
-        "add --agents=alive if any old agent may return, and otherwise "
-        "--agents=lost");
-  }
+        "--cluster_network takes a range, for a --trial without --work_dir");
   const DownloadedBackup fetched = source.Fetch(session, words);
-  OpenedBackup opened = OpenBackup(session, fetched.path, agents == "lost");
+  OpenedBackup opened =
+      OpenBackup(session, fetched.path, kind, source.repository.value_or(""));
   if (source.with_images) opened.download_images = fetched.download_images;
   session.Note(
       "a restore brings back the tokens, logins and hosts that were revoked "
@@ -305,7 +395,7 @@ void RestoreCluster(Session& session) {
   if (opened.parts.contains(kKeysPart)) {
     if (!work_dir.empty())
       session.FailUsage("this cluster is from 'mesos init'; omit --work_dir");
-    return RestoreFounded(session, opened, flags);
+    return RestoreFounded(session, opened, flags, network);
   }
   if (work_dir.empty() || !flags.ip.empty() || !flags.name.empty()) {
     session.FailUsage(
