@@ -37,6 +37,7 @@ void HostArbiter::OnDispute(const std::string& defeat) {
   if (!logs.ok() || logs->empty()) return node_.SetUsageOfHost({}, logs.ok());
   log::AdminRequest request;
   request.mutable_status()->set_host_has_given_way(defeat);
+  request.mutable_status()->set_host_waits(!node_.status().voting);
   unanswered_ = logs->size();
   for (const HostLog& each : *logs) {
     clients_

@@ -63,11 +63,7 @@ RecoveryStep ForcingStep(const std::string& name,
                          const log::LogStatusProto& own,
                          const Replicas& replicas) {
   RecoveryStep step{name, Action::kForce};
-  if (own.superseded())
-    step.description =
-        absl::StrCat(name,
-                     " has given way to another history, which does not "
-                     "answer. That one's changes are given up. ");
+
   std::optional<uint64_t> silent_ms;
   for (const log::PeerStatus& peer : own.peers()) {
     const auto address = io::ParseEndpoint(peer.address());
@@ -76,11 +72,19 @@ RecoveryStep ForcingStep(const std::string& name,
     if (peer.has_silent_ms() && !replicas.contains(address->ip))
       silent_ms = std::min(peer.silent_ms(), silent_ms.value_or(UINT64_MAX));
   }
-  absl::StrAppend(
-      &step.description, name, " has ", CountVoters(replicas, own.config()),
-      " of ", own.config().members_size(),
-      " members, and goes on from position ", own.learned_upto(),
-      step.other_ips.empty() ? "" : " without ",
+  if (own.superseded()) {
+    step.description = absl::StrCat(
+        name, " has given way to another history, which does not answer",
+        own.rivals().empty() ? "" : " at ", absl::StrJoin(own.rivals(), " or "),
+        ", and whose changes are given up",
+        own.rival_changes().empty() ? "" : "; as of their meeting, ",
+        own.rival_changes());
+    return step;
+  }
+  step.description = absl::StrCat(
+      name, " has ", CountVoters(replicas, own.config()), " of ",
+      own.config().members_size(), " members, and goes on from position ",
+      own.learned_upto(), step.other_ips.empty() ? "" : " without ",
       absl::StrJoin(step.other_ips, ", "), "; ",
       silent_ms ? absl::StrCat("a lost member was last heard ",
                                *silent_ms / 1000, " s ago")

@@ -79,9 +79,8 @@ void AdminService::OnStatus(const MemberId& from, const AdminRequest& request) {
       *reply.mutable_status()->mutable_usage() = standing.usage(0);
   }
   Answer(from, request.id(), absl::OkStatus(), std::move(reply));
-  if (const std::string& defeat = request.status().host_has_given_way();
-      !defeat.empty())
-    rivals_.GiveWayWithHost(defeat);
+  if (request.status().has_host_has_given_way())
+    rivals_.FollowHost(request.status());
 }
 
 void AdminService::Answer(const MemberId& to, uint64_t id,

@@ -125,6 +125,19 @@ void LocalReplica::SaveLostVotesBound() {
   SaveIdentity(std::move(identity), [] {});
 }
 
+void LocalReplica::ForgetFormerAddressOfMember(const Config& config) {
+  const auto is_there = [this](const Member& member) {
+    return member.id() != me() &&
+           member.address() == identity().former_address();
+  };
+  if (!identity().has_former_address() || disk().disk_full() ||
+      std::ranges::none_of(config.members(), is_there))
+    return;
+  SuperblockProto identity = this->identity();
+  identity.clear_former_address();
+  SaveIdentity(std::move(identity), [] {});
+}
+
 void LocalReplica::NoteGeneration(uint32_t generation) {
   newest_generation_ = std::max(newest_generation_, generation);
 }

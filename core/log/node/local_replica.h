@@ -80,6 +80,9 @@ class LocalReplica final : private Persistence::Listener {
   // Saves the acceptor's bound on lost votes if a LEADER entry has lowered it,
   // so that the lower bound survives a restart.
   void SaveLostVotesBound();
+  // Whatever runs at the former address later is that member's successor, and
+  // no stranger, if another member of `config` is there.
+  void ForgetFormerAddressOfMember(const Config& config);
 
   // Records the generation of a peer. The replica is outdated once it has seen
   // a later generation of its log.

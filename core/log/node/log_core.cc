@@ -270,6 +270,7 @@ void LogNode::Core::Tick() {
   CheckMajority();
   if (peer_table_.history().changed()) replica_.acceptor().RequestWrite();
   replica_.SaveLostVotesBound();
+  if (replica_.ready()) replica_.ForgetFormerAddressOfMember(applier_.config());
   if (!replica_.ready()) return;
   catch_up_.Repair();
   scrubber_.OnTick();
@@ -455,7 +456,7 @@ void LogNode::Core::AnswerAppends() {
 
 // The entries of a membership change go before the application's.
 void LogNode::Core::ProposeQueued() {
-  while (proposer_.CanPropose() &&
+  while (proposer_.CanPropose() && !rivals_.holds_appends() &&
          (changes_.has_entry() || appends_.queued() > 0)) {
     if (changes_.has_entry()) {
       changes_.ProposeEntry();

@@ -25,6 +25,8 @@ constexpr io::Duration kEarlierGenerationElects = std::chrono::seconds(15);
 // A provider soon gives the address of a removed server to someone else.
 constexpr io::Duration kFormerAddressLifetime = std::chrono::days(90);
 constexpr size_t kMaxDefeatBytes = 1024;
+// Longer than a master takes between two requests to its host's other logs.
+constexpr io::Duration kHostWaitsFor = std::chrono::seconds(5);
 
 // A partition or a restart of a cluster that was seen to work must not give the
 // lead back to the replica that waits for it.
@@ -99,6 +101,7 @@ void Rivals::AddUsage(Standing& standing) const {
         RecordUsage(*slot.entry, own);
     }
   }
+  standing.set_host_waits(clock_.Now() < host_waits_until_);
   if (!on_dispute_) return;
   standing.set_survey(survey_);
   if (!Mutated(NamedBug("log.masters_ignore_other_logs")))
@@ -140,10 +143,13 @@ void Rivals::SetUsageOfHost(const std::vector<Usage>& others, bool is_whole) {
 }
 
 // A member of a working log stays, whatever has happened to its host's master.
-void Rivals::GiveWayWithHost(const std::string& reason) {
-  if (options_.rivalry == LogOptions::Rivalry::kAsHostDecides &&
-      (applier_.Alone() || HasDispute()))
-    gate_.Quarantine(reason.substr(0, kMaxDefeatBytes), /*superseded=*/true);
+void Rivals::FollowHost(const StatusRequest& request) {
+  if (options_.rivalry != LogOptions::Rivalry::kAsHostDecides) return;
+  host_waits_until_ =
+      request.host_waits() ? clock_.Now() + kHostWaitsFor : io::Instant::min();
+  const std::string& defeat = request.host_has_given_way();
+  if (!defeat.empty() && (applier_.Alone() || HasDispute()))
+    gate_.Quarantine(defeat.substr(0, kMaxDefeatBytes), /*superseded=*/true);
 }
 
 std::set<std::string> Rivals::Winners() const {
@@ -313,12 +319,16 @@ void Rivals::Rule() {
     mine.standing->set_has_leader(false);
   }
   const auto waited_since = std::exchange(waiting_since_, std::nullopt);
+  holds_appends_ = false;
   Explanation obstacle;
   for (const auto& [address, rival] : rivals_) {
     switch (Judge(rival.relation, mine, rival.claim)) {
       case Ruling::kGoOn:
         if (HearsEarlierMajority(mine, rival))
           obstacle = ObstacleOf(address, rival);
+        break;
+      case Ruling::kHold:
+        holds_appends_ = true;
         break;
       case Ruling::kGiveWay:
         return GiveWay(address, rival);
@@ -352,7 +362,8 @@ std::string Rivals::Defeat(const std::string& address,
 }
 
 void Rivals::GiveWay(const std::string& address, const Rival& rival) {
-  gate_.Quarantine(Defeat(address, rival), /*superseded=*/true, address);
+  gate_.Quarantine(Defeat(address, rival), /*superseded=*/true, address,
+                   DescribeOwnChanges(*rival.claim.standing, OwnStanding()));
 }
 
 Explanation Rivals::ObstacleOf(const std::string& address,

@@ -48,7 +48,8 @@ class Rivals {
     on_dispute_ = std::move(on_dispute);
   }
   void SetUsageOfHost(const std::vector<Usage>& others, bool is_whole);
-  void GiveWayWithHost(const std::string& reason);
+  void FollowHost(const StatusRequest& request);
+  bool holds_appends() const { return holds_appends_; }
   // Whether it hears an active replica with another history of its generation.
   bool HasDispute() const;
 
@@ -98,6 +99,8 @@ class Rivals {
   // Since when the replica has waited for an earlier generation.
   std::optional<io::Instant> waiting_since_;
   bool waits_for_fork_ = false;
+  bool holds_appends_ = false;
+  io::Instant host_waits_until_ = io::Instant::min();
   std::optional<uint64_t>
       unrelated_;  // The boot nonce of an unrelated restore.
   Standing later_generation_;

@@ -388,6 +388,7 @@ LogStatusProto StatusReporter::StatusProto() const {
   proto.set_status(replica_.identity().status());
   if (replica_.superseded()) {
     proto.set_superseded(true);
+    proto.set_rival_changes(replica_.identity().rival_changes());
     for (const std::string& address : rivals_.Winners())
       proto.add_rivals(address);
   }

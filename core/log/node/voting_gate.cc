@@ -101,7 +101,8 @@ void VotingGate::OnHelloReply(const LogMessage& message) {
 }
 
 void VotingGate::Quarantine(const std::string& reason, bool superseded,
-                            const std::string& rival_address) {
+                            const std::string& rival_address,
+                            const std::string& rival_changes) {
   if (replica_.quarantined()) return;
   LOG(ERROR) << "this replica of the log does not vote any more: " << reason
              << (superseded
@@ -119,6 +120,7 @@ void VotingGate::Quarantine(const std::string& reason, bool superseded,
   identity.set_reason(reason);
   if (superseded) identity.set_superseded(true);
   identity.set_rival_address(rival_address);
+  identity.set_rival_changes(rival_changes);
   // An application may exit when its term ends, so the identity is saved first.
   // Nothing is chosen meanwhile. A pending Elect fails afterwards.
   replica_.SaveIdentity(identity, [this, reason] {

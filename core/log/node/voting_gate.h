@@ -48,9 +48,10 @@ class VotingGate {
   // The replica does not vote while `obstacle.why` is not empty.
   void SetObstacle(Explanation obstacle);
   const Explanation& obstacle() const { return obstacle_; }
-  // Ends the replica's vote for good. See SuperblockProto for the last two.
+  // Ends the replica's vote for good. See SuperblockProto for the last three.
   void Quarantine(const std::string& reason, bool superseded = false,
-                  const std::string& rival_address = "");
+                  const std::string& rival_address = "",
+                  const std::string& rival_changes = "");
   void OnConfig(const std::vector<MemberId>& members);
   void OnHelloReply(const LogMessage& message);
   // A peer belongs to this other generation of the same log.

@@ -72,16 +72,17 @@ bool IsOnlyOneUsed(const Claim& claim, const Claim& other) {
 Ruling Concede(const Claim& mine, const Claim& rival) {
   const Standing& own = *mine.standing;
   const Standing& other = *rival.standing;
-  if (!RecordsUse(mine) || (own.alone() && HasWorkingMajority(other) &&
-                            (!RecordsUse(rival) || IsUsed(rival, mine))))
+  if (!RecordsUse(mine) ||
+      (own.alone() && HasWorkingMajority(other) &&
+       (!RecordsUse(rival) ||
+        (own.survey() == Standing::WHOLE && IsUsed(rival, mine)))))
     return Ruling::kGiveWay;
-  if (!RecordsUse(rival))
-    return own.usage(0).marks().empty() ? Ruling::kGiveWay : Ruling::kWait;
+  if (!RecordsUse(rival)) return Ruling::kWait;
   // The answers take a moment, which must not cost the right history its
   // leader.
   if (own.leads() && own.has_leader() &&
       (own.survey() == Standing::ASKING || other.survey() == Standing::ASKING))
-    return Ruling::kGoOn;
+    return Ruling::kHold;
   const bool knows_all = !mine.follows_host &&
                          own.survey() == Standing::WHOLE &&
                          other.survey() == Standing::WHOLE;
@@ -91,6 +92,9 @@ Ruling Concede(const Claim& mine, const Claim& rival) {
 Ruling JudgeSameLog(Relation relation, const Claim& mine, const Claim& rival) {
   const Standing& own = *mine.standing;
   const Standing& other = *rival.standing;
+  if (own.alone() && other.alone() && RecordsUse(mine) && RecordsUse(rival) &&
+      own.host_waits() != other.host_waits())
+    return own.host_waits() ? Ruling::kWait : Ruling::kGoOn;
   const auto by_use = RankOfUse(mine, rival) <=> RankOfUse(rival, mine);
   if (own.alone()) {
     // The majority's leader gives way, but may not hear this replica.

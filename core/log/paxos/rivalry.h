@@ -47,6 +47,7 @@ enum class Relation {
 
 enum class Ruling {
   kGoOn,
+  kHold,        // Keep the lead for a moment, but propose nothing.
   kWait,        // Do not vote while the rival's claim stands.
   kGiveWay,     // Take no part in the log again.
   kQuarantine,  // Follow the log, but never vote again.

@@ -53,6 +53,8 @@ Claim ClaimWith(const std::string& words, uint64_t process) {
   if (has("moved")) AddMark(claim.boot_nonce, /*is_move=*/true, own);
   if (has("changed")) AddMark(claim.boot_nonce, /*is_move=*/false, own);
   if (has("deployed")) AddMark(process, /*is_move=*/false, marathon);
+  if (has("partial")) standing.mutable_usage()->RemoveLast();
+  standing.set_host_waits(has("waits"));
   return claim;
 }
 
@@ -77,7 +79,10 @@ TEST(RivalryTest, TheHistoryThatPeopleUseGoesOn) {
       {"changed", "follows", kWait},
       {"changed", "partial", kWait},
       {"changed partial", "", kWait},
-      {"changed", "asking", kGoOn},
+      {"changed", "asking", kHold},
+      {"follows", "follows changed waits", kWait},
+      {"deployed throughout", "changed partial", kWait},
+      {"3.3 longer", "deployed", kWait},
       {"3.3 longer", "changed", kWait},
       {"longer", "3.3"},
   };

@@ -17,7 +17,6 @@ std::string Bytes(XXH128_hash_t hash) {
 
 }  // namespace
 
-// Hashes the hashes of the payloads, so that their boundaries matter.
 bool FreesSpace(const EntryProto& entry) {
   if (entry.type() != TRUNCATE) return false;
   Truncation truncation;
@@ -27,6 +26,7 @@ bool FreesSpace(const EntryProto& entry) {
   return !is_mark;
 }
 
+// Hashes the hashes of the payloads, so that their boundaries matter.
 std::string EntryHash(const EntryProto& entry) {
   std::string parts(1, static_cast<char>(entry.type()));
   for (const std::string& payload : entry.payload()) {

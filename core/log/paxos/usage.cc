@@ -63,9 +63,9 @@ uint64_t ChangesAfter(const Mark& shared, const Usage& usage) {
                                            : 1;
 }
 
-const Usage* FindUsage(const Standing& standing, const std::string& log) {
-  const auto found = std::ranges::find(standing.usage(), log, &Usage::log);
-  return found == standing.usage().end() ? nullptr : &*found;
+const Usage& CounterpartOf(const Usage& usage, const Standing& other) {
+  const auto found = std::ranges::find(other.usage(), usage.log(), &Usage::log);
+  return found == other.usage().end() ? Usage::default_instance() : *found;
 }
 
 }  // namespace
@@ -108,11 +108,10 @@ bool LacksLastMark(const Usage& other, uint64_t learned_upto,
 Use UseSinceFork(const Standing& own, const Standing& other) {
   Use use;
   for (const Usage& usage : own.usage()) {
-    const Usage* const counterpart = FindUsage(other, usage.log());
-    if (counterpart == nullptr) continue;
-    const Mark& shared = LastSharedMark(usage, *counterpart);
+    const Mark& shared = LastSharedMark(usage, CounterpartOf(usage, other));
     use.changes += ChangesAfter(shared, usage);
-    use.moved |= LastMark(usage).moved_at() > shared.position();
+    use.moved |=
+        !usage.has_log() && LastMark(usage).moved_at() > shared.position();
   }
   return use;
 }
@@ -130,9 +129,7 @@ std::string DescribeOwnChanges(const Standing& own, const Standing& other) {
   bool is_certain = true;
   std::multimap<int64_t, std::string, std::greater<>> requests;
   for (const Usage& usage : own.usage()) {
-    const Usage* const counterpart = FindUsage(other, usage.log());
-    const Mark& shared = LastSharedMark(
-        usage, counterpart ? *counterpart : Usage::default_instance());
+    const Mark& shared = LastSharedMark(usage, CounterpartOf(usage, other));
     changes += ChangesAfter(shared, usage);
     // A log that was made from a backup has its changes without their marks.
     is_certain &= shared.position() > 0 || ChangesAfter(shared, usage) == 0;

@@ -35,7 +35,7 @@ struct Use {
   uint64_t changes = 0;  // By users.
   bool moved = false;    // The operator has said that its host has moved.
 };
-// Sums over the logs that both standings describe.
+// Sums over the logs of `own`. All changes count in one that `other` lacks.
 Use UseSinceFork(const Standing& own, const Standing& other);
 // Whether that process has led the history.
 bool HasLed(uint64_t boot_nonce, const Usage& usage);

@@ -363,9 +363,13 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   content.set_reason(identity.reason());
   content.clear_superseded();
   content.clear_rival_address();
+  content.clear_rival_changes();
+  if (identity.has_address() && !identity.has_former_address())
+    content.clear_former_address();
   if (identity.superseded()) {
     content.set_superseded(true);
     content.set_rival_address(identity.rival_address());
+    content.set_rival_changes(identity.rival_changes());
   }
   if (identity.initialized()) content.set_initialized(true);
   content.set_blind_below(

@@ -45,9 +45,11 @@ class ClonedHostTest(unittest.TestCase):
         terms = self.terms(original)
         copy_disk(original, clone)
 
-        # Out of the original's reach, the clone passes for a host that moved.
+        # Out of the original's reach, the clone starts, and is used.
         run(clone, """ip route add unreachable 10.0.0.1
+            mesos hosts readdress --copy
             mesos hosts readdress
+            echo staging | mesos secret set stage/name
             ip route delete unreachable 10.0.0.1""")
         for unit in UNITS:
             support.eventually(lambda: self.assertIn(
@@ -95,7 +97,8 @@ class ClonedHostTest(unittest.TestCase):
         self.assert_has_all_writes(new)
 
         site.cut_power(new)
-        self.assertIn("The cluster works", run(old, "mesos recover --yes"))
+        self.assertRegex(run(old, "mesos recover --yes"),
+                         "(?s)10.0.0.2:5050.*projects/shop.*The cluster works")
         self.await_output(old, "curl -sm 2 10.0.0.1:8088", "^old")
         site.power_on(new)
         self.await_output(new, "mesos status",

@@ -30,6 +30,8 @@ constexpr io::Duration kReaddressTimeout = std::chrono::seconds(100);
 // The other masters elect a leader within this time, if they are a majority.
 constexpr io::Duration kTimeForOtherMasters = std::chrono::seconds(15);
 
+constexpr char kCopyFile[] = "host/copy";
+
 void RequireReaddressStep(Session& session, const absl::Status& status) {
   if (status.ok()) return;
   session.Fail(absl::StrCat(
@@ -120,6 +122,15 @@ absl::Status InstallAddress(Session& session, const HostPlan& plan,
   return StartUnits(session, plan.role);
 }
 
+// A command that is repeated without --copy must not record a move.
+void RememberCopy(Session& session, bool is_copy, bool has_new_address) {
+  if (is_copy)
+    return RequireReaddressStep(session, InstallKeys({{kCopyFile, ""}}));
+  if (has_new_address && PathExists(KeyPath(kCopyFile)))
+    RequireReaddressStep(
+        session, session.environment().disk().Remove(KeyPath(kCopyFile)));
+}
+
 void RecordMove(Session& session, const std::string& ip) {
   OwnCluster cluster(session, {{ip, hosts::kMasterPort}});
   log::AdminRequest request;
@@ -167,6 +178,7 @@ void ReaddressHost(Session& session, const std::string& ip,
       .ip = session.Check(cli::ChooseAddress(
           addresses,
           ip.empty() && HasAddress(addresses, host.ip) ? host.ip : ip))};
+  RememberCopy(session, is_copy, /*has_new_address=*/plan.ip != host.ip);
   TcpNetwork plain(&session.loop());
   const auto network =
       session.Check(TlsTrust(session.loop(), plain)(member->authority));
@@ -194,7 +206,8 @@ void ReaddressHost(Session& session, const std::string& ip,
     RequireReaddressStep(
         session, OwnCluster(session, grant->masters)
                      .ChangeLogs(log_tool::ReplicaChange::Goal::kAdd, plan.ip));
-    if (plan.other_masters.empty() && !is_copy) RecordMove(session, plan.ip);
+    if (plan.other_masters.empty() && !PathExists(KeyPath(kCopyFile)))
+      RecordMove(session, plan.ip);
     if (plan.ip != host.ip)
       RetireReporter(session, "dns@" + host.ip, host.ip, grant->masters);
   }
