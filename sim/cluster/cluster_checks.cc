@@ -125,7 +125,19 @@ void ClusterChecks::Ended(const Node& master, const Process::Ended& ended) {
   }
 }
 
+void ClusterChecks::MastersRestored() {
+  knows_log_ = false;
+  newest_epoch_ = UINT64_MAX;
+  for (WatchedMaster& master : masters_) {
+    master.seen = {};
+    master.node->observe_log = nullptr;
+    master.node->ChangeFlags(
+        [](auto& flags) { flags.registry_observer = nullptr; });
+  }
+}
+
 void ClusterChecks::GaveUp(MasterNode& master, absl::string_view reason) {
+  if (!knows_log_) return;
   // Masters that elect in different ways take the lead from each other.
   for (const WatchedMaster& other : masters_) {
     if (other.node->zookeeper_elects() == master.zookeeper_elects()) continue;
@@ -208,7 +220,7 @@ void ClusterChecks::Check(WatchedMaster& watched) {
   }
   if (!watched.term->open() || watched.seen.epoch != master.epoch()) {
     watched.term->Begin(absl::StrCat("leads in epoch ", master.epoch()));
-    one_leader_.Acts(master.id(), master.epoch());
+    if (knows_log_) one_leader_.Acts(master.id(), master.epoch());
   }
   const master::Cluster& cluster = master.cluster();
   CountSlowReaders(cluster);
@@ -320,7 +332,8 @@ void ClusterChecks::Check(WatchedAgent& watched) {
   const bool began = seen.role != &agent;
   seen.role = &agent;
   // Zero until a restarted agent has read its checkpoint.
-  if (agent.epoch() != 0 && (began || agent.epoch() != seen.epoch)) {
+  if (knows_log_ && agent.epoch() != 0 &&
+      (began || agent.epoch() != seen.epoch)) {
     seen.epoch = agent.epoch();
     epoch_fencing_.Accepts(DirectoryOf(world_, node.name()), agent.epoch());
     chosen_epochs_.Accepts(node.name(), agent.epoch());

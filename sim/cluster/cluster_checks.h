@@ -60,6 +60,11 @@ class ClusterChecks {
   // the same event.
   void FrameworkEnded(const std::string& framework_id);
 
+  // Call when all masters are down, and will start on a restored backup. Its
+  // epochs begin anew, and no checker has seen its log, so epochs are no longer
+  // judged.
+  void MastersRestored();
+
   // Describes how the cluster differs from a quiescent one, or returns "".
   // `leader` is the leading master.
   std::string Unsettled(MasterNode& leader);
@@ -156,6 +161,7 @@ class ClusterChecks {
   std::set<std::string> noted_gone_;
   std::set<std::string> counted_slow_;
   io::Instant next_sample_;
+  bool knows_log_ = true;
 };
 
 }  // namespace quorate::sim

@@ -201,6 +201,22 @@ std::vector<Node*> AllNodesOf(Cluster& cluster) {
   return nodes;
 }
 
+// The logs of a founder declare no quorum, and so remember where they ran.
+void ConfigureFounder(Product& product) {
+  std::map<std::string, uint16_t> logs;
+  for (const FrameworkHostGroup* group :
+       {&product.marathon, &product.chronos}) {
+    group->instances()[0]->ChangeFlags([&](auto& flags) {
+      flags.store.log_declares_quorum = false;
+      logs[flags.name] = flags.bind.port;
+    });
+  }
+  product.cluster.masters()[0]->ChangeFlags([&](master::MasterOptions& flags) {
+    flags.quorum = 0;
+    flags.other_logs = logs;
+  });
+}
+
 }  // namespace
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
@@ -220,11 +236,12 @@ void AddHeldSecretsDirectory(AgentNode& agent) {
 
 Product::Product(World& world, const Plan& plan)
     : cluster(world, ClusterOptionsOf(plan)),
+      marathon_factory(marathon::NewFactory(MarathonOptionsOf(plan, acme))),
       marathon(world, cluster,
                {.name = "Marathon",
                 .instances = ServersOf(plan),
                 .configure = ConfigureFramework},
-               marathon::NewFactory(MarathonOptionsOf(plan, acme))),
+               marathon_factory),
       chronos(world, cluster,
               {.name = "Chronos",
                .instances = ServersOf(plan),
@@ -266,6 +283,7 @@ Product::Product(World& world, const Plan& plan)
     });
     if (plan.at("steps") != 0) AddHeldSecretsDirectory(*agent);
   }
+  if (MasterHosts(plan) == 1 && plan.at("steps") != 0) ConfigureFounder(*this);
   for (Node* node : nodes) node->Restart();
   cluster.AwaitRegistered(Cluster::kAgentsBound);
   marathon.AwaitLeader();

@@ -54,6 +54,7 @@ struct Product {
   AcmeServer acme;
   WebhookServer webhook;
   Cluster cluster;
+  const framework_host::FrameworkFactory marathon_factory;
   FrameworkHostGroup marathon;
   FrameworkHostGroup chronos;
   const std::vector<HaproxyNode*> balancers;

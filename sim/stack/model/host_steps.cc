@@ -1,16 +1,11 @@
-// The administrator drains, shuts down and replaces hosts, and restarts and
-// restores the servers.
+// The administrator drains, shuts down and replaces hosts, and restarts the
+// servers.
 
 #include <algorithm>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/backup/cluster_backup.h"
-#include "core/framework_host/transfer.h"
-#include "core/marathon/storage/keys.h"
-#include "io/status_macros.h"
 #include "sim/cluster/agent_disks.h"
-#include "sim/disk/process_disk.h"
 #include "sim/stack/model/phases.h"
 #include "sim/stack/model/steps.h"
 
@@ -255,119 +250,6 @@ bool RestartALeader(Model& m) {
   return leader != nullptr;
 }
 
-absl::StatusOr<std::string> BackUpCluster(Model& m) {
-  Product& product = m.stack.product;
-  backup::Parts parts;
-  parts[backup::kMastersPart] =
-      m.stack.mesos.Master({.target = backup::kBackupRoute}).value_or("");
-  m.client.set_authorization(LoginOf("admin"));
-  for (const auto* group : {&product.marathon, &product.chronos}) {
-    const FrameworkHostNode& any = *group->instances().front();
-    parts[any.options().name] =
-        m.client.Call(any.address(), "GET", backup::kBackupRoute).body;
-  }
-  return backup::EncodeCluster(parts);
-}
-
-// Does the work of `marathon restore` beside the running instances.
-absl::Status Unpack(World& world, const std::string& file,
-                    FrameworkHostNode& node) {
-  struct Tool final : Program {
-    std::unique_ptr<framework_host::Transfer> transfer;
-  };
-  framework_host::FrameworkHostOptions options = node.options();
-  options.store.work_dir += ".restored";
-  ASSIGN_OR_RETURN(auto state, backup::DecodeFramework(options.name, file));
-  if (options.name == "Marathon") state.emplace(marathon::keys::kRestored, "");
-  if (!node.up()) return absl::UnavailableError("its host is down");
-  absl::Status result = absl::UnavailableError("it has not ended");
-  Process& process = node.Start("restore", [&](io::Environment& own) {
-    own.disk().RemoveTree(options.store.work_dir).IgnoreError();
-    auto tool = std::make_unique<Tool>();
-    tool->transfer =
-        framework_host::WriteStore(own, options, state, /*overwrite=*/false,
-                                   [&](const absl::Status& status) {
-                                     result = status;
-                                     own.Exit(io::kExitOk, "restored");
-                                   });
-    return tool;
-  });
-  world.RunUntil([&] { return !process.alive(); }, 30s);
-  process.Terminate();
-  return result;
-}
-
-// No time passes, so no fault can start an instance on an empty disk.
-absl::Status ReplaceStores(const FrameworkHostGroup& group) {
-  for (FrameworkHostNode* node : group.instances()) {
-    node->process()->Terminate();
-    ProcessDisk disk(
-        node->files(), [](io::Duration) { return absl::OkStatus(); },
-        [] { return io::WallTime(); });
-    const std::string& directory = node->options().store.work_dir;
-    RETURN_IF_ERROR(disk.RemoveTree(directory));
-    if (node == group.instances().front())
-      RETURN_IF_ERROR(disk.Rename(directory + ".restored", directory));
-    RETURN_IF_ERROR(
-        disk.SyncDirectory(directory.substr(0, directory.rfind('/'))));
-  }
-  for (FrameworkHostNode* node : group.instances()) {
-    if (node->up()) node->Restart();
-  }
-  return absl::OkStatus();
-}
-
-// Marathon and Chronos return to a backup, which may name the former copy of a
-// volume. No other process has a cause to start or end. The masters keep their
-// log, which the cluster's checkers require.
-bool RestoreCluster(Model& m) {
-  if (!m.is_authorized()) return false;
-  // A persistent volume that is newer than the backup needs `mesos migrate`,
-  // which the terminal lacks.
-  if (m.projects.back().is_group &&
-      (FactsOf(m, m.projects.back()) & kTransfer) != 0)
-    return false;
-  m.Note("the cluster is backed up");
-  const io::Instant began = m.now();
-  const Facts facts = FactsOfAll(m);
-  const absl::StatusOr<std::string> file = BackUpCluster(m);
-  Volume* const volume = m.AnyVolume([](const Volume& each) {
-    return each.replica == 0 && !each.is_persistent;
-  });
-  if (volume != nullptr && m.Chance(50)) {
-    m.Disturb(volume->app);
-    m.Run("volume move " + volume->name,
-          facts | If(m.stack.faults.lasting().has_value(), kNeedsLost));
-  }
-  // The operator restores onto hosts that work.
-  ReleaseLastingFault(m);
-  const bool had_faults = m.stack.faults.active();
-  m.stack.faults.End();
-  Product& product = m.stack.product;
-  absl::Status status = file.status();
-  for (const auto* group : {&product.marathon, &product.chronos}) {
-    if (status.ok())
-      status = Unpack(m.stack.world, *file, *group->instances().front());
-  }
-  m.checks.WhenCalm("a backup of the cluster can be restored", began,
-                    status.ok(), status.message());
-  if (!status.ok()) return true;
-  m.Note("Marathon and Chronos are restored");
-  // The work that was under way is done again.
-  for (Project& project : m.projects) {
-    if (facts != 0) m.Disturb(project);
-  }
-  m.shown_events.clear();
-  for (const auto* group : {&product.marathon, &product.chronos}) {
-    if (status.ok()) status = ReplaceStores(*group);
-  }
-  m.checks.Always("the stores can be replaced", status.ok(), status.message());
-  // Each restored log has one member until the others have joined.
-  if (product.marathon.instances().size() > 1) m.stack.world.RunFor(1min);
-  if (had_faults) m.stack.faults.Begin();
-  return true;
-}
-
 }  // namespace
 
 std::vector<Step> HostSteps() {
@@ -379,8 +261,7 @@ std::vector<Step> HostSteps() {
            [](Model& m) { return ReplaceHost(m, /*is_dead=*/true); }},
           {"step-hand-over", 1, HandOver},
           {"step-fail-over", 1, RestartALeader},
-          {"step-rebalance", 1, Rebalance},
-          {"step-restore-cluster", 1, RestoreCluster}};
+          {"step-rebalance", 1, Rebalance}};
 }
 
 }  // namespace quorate::sim::stack::model

@@ -64,6 +64,8 @@ struct Account {
   std::optional<io::Instant> changed;
 };
 
+class SpareHost;
+
 class Model {
  public:
   // `stack` outlives the model.
@@ -163,7 +165,9 @@ class Model {
   std::string last_output;
   bool was_refused = false;  // The last command claims to have changed nothing.
   bool has_master_failed = false;
-  bool has_transfers = false;  // Some command may have begun one.
+  std::vector<std::shared_ptr<SpareHost>> spares;
+  bool has_former_server = false;  // It boots at the next checkpoint.
+  bool has_transfers = false;      // Some command may have begun one.
   // It is called at every tick, and must not run the world.
   std::function<void()> on_tick;
 

@@ -57,25 +57,6 @@ std::string FindUnrecovered(Model& m) {
              : "";
 }
 
-void Recover(Model& m) {
-  m.stack.faults.End();
-  while (!m.checks.is_calm() && !m.stack.world.failure()) {
-    m.stack.world.RunFor(std::max<io::Duration>(
-        m.stack.faults.quiet_at() - m.now() - kTimeToCatchUp, 0s));
-    m.checks.Await("all programs recover", kRecoveryTime,
-                   [&] { return FindUnrecovered(m); });
-    m.stack.world.RunFor(kTimeToCatchUp);
-    if (FindUnrecovered(m).empty()) m.checks.OnRecovered();
-  }
-  m.out_of_touch.clear();
-  m.traffic.outdated.clear();
-  // A stalled server may still read a request.
-  if (m.stack.faults.lasting() &&
-      m.stack.faults.lasting()->way == Faults::Lasting::kStalled)
-    return;
-  for (Project& project : m.projects) project.has_lost_request = false;
-}
-
 // Ends the episodes and the curable defects.
 void Cure(Model& m) {
   bool has_cured = !std::exchange(m.programs.episodes, {}).empty();
@@ -307,6 +288,25 @@ bool Freeze(Model& m) {
     Observe(m, project);
   }
   return true;
+}
+
+void Recover(Model& m) {
+  m.stack.faults.End();
+  while (!m.checks.is_calm() && !m.stack.world.failure()) {
+    m.stack.world.RunFor(std::max<io::Duration>(
+        m.stack.faults.quiet_at() - m.now() - kTimeToCatchUp, 0s));
+    m.checks.Await("all programs recover", kRecoveryTime,
+                   [&] { return FindUnrecovered(m); });
+    m.stack.world.RunFor(kTimeToCatchUp);
+    if (FindUnrecovered(m).empty()) m.checks.OnRecovered();
+  }
+  m.out_of_touch.clear();
+  m.traffic.outdated.clear();
+  // A stalled server may still read a request.
+  if (m.stack.faults.lasting() &&
+      m.stack.faults.lasting()->way == Faults::Lasting::kStalled)
+    return;
+  for (Project& project : m.projects) project.has_lost_request = false;
 }
 
 void ReleaseLastingFault(Model& m) {

@@ -19,6 +19,8 @@ void SetUp(Model& m);
 // Gives a drawn party a fault that lasts until the next checkpoint.
 void LoseAnyParty(Model& m);
 void ReleaseLastingFault(Model& m);
+// Ends the other faults, and waits until the programs work again.
+void Recover(Model& m);
 // Returns false if the cluster now lacks a majority, and so can take no steps.
 bool Freeze(Model& m);
 // Heals all faults, repairs what the user has broken, waits until all work has
