@@ -151,5 +151,23 @@ SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
   s.Expect(s.Run("follow blog", false), "follows no repository");
 }
 
+SCENARIO(Sources, AreNotShownAsDeployedWhileCanariesWait) {
+  BuiltBlog s(world);
+  s.Run("follow blog https://git.test/blog --detach");
+  for (const int release : {1, 2}) {
+    s.stack.mesos.files["/blog/compose.yaml"] = absl::StrCat(
+        "services: {web: {build: {dockerfile_inline: 'sleep ",
+        1000000 + release,
+        "'}, deploy: {replicas: 2}, labels: {QUORATE_CANARY_INSTANCES: 1}}}");
+    s.Run("deploy /blog --force");
+  }
+  s.Source(absl::StrCat(R"({"state": "deployed", "commit": "abc", "request": )",
+                        s.Source()["request"].AsInt(), "}"));
+  s.Expect(s.Run("follow blog"), "/blog: held, commit abc");
+  s.Expect(s.Run("follow"), "held");
+  s.Run("promote /blog/web");
+  s.Expect(s.Run("follow blog"), "/blog: deployed, commit abc");
+}
+
 }  // namespace
 }  // namespace quorate::scenarios

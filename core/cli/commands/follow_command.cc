@@ -55,6 +55,11 @@ std::string FieldOfSource(const json::Value& source, const char* key) {
   return Printable(source[key].AsString());
 }
 
+std::string StateOfSource(const json::Value& source) {
+  return source["heldServices"].items().empty() ? FieldOfSource(source, "state")
+                                                : "held";
+}
+
 std::string ReadFollowFile(Session& session, const std::string& path) {
   auto text = session.shell().files().ReadUpTo(path, kMaxFollowFileBytes + 1);
   if (text.ok() && text->size() > kMaxFollowFileBytes)
@@ -72,9 +77,14 @@ std::vector<std::string> SourceLines(const json::Value& source) {
   for (const char* key : {"fetchError", "waitReason"}) {
     if (source[key].is_string()) lines.push_back(FieldOfSource(source, key));
   }
+  for (const json::Value& each : source["heldServices"].items()) {
+    const std::string id = Printable(each.AsString());
+    lines.push_back(absl::StrCat(
+        id, " is held at its canaries until 'mesos promote ", id, "'"));
+  }
   const std::string commit = FieldOfSource(source, "commit").substr(0, 12);
   lines.push_back(absl::StrCat(FieldOfSource(source, "id"), ": ",
-                               FieldOfSource(source, "state"),
+                               StateOfSource(source),
                                commit.empty() ? "" : ", commit ", commit));
   if (source["hook"].is_string())
     lines.push_back("after a push, POST to this path at any master: " +
@@ -85,7 +95,7 @@ std::vector<std::string> SourceLines(const json::Value& source) {
 void ListSources(Session& session, const json::Value& answer) {
   Table table({{"PROJECT"}, {"STATE"}, {"COMMIT"}, {"BRANCH"}, {"REPOSITORY"}});
   for (const json::Value& source : answer["sources"].items()) {
-    table.Add({FieldOfSource(source, "id"), FieldOfSource(source, "state"),
+    table.Add({FieldOfSource(source, "id"), StateOfSource(source),
                FieldOfSource(source, "commit").substr(0, 12),
                FieldOfSource(source, "branch"),
                FieldOfSource(source, "repository")});

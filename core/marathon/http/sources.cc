@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -165,6 +166,17 @@ http::Response ChangeFollower(const Call& call,
   return handler(inner);
 }
 
+// The follower's deployment ends at the canaries, before the upgrade does.
+std::vector<std::string> HeldServices(const Call& call, const std::string& id) {
+  std::vector<std::string> held;
+  const auto& all = call.state().workloads;
+  for (auto each = all.lower_bound(id + "/");
+       each != all.end() && each->first.starts_with(id + "/"); ++each) {
+    if (each->second.AwaitsPromotion()) held.push_back(each->first);
+  }
+  return held;
+}
+
 void WriteSource(const Call& call, const std::string& id,
                  const Sources::Source& source, ObjectWriter& out) {
   const SourceRecord& record = source.record;
@@ -180,6 +192,8 @@ void WriteSource(const Call& call, const std::string& id,
   out.Put("request", record.request()).Put("hookCalls", source.hook_calls);
   out.PutIfSet("commit", record.commit()).Put("log", record.log());
   out.PutIfSet("fetchError", record.fetch_error());
+  if (record.state() == record.DEPLOYED)
+    out.PutIfSet("heldServices", HeldServices(call, id));
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);

@@ -230,11 +230,9 @@ class Follower {
 
   // Both streams go to one file, which keeps their order.
   ToolResult Deploy(const std::string& path, const std::string& commit) {
-    std::error_code error;
     const bool builds = source_["builds"].AsBool();
     ToolCall call = {
-        .arguments = {"/bin/sh", "-c", R"(exec "$@" 2>&1)", "sh",
-                      std::filesystem::canonical("/proc/self/exe", error),
+        .arguments = {"/bin/sh", "-c", R"(exec "$@" 2>&1)", "sh", program_,
                       "deploy", path, "--project=" + project_, "--force",
                       "--remove-orphans",
                       builds ? "--registry=built.internal" : "--no-build"},
@@ -291,6 +289,9 @@ class Follower {
   const std::string principal_;
   const std::string credentials_;
   const std::string version_ = TakeVariable("MARATHON_APP_VERSION");
+  // After a package upgrade, the link names the deleted old program.
+  const std::string program_ =
+      session_.Check(session_.environment().disk().ReadLink("/proc/self/exe"));
   const std::string home_;
   const std::string tree_ = std::filesystem::weakly_canonical(home_) / "tree";
   const std::string variables_file_ = session_.Check(FileInMemory(""));

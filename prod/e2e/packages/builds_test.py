@@ -167,6 +167,8 @@ class BuildsTest(unittest.TestCase):
         self.host.mesos("team set blog privileges+=builds")
         self.run_as("blog", self.follow)
         self.assertIn("WORD=stored", self.host.mesos("exec blog/web env"))
+        for host in self.hosts:  # An upgrade replaces the follower's program.
+            host.run("m=$(which mesos); cp -p $m $m.new; mv $m.new $m")
         source = self.push({"release": "2"}, "deployed")
         self.assertIn("send 1 of 3 layers", source["log"])
         self.assertEqual(self.release("blog"), "2")

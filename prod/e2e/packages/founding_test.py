@@ -310,6 +310,10 @@ class FoundingTest(unittest.TestCase):
         self.refused(host, schedule + "'false | cat'", "has failed")
         self.refused(host, "mesos backup --schedule", "takes no backups")
         host.run(schedule + "'cp $1 /root/cluster'")
+        # Of these three, the first cannot be read and the second is too old.
+        host.run("""old=daily/$(hostname)-2020-01
+            mkdir $old-01-000000.backup
+            for day in 02 03; do cp cluster $old-$day-000000.backup; done""")
         for _ in range(2):
             host.run("""sleep 1; rm cluster; systemctl start mesos-backup
                 test ! -e cluster
@@ -317,7 +321,9 @@ class FoundingTest(unittest.TestCase):
                     /etc/mesos-security/host/backup-schedule.json""")
             self.refused(host, "mesos backup --schedule", "overdue")
             host.run("systemctl start mesos-backup; mesos backup --schedule")
-        self.assertEqual(len(host.run("ls daily/*.backup").split()), 2)
+        # Today's backups count as one.
+        self.assertEqual(re.findall(r"2020-01-(..)", host.run("ls daily")),
+                         ["01", "03"])
         host.run("systemctl is-active mesos-backup.timer; "
                  "mesos backup --unschedule")
 

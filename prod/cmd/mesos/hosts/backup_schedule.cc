@@ -136,17 +136,26 @@ void RemoveOldBackups(Session& session, const StoredSchedule& schedule,
   std::vector<std::string> paths;
   std::vector<backup::Retained> earlier;
   for (const auto& [time, path] : std::views::reverse(files)) {
-    const auto maker =
-        backup::ClusterOfBackup(session.Check(disk.ReadFile(path)));
+    const absl::StatusOr<std::string> bytes = disk.ReadFile(path);
+    if (!bytes.ok()) {
+      session.Note(
+          absl::StrCat("warning: keeping ", path,
+                       ", which cannot be read: ", bytes.status().message()));
+      continue;
+    }
+    const auto maker = backup::ClusterOfBackup(*bytes);
     paths.push_back(path);
     // The command of --after may have encrypted the file in its place.
     earlier.push_back(
-        {.is_own = maker.ok() ? *maker == cluster
+        {.period = absl::ToUnixSeconds(time),
+         .is_own = maker.ok() ? *maker == cluster
                               : absl::ToUnixSeconds(time) >= schedule.since});
   }
   if (!std::ranges::all_of(earlier, &backup::Retained::is_own))
     session.Note(absl::StrCat("warning: ", backup::kSharedLocation));
-  for (const size_t i : backup::Displaced({}, earlier, {schedule.keep}))
+  for (const size_t i :
+       backup::Displaced({.period = schedule.last_success}, earlier,
+                         {schedule.keep, schedule.every_seconds}))
     RequireOk(session, disk.Remove(paths[i]));
 }
 

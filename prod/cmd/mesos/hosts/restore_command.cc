@@ -132,7 +132,8 @@ void ShowPauses(Session& session, const OpenedBackup& opened) {
   if (!trial) return;
   session.Progress(
       "This cluster is a trial. What you start in it has the original's "
-      "secrets, and can reach the same outside services.");
+      "secrets, and can reach the same outside services and shared file "
+      "systems.");
   if (!trial->pauses().empty())
     session.Progress("What is paused, and how to start it:");
   for (const std::string& each : trial->pauses()) session.Progress("  " + each);

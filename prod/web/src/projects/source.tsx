@@ -27,6 +27,8 @@ export interface Source {
   fetchError?: string;
   waitReason?: string;
   hook?: string;
+  /** These services of a deployed commit wait at their canaries. */
+  heldServices?: string[];
 }
 
 const TONES: Partial<Record<Source["state"], Tone>> = { deployed: "good", failed: "bad" };
@@ -80,7 +82,11 @@ export function SourceCard({ source }: { source: Source }) {
     );
   const tools = (
     <>
-      <Status state={state} tone={TONES[state] ?? "busy"} />
+      {source.heldServices ? (
+        <Status state="held" tone="busy" />
+      ) : (
+        <Status state={state} tone={TONES[state] ?? "busy"} />
+      )}
       {mayChange && (
         <div class="actions">
           {(hold ? state === "planned" : state === "failed") && (
@@ -104,6 +110,7 @@ export function SourceCard({ source }: { source: Source }) {
             ["Branch", source.branch],
             ["Path", source.path],
             ["Commit", source.commit && <code>{source.commit.slice(0, 12)}</code>],
+            ["Held at canaries", source.heldServices?.join(", ")],
             ["Builds", !source.builds && "The project's team may not build images"],
             ["Webhook", !hold && hook && <code>{urlOf(hook.slice(1)).href}</code>],
           ]}
