@@ -8,7 +8,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/cluster_backup.h"
-#include "core/base/mutation.h"
 #include "core/store/backup_file.h"
 #include "io/status_macros.h"
 
@@ -209,7 +208,7 @@ absl::StatusOr<Snapshot> ClusterRepository::Choose(const std::string& id) {
     std::set<std::string> clusters;
     for (const Snapshot& each : snapshots_) clusters.insert(ClusterOf(each));
     clusters.erase("");
-    if (clusters.size() > 1 && !Mutated(NamedBug("backup.restores_any"))) {
+    if (clusters.size() > 1) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the repository has backups of ", clusters.size(),
           " clusters, and the latest may be that of a new, empty one; add "

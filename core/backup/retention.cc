@@ -2,8 +2,6 @@
 
 #include <cstdlib>
 
-#include "core/base/mutation.h"
-
 namespace quorate::backup {
 namespace {
 
@@ -25,8 +23,7 @@ constexpr Effect kEffects[4][4] = {
 // them counts. Otherwise nothing would bound their number.
 bool SharePeriod(const Retained& a, const Retained& b, int64_t every) {
   return a.kind < Kind::kSpare && !a.line.is_doubtful && a.period && b.period &&
-         std::abs(*a.period - *b.period) < every &&
-         !Mutated(NamedBug("backup.each_attempt_counts"));
+         std::abs(*a.period - *b.period) < every;
 }
 
 }  // namespace
@@ -41,8 +38,7 @@ std::set<size_t> Displaced(const Retained& made,
     const Retained& each = earlier[i];
     const Effect effect =
         kEffects[static_cast<int>(made.kind)][static_cast<int>(each.kind)];
-    if (!each.is_own && !Mutated(NamedBug("backup.removes_foreign"))) continue;
-    if (each.line != made.line || effect == kStays) continue;
+    if (!each.is_own || each.line != made.line || effect == kStays) continue;
     if (counted >= retention.keep) {
       displaced.insert(i);
     } else if (effect == kCounts &&

@@ -12,6 +12,7 @@
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/json/copy.h"
+#include "core/problems/remedies.h"
 #include "core/wire/followers.h"
 
 namespace quorate::cli::commands {
@@ -79,8 +80,9 @@ std::vector<std::string> SourceLines(const json::Value& source) {
   }
   for (const json::Value& each : source["heldServices"].items()) {
     const std::string id = Printable(each.AsString());
-    lines.push_back(absl::StrCat(
-        id, " is held at its canaries until 'mesos promote ", id, "'"));
+    lines.push_back(
+        absl::StrCat(id, " is held at its canaries until ",
+                     problems::Advice(problems::Remedy::kPromoteCanaries, id)));
   }
   const std::string commit = FieldOfSource(source, "commit").substr(0, 12);
   lines.push_back(absl::StrCat(FieldOfSource(source, "id"), ": ",

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
 #include "core/log/paxos/usage.h"
 
@@ -90,9 +89,7 @@ Standing Rivals::OwnStanding() const {
 }
 
 void Rivals::AddUsage(Standing& standing) const {
-  if (options_.rivalry == LogOptions::Rivalry::kByLength ||
-      Mutated(NamedBug("log.length_decides")))
-    return;
+  if (options_.rivalry == LogOptions::Rivalry::kByLength) return;
   Usage& own = *standing.add_usage() = applier_.usage();
   // After a power cut, its latest entries are only votes.
   if (standing.alone()) {
@@ -104,8 +101,7 @@ void Rivals::AddUsage(Standing& standing) const {
   standing.set_host_waits(clock_.Now() < host_waits_until_);
   if (!on_dispute_) return;
   standing.set_survey(survey_);
-  if (!Mutated(NamedBug("log.masters_ignore_other_logs")))
-    standing.mutable_usage()->Add(usage_of_host_.begin(), usage_of_host_.end());
+  standing.mutable_usage()->Add(usage_of_host_.begin(), usage_of_host_.end());
 }
 
 std::string Rivals::FormerAddress() const {

@@ -26,7 +26,8 @@ class FallibleOperator {
 
   void Run(uint64_t mistakes) {
     const auto releases = world_.NewRandom("releases of the hosts");
-    for (uint64_t n = releases->Below(2) * 3; n > 0; --n)
+    const uint64_t older = releases->Below(2) * 3;
+    for (uint64_t n = 0; n < older; ++n)
       log_.JudgeByLength(
           static_cast<int>(releases->Below(OperatedLog::kHosts)));
     Form();

@@ -15,7 +15,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/backup/retention.h"
-#include "core/base/mutation.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::marathon {
@@ -171,8 +170,7 @@ absl::StatusOr<StoredBackup> Repository::Find(const std::string& id,
   std::vector<std::string> others;
   std::vector<const StoredBackup*> all = OldestFirst();
   if (latest) std::ranges::stable_partition(all, &StoredBackup::doubtful);
-  if (!Mutated(NamedBug("marathon.latest_of_any_cluster")))
-    std::ranges::stable_partition(all, std::not_fn(&StoredBackup::is_own));
+  std::ranges::stable_partition(all, std::not_fn(&StoredBackup::is_own));
   for (const StoredBackup* each : std::views::reverse(all)) {
     if (latest ? each->series == series : each->id == id) return *each;
     if (std::ssize(others) < kMaxSuggestedBackups) others.push_back(each->id);

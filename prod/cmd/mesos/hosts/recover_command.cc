@@ -337,8 +337,8 @@ void ShowOutcome(Session& session, const hosts::Enrollment& self, bool changed,
           "these hosts run, but do not follow this cluster's masters: ",
           absl::StrJoin(strays.running, ", "),
           ". On each, start mesos-renew, or else run 'mesos hosts readdress "
-          "--masters=",
-          self.ip, "'; then run this command again"),
+          "--masters=IP' with this host's address, ",
+          self.ip, "; then run this command again"),
       Session::kFailed);
 }
 
