@@ -55,6 +55,13 @@ absl::StatusOr<std::string> FileInMemory(const std::string& content) {
   return absl::StrCat(self.string(), "/fd/", file);
 }
 
+absl::StatusOr<std::string> PathOfThisProgram() {
+  std::error_code error;
+  const auto path = std::filesystem::read_symlink("/proc/self/exe", error);
+  if (error) return ErrnoStatus(error.value(), "/proc/self/exe");
+  return path.string();
+}
+
 class Follower {
  public:
   // Precedes Session::Parse, which reads the variables that this sets.
@@ -290,8 +297,7 @@ class Follower {
   const std::string credentials_;
   const std::string version_ = TakeVariable("MARATHON_APP_VERSION");
   // After a package upgrade, the link names the deleted old program.
-  const std::string program_ =
-      session_.Check(session_.environment().disk().ReadLink("/proc/self/exe"));
+  const std::string program_ = session_.Check(PathOfThisProgram());
   const std::string home_;
   const std::string tree_ = std::filesystem::weakly_canonical(home_) / "tree";
   const std::string variables_file_ = session_.Check(FileInMemory(""));
