@@ -172,7 +172,13 @@ void Persistence::Truncate(Base base) {
                         if (full && deleted->ok())
                           *deleted = storage_->TakeReserve();
                       },
-                      [this, deleted] { OnRecordsStatus(*deleted); });
+                      [this, deleted] {
+                        OnRecordsStatus(*deleted);
+                        // Without this, a power cut leaves the snapshot as a
+                        // mere vote, and the application with no state until a
+                        // leader is elected.
+                        Checkpoint();
+                      });
                 });
 }
 
