@@ -311,8 +311,10 @@ bool Cluster::TermExplains(const Node& node,
   const std::optional<io::Instant> stall = network_.LastStall(node.ip());
   const bool was_cut_off =
       stall && world_.now() - *stall < kLongestRegistryWait;
+  // AnyDiskHeldUp sees only the calls of processes that still run.
+  const FaultCounts& faults = world_.faults_of(node.name());
   const bool was_stopped =
-      world_.faults_of(node.name()).of(Fault::kZombie) > 0 &&
+      faults.of(Fault::kZombie) + faults.of(Fault::kDiskStall) > 0 &&
       world_.now() - node.last_trouble() < kLongestRegistryWait;
   return absl::StrContains(ended.message, " the registry:") &&
          (was_cut_off || was_stopped || MasterWasDown(node) ||
