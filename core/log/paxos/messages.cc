@@ -114,6 +114,7 @@ bool IsHello(const Hello& hello) {
   return IsPosition(hello.standing().length()) &&
          hello.standing().usage_size() <= kMaxLogsOfHost &&
          std::ranges::all_of(hello.standing().usage(), IsUsage) &&
+         hello.standing().former_address().size() <= kMaxAddressBytes &&
          hello.standing().directory().size() <= kMaxReasonBytes &&
          (hello.status() == FORMATTED || IsConfig(hello.members())) &&
          (!hello.has_promised() || IsPromised(hello.promised())) &&

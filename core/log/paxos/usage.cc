@@ -89,6 +89,7 @@ const Mark& LastMark(const Usage& usage) {
 
 bool IsUsage(const Usage& usage) {
   return usage.marks_size() <= kMaxMarks &&
+         usage.log().size() <= kMaxRequestBytes &&
          usage.leaders_size() <= kMaxRecordedLeaders &&
          std::ranges::all_of(usage.marks(), [](const Mark& mark) {
            return mark.request().size() <= kMaxRequestBytes;
