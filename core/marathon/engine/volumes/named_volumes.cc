@@ -388,7 +388,11 @@ void NamedVolumes::OnReported(const AgentPtr& agent,
   }
   const bool error_changed =
       reported.error() != (copy.report ? copy.report->error : "");
-  if (error_changed) WakeUsers(copy.name);
+  // A launch waits until a former copy on its agent is closed.
+  const bool has_closed =
+      copy.goal != CopyGoal::kCurrent && WasCurrent(copy) &&
+      (!copy.report || copy.report->revision != reported.revision());
+  if (error_changed || has_closed) WakeUsers(copy.name);
   copy.report = {reported.revision(), reported.users(), reported.error()};
   // Its instances would wait on the agent, and not say why.
   if (!exists && error_changed) StopUsers(copy.name);

@@ -75,6 +75,19 @@ bool HasFailedOn(const State& state, const std::string& name,
   });
 }
 
+// A task asks for its volume by name. Until the agent has confirmed that a
+// former copy is closed, the task could get that one, and write to it.
+bool MayHaveFormerCopyOpen(const State& state, const std::string& name,
+                           const std::string& agent_id) {
+  return std::ranges::any_of(state.volume_copies, [&](const auto& entry) {
+    const VolumeCopy& copy = entry.second;
+    return copy.goal != VolumeCopy::Goal::kCurrent && WasCurrent(copy) &&
+           copy.name == name && copy.agent->id == agent_id &&
+           (!copy.report || (copy.report->revision > 0 &&
+                             copy.report->revision < copy.revision));
+  });
+}
+
 // The volumes that must be on one host for the replica `index`, or for all
 // instances if that is 0. Replicas that are scaled away may return.
 std::vector<std::string> VolumesBeside(const State& state, const RunSpec& spec,
@@ -156,6 +169,8 @@ std::optional<int> IndexAdmittedOn(const State& state, const RunSpec& spec,
           const VolumeCopy* copy = state.FindVolume(name);
           return (copy ? copy->agent->id == agent.id
                        : !HasFailedOn(state, name, agent.id)) &&
+                 ((copy && copy->settled()) ||
+                  !MayHaveFormerCopyOpen(state, name, agent.id)) &&
                  NamedObstacle(state, name).empty();
         });
   };
