@@ -304,8 +304,9 @@ bool RestoreService(Model& m) {
   });
   const Backup backup = m.data.service_backups.at(app).back();
   // Marathon does not list a backup that was cancelled at its last moment.
+  // After --all, it takes an unlisted id for one that needs a replica's name.
   const Facts facts =
-      FactsOf(m, *any) | If(!IsListed(m, app, backup), kNoVersion);
+      FactsOf(m, *any) | If(!IsListed(m, app, backup), kNoVersion | kInUse);
 
   const bool is_off = (facts & kNeedsLost) != 0 && m.Has("off", 70);
   std::map<std::string, size_t> findings;
