@@ -15,7 +15,7 @@ namespace {
 
 using Mark = Usage::Mark;
 
-// This many of the latest marks stay for messages, whoever wrote them.
+// Messages name this many of the latest marks, so no merge drops them.
 constexpr size_t kNamedMarks = 5;
 
 void MergeMarks(const Usage& added, Usage& usage) {

@@ -58,12 +58,12 @@ Catalog::Specs RestoredServices(const Call& call, const Project& project,
   Catalog::Specs services = version.services;
   for (auto& [id, spec] : services) {
     const RunSpecPtr live = call.catalog().FindSpec(id);
-    if (!live || !current.contains(id) ||
-        current.at(id)->instances != spec->instances)
-      continue;
-    spec = ScaledTo(spec, live->instances == 0 && project.stopped.contains(id)
-                              ? project.stopped.at(id)
-                              : live->instances);
+    int count = spec->instances;
+    if (live && current.contains(id) && current.at(id)->instances == count)
+      count = live->instances == 0 && project.stopped.contains(id)
+                  ? project.stopped.at(id)
+                  : live->instances;
+    spec = ScaledTo(spec, count);
   }
   return services;
 }

@@ -36,6 +36,7 @@ void SendKnown(Context& context, Framework& framework, const Task& task) {
        ++it) {
     if (it->state() != status.state()) continue;
     if (it->has_healthy()) status.set_healthy(it->healthy());
+    if (it->has_labels()) *status.mutable_labels() = it->labels();
     if (it->has_check_status()) {
       *status.mutable_check_status() = it->check_status();
     }

@@ -205,9 +205,12 @@ bool NeedsLost(Model& m, const Project& project, const std::string& service) {
                 project.ReleaseOf(each).host_port != 0);
       }))
     return false;
+  // A rollback joins an earlier release with the present count.
   if (project.MayHave([&](const std::string& name, const Service& each) {
-        return name == service && project.ReleaseOf(each).needs_own_host() &&
-               each.replicas > CountLiveHosts(m);
+        return name == service && project.ReleaseOf(each).needs_own_host();
+      }) &&
+      project.MayHave([&](const std::string& name, const Service& each) {
+        return name == service && each.replicas > CountLiveHosts(m);
       }))
     return true;
   const json::Value all = m.Ask("/v2/quorate/volumes?deleted=true");

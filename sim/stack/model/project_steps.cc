@@ -129,8 +129,8 @@ bool Scale(Model& m) {
   const std::string name = m.AnyService(project);
   if (name.empty()) return false;
   int count = m.Chance(20) ? 0 : m.Draw(1, 3);
-  // Replicas would share such a volume, and a rollback keeps their number.
-  for (const State& each : project.earlier_states) {
+  // Replicas would share such a volume.
+  for (const State& each : project.possible) {
     if (each.contains(name) && IsSingle(name, project.ReleaseOf(each.at(name))))
       count = std::min(count, 1);
   }
@@ -308,20 +308,12 @@ void CheckRollback(Model& m, Project& project, const State& before) {
   }
 }
 
-// A rollback may take a service from its volume, or give one to all its
-// replicas.
-Facts FactsOfMounts(const Project& project, const State& from,
-                    const State& to) {
-  return If(project.DropsMount(from, to), kLosesData) |
-         If(project.DropsMount(to, from), kInUse);
-}
-
-// The same for any rollback.
+// A rollback may take a service from its volume.
 Facts FactsOfRollback(const Project& project) {
   Facts facts = 0;
   for (const State& from : project.possible) {
     for (const State& to : project.earlier_states)
-      facts |= FactsOfMounts(project, from, to);
+      facts |= If(project.DropsMount(from, to), kLosesData);
   }
   return facts;
 }
@@ -340,12 +332,17 @@ void RollBackBlindly(Model& m, Project& project, const std::string& subject) {
 
 // Rolls back to `target`, and drops the versions that this undoes.
 void RollBackTo(Model& m, Project& project, const std::string& subject,
-                const State& target) {
+                State target) {
   const State before = project.state;
+  for (auto& [name, service] : target) {
+    if (IsSingle(name, project.ReleaseOf(service)))
+      service.replicas = std::min(service.replicas, 1);
+  }
+
   if (!Apply(m, project,
              {"rollback " + subject, [target](State& state) { state = target; },
               Differences(before, target),
-              FactsOfMounts(project, before, target)}))
+              If(project.DropsMount(before, target), kLosesData)}))
     return;
   CheckRollback(m, project, before);
   std::vector<Project::Version>& history = project.history;

@@ -41,6 +41,8 @@ constexpr const char* kMayDiffer[][2] = {
      "TASK_FINISHED TASK_FAILED TASK_KILLED TASK_LOST TASK_GONE"},
     // Offers, checks and the latest updates of tasks are repeated.
     {"/state /frameworks /tasks /ui/tasks", "timestamp updated"},
+    {"/ui/offers", ""},
+    {"/", "offers offered offered_resources offered_resources_full"},
     {"/ui/tasks", "total"},
     {"/ui/alerts", "queued"},
     // A schedule repeats its events. CheckHistory compares their counts.

@@ -126,6 +126,21 @@ std::multimap<std::string, VolumeSeries> VolumesOf(
   return found;
 }
 
+// The target of a running transfer may become current at any moment.
+void ReportArrivals(const State& state, const Transfers& transfers,
+                    const wire::EvacuationRequest& request,
+                    wire::EvacuationReport& report) {
+  for (const auto& [number, each] : transfers.all()) {
+    if (each.has_finished_at() || each.switched()) continue;
+    const std::string id = each.target().substr(0, each.target().find(','));
+    const auto is_there = [&](const auto& copies) {
+      return copies.contains(id) && IsConcerned(request, *copies.at(id).agent);
+    };
+    if (is_there(state.volume_copies) || is_there(state.reservations))
+      report.add_volumes("target of the transfer " + each.id());
+  }
+}
+
 // Volumes protect their host also from a principal that may not see them.
 void ReportVolumes(const State& state, const wire::EvacuationRequest& request,
                    wire::EvacuationReport& report) {
@@ -373,6 +388,7 @@ void Evacuations::Act(const Request& request, Report& report) {
   switch (request.action()) {
     case Request::INSPECT:
       if (!report.has_denial()) ReportApps(context_, request, report);
+      ReportArrivals(context_.state, transfers_, request, report);
       return ReportVolumes(context_.state, request, report);
     case Request::MOVE_VOLUMES:
       return MoveVolumes(request, report);

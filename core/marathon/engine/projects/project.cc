@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/modes.h"
+#include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/one_off.h"
 #include "core/marathon/spec/service_policies.h"
 
@@ -61,6 +64,9 @@ bool HasNoInstances(const Catalog::Specs& services) {
 }
 
 RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {
+  if (IsSingleInstance(*spec) || RunsOnEveryAgent(*spec) ||
+      (HasExclusiveVolume(*spec) && !HasReplicaVolumes(*spec)))
+    instances = std::min(instances, 1);
   if (spec->instances == instances) return spec;
   auto scaled = std::make_shared<RunSpec>(*spec);
   scaled->instances = instances;

@@ -87,6 +87,7 @@ std::vector<std::string> DifferingServices(const Catalog::Specs& a,
 
 bool HasNoInstances(const Catalog::Specs& services);
 
+// A definition that allows only one instance gets no more.
 RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances);
 
 }  // namespace quorate::marathon

@@ -93,7 +93,7 @@ Transfer::Steps Transfer::RestoreSteps() const {
             {"copying", &T::Clone, "clone"},
             publish};
   }
-  Steps steps = {prepare};
+  Steps steps = {prepare, {"asking the copy's host", &T::AwaitOfferOfTarget}};
   if (record_.kind() == record_.RESTORE) {
     steps = {{"choosing an agent", &T::ChooseReader},
              {"finding the backup", &T::FindBackup, "list"},

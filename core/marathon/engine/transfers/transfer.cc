@@ -276,6 +276,10 @@ void Transfer::OnOffer(OfferSlot& slot, const MatchContext& match) {
   if (task_) task_->OnOffer(slot);
   const auto step = steps_[step_].run;
   const Agent& agent = *slot.offer.agent();
+  has_offer_of_target_ |= step == &Transfer::AwaitOfferOfTarget &&
+                          agent.id == target_.agent->id &&
+                          !IsForVolumeReader(*slot.offer.offer());
+
   if ((step != &Transfer::ChooseTarget && step != &Transfer::ChooseReader) ||
       record_.has_target() || slot.role() != volume_->Role() ||
       IsForVolumeReader(*slot.offer.offer()) || !MayHostTarget(agent))
@@ -392,6 +396,19 @@ Transfer::Done Transfer::ChooseTarget() {
                    record_.to().empty() ? "another agent" : record_.to(),
                    "; see 'mesos status' for agents that are full or drained, "
                    "and check the role's quota"));
+}
+
+// A volume does not return to a drained host. Its users could not start there,
+// and the host may be about to be retired.
+Transfer::Done Transfer::AwaitOfferOfTarget() {
+  if (has_offer_of_target_ || record_.has_undoes() ||
+      target_.agent->id == volume_->AgentOf(record_.source())->id)
+    return true;
+  AskForOffers();
+  if (!Lasts(kWaitForTarget)) return false;
+  return absl::UnavailableError(absl::StrCat(
+      "the copy is on ", target_.agent->name(),
+      ", which is drained or full; reactivate that host, or make room there"));
 }
 
 Transfer::Done Transfer::FindTarget() {

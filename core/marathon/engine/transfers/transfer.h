@@ -131,6 +131,7 @@ class Transfer {
   void ReleaseSnapshot();
 
   Steps RestoreSteps() const;
+  Done AwaitOfferOfTarget();
   Done ChooseReader();
   Done FindBackup();
   Done CheckFormerHost();
@@ -205,6 +206,7 @@ class Transfer {
   };
   std::map<std::string, OtherHost> other_hosts_;  // By agent id.
   Place reader_;                                  // It lists the backups.
+  bool has_offer_of_target_ = false;
   StoredBackup backup_;
   std::unique_ptr<MovableVolume> new_volumes_;
   std::vector<std::string> originals_;  // What each new volume is a copy of.
