@@ -77,8 +77,9 @@ void WriteBackups(const Call& call, const std::string& key,
   out.Put("sameDisk", history.same_disk());
   out.PutIfSet("companions", TextsOf(history.companions()));
   out.PutIfSet("warnings", TextsOf(history.warnings()));
+  // A deleted volume gets no further backup, which could end the error.
   out.Put("overdue", plans.IsOverdue(key, series))
-      .Put("lastError", history.last_error());
+      .Put("lastError", series.deleted ? "" : history.last_error());
   if (history.has_last_success())
     out.Put("lastSuccess", TimeOfSeconds(history.last_success()));
   out.Put("ids", TextsOf(history.backups()));

@@ -97,7 +97,9 @@ void CheckReplacement(Model& m, const Project& project, const std::string& name,
         return each.app == app && each.revision == release.container &&
                (name != kMigration || each.wait_status == 0);
       });
-  if (name != kScheduled && name != kGlobal)
+  // A rollback runs no earlier migration again.
+  if (name != kScheduled && name != kGlobal &&
+      (name != kMigration || !absl::StrContains(exit.command, "rollback")))
     m.checks.Always("after exit status 0, the new instances have started",
                     started >= service.replicas, app, ": ", exit.output);
   for (const Instance* each : m.stack.instances.Running(app)) {
