@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 from bench.nomad import nomad_bench
+from prod.e2e.harness import rights
 
 
 def run(*flags, **environment):
@@ -33,6 +34,7 @@ class NomadBenchTest(unittest.TestCase):
         self.assertEqual(result.returncode, 1)
         self.assertIn("conda-forge", result.stderr)
 
+    @rights.needs("user-namespaces")
     def test_the_sandbox_keeps_only_the_path_and_tmpdir(self):
         script = ("import os; from bench.nomad import sandbox; "
                   "sandbox.enter(); "
@@ -42,15 +44,12 @@ class NomadBenchTest(unittest.TestCase):
                 [sys.executable, "-B", "-c", script], capture_output=True,
                 env={**os.environ, "TMPDIR": folder, "NOMAD_ADDR": "x"},
                 text=True)
-        if "cannot create the benchmark's namespaces" in result.stderr:
-            self.skipTest(result.stderr)
         self.assertEqual(result.stdout, f"{folder} None\n", result.stderr)
 
+    @rights.needs("user-namespaces")
     def test_measures_quorate(self):
         result = run("--only-quorate", "--rounds=1", "--row=start",
                      "--row=post", "--row=replace", "--row=replace-again")
-        if "cannot create the benchmark's namespaces" in result.stderr:
-            self.skipTest(result.stderr)
         self.assertEqual(result.returncode, 0, result.stderr)
         for row in "process runs", "killed task", "first task runs", "each":
             self.assertRegex(result.stdout, row + r" \|  \| [\d.]+ m?s \|")

@@ -8,6 +8,7 @@ import unittest
 
 from prod.e2e.adoption import mesos_host
 from prod.e2e.adoption.mesos_host import MOUNT, PATH, VOLUME_MB, Instance
+from prod.e2e.harness import rights
 from prod.e2e.harness.client import Client
 from prod.e2e.harness.harness import (
     HOST, RUNFILES, await_true, free_base_port, new_folder)
@@ -61,7 +62,7 @@ class AdoptionTest(unittest.TestCase):
             Instance("b", ".marathon-", folder / "path", PATH, refined=True),
             Instance("c.d", ".", folder / "mount", MOUNT),
             Instance("e", "_", self.work, refined=True)]
-        if os.geteuid() == 0:  # Only root can mount a pod's volume.
+        if rights.has("mounts"):  # Only root can mount a pod's volume.
             self.instances.append(Instance("pod", ".instance-", self.work))
         self.sandbox = mesos_host.write_work_dir(
             self.work, self.instances, FIRST_PORT)
@@ -152,7 +153,7 @@ class AdoptionTest(unittest.TestCase):
                 self.assertIn(f"process {task.pid} ", self.adopt(status=1))
             finally:
                 task.kill()
-        if os.geteuid() == 0:
+        if rights.has("mounts"):
             self.assertIn("is still mounted", self.adopt(status=1, wrapper=(
                 "unshare", "--mount", "sh", "-c",
                 'mount --bind "$0" "$1" && shift && exec "$@"',

@@ -3,9 +3,9 @@
 Each daemon has a mount namespace in which the test's hosts file is the only
 name service.
 """
-import subprocess
 
 from prod.e2e.configuration.daemons import DaemonTest
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 
 MOUNT = ('mount --bind hosts /etc/hosts && '
@@ -13,14 +13,12 @@ MOUNT = ('mount --bind hosts /etc/hosts && '
 PRIVATE_NAMES = ("unshare", "--mount", "sh", "-c", MOUNT, "sh")
 
 
+@rights.needs("mounts")
 class NamesTest(DaemonTest):
     def setUp(self):
         super().setUp()
         self.write("nsswitch.conf", b"hosts: files\npasswd: files\n")
         self.set_records()
-        if subprocess.run([*PRIVATE_NAMES, "true"],
-                          cwd=self.directory).returncode != 0:
-            self.skipTest("mount namespaces are not available")
 
     def set_records(self, **addresses):
         self.write("hosts", "".join(

@@ -28,8 +28,7 @@ COMMAND_CHECK = {**CHECK, "protocol": "COMMAND",
 def setUpModule():
     global OLD
     OLD = released.programs()  # Before the network is gone.
-    if not single_agent.isolate():
-        raise unittest.SkipTest("images need root")
+    single_agent.isolate_or_skip()
 
 
 class RollingUpgradeTest(unittest.TestCase):

@@ -11,6 +11,7 @@ import unittest
 
 from prod.e2e.formats import answers, secured, write_fixture
 from prod.e2e.formats.write_fixture import BASE_PORT, ZK_PORT, agent_ids, send
+from prod.e2e.harness import rights
 from prod.e2e.harness.framework import Framework
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.images import single_agent
@@ -157,7 +158,7 @@ class Format2Test(Format1Test):
 
     def test_an_image_runs_without_its_registry(self):
         if not ISOLATED:
-            self.skipTest("images need root")
+            self.skipTest(rights.why_skip("containers"))
         self.assertEqual(
             write_fixture.read_in_image(RUNFILES / "prod",
                                         self.folder / "images",

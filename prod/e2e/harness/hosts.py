@@ -21,7 +21,6 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 import unittest
 
 OPERATOR_IP = "10.77.255.254"
@@ -150,7 +149,6 @@ def require():
     message = "no network namespaces here (as root there are): " + reason
     if os.environ.get("QUORATE_NETWORK_NAMESPACES") == "required":
         raise AssertionError(message)
-    print("SKIPPED: NOTHING WAS TESTED: " + message, file=sys.stderr)
     raise unittest.SkipTest(message)
 
 

@@ -6,13 +6,16 @@ import subprocess
 import sys
 import unittest
 
+from prod.e2e.harness import rights
+
 SCRIPT = "prod/e2e/harness/own_network.sh"
 
 
 class OwnNetworkTest(unittest.TestCase):
     def test_a_port_that_is_taken_outside_is_free_inside(self):
-        if subprocess.run([SCRIPT, "--probe"]).returncode:
-            self.skipTest("this system permits no network namespaces")
+        if not rights.has("networks"):
+            rights.require("user-namespaces")
+        subprocess.run([SCRIPT, "--probe"], check=True)
         address = self.enterContext(
             socket.create_server(("127.0.0.1", 0))).getsockname()
         output = subprocess.check_output([
@@ -25,10 +28,9 @@ class OwnNetworkTest(unittest.TestCase):
         done = subprocess.run([SCRIPT, "sh", "-c", "exit 7"])
         self.assertEqual(done.returncode, 7)
 
+    @rights.needs("mounts")
     def test_the_settings_of_an_installed_agent_are_hidden(self):
         private = ["unshare", "--mount", "sh", "-ec"]
-        if subprocess.run([*private, "true"]).returncode:
-            self.skipTest("a private /etc/default needs root")
         output = subprocess.check_output([*private, f"""
             mount -n -t tmpfs none /etc/default
             mkdir /etc/default/mesos.d

@@ -16,6 +16,7 @@ import threading
 import unittest
 import zipfile
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Entry, directory, symlink, tar
 from prod.e2e.images.single_agent import SingleAgent
@@ -23,7 +24,7 @@ from prod.e2e.images.single_agent import SingleAgent
 FILES = {}
 REQUESTS = collections.Counter()
 HUNG_UP = collections.Counter()
-AS_ROOT = unittest.skipUnless(os.getuid() == 0, "switching users needs root")
+AS_ROOT = rights.needs("users")
 
 
 class Http(http.server.BaseHTTPRequestHandler):

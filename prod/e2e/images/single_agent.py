@@ -14,6 +14,7 @@ import unittest
 from collections.abc import Sequence
 from typing import Any
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.framework import Framework, get_json
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.images.registry import Registry
@@ -50,7 +51,7 @@ def isolate() -> bool:
     """
     if ISOLATED not in os.environ:
         unshare = ["unshare", "--net", "--mount"]
-        if subprocess.run(unshare + ["true"], capture_output=True).returncode:
+        if not rights.has("containers"):
             return False
         os.environ[ISOLATED] = "1"
         os.environ["PATH"] += ":/usr/sbin:/sbin"  # For iptables and runc.
@@ -70,7 +71,7 @@ def isolate() -> bool:
 
 def isolate_or_skip() -> None:
     if not isolate():
-        raise unittest.SkipTest("containers need root")
+        raise unittest.SkipTest(rights.why_skip("containers"))
 
 
 def agent_and_registry() -> tuple["SingleAgent", Registry]:

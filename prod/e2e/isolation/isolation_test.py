@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.framework import Framework, get_json
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import cgroups, http_client, processes
@@ -70,10 +71,7 @@ class AgentTest(unittest.TestCase):
 
         def registered():
             if not cls.agent.running():
-                log = cls.agent.log_tail()
-                if "cannot enforce" in log:
-                    raise unittest.SkipTest(log)
-                raise AssertionError(log)
+                raise AssertionError(cls.agent.log_tail())
             try:
                 return get_json(cls.address,
                                 "/metrics/snapshot")["slave/registered"]
@@ -215,6 +213,7 @@ class Tracking:
                            20 * MEGABYTE)
 
 
+@rights.needs("cgroups")
 class CgroupsTest(Tracking, AgentTest):
     FLAGS = ("--isolation=cgroups/all,disk/du,posix/rlimits",
              "--enforce_container_disk_quota",
@@ -247,6 +246,7 @@ class CgroupsTest(Tracking, AgentTest):
                 "rlimits": [{"type": "RLMT_NOFILE", "soft": 50, "hard": 50}]}}))
 
 
+@rights.needs("mounts")
 class NamespacesTest(AgentTest):
     FLAGS = ("--isolation=namespaces/pid,namespaces/ipc,linux/nnp,"
              "linux/capabilities",

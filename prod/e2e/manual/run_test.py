@@ -10,14 +10,13 @@ import unittest
 
 from prod.e2e.harness.harness import RUNFILES
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.manual import examples
 from prod.e2e.packages import tutorial
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("images need root")
+    isolate_or_skip()
 
 
 class RunTest(unittest.TestCase):

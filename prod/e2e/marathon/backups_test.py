@@ -5,10 +5,9 @@ import shutil
 import subprocess
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.marathon.fixture import FAILED
 from prod.e2e.marathon.transfer_fixture import PERSISTENT, BackupTest, writer
-
-ROOT = os.geteuid() == 0
 
 
 class ErrorsTest(BackupTest):
@@ -39,7 +38,7 @@ class ErrorsTest(BackupTest):
         self.assertEqual((self.directory() / "big").read_bytes(),
                          (source / "big").read_bytes())
 
-    @unittest.skipUnless(ROOT, "only root can mount a small disk")
+    @rights.needs("mounts")
     def test_a_full_repository_does_not_stop_the_app(self):
         self.start(data=PERSISTENT)
         (self.directory() / "big").write_bytes(os.urandom(3 << 20))

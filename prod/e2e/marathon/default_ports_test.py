@@ -11,6 +11,7 @@ import sys
 import threading
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.client import Client
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, new_folder
 from prod.local import cluster as local
@@ -22,8 +23,7 @@ MARATHON = {"MARATHON_URL": "http://%s:8081" % HOST}
 
 def setUpModule():
     if ISOLATED not in os.environ:
-        if subprocess.run(["unshare", "--net", "true"]).returncode:
-            raise unittest.SkipTest("a network namespace needs root")
+        rights.require("networks")
         os.environ[ISOLATED] = "1"
         os.execvp("unshare", ["unshare", "--net", *sys.orig_argv])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)

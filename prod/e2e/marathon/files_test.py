@@ -10,7 +10,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, await_true, new_folder
 from prod.e2e.images.registry import PASSWORD, USER, Registry, busybox_layer
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.marathon.fixture import ERROR, FAILED, MarathonTest, sleeper
 from prod.local.cluster import get_json
 
@@ -18,8 +18,7 @@ SECRETS = new_folder()
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("images need root")
+    isolate_or_skip()
 
 
 class FilesTest(MarathonTest):

@@ -5,6 +5,7 @@ import tarfile
 import unittest
 from unittest import mock
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true, new_folder
 from prod.e2e.marathon.fixture import MarathonTest, sleeper
 
@@ -50,7 +51,7 @@ class LaunchTest(MarathonTest):
         await_true("the failure names the secret", lambda: "absent" in str(
             self.get("/v2/apps/locked")["app"].get("lastTaskFailure")))
 
-    @unittest.skipUnless(os.geteuid() == 0, "mounting a volume needs root")
+    @rights.needs("mounts")
     def test_the_containers_of_a_pod_share_a_volume(self):
         commands = {
             "writer": "echo $MARATHON_CONTAINER_ID > shared/name",

@@ -1,15 +1,13 @@
 """Restores a volume whose agent is lost for good."""
 
-import os
 import shutil
 import signal
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true
 from prod.e2e.marathon.transfer_fixture import NAMED, PERSISTENT, BackupTest
 from prod.local import cluster as local
-
-ROOT = os.geteuid() == 0
 
 
 class LostAgentTest(BackupTest):
@@ -50,7 +48,7 @@ class LostAgentTest(BackupTest):
         self.command("status")
 
 
-@unittest.skipUnless(ROOT, "only root can mount a volume")
+@rights.needs("mounts")
 class LostAgentOfNamedVolumeTest(LostAgentTest):
     SOURCE, NAME = NAMED, "db/rows"
 

@@ -6,6 +6,7 @@ import re
 import subprocess
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon.fixture import ERROR, FAILED, USAGE
 from prod.e2e.marathon.transfer_fixture import (NAMED, PERSISTENT,
@@ -82,7 +83,7 @@ class MovesTest(TransferTest):
         self.call("DELETE", "/v2/apps/db/store", status=200)
         (self.directory(self.copies("kept")[0]) / "stop").touch()
 
-    @unittest.skipUnless(ROOT, "only root can mount a volume")
+    @rights.needs("mounts")
     def test_a_drain_moves_the_named_volumes_of_an_app_together(self):
         self.start(data=NAMED, other={"external": {"name": "index"}})
         agent = self.current()["agentId"]
@@ -94,7 +95,7 @@ class MovesTest(TransferTest):
         self.assertNotEqual(self.current()["agentId"], agent)
         self.await_log("+-+")
 
-    @unittest.skipUnless(ROOT, "only root can mount a small disk")
+    @rights.needs("mounts")
     def test_a_full_target_leaves_the_app_running_on_its_source(self):
         self.start(data=PERSISTENT)
         source = self.directory()
@@ -129,7 +130,7 @@ class MovesTest(TransferTest):
         self.command("drain", agent, "--reactivate")
         self.assertEqual(agents("in-use").keys(), before.keys())
 
-    @unittest.skipUnless(ROOT, "only root can mount a volume")
+    @rights.needs("mounts")
     def test_a_pod_gets_its_backup_back_after_a_move(self):
         self.deploy("POST", "/v2/pods", {
             "id": "/db/pod", "role": "db",

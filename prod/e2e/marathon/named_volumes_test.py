@@ -7,14 +7,13 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.marathon.fixture import ERROR, USAGE, MarathonTest, sleeper
 from prod.local import http_client
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("images need root")
+    isolate_or_skip()
 
 
 def mount(name, path="/db", mode="RW", **external):

@@ -8,6 +8,7 @@ import threading
 import unittest
 from unittest import mock
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.marathon.transfer_fixture import NAMED, TransferTest
 
@@ -17,7 +18,7 @@ TOTALS = """select count(*), sum(delta) = (select sum(abalance)
 CLIENTS = 2
 
 
-@unittest.skipUnless(os.geteuid() == 0, "only root can run a task as postgres")
+@rights.needs("containers")
 class PostgresTest(TransferTest):
     @classmethod
     def setUpClass(cls):

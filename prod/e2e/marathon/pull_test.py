@@ -6,13 +6,12 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Entry, Registry, busybox_layer, tar
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.marathon.fixture import FAILED, MarathonTest, sleeper
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("images need root")
+    isolate_or_skip()
 
 
 class PullTest(MarathonTest):

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true, free_base_port
 from prod.e2e.marathon.fixture import FAILED
 from prod.e2e.marathon.transfer_fixture import NAMED, ToolsTest, writer
@@ -20,7 +21,7 @@ CHURN = """while sleep 0.05; do mkdir data/d; (cd data/d; touch $(seq 200))
     rm -r data/d; done"""
 
 
-@unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+@rights.needs("containers")
 class Debian12Test(ToolsTest):
     # Without keys, restic would ask a cloud's metadata service for some.
     VARIABLES = {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "key"}

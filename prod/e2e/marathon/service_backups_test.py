@@ -5,7 +5,7 @@ from concurrent import futures
 
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.images.registry import Registry, busybox_layer
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.marathon.transfer_fixture import ToolsTest
 
 FILE = """name: db
@@ -24,8 +24,7 @@ services:
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("images need root")
+    isolate_or_skip()
 
 
 class ServiceTest(ToolsTest):

@@ -15,6 +15,7 @@ import threading
 import time
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true
 from prod.e2e.marathon.fixture import ERROR, FAILED
 from prod.e2e.marathon.transfer_fixture import (NAMED, PERSISTENT, BackupTest,
@@ -38,7 +39,7 @@ for count in itertools.count():
     for page in pages:
         page[:] = b"%12d" % count
     time.sleep(0.01)'"""
-root_only = unittest.skipUnless(os.geteuid() == 0, "only root can freeze")
+root_only = rights.needs("containers")
 
 
 @root_only

@@ -3,13 +3,13 @@
 import contextlib
 import ctypes
 import json
-import os
 import pathlib
 import subprocess
 import tempfile
 from collections.abc import Iterator
 from typing import Any
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon import fixture
 from prod.local import processes
@@ -33,7 +33,7 @@ def writer(**volumes: dict[str, Any]) -> dict[str, Any]:
 class TransferTest(fixture.MarathonTest):
     @classmethod
     def setUpClass(cls) -> None:
-        if os.geteuid() == 0:
+        if rights.has("mounts"):
             if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS):
                 raise OSError(ctypes.get_errno(), "no mount namespace")
             subprocess.run(["mount", "--make-rprivate", "/"], check=True)

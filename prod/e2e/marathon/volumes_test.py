@@ -1,12 +1,12 @@
 """Resident apps, draining and maintenance on real agents."""
 
-import os
 import shutil
 import signal
 import stat
 import time
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, await_true
 from prod.e2e.marathon import fixture
 from prod.local import cluster as local
@@ -217,7 +217,7 @@ class VolumesTest(fixture.MarathonTest):
                   status=200)
         self.await_volumes(["a"])
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+    @rights.needs("mounts")
     def test_a_second_volume_entry_mounts_it_at_another_path(self):
         app = store("a")
         app["cmd"] = app["cmd"].replace("data/", "mnt/db/")
@@ -226,7 +226,7 @@ class VolumesTest(fixture.MarathonTest):
         self.deploy("PUT", APP, app)
         self.await_volumes(["a"])
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can mount a volume")
+    @rights.needs("mounts")
     def test_the_containers_of_a_pod_share_a_volume_and_return_to_it(self):
         # Another user can run only if it can reach its sandbox.
         self.cluster.folder.chmod(0o755)

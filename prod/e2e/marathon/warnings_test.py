@@ -4,6 +4,7 @@ import os
 import unittest
 from unittest import mock
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import await_true, new_folder
 from prod.e2e.marathon.fixture import ERROR, FAILED, MarathonTest, sleeper
 
@@ -147,7 +148,7 @@ class WarningsTest(MarathonTest):
                 "keeps /data in /srv/rows.*\n.*/conf was uploaded before")
         deploy("/srv/row", "--replace-volumes")
 
-    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+    @rights.needs("mounts")
     def test_the_command_of_3_1_can_still_replace_a_volume(self):
         def service(volume):
             return sleeper(

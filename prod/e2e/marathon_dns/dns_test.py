@@ -14,7 +14,7 @@ import unittest
 
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true
 from prod.e2e.images.registry import Registry, busybox_layer
-from prod.e2e.images.single_agent import isolate
+from prod.e2e.images.single_agent import isolate_or_skip
 from prod.e2e.marathon import fixture
 from prod.e2e.marathon.fixture import sleeper
 from prod.local import processes
@@ -39,8 +39,7 @@ SETTING = {"dns": {"nameservers": [SERVER]}}
 
 
 def setUpModule():
-    if not isolate():
-        raise unittest.SkipTest("a network namespace needs root")
+    isolate_or_skip()
     for address in (SERVER, STRANGER):
         subprocess.run(["ip", "address", "add", address, "dev", "lo"],
                        check=True)

@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
+from prod.e2e.harness import rights
 from prod.e2e.packages import cache, machine
 
 DEBIAN_12, DEBIAN_13 = SUITES = "bookworm", "trixie"
@@ -70,11 +71,8 @@ def scratch_directory() -> Iterator[pathlib.Path]:
 @functools.cache
 def why_no_hosts() -> str:
     """Why this process cannot boot a tree; empty if it can."""
-    if os.geteuid() != 0:
-        return "test hosts need root"
-    if not any(os.access("/sys/fs/cgroup/" + hierarchy, os.W_OK)
-               for hierarchy in ("", "memory")):
-        return "test hosts need cgroups, and /sys/fs/cgroup is read-only"
+    if reason := rights.why_skip("containers"):
+        return reason
     with scratch_directory() as directory:
         probe = subprocess.run(
             ["unshare", "--mount", "--net", "sh", "-ec",

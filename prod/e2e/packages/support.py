@@ -6,7 +6,6 @@ import json
 import os
 import pathlib
 import shutil
-import sys
 import threading
 import time
 import unittest
@@ -27,7 +26,6 @@ _KEEP_UNUSED_SECONDS = 24 * 3600
 def require_root() -> None:
     """Skips the test, and tells the summary why, where no host can boot."""
     if message := debian_trees.why_no_hosts():
-        print("SKIPPED: NOTHING WAS TESTED: " + message, file=sys.stderr)
         raise unittest.SkipTest(message)
 
 

@@ -5,6 +5,7 @@ import pwd
 import subprocess
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.framework import get_json
 from prod.e2e.harness.harness import await_true
 from prod.e2e.images import registry
@@ -73,7 +74,7 @@ class Commands(unittest.TestCase):
 
     def test_no_task_starts_on_a_disk_that_is_no_longer_mounted(self):
         if not IMAGE:
-            self.skipTest("mounts need root")
+            self.skipTest(rights.why_skip("containers"))
         disk, root = AGENT.folder / "device", AGENT.mount_root
         disk.mkdir()
         subprocess.run(["mount", "-n", "--bind", disk, root], check=True)
@@ -138,7 +139,7 @@ class Commands(unittest.TestCase):
 class Containers(unittest.TestCase):
     def setUp(self):
         if IMAGE is None:
-            self.skipTest("images and other users need root")
+            self.skipTest(rights.why_skip("containers"))
 
     def test_a_volume_passes_between_users_images_and_pods(self):
         volume = AGENT.create("shared")

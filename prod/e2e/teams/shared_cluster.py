@@ -3,7 +3,6 @@
 import base64
 import dataclasses
 import json
-import os
 import pathlib
 import ssl
 import subprocess
@@ -14,6 +13,7 @@ import urllib.parse
 from collections.abc import Callable
 from typing import Any
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.local import http_client
 
@@ -87,8 +87,7 @@ class SharedClusterTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        if os.geteuid() != 0:
-            raise unittest.SkipTest("only root runs tasks as other users")
+        rights.require("containers")
         # Not below TEST_TMPDIR, which the teams' users cannot reach.
         top = pathlib.Path(
             cls.enterClassContext(tempfile.TemporaryDirectory(dir="/tmp")))

@@ -1,6 +1,5 @@
 """`./dev up --secure`, and the commands that it suggests, as printed."""
 
-import os
 import pathlib
 import re
 import socket
@@ -9,6 +8,7 @@ import sys
 import tempfile
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.packages import tutorial
 from prod.local import cluster as local
@@ -31,7 +31,7 @@ class UpTest(unittest.TestCase):
             cwd=self.directory, stdout=subprocess.PIPE, text=True,
             timeout=120).stdout
 
-    @unittest.skipIf(os.geteuid() != 0, "the cluster network needs root")
+    @rights.needs("cluster-network")
     def test_two_agents_of_one_machine_share_the_cluster_network(self):
         self.directory = pathlib.Path(
             self.enterContext(tempfile.TemporaryDirectory()))

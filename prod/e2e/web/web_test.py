@@ -1,11 +1,11 @@
 """The web UI in Chromium. walks.js holds the steps in the browser."""
 
 import json
-import os
 import signal
 import subprocess
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, RUNFILES, await_true, free_base_port
 from prod.e2e.web import fixture
 from prod.local import cluster as local
@@ -29,7 +29,7 @@ class WebTest(fixture.BrowserTest):
         self.walk("typoIsRolledBack", marathon=self.marathon,
                   fault=str(self.folder / "fault"))
 
-    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+    @rights.needs("mounts")
     def test_a_swapped_volume_is_refused_and_a_removed_one_confirmed(self):
         self.walk("guardedVolume", marathon=self.marathon)
 
@@ -51,7 +51,7 @@ class WebTest(fixture.BrowserTest):
     def test_a_volume_is_listed_and_wiped(self):
         self.walk("residentApp", marathon=self.marathon)
 
-    @unittest.skipUnless(os.geteuid() == 0, "mounts need root")
+    @rights.needs("mounts")
     def test_volumes_are_listed_with_usage_moves_and_backups(self):
         self.walk("volumes", marathon=self.marathon, markup=MARKUP)
 
