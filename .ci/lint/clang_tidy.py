@@ -53,7 +53,7 @@ def output_of(*command):
 
 
 def bazel(*arguments):
-    return output_of("bazel", *arguments)
+    return output_of("/usr/bin/bazel-4", *arguments)
 
 
 def build_generated_sources():

@@ -40,8 +40,9 @@ def bazel(source: pathlib.Path, *arguments: str) -> str:
     variables = {name: value for name, value in os.environ.items()
                  if not name.startswith(("TEST_", "RUNFILES_"))}
     return subprocess.check_output(
-        ["bazel", "--batch", "--output_base=%s/bazel" % source.parent,
-         *arguments], cwd=source, text=True, env={**variables, "HOME": _HOME})
+        ["/usr/bin/bazel-4", "--batch",
+         "--output_base=%s/bazel" % source.parent, *arguments],
+        cwd=source, text=True, env={**variables, "HOME": _HOME})
 
 
 def _build(commit: str, directory: pathlib.Path) -> pathlib.Path:

@@ -57,8 +57,9 @@ def _declared(arguments: list[str]) -> set[str]:
     """The downloads of the tests that `bazel test ARGUMENTS` would run."""
     with tempfile.NamedTemporaryFile("r") as events:
         status = subprocess.call(
-            ["bazel", "build", *arguments, "--nobuild", "--build_tests_only",
-             "--keep_going", "--noshow_progress", "--ui_event_filters=-info",
+            ["/usr/bin/bazel-4", "build", *arguments, "--nobuild",
+             "--build_tests_only", "--keep_going", "--noshow_progress",
+             "--ui_event_filters=-info",
              "--build_event_json_file=" + events.name], stdout=sys.stderr)
         # With 1, some target is broken, and the other tests can still run.
         if status not in (0, 1):
