@@ -49,6 +49,21 @@ END
   done
 }
 
+# Changed settings stay.
+apt_install() {
+  DEBIAN_FRONTEND=noninteractive apt-get -q install -y \
+    -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
+}
+
+# Images and networks need the recommended packages. But wireguard-tools in turn
+# recommends a kernel, which apt would install in a system container.
+install_packages() {
+  if apt-get -s install --install-recommends "$@" | grep -q '^Inst wireguard-tools '; then
+    apt_install --no-install-recommends --mark-auto wireguard-tools
+  fi
+  apt_install --install-recommends "$@"
+}
+
 main() {
   case ${1:-} in
     *[[:space:]\#]*) die "write a space in the URL as %20, and # as %23" ;;
@@ -65,9 +80,7 @@ main() {
   check_repository "$url" "$@"
   write_source "$url" "$KEYRING" "$SOURCES"
   apt-get -q update
-  # Images and networks need the recommended packages. Changed settings stay.
-  DEBIAN_FRONTEND=noninteractive apt-get -q install -y --install-recommends \
-    -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
+  install_packages "$@"
   echo
   echo "Quorate is installed. \`mesos init\` starts a cluster on this host, and"
   echo "prints the \`mesos join\` command for further hosts."

@@ -104,3 +104,26 @@ class ReleaseTest(unittest.TestCase):
         self.assertIn("no valid signing key", check("nobody").stderr)
         (self.directory / "uncommitted").touch()
         self.assertIn("git status", check(self.key).stderr)
+
+
+class InstallerTest(unittest.TestCase):
+    def installed(self, planned):
+        """The calls of an apt that plans to install this package."""
+        script = pathlib.Path("prod/deb/install_from_repository.sh").read_text()
+        stub = pathlib.Path(
+            self.enterContext(tempfile.TemporaryDirectory()), "apt-get")
+        stub.write_text(f'#!/bin/sh\n[ $1 = -s ] && echo "Inst {planned} (1)" '
+                        '|| echo "${*##*confold}"\n')
+        stub.chmod(0o755)
+        printed = run(
+            "sh", input=script.replace('main "$@"', "install_packages quorate"),
+            env={"PATH": f"{stub.parent}:{os.defpath}"}, check=True).stdout
+        return printed.strip().split("\n ")
+
+    def test_wireguards_tools_bring_no_kernel(self):
+        self.assertEqual(
+            self.installed("wireguard-tools"),
+            ["--no-install-recommends --mark-auto wireguard-tools",
+             "--install-recommends quorate"])
+        self.assertEqual(self.installed("runc"),
+                         ["--install-recommends quorate"])
