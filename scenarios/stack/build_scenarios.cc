@@ -151,6 +151,26 @@ SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
   s.Expect(s.Run("follow blog", false), "follows no repository");
 }
 
+SCENARIO(Sources, ReplaceAFollowerThatHasLostItsProgram) {
+  BuiltBlog s(world);
+  s.Run("follow blog https://git.test/blog --detach");
+  const json::Value before = s.Source();
+  const auto report = [&](const char* fields) {
+    return s.Source(absl::StrCat(R"({"commit": "abc", "request": )",
+                                 before["request"].AsInt(), ", ", fields, "}"));
+  };
+  report(R"("state": "deploying")");
+  const json::Value after = report(
+      R"("state": "failed", "log": "sh: 1: exec: : Permission denied\n")");
+  s.Expect(json::ToText(after), R"("state":"deploying")");
+  EXPECT_NOW(after["followerVersion"].AsString() >
+             before["followerVersion"].AsString());
+  // The same words in a build's output are the commit's failure.
+  s.Expect(json::ToText(report(
+               R"("state": "failed", "log": "STEP 1\nsh: 1: exec: : no")")),
+           R"("state":"failed")");
+}
+
 SCENARIO(Sources, AreNotShownAsDeployedWhileCanariesWait) {
   BuiltBlog s(world);
   s.Run("follow blog https://git.test/blog --detach");

@@ -236,6 +236,15 @@ std::string LastLineOf(absl::string_view log) {
   return std::string(log.substr(log.rfind('\n') + 1, 300));
 }
 
+// A follower of 3.3 runs its own program to deploy, and cannot find it after an
+// upgrade of its host. The whole log is then the shell's complaint.
+bool HasLostItsProgram(const SourceRecord& report) {
+  const absl::string_view log =
+      absl::StripTrailingAsciiWhitespace(report.log());
+  return report.state() == report.FAILED && absl::StartsWith(log, "sh: ") &&
+         absl::StrContains(log, " exec: : ") && !absl::StrContains(log, '\n');
+}
+
 }  // namespace
 
 void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
@@ -349,6 +358,11 @@ http::Response ReportOnSource(const Call& call) {
   ReadSourceText(in["log"], kMaxBytes, *record.mutable_log());
   ReadSourceText(in["fetchError"], kMaxBytes, *record.mutable_fetch_error());
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  // The commit stays due, so the follower's successor deploys it.
+  if (in["state"].present() && HasLostItsProgram(record)) {
+    http::Response restarted = ChangeFollower(call, RestartApp, json::Value());
+    return restarted.status / 100 == 2 ? GetSource(call) : restarted;
+  }
   if (request == record.request()) call.engine.sources().Save(call.id, record);
   return GetSource(call);
 }
