@@ -212,7 +212,7 @@ class LocalCluster:
         """
         if not all(p.running() for p in self.processes()):
             self._copy_binaries()
-            self._check_ports()
+            self.check_ports()
         self.access.prepare(self.bin)
         if self.layout.zookeeper:
             self.start_zookeeper()
@@ -258,7 +258,8 @@ class LocalCluster:
             for port in framework.ports:
                 yield framework, port, "--%s-port" % framework.label
 
-    def _check_ports(self):
+    def check_ports(self):
+        """Raises ClusterError if another program has one of its ports."""
         for process, port, option in self._ports():
             host = getattr(process, "host", HOST)
             if not process.running() and not port_is_free(port, host):
@@ -547,9 +548,9 @@ def _chosen_demo(options, layout):
         raise ClusterError("--demo-port needs --demo")
     if options.demo_port is not None and not 0 < options.demo_port < 65535:
         raise ClusterError("--demo-port must be from 1 to 65534")
-    chosen = demo.Demo(options.folder, options.demo_port)
-    if not options.demo and not chosen.saved_port:
+    if not options.demo and not demo.Demo(options.folder).saved_port:
         return None
+    chosen = demo.choose(options.folder, options.demo_port, options.obstacle)
     if chosen.saved_port not in (None, chosen.port):
         raise ClusterError("the demo has port %d: ./dev down --wipe first"
                            % chosen.saved_port)
@@ -557,7 +558,8 @@ def _chosen_demo(options, layout):
         raise ClusterError("--demo needs Marathon and HAProxy: give "
                            "--marathon-port and --haproxy-port other than 0")
     ports = [] if chosen.saved_port else [chosen.port]
-    if not chosen.registry.running():
+    # HAProxy holds the second port of a plain demo that is deployed.
+    if not (chosen.saved_port if chosen.notice else chosen.registry.running()):
         ports.append(chosen.port + 1)
     for port in ports:
         if not port_is_free(port):
@@ -565,38 +567,43 @@ def _chosen_demo(options, layout):
                 "port %d, for the demo, is in use by another program.\n"
                 "Choose another one: %s./dev up --demo --demo-port=PORT"
                 % (port, "./dev down --wipe && " if chosen.saved_port else ""))
-    if options.demo and (reason := network.obstacle()):
-        raise ClusterError("--demo needs the cluster network, but %s.\nWithout "
-                           "--demo, the cluster runs plain commands." % reason)
     return chosen
 
 
-def _welcome(cluster, leader, project):
-    """Deploys `project` unless it is None, and prints what to try."""
+def _welcome(cluster, leader, project, owner):
+    """Deploys `project` unless it is None, and prints what to try. `owner` is
+    the user and the group that have called sudo, or None."""
     servers = {"MESOS_" + f.name.upper(): f.url for f in cluster.frameworks
                if f.name in frameworks.READY_PATHS}
     variables = welcome.write_variables(
         cluster.folder, {"MESOS_MASTER": cluster.layout.url, **servers},
         cluster.access.login())
+    if owner:
+        cluster.access.give_login_to(*owner)
     if project:
-        project.deploy(variables)
+        project.deploy(variables, owner)
     # A master that does not lead keeps its page when the leader is killed.
     shown = min(set(range(cluster.layout.masters)) - {leader}, default=leader)
     say(welcome.closing_text(
         variables, cluster.access.url(cluster.layout.master_port(shown)),
         cluster.access.advice(), cluster.layout.masters,
         cluster.masters[leader].folder,
-        project and (project.url, project.await_answer())))
+        project and (project.url, project.await_answer()),
+        project.notice if project else "", sudo=bool(owner)))
 
 
 def up(options):
     """Without --binaries, only checks the arguments, before the long build."""
-    if options.demo:
-        demo.check_machine()
+    if options.for_user:
+        os.umask(0o022)  # That user reads the variables and runs the programs.
     with _only_one(options.folder):
         layout = chosen_layout(options)
         project = _chosen_demo(options, layout)
         if not options.binaries:
+            LocalCluster(options.folder, None, layout,
+                         with_frameworks=frameworks.ALL).check_ports()
+            if options.demo and project.notice:
+                say(project.notice)
             return
         save_layout(options.folder, layout)
         say("%s, %d masters with quorum %d, %d agents:" % (
@@ -612,7 +619,8 @@ def up(options):
             say("It is running already.")
         if project:
             project.start_registry()
-        _welcome(cluster, cluster.up(), project if options.demo else None)
+        _welcome(cluster, cluster.up(), project if options.demo else None,
+                 options.for_user)
 
 
 def down(options):
@@ -646,14 +654,19 @@ def parse_arguments(argv):
     parser.add_argument("--folder", type=lambda p: pathlib.Path(p).resolve(),
                         required=True, help=argparse.SUPPRESS)
     parser.add_argument("--binaries", help=argparse.SUPPRESS)
+    # From ./dev: why there can be no containers, and UID:GID of sudo's caller.
+    parser.add_argument("--obstacle", default="", help=argparse.SUPPRESS)
+    parser.add_argument("--for-user", help=argparse.SUPPRESS,
+                        type=lambda ids: tuple(map(int, ids.split(":"))))
     commands = parser.add_subparsers(required=True, metavar="up|down")
     start = commands.add_parser("up", help="start the cluster",
                                 allow_abbrev=False)
     default = Layout()
     start.add_argument("--demo", action="store_true",
-                       help="also deploy a Compose project; needs root")
+                       help="also deploy a Compose project, or plain processes "
+                       "where containers are impossible")
     start.add_argument("--demo-port", type=int, metavar="PORT",
-                       help="that project's (%d); the next one serves its image"
+                       help="that project's (%d); it also takes the next one"
                        % demo.DEFAULT_PORT)
     start.add_argument("--masters", type=int, metavar="N",
                        help="how many (%d)" % default.masters)

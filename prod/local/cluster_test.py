@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import ipaddress
 import pathlib
 import signal
 import socket
@@ -9,7 +10,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from prod.local import cluster, frameworks, network
+from prod.local import cluster, demo, frameworks, network, probe
 
 
 class LayoutTest(unittest.TestCase):
@@ -114,10 +115,9 @@ class LayoutTest(unittest.TestCase):
 
 
 class DemoTest(unittest.TestCase):
-    def refusal(self, *arguments, user=0):
+    def refusal(self, *arguments):
         """What `up` says before the build. It must have saved nothing."""
         with (tempfile.TemporaryDirectory() as folder,
-              mock.patch("os.geteuid", return_value=user),
               mock.patch("signal.signal"),
               contextlib.redirect_stderr(io.StringIO()) as printed):
             self.assertEqual(
@@ -125,13 +125,38 @@ class DemoTest(unittest.TestCase):
             self.assertIsNone(cluster.saved_layout(pathlib.Path(folder)))
         return printed.getvalue()
 
-    def test_says_how_to_get_root(self):
-        self.assertIn("sudo -s", self.refusal("--demo", user=1000))
+    def notice(self, folder, containers="", cluster_network=""):
+        """What `up --demo` says before the build, on one line."""
+        causes = {"containers": containers, "cluster-network": cluster_network}
+        with (mock.patch.object(probe, "why_no", causes.get),
+              mock.patch.object(cluster, "port_is_free", return_value=True),
+              contextlib.redirect_stdout(io.StringIO()) as printed):
+            cluster.up(cluster.parse_arguments(
+                ["--folder=" + folder, "up", "--demo"]))
+        return " ".join(printed.getvalue().split())
 
-    def test_says_that_the_cluster_network_cannot_run(self):
-        with (mock.patch.object(network, "obstacle", return_value="no VXLAN"),
-              mock.patch.object(cluster, "port_is_free", return_value=True)):
-            self.assertIn("network, but no VXLAN", self.refusal("--demo"))
+    def test_names_the_missing_right_before_the_build(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.assertRegex(self.notice(folder, containers="no mounts"),
+                         "plain processes, because no mounts.*--privileged")
+        self.assertIn("because no VXLAN",
+                      self.notice(folder, cluster_network="no VXLAN"))
+        for routes, expected in (([], "^$"), (network._CANDIDATES, "overlap")):
+            with mock.patch.object(network, "_routes", return_value=list(
+                    map(ipaddress.IPv4Network, routes))):
+                self.assertRegex(self.notice(folder), expected)
+
+    def test_deployed_containers_do_not_become_processes(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        pathlib.Path(folder, "demo").mkdir()
+        pathlib.Path(folder, "demo/.env").write_text("PORT=8800\n")
+        with self.assertRaisesRegex(demo.DemoError, "(?s)no mounts.*--wipe"):
+            self.notice(folder, containers="no mounts")
+
+    def test_refuses_a_masters_taken_port_before_the_build(self):
+        with socket.create_server((cluster.HOST, 0)) as taken:
+            self.assertIn("--base-port=PORT", self.refusal(
+                "--base-port=%d" % taken.getsockname()[1]))
 
     def test_refuses_options_that_cannot_work(self):
         self.assertIn("needs --demo", self.refusal("--demo-port=9000"))
@@ -152,15 +177,10 @@ class NetworkTest(unittest.TestCase):
             self.enterContext(tempfile.TemporaryDirectory()))
 
     def test_up_says_why_the_network_is_off(self):
-        unshare = self.folder / "unshare"
-        unshare.write_text("#!/bin/sh\necho Unknown device type >&2; exit 2\n")
-        unshare.chmod(0o755)
-        self.enterContext(mock.patch.dict("os.environ", PATH=str(self.folder)))
-        for user, reason in ((1000, "needs root"), (0, "Unknown device type")):
-            with (mock.patch("os.geteuid", return_value=user),
-                  contextlib.redirect_stdout(io.StringIO()) as printed):
-                self.assertEqual(network.master_flags(self.folder), ())
-            self.assertIn(reason, printed.getvalue())
+        with (mock.patch.object(probe, "why_no", return_value="no VXLAN"),
+              contextlib.redirect_stdout(io.StringIO()) as printed):
+            self.assertEqual(network.master_flags(self.folder), ())
+        self.assertIn("off, because no VXLAN", printed.getvalue())
 
     def test_down_stops_the_masters_although_the_network_remains(self):
         local = cluster.LocalCluster(self.folder, None, cluster.Layout())

@@ -2,6 +2,7 @@
 
 Agents take images only from registries, so the demo runs Debian's
 docker-registry on the loopback address. Its one image is Debian's BusyBox.
+Where containers are impossible, the same programs run as plain processes.
 """
 
 import json
@@ -13,14 +14,19 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
+import textwrap
 import time
 
-from prod.local import http_client, processes, security, zookeeper
+from prod.local import (http_client, network, probe, processes, security,
+                        zookeeper)
 
 DEFAULT_PORT = 8800
 _SOURCE = pathlib.Path(__file__).parents[1] / "examples/demo"
 _BUSYBOX = pathlib.Path("/bin/busybox")
 _WAIT_SECONDS = 90
+_PLAIN_FILE = "plain_demo.yaml"
+_REMEDY = ("Containers need root or sudo, on a host or in a container that was "
+           "started with --privileged.")
 
 
 class DemoError(Exception):
@@ -28,11 +34,12 @@ class DemoError(Exception):
 
 
 def check_machine() -> None:
-    if os.geteuid() != 0:
+    """Raises DemoError if this user cannot run containers here."""
+    if cause := probe.why_no("containers"):
         raise DemoError(
-            "--demo runs containers, which needs root. Run `sudo -s`, and "
-            "repeat the command in that shell.\nWithout --demo, ./dev up needs "
-            "no root, and its cluster runs plain commands.")
+            "the demo's containers cannot run, because %s.\n%s\nTo start anew "
+            "with plain processes: ./dev down --wipe && ./dev up --demo"
+            % (cause, _REMEDY))
 
 
 def _write_root(path: pathlib.Path) -> None:
@@ -52,6 +59,10 @@ def _write_root(path: pathlib.Path) -> None:
 
 class Demo:
     """The project answers on `port`, and its registry on the next one."""
+
+    # Tells the user of a demo without containers why it has none.
+    notice = ""
+    _deploy_flags = ""
 
     def __init__(self, folder: pathlib.Path, port: int | None = None) -> None:
         """`folder` is the cluster's. Without a port, it keeps its last one."""
@@ -102,15 +113,23 @@ class Demo:
         if done.returncode != 0:
             raise DemoError("cannot store the demo's image: " + done.stderr)
 
-    def deploy(self, variables: pathlib.Path) -> None:
+    def _write_project(self) -> None:
+        shutil.copytree(_SOURCE, self.project, dirs_exist_ok=True)
+        self._settings.write_text(
+            "IMAGE=%s\nPORT=%d\n" % (self._image, self.port))
+
+    def deploy(self, variables: pathlib.Path,
+               owner: tuple[int, int] | None = None) -> None:
         """Deploys the project with the cluster's file of shell `variables`.
-        The user's changes to an earlier copy of the project stay."""
+        The user's changes to an earlier copy of the project stay. `owner` is
+        the user and the group that get a new copy."""
         self._push_image()
         if not self.saved_port:
-            shutil.copytree(_SOURCE, self.project, dirs_exist_ok=True)
-            self._settings.write_text(
-                "IMAGE=%s\nPORT=%d\n" % (self._image, self.port))
-        shown = shlex.quote(os.path.relpath(self.project))
+            self._write_project()
+            if owner:
+                for path in self.project, *self.project.rglob("*"):
+                    os.chown(path, *owner)
+        shown = shlex.quote(os.path.relpath(self.project)) + self._deploy_flags
         print("\n$ mesos deploy " + shown, flush=True)
         # A variable of this shell, such as PORT, would override the file .env.
         if subprocess.call(
@@ -134,3 +153,46 @@ class Demo:
                         "%s does not answer (%s). `mesos why demo` says what "
                         "is in the way" % (self.url, error)) from error
             time.sleep(0.2)
+
+
+class PlainDemo(Demo):
+    """Needs no rights. The counter answers on the port after the project's."""
+
+    _deploy_flags = " --var version=1"
+
+    def __init__(self, folder: pathlib.Path, port: int | None,
+                 cause: str) -> None:
+        super().__init__(folder, port)
+        self.notice = textwrap.fill(
+            "The demo runs as plain processes, because %s. %s"
+            % (cause, _REMEDY), 80, break_on_hyphens=False)
+
+    def start_registry(self) -> None:
+        """It has no image."""
+
+    def _push_image(self) -> None:
+        """It has no image."""
+
+    def _write_project(self) -> None:
+        site = self.project / "site"
+        shutil.copytree(_SOURCE / "site", site, dirs_exist_ok=True)
+        (self.project / _PLAIN_FILE).write_text(
+            _SOURCE.with_name(_PLAIN_FILE).read_text()
+            .replace("@PORT@", str(self.port))
+            .replace("@COUNTER_PORT@", str(self.port + 1))
+            .replace('"@SITE@"', json.dumps(str(site), ensure_ascii=False)))
+        self._settings.write_text("PORT=%d\n" % self.port)
+
+
+def choose(folder: pathlib.Path, port: int | None, cause: str = "") -> Demo:
+    """The demo that this machine can run, or that an earlier `up` has deployed.
+    `cause` is a reason against containers that the caller knows."""
+    demo = Demo(folder, port)
+    was_plain = (demo.project / _PLAIN_FILE).exists()
+    if demo.saved_port and not was_plain:
+        check_machine()
+        return demo
+    cause = cause or probe.why_no("containers") or network.why_off(folder)
+    if was_plain and not cause:
+        cause = "it began that way, which ./dev down --wipe undoes"
+    return PlainDemo(folder, port, cause) if cause else demo

@@ -2,37 +2,20 @@
 
 import ipaddress
 import json
-import os
 import pathlib
 import subprocess
+
+from prod.local import probe
 
 REMOVE_SCRIPT = "cluster-network/remove.sh"  # In an agent's --runtime_dir.
 _CANDIDATES = ("10.200.0.0/16", "172.23.0.0/16", "100.80.0.0/16")
 _FIRST_PORT = 4799
-# What an agent will need. This runs in a network namespace of its own.
-_TRIAL = """
-PATH=$PATH:/usr/sbin:/sbin
-for tool in ip nft conntrack; do
-  command -v $tool >/dev/null || { echo "$tool is missing"; exit 1; }
-done
-ip link add trial type vxlan id 1 dstport 1 gbp
-nft 'table ip trial { flags owner; chain trial {
-  type nat hook prerouting priority 0
-  fib daddr type local numgen random mod 2 0;
-}; }'
-"""
+_SAVED = "network-flags"
 
 
 def obstacle() -> str:
     """Returns why agents could not join the network, or "" if they can."""
-    if os.geteuid() != 0:
-        return "it needs root"
-    trial = subprocess.run(["unshare", "--net", "sh", "-ec", _TRIAL], text=True,
-                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if trial.returncode == 0:
-        return ""
-    return ("this machine cannot run it (%s); docs/using/networking.md lists "
-            "what it needs" % trial.stdout.partition("\n")[0])
+    return probe.why_no("cluster-network")
 
 
 def _routes() -> list[ipaddress.IPv4Network]:
@@ -42,28 +25,40 @@ def _routes() -> list[ipaddress.IPv4Network]:
     return [route for route in routes if route.prefixlen >= 8]
 
 
+def _flags(folder: pathlib.Path) -> tuple[str, ...]:
+    """The saved flags, or else those for a range that is free, or none."""
+    if (folder / _SAVED).exists():
+        return tuple((folder / _SAVED).read_text().split())
+    routes = _routes()
+    for index, text in enumerate(_CANDIDATES):
+        if not any(map(ipaddress.IPv4Network(text).overlaps, routes)):
+            return ("--cluster_network=" + text,
+                    "--cluster_network_port=%d" % (_FIRST_PORT + 2 * index))
+    return ()
+
+
+def why_off(folder: pathlib.Path) -> str:
+    """Why the cluster in `folder` gets no network, or "" if it gets one."""
+    if reason := obstacle():
+        return reason
+    return "" if _flags(folder) else (
+        "routes overlap %s, and %s has no --cluster_network=RANGE"
+        % (", ".join(_CANDIDATES), folder / _SAVED))
+
+
 def master_flags(folder: pathlib.Path) -> tuple[str, ...]:
     """Turns the network on if it can work, with a range that is free.
 
     The choice is kept in `folder`. Each range has its own port, so that
     several clusters fit on one machine.
     """
-    if reason := obstacle():
-        print("The cluster network is off, because %s." % reason)
+    if reason := why_off(folder):
+        print("The cluster network is off, because %s.\n"
+              "docs/using/networking.md lists what it needs." % reason)
         return ()
-    saved = folder / "network-flags"
-    if saved.exists():
-        return tuple(saved.read_text().split())
-    routes = _routes()
-    for index, text in enumerate(_CANDIDATES):
-        if not any(map(ipaddress.IPv4Network(text).overlaps, routes)):
-            flags = ("--cluster_network=" + text,
-                     "--cluster_network_port=%d" % (_FIRST_PORT + 2 * index))
-            saved.write_text("\n".join(flags) + "\n")
-            return flags
-    print("The cluster network is off, because routes overlap %s. Write "
-          "--cluster_network=RANGE into %s." % (", ".join(_CANDIDATES), saved))
-    return ()
+    flags = _flags(folder)
+    (folder / _SAVED).write_text("\n".join(flags) + "\n")
+    return flags
 
 
 def remove(runtime_dir: pathlib.Path) -> bool:

@@ -37,6 +37,9 @@ class Plain:
         """Shell commands that let `mesos` and `mesos-execute` log in."""
         return ""
 
+    def give_login_to(self, user: int, group: int) -> None:
+        """Lets a user other than the cluster's read what login() names."""
+
     def url(self, port: int) -> str:
         return "%s://%s:%d" % (self.scheme, zookeeper.HOST, port)
 
@@ -103,6 +106,11 @@ class Secure(Plain):
 
     def login(self) -> str:
         return ". %s\n" % shlex.quote(str(self._variables))
+
+    def give_login_to(self, user: int, group: int) -> None:
+        admin = self._variables.parent
+        for path in self._folder, admin, *admin.iterdir():
+            os.chown(path, user, group, follow_symlinks=False)
 
     def _request(self, port: int, path: str) -> http_client.Response:
         token = base64.b64encode(self._login.read_bytes().strip()).decode()

@@ -9,12 +9,12 @@ The demo is up: {page}
 
   Project  {project_url}
   Web UI   {ui}
-{advice}
+{advice}{notice}
 Point this shell at the cluster, and try three things:
       . {variables}
   1. Upgrade the web servers while they keep answering:
-      VERSION=2 mesos deploy {project} && curl -fsS {project_url}
-  2. Scale them, and list the containers:
+      {upgrade}curl -fsS {project_url}
+  2. Scale them, and list the {instances}:
       mesos scale demo/web 5 && mesos ps demo
   3. Kill the leading master; the project answers, and {failover}:
       {kill}
@@ -28,7 +28,7 @@ The cluster is up. Its web UI is at {ui}
 {advice}
 Point this shell at the cluster:
       . {variables}
-  Deploy the demo, or a Compose project of your own; containers need root:
+  Deploy the demo, or a Compose project of your own, which needs root:
       ./dev up --demo
       mesos deploy DIRECTORY
   Run a command, and read its output:
@@ -58,13 +58,20 @@ def write_variables(folder: pathlib.Path, servers: dict[str, str],
 
 
 def closing_text(variables: pathlib.Path, ui: str, advice: str, masters: int,
-                 leader: pathlib.Path, demo: tuple[str, str] | None) -> str:
+                 leader: pathlib.Path, demo: tuple[str, str] | None,
+                 notice: str = "", sudo: bool = False) -> str:
     """`leader` is the leading master's folder. `demo` is the URL and the page
-    of the demo, if that was deployed."""
+    of the demo, if that was deployed. Only a demo of plain processes has a
+    `notice`. With `sudo`, the cluster is root's, but the reader is not root."""
     url, page = demo or ("", "")
+    upgrade = ("mesos deploy %s --var version=2\n      " if notice
+               else "VERSION=2 mesos deploy %s && ")
     return (_DEMO if demo else _PLAIN).format(
         variables=_shown(variables), folder=_shown(variables.parent), ui=ui,
-        advice=advice, project=_shown(variables.with_name("demo")),
+        advice=advice, notice=notice and "\n%s\n" % notice,
+        upgrade=upgrade % _shown(variables.with_name("demo")),
+        instances="processes" if notice else "containers",
         project_url=url, page=page.strip().partition("\n")[0],
         failover="another one leads" if masters > 2 else "no other can lead",
-        kill="kill -9 $(cut -d' ' -f1 %s)" % _shown(leader / "pid"))
+        kill="%skill -9 $(cut -d' ' -f1 %s)" % (
+            "sudo " if sudo else "", _shown(leader / "pid")))

@@ -11,13 +11,14 @@ import tempfile
 import threading
 import unittest
 
-from prod.e2e.harness.harness import RUNFILES, await_true
-from prod.e2e.images.single_agent import isolate_or_skip
-from prod.local import cluster, demo, http_client
+from prod.e2e.harness import rights
+from prod.e2e.harness.harness import RUNFILES, await_true, free_base_port
+from prod.e2e.images.single_agent import isolate
+from prod.local import cluster, demo, http_client, probe
 
 
 def setUpModule():
-    isolate_or_skip()
+    isolate()
 
 
 def without_details(text):
@@ -26,6 +27,9 @@ def without_details(text):
 
 
 class DemoTest(unittest.TestCase):
+    # Takes rights away from the cluster.
+    wrapper = ""
+
     def shell(self, script, status=0):
         done = subprocess.run(
             ["bash", "-ec", script], cwd=self.directory, text=True, timeout=200,
@@ -37,8 +41,9 @@ class DemoTest(unittest.TestCase):
 
     def dev(self, arguments, before=""):
         return self.shell(
-            f"{before}\n{sys.executable} -B -m prod.local.cluster "
-            f"--folder=.local --binaries={RUNFILES}/prod {arguments}")
+            f"{before}\n{self.wrapper} {sys.executable} -B "
+            "-m prod.local.cluster --folder=.local "
+            f"--binaries={RUNFILES}/prod {arguments}")
 
     def visit(self):
         page = http_client.fetch(self.url, timeout=20).text
@@ -61,26 +66,54 @@ class DemoTest(unittest.TestCase):
                 stop.set()
             visits.result()
 
-    def test_the_demo_and_its_suggestions(self):
+    def up(self, flags=""):
+        """Returns the closing text."""
         self.directory = pathlib.Path(self.enterContext(
             tempfile.TemporaryDirectory(dir="/tmp", prefix="demo ")))
         self.directory.chmod(0o755)
         self.addCleanup(self.dev, "down --wipe")
-        printed = self.dev("up --demo --dns-forwarders=none")
+        printed = self.dev("up --demo --dns-forwarders=none " + flags)
         closing = printed[printed.index("The demo is up"):]
-        self.assertLess(len(closing.splitlines()), 24)
         self.assertLessEqual(max(map(len, closing.splitlines())), 80)
+        return closing
+
+    @rights.needs("containers")
+    @rights.needs("cluster-network")
+    def test_the_demo_and_its_suggestions(self):
+        closing = self.up()
+        self.assertLess(len(closing.splitlines()), 24)
         self.assertIn(without_details(closing),
                       without_details((RUNFILES / "README.md").read_text()))
+        self.follow(closing, "->80/tcp")
+        self.restart(stops="registry")
+
+    def test_without_the_rights_it_runs_as_plain_processes(self):
+        cause = probe.why_no("containers")
+        if not cause:
+            self.wrapper = "setpriv --bounding-set=-sys_admin,-net_admin"
+            cause = "root lacks CAP_SYS_ADMIN"
+        # Without a network namespace, a user's own demo may have the ports.
+        port = free_base_port(11)
+        closing = self.up(
+            f"--base-port={port} --marathon-port={port + 6} --chronos-port=0 "
+            f"--haproxy-port={port + 7} --dns-port=0 --demo-port={port + 9}")
+        self.assertIn("plain processes, because " + cause,
+                      " ".join(closing.split()))
+        self.follow(closing, "/demo/web")
+        self.restart(stops="marathon")
+
+    def follow(self, closing, instance):
+        """`mesos ps` prints `instance` for each web server."""
         self.url, ui = re.findall(r"^  \w[\w ]+  (http\S+)$", closing, re.M)
         enter, upgrade, scale, failover = re.findall(
             r"(?:^      .*\n)+", closing, re.M)
-        local = cluster.LocalCluster(
-            self.directory / ".local", None, cluster.Layout())
+        folder = self.directory / ".local"
+        local = cluster.LocalCluster(folder, None, cluster.saved_layout(folder))
 
         with self.visitors():
             self.assertIn(", version 2.", self.shell(enter + upgrade))
-            self.assertEqual(self.shell(enter + scale).count("->80/tcp"), 5)
+            listed = self.shell(enter + scale).partition("INSTANCE")[2]
+            self.assertEqual(listed.count(instance), 5)
             leader = local.leader()
             kill, request, quorum = failover.splitlines(keepends=True)
             self.assertIn(", version 2.", self.shell(enter + kill + request))
@@ -94,11 +127,13 @@ class DemoTest(unittest.TestCase):
                 "up --demo", before=enter + "export PORT=1"))
             self.assertTrue(local.masters[leader].running())
 
+    def restart(self, stops):
         visits = self.visit()
-        self.assertIn("stopped registry", self.dev("down"))
+        self.assertIn("stopped " + stops, self.dev("down"))
         self.assertNotIn("/v2/apps", self.dev("up"))
+        port = demo.Demo(self.directory / ".local").port
         await_true("the project answers again", lambda: http_client.try_request(
-            (cluster.HOST, demo.DEFAULT_PORT), "GET", "/").status == 200)
+            (cluster.HOST, port), "GET", "/").status == 200)
         self.assertGreater(self.visit(), visits)
 
 
