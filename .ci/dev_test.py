@@ -1,4 +1,4 @@
-"""Tests what ./dev installs and fetches, with stubs for other commands."""
+"""Tests what ./dev installs, fetches and runs, with stubs for commands."""
 
 import os
 import pathlib
@@ -12,17 +12,30 @@ STUBS = {
     "bin/id": "echo 0",
     "bin/dpkg-query": 'echo "installed $INSTALLED"',
     "bin/apt-get": 'echo "apt-get $*" >> calls',
+    "bin/grep": """case $* in
+        *os-release) echo "VERSION_CODENAME=$SYSTEM" | /bin/grep "$1" "$2" ;;
+        *) exec /bin/grep "$@" ;;
+    esac""",
     "bin/systemctl": """case $1 in
         show) ;;
-        cat) [ "$2" = "$UNIT" ] ;;
+        list-unit-files)
+            echo "ssh.service enabled"; echo "$UNIT enabled"
+            if grep -q 'install.* prometheus' calls; then
+                echo "prometheus.service enabled"
+                echo "of-a-dependency.socket enabled"
+                echo "idle.service static"
+            fi ;;
         *) echo "systemctl $*" >> calls ;;
     esac""",
     ".ci/lint/lint.sh": "true",
+    ".devcontainer/enter.sh": 'echo "enter $*" >> calls',
+    "prod/local/probe.sh": "true",
 }
 
 
 class DevTest(unittest.TestCase):
-    def run_dev(self, installed="", unit="", command="fmt", stubs=None):
+    def run_dev(self, installed="", unit="", command="fmt", stubs=None,
+                system="bookworm", container="none"):
         """Returns the result, and the commands that changed the machine."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         files = {name: "#!/bin/sh\n%s\n" % text
@@ -35,12 +48,15 @@ class DevTest(unittest.TestCase):
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
             (root / name).chmod(0o755)
+        shutil.copytree(DEV.parent / ".ci/dev", root / ".ci/dev")
         done = subprocess.run(
             [shutil.copy(DEV, root), *command.split()],
             capture_output=True, text=True,
             cwd=root, env={"PATH": "%s/bin:%s" % (root, os.defpath),
                            "HOME": str(root), "INSTALLED": installed,
-                           "UNIT": unit})
+                           "UNIT": unit, "SYSTEM": system,
+                           "QUORATE_CONTAINER": container,
+                           "QUORATE_BAZEL": str(root / "bazel-4")})
         return done, (root / "calls").read_text().splitlines()
 
 
@@ -49,7 +65,8 @@ class ServicesTest(DevTest):
         done, calls = self.run_dev("unbound", "unbound.service")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual([call for call in calls if "systemctl" in call],
-                         ["systemctl disable --now prometheus.service"])
+                         ["systemctl disable --now of-a-dependency.socket "
+                          "prometheus.service"])
 
     def test_a_service_that_was_set_up_by_hand_is_left_alone(self):
         done, calls = self.run_dev(unit="prometheus.service")
@@ -58,12 +75,57 @@ class ServicesTest(DevTest):
         self.assertIn("install the package yourself", done.stderr)
 
     def test_another_system_is_told_where_to_build(self):
-        another = {"bin/grep": "exit 1",  # Of /etc/os-release.
-                   "bin/apt-get": "case $* in *install*) exit 100; esac"}
+        another = {"bin/apt-get": "case $* in *install*) exit 100; esac"}
         for command in "fmt", "package":
-            done, _ = self.run_dev(command=command, stubs=another)
+            done, _ = self.run_dev(command=command, stubs=another,
+                                   system="noble")
             self.assertEqual(done.returncode, 1)
-            self.assertIn("Run ./dev in Debian 12", done.stderr)
+            self.assertIn("Install Docker or Podman", done.stderr)
+
+    def test_only_other_systems_enter_the_container(self):
+        for system, command, enters in (
+                ("bookworm", "fmt", False), ("trixie", "fmt", False),
+                ("trixie", "package", True), ("noble", "up --demo", True),
+                ("noble", "help", False)):
+            _, calls = self.run_dev(command=command, system=system,
+                                    container="", stubs={"bin/podman": "true"})
+            self.assertEqual("enter ./dev " + command in calls, enters, system)
+
+
+class UpTest(DevTest):
+    USER = {"bin/id": "echo 1000",
+            "bin/sudo": 'WHO=root exec "$@"',
+            "bin/apt-get": "echo apt-get >> calls",
+            "bin/bazel": "echo the Bazel of the PATH >> calls",
+            "bazel-4": 'echo "${WHO:-user} bazel $1" >> calls; echo bin',
+            "bin/python3": 'shift 4; echo "${WHO:-user} $*" >> calls',
+            "prod/local/probe.sh": """echo "${WHO:-user} probe" >> calls
+                [ "$WHO" ] || { echo not root; exit 1; }"""}
+
+    def up(self, **stubs):
+        done, calls = self.run_dev(command="up --demo",
+                                   stubs={**self.USER, **stubs})
+        return done.stderr, calls
+
+    def test_checks_come_first_and_only_the_cluster_is_roots(self):
+        check = "root --for-user=1000:1000 up --demo"
+        self.assertEqual(self.up()[1], [
+            "user probe", "root probe", check, "apt-get", "apt-get", check,
+            "user bazel build", "user bazel info",
+            "root --for-user=1000:1000 --binaries=bin/prod up --demo"])
+
+    def test_without_containers_the_cluster_is_the_users(self):
+        said, calls = self.up(
+            **{"prod/local/probe.sh": "echo no mounts; exit 1"})
+        self.assertRegex(
+            said, "(?s)without containers, because no mounts.*Installing")
+        self.assertEqual(
+            calls[-1],
+            "user --obstacle=no mounts --binaries=bin/prod up --demo")
+
+    def test_a_refusal_installs_nothing(self):
+        self.assertEqual(self.up(**{"bin/python3": "exit 1"})[1],
+                         ["user probe", "root probe"])
 
 
 class DownloadsTest(DevTest):
@@ -72,7 +134,7 @@ class DownloadsTest(DevTest):
         """Returns the status, and the calls up to the start of the build."""
         done, calls = self.run_dev(
             "zlib1g-dev", command="test " + arguments, stubs={
-                "bin/bazel": "echo build >> calls; exit 9",
+                "bazel-4": "echo build >> calls; exit 9",
                 "bin/python3": f"""shift 2; IFS='|'; echo "$*" >> calls
                     [ "$1" = --list ] || exit {fetched}
                     echo '{listed}'"""})
