@@ -72,9 +72,10 @@ def _from_packages(host: machine.Machine, directory: pathlib.Path) -> None:
         _show(host, "journalctl --no-pager --unit=local")
 
 
-def _from_clone(host: machine.Machine, cold: bool) -> None:
-    subprocess.run(["git", "clone", "--quiet", "--bare", "--no-hardlinks", ".",
-                    str(host.root / "srv/quorate.git")], check=True)
+def clone(host: machine.Machine, checkout: pathlib.Path, cold: bool) -> None:
+    """Starts the host online, with the last commit in /root/quorate."""
+    subprocess.run(["git", "clone", "--quiet", "--bare", "--no-hardlinks",
+                    checkout, host.root / "srv/quorate.git"], check=True)
     if not cold:
         host.share(cache.ROOT / "bazel",
                    "/root/.cache/quorate/bazel")
@@ -83,10 +84,14 @@ def _from_clone(host: machine.Machine, cold: bool) -> None:
     authorities = "/usr/local/share/ca-certificates"
     host.upload(list(pathlib.Path(authorities).glob("*.crt")), authorities)
     host.run("update-ca-certificates")
-    # This machine's network is shared, so the ports must be free here.
-    port = harness.free_base_port(12)
     _show(host, "apt-get update && apt-get install -y --no-install-recommends "
           "git && git clone file:///srv/quorate.git")
+
+
+def _from_clone(host: machine.Machine, cold: bool) -> None:
+    clone(host, pathlib.Path.cwd(), cold)
+    # This machine's network is shared, so the ports must be free here.
+    port = harness.free_base_port(12)
     _show(host, "cd quorate && ./dev up --base-port=%d --marathon-port=%d "
           "--chronos-port=%d --haproxy-port=%d --dns-port=%d "
           "--dns-forwarders=none"
