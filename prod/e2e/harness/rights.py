@@ -7,6 +7,7 @@ The machine decides a skip. An error of the tested program never does.
 """
 
 import functools
+import os
 import unittest
 from typing import Any
 
@@ -26,6 +27,11 @@ def has(right: str) -> bool:
 def needs(right: str) -> Any:
     """A decorator for a case or a class."""
     return unittest.skipUnless(has(right), why_skip(right))
+
+
+def root_needs(right: str) -> Any:
+    """For what any other user can do without that right."""
+    return needs(right) if os.geteuid() == 0 else lambda test: test
 
 
 def require(right: str) -> None:

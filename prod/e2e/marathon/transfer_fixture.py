@@ -116,6 +116,7 @@ class TransferTest(fixture.MarathonTest):
         self.await_log("+")
 
 
+@rights.root_needs("mounts")  # It confines the volumes that it backs up.
 class BackupTest(TransferTest):
     def setUp(self) -> None:
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.folder))

@@ -4,6 +4,7 @@ import concurrent.futures
 import json
 import signal
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.client import PROGRAMS
 from prod.e2e.harness.harness import await_true, free_base_port
 from prod.e2e.security.secured_cluster import (
@@ -273,6 +274,7 @@ class SecretsTest(SecuredClusterTest):
         self.assertIn("not all apps and jobs were searched", output)
         self.assertIn("is used by /shop/pod, /shop/web, whose", output)
 
+    @rights.root_needs("mounts")  # For the volume of a secret.
     def test_secrets(self):
         self.check_commands()
         self.rotate_key()
