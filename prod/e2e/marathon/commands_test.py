@@ -2,6 +2,7 @@
 import json
 import unittest
 
+from prod.e2e.harness import rights
 from prod.e2e.harness.harness import HOST, free_base_port
 from prod.e2e.marathon.fixture import (
     ERROR,
@@ -72,6 +73,7 @@ class CommandsTest(MarathonTest):
         self.assertIn("the rollback succeeded", output)
         self.assertEqual(self.task_ids("a"), tasks)
 
+    @rights.root_needs("mounts")
     def test_a_one_shot_app_prepares_a_volume_or_fails_with_its_output(self):
         def shop(migration):
             mount = {
