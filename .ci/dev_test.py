@@ -128,6 +128,21 @@ class UpTest(DevTest):
                          ["user probe", "root probe"])
 
 
+class SkipsTest(DevTest):
+    def test_a_missing_right_is_named_and_the_summary_can_fail_the_run(self):
+        done, calls = self.run_dev(
+            "zlib1g-dev", command="test --strict-skips //a:b", stubs={
+                "prod/local/probe.sh": "echo mounts: not root",
+                "prod/e2e/harness/own_network.sh": "true",
+                ".ci/lower_compilers.sh": "true",
+                "bazel-4": '[ $1 != test ] || echo "$*" >> calls',
+                "bin/python3": '[ $1 = -m ] || { echo $2 >> calls; exit 1; }'})
+        self.assertIn("skipped:\nmounts: not root", done.stderr)
+        self.assertIn("--test_env=QUORATE_MISSING_RIGHTS=", calls[-2])
+        self.assertEqual(calls[-1], "--expected-skips=.ci/expected_skips.txt")
+        self.assertEqual(done.returncode, 1)
+
+
 class DownloadsTest(DevTest):
     def run_tests(self, arguments: str, listed: str,
                   fetched: int = 0) -> tuple[int, list[str]]:
