@@ -28,7 +28,11 @@ ImageFacts ImageInspector::Inspect(const std::string& id,
                                    const volumes::Question::Image& image) {
   if (lookups_.contains(id)) return lookups_.at(id).facts;
   ImageFacts facts;
-  if (!backend_.CheckAvailable().ok()) return facts;
+  if (const absl::Status usable = backend_.CheckAvailable(); !usable.ok()) {
+    facts.set_message(
+        absl::StrCat("the agent cannot run images: ", usable.message()));
+    return facts;
+  }
   const absl::StatusOr<ImageReference> reference =
       image.has_name()
           ? ParseImageReference(image.name(), options_.default_registry)

@@ -54,7 +54,7 @@ class ProvisioningFlags {
   std::string oci_runtime_ = prod::kAutomaticRuntime;
   std::optional<std::string> cni_config_dir_;
   std::optional<std::string> default_container_dns_;
-  std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin";
+  std::string cni_plugins_dir_ = "/usr/lib/cni:/opt/cni/bin:/usr/libexec/cni";
   std::string ca_file_;
 };
 

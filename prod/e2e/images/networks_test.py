@@ -148,6 +148,16 @@ class Networks(unittest.TestCase):
             ).splitlines(),
         )
 
+    def test_plugins_in_the_directory_that_fedora_uses(self):
+        self.addCleanup(subprocess.check_call,
+                        ["umount", "-Rl", "/usr/lib/cni", "/usr/libexec"])
+        subprocess.run(["sh", "-ec", """
+            mount -t tmpfs none /usr/libexec; mkdir /usr/libexec/cni
+            mount --bind /usr/lib/cni /usr/libexec/cni
+            mount -t tmpfs none /usr/lib/cni"""], check=True)
+        self.assertEqual("eth0 lo", AGENT.output(
+            INTERFACES, container=docker(IMAGE, network="BRIDGE")))
+
     def test_a_network_without_an_image(self):
         self.assertIn(
             "10.88.0.",

@@ -4,6 +4,7 @@ import mmap
 import os
 import re
 import subprocess
+import tempfile
 import unittest
 
 from prod.e2e.harness import rights
@@ -178,6 +179,28 @@ class MovesTest(TransferTest):
                 ("cancel db/store", ERROR, "No transfer")):
             self.assertIn(
                 text, self.mesos("volume", *words.split(), status=status))
+
+
+@rights.needs("mounts")
+class StunnelWithoutDebiansNameTest(TransferTest):
+    @classmethod
+    def prepare_mounts(cls):
+        layer = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run(["sh", "-ec", """
+            mount -t tmpfs layer "$0"; mkdir "$0/upper" "$0/work"
+            mount -t overlay programs /usr/bin \\
+              -o "lowerdir=/usr/bin,upperdir=$0/upper,workdir=$0/work"
+            rm -f /usr/bin/stunnel; mv /usr/bin/stunnel4 /usr/bin/stunnel
+            """, layer], check=True)
+        cls.addClassCleanup(subprocess.check_call,
+                            ["umount", "--lazy", "/usr/bin", layer])
+
+    def test_a_volume_moves(self):
+        self.start(data=PERSISTENT)
+        source = self.directory()
+        self.mesos("volume", "move", "db/store")
+        self.await_log("+-+")
+        self.assertNotEqual(self.directory(), source)
 
 
 if __name__ == "__main__":

@@ -218,5 +218,18 @@ class WarningsTest(MarathonTest):
         self.assertNotIn("balancers", self.audit.read_text())
 
 
+class AgentsWithoutImagesTest(MarathonTest):
+    def test_the_warning_gives_the_agents_reason(self):
+        # With this program, agents that run as root could run images.
+        (self.cluster.bin / "mesos-unpack").unlink()
+        project = new_folder()
+        (project / "compose.yaml").write_text(
+            "name: shop\nservices:\n"
+            "  web: {image: '127.0.0.1:1/web', network_mode: host}\n")
+        printed = self.mesos("deploy --dry-run", project)
+        self.assertRegex(printed, "is not resolved.*cannot run images: ")
+        self.assertNotIn("release after", printed)
+
+
 if __name__ == "__main__":
     unittest.main()

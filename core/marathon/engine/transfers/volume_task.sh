@@ -57,9 +57,14 @@ trap 'fail "the command failed: $BASH_COMMAND" $?' ERR
 need() {
   local package
   for package; do
-    hash "$package" || fail "$package is not installed; run 'apt install $*'"
+    hash "$package" ||
+      fail "$package is not installed; run 'apt install $*', or your system's equivalent"
   done
 }
+
+# Debian's name for the program, unless this host has only the usual one.
+STUNNEL=stunnel4
+if ! hash stunnel4 2>/dev/null && hash stunnel 2>/dev/null; then STUNNEL=stunnel; fi
 
 # Runs a command for each volume, with its index in `i`.
 each_volume() {
@@ -121,7 +126,7 @@ confine() { mount --bind -o "$1,nosymfollow" "$2" "$2"; }
 # Both ends prove that they have the key. TLS 1.3 would let a server present a
 # certificate instead.
 tunnel() {
-  exec stunnel4 -fd 3 4<<<"volume:$VOLUME_KEY" 3< <(
+  exec "$STUNNEL" -fd 3 4<<<"volume:$VOLUME_KEY" 3< <(
     printf '%s\n' 'syslog = no' 'debug = err' 'foreground = yes' 'pid =' "$@" \
       'PSKsecrets = /dev/fd/4' 'sslVersion = TLSv1.2' \
       'ciphers = PSK-AES128-GCM-SHA256'
@@ -132,7 +137,7 @@ action_connect() { tunnel 'client = yes' "connect = $VOLUME_SOURCE"; }
 
 # The chroot keeps an app from leading rsync out of its volume with a link.
 action_serve() {
-  need rsync stunnel4
+  need rsync "$STUNNEL"
   local i pass
   {
     printf '%s\n' 'read only = yes' 'numeric ids = yes' 'munge symlinks = no' \
@@ -231,7 +236,7 @@ copy_pass() {
 
 # Repeats the copy for as long as that shortens the last one.
 action_copy() {
-  need rsync stunnel4
+  need rsync "$STUNNEL"
   local n start took before=$((1 << 40))
   for ((n = 0; n < MAX_LIVE_PASSES; n++)); do
     start=$SECONDS

@@ -222,7 +222,9 @@ class ResticProgram final : public backup::Restic {
                  std::string directory = "/") const {
     const auto path = FindTool("restic");
     if (!path.ok())
-      session_.Fail("restic is not installed; run 'apt install restic'");
+      session_.Fail(
+          "restic is not installed; run 'apt install restic', or your system's "
+          "equivalent");
     words.insert(words.begin(), {*path, "--no-cache"});
     ToolRunner runner(&session_.loop());
     std::unique_ptr<io::Job> job;

@@ -55,12 +55,14 @@ void NoteMissingContainerTools(Session& session) {
     packages.emplace_back("runc");
   if (!FindTool("skopeo").ok()) packages.emplace_back("skopeo");
   if (!PathExists("/usr/lib/cni/ptp") && !PathExists("/opt/cni/bin/ptp") &&
+      !PathExists("/usr/libexec/cni/ptp") &&
       !PathExists("/etc/mesos-agent/network_cni_plugins_dir"))
     packages.emplace_back("containernetworking-plugins");
   if (packages.empty()) return;
   session.Note(absl::StrCat(
       "Compose services cannot run on this host until you run 'apt install ",
-      absl::StrJoin(packages, " "), "' and restart mesos-agent"));
+      absl::StrJoin(packages, " "),
+      "', or your system's equivalent, and restart mesos-agent"));
 }
 
 bool FileMentions(const std::string& path, absl::string_view word) {
