@@ -21,12 +21,16 @@ namespace quorate::wire {
 inline constexpr char kPendingEnd[] = "quorate/pending-end";
 
 // Adds the label to a status for `framework`, whose task has ended as `end`.
+// A status that is repeated may have it already.
 inline void MarkPendingEnd(const mesos::v1::FrameworkInfo& framework,
                            mesos::v1::TaskState end,
                            mesos::v1::TaskStatus& status) {
-  const auto asks = [](const auto& each) { return each.key() == kPendingEnd; };
+  const auto has_key = [](const auto& each) {
+    return each.key() == kPendingEnd;
+  };
   if (status.state() != mesos::v1::TASK_RUNNING ||
-      std::ranges::none_of(framework.labels().labels(), asks)) {
+      std::ranges::none_of(framework.labels().labels(), has_key) ||
+      std::ranges::any_of(status.labels().labels(), has_key)) {
     return;
   }
   mesos::v1::Label& label = *status.mutable_labels()->add_labels();
