@@ -96,6 +96,8 @@ class Channel {
   // led there.
   const Origin& origin() const { return origin_; }
   size_t position() const { return position_; }
+  // Whether that instance has answered the latest request.
+  bool is_in_touch() const { return connection_ != nullptr && !done_; }
 
  private:
   void Attempt();

@@ -140,7 +140,18 @@ void FrameworkClient::Read(http::Request request, Done done) {
 }
 
 void FrameworkClient::Write(http::Request request, Done done) {
-  Send(std::move(request), Channel::Retry::kNever, std::move(done));
+  if (servers_.size() == 1 || channel_.is_in_touch())
+    return Send(std::move(request), Channel::Retry::kNever, std::move(done));
+  // A stalled instance accepts connections, and a change that it has got cannot
+  // go to another. So a request that may be repeated chooses the instance.
+  channel_.Send(
+      {.target = "/ping"}, Channel::Retry::kEachInstance,
+      [this, request = std::move(request), done = std::move(done)](
+          const Origin& from, const absl::StatusOr<http::Response>& response) {
+        if (response.ok()) return Send(request, Channel::Retry::kNever, done);
+        done(WithCause(Interpret(service_, from, response, false).status(),
+                       response));
+      });
 }
 
 void FrameworkClient::Send(http::Request request, Channel::Retry retry,

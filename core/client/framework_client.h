@@ -43,8 +43,9 @@ class FrameworkClient {
   // For a request that changes nothing. Tries each instance once. If the
   // request accepts text/plain, the result is the body as a string.
   void Read(http::Request request, Done done);
-  // Makes one attempt. After Unavailable the change may or may not be stored.
-  // The answer to an accepted change is {"deploymentId": ...} on every route.
+  // Makes one attempt, at an instance that has answered. After Unavailable the
+  // change may or may not be stored. The answer to an accepted change is
+  // {"deploymentId": ...} on every route.
   void Write(http::Request request, Done done);
 
   const std::vector<io::Endpoint>& servers() const { return servers_; }

@@ -233,5 +233,13 @@ SCENARIO(Commands, AChangePassesAServerWithoutALeader) {
   EXPECT_NOW(s.Does("volume restore --lost"));
 }
 
+// Its kernel accepts the connection, so the change would be in doubt.
+SCENARIO(Commands, AChangePassesAStalledServer) {
+  CommandSite s(world, 3);
+  s.stack.faults.Stall(*s.stack.product.marathon.instances()[0], 5min);
+  world.RunFor(1min);
+  EXPECT_NOW(s.Does("volume restore --lost"));
+}
+
 }  // namespace
 }  // namespace quorate::scenarios
