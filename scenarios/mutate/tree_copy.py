@@ -61,7 +61,7 @@ class TreeCopy:
 
     def _bazel(self, *arguments: str) -> str:
         self._has_server = True
-        return output_of(["bazel", *arguments], self.root).decode()
+        return output_of(["/usr/bin/bazel-4", *arguments], self.root).decode()
 
     def fill(self, checkout: pathlib.Path, commit: str | None) -> None:
         """Copies a commit, or else the files as they are now."""
