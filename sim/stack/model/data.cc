@@ -57,7 +57,7 @@ void Data::OnStarted(const Instance& instance, const Volume& description) {
         volume.may_be_given_up && volume.writer->host != instance.host,
         instance.ToString(), " has ", volume.name, " beside ",
         volume.writer->ToString());
-    given_up_.insert(volume.writer->spec.id);
+    GiveUp(*volume.writer);
   }
   volume.writer = &instance;
   std::vector<std::string>& directories = directories_[volume.name];
@@ -105,6 +105,7 @@ void Data::WriteRows() {
   for (auto& [name, volume] : volumes) {
     const Instance* const writer = volume.writer;
     if (writer == nullptr || writer->ended || !writer->host->up() ||
+        given_up_.contains(writer->spec.id) ||
         writer->host->containers().IsFrozen(writer->spec.id))
       continue;
     ProcessDisk disk(

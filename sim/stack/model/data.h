@@ -85,6 +85,8 @@ class Data {
   // `instance` has just started, and has mounted that volume.
   void OnStarted(const Instance& instance, const Volume& description);
   void WriteRows();
+  // The process has a former copy of its volume, and writes no more rows.
+  void GiveUp(const Instance& writer) { given_up_.insert(writer.spec.id); }
 
   // `copy` is one of Model::Copies. Has no value unless some host has it.
   std::optional<Row> RowOfCopy(const json::Value& copy) const;

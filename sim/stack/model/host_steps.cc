@@ -80,7 +80,8 @@ bool Drain(Model& m) {
       continue;
     const std::string id(each["id"].AsString());
     if (is_impatient && m.Chance(75)) {
-      if (m.Succeeds("operations cancel " + id, facts))
+      // The user's own deactivation outlasts the drain.
+      if (m.Succeeds("operations cancel " + id, facts) && !is_at_once)
         m.checks.Always("a cancelled drain leaves its host active",
                         m.AskMaster(report)["agents"][0]["state"].AsString(
                             "ACTIVE") == "ACTIVE",

@@ -312,15 +312,25 @@ std::string CompareServices(Model& m, Project& project) {
   return "";
 }
 
+bool HasWriter(Model& m, const Volume& volume) {
+  return !volume.writer->ended &&
+         !(volume.may_be_given_up &&
+           m.stack.faults.IsLost(*volume.writer->host));
+}
+
 bool Inspect(Model& m, Volume& volume) {
-  if (!volume.writer->ended) return true;
+  if (HasWriter(m, volume)) return true;
   const size_t findings = volume.found.size();
   for (const json::Value& copy : m.Copies(volume.name)) {
     const absl::string_view state = copy["state"].AsString();
     const auto row = m.data.RowOfCopy(copy);
-    if ((state == "in-use" || state == "idle") && row &&
-        volume.found.size() == findings)
-      m.data.Check(volume, *row, "the user");
+    if ((state != "in-use" && state != "idle") || !row ||
+        volume.found.size() > findings)
+      continue;
+    m.data.Check(volume, *row, "the user");
+    if (!volume.writer->ended &&
+        copy["host"].AsString() != volume.writer->host->ip())
+      m.data.GiveUp(*volume.writer);
   }
   return volume.found.size() > findings;
 }

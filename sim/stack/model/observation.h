@@ -29,6 +29,8 @@ std::string CompareServices(Model& m, Project& project);
 bool Inspect(Model& m, Volume& volume);
 // The project's stored versions, with their definitions.
 json::Value::Array VersionsOf(Model& m, const Project& project);
+// A writer that was given up may still run, but on a former copy.
+bool HasWriter(Model& m, const Volume& volume);
 
 }  // namespace quorate::sim::stack::model
 

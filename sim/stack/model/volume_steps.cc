@@ -488,7 +488,7 @@ bool Move(Model& m) {
   if (volume == nullptr) return false;
   const Facts facts = FactsOf(m, *volume);
   const Instance& before = *volume->writer;
-  const bool ran = !before.ended;
+  const bool ran = HasWriter(m, *volume);
   const io::Instant began = m.now();
   if (m.is_authorized()) m.Disturb(volume->app);
   std::string line = "volume move " + volume->name + AnyForce(m);
@@ -653,8 +653,15 @@ bool ReplaceReplica(Model& m) {
   const size_t findings = volume->found.size();
   if (!CompletesOn(m, *volume, before,
                    "replace " + volume->name + (forces ? " --force" : ""),
-                   facts))
+                   facts)) {
+    if (m.was_refused) return true;
+    // The old process runs until its connections have ended.
+    m.ProjectOf(volume->app).halfway.insert(NameOf(volume->app));
+    m.Obstruct(0, [&m, old = before.writer] {
+      m.stack.world.RunUntil([&] { return old->ended.has_value(); }, 90s);
+    });
     return true;
+  }
   m.checks.Always("a replaced replica starts empty",
                   HasFound(*volume, findings, {0}), volume->name);
   m.checks.WhenCalm("only --force replaces the last replica", began - 25s,
