@@ -70,10 +70,11 @@ class UpgradeTest(unittest.TestCase):
 
     def use_the_blog(self):
         """Deploys the unchanged commit, and then rolls back to a version that
-        the earlier release has stored."""
-        before = self.tasks("/blog/web")
+        the earlier release has stored. The follower is replaced on the way.
+        Its successor has no build cache, so the image gets a new digest."""
+        before = self.tasks("/blog/source.follower")
         founded.run(self.first, "mesos follow blog --now")
-        self.assertEqual(self.tasks("/blog/web"), before)
+        self.assertNotEqual(self.tasks("/blog/source.follower"), before)
         self.site.use_blog(self.first)
         # Its volume would keep a host from a drain.
         founded.run(self.first, "mesos down blog")
