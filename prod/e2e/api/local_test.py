@@ -17,10 +17,10 @@ def command_lines():
     """Of all processes: pid and command line."""
     for entry in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
         try:
-            line = entry.read_bytes().replace(b"\0", b" ").decode()
+            line = entry.read_bytes().replace(b"\0", b" ")
         except OSError:
             continue  # It has ended meanwhile.
-        yield int(entry.parent.name), line
+        yield int(entry.parent.name), line.decode(errors="replace")
 
 
 def running(*words):
