@@ -335,7 +335,10 @@ void RollBackTo(Model& m, Project& project, const std::string& subject,
                 State target) {
   const State before = project.state;
   for (auto& [name, service] : target) {
-    if (IsSingle(name, project.ReleaseOf(service)))
+    // Each replica can get its own copy of an image's volume.
+    const Release& release = project.ReleaseOf(service);
+    if (IsSingle(name, release) &&
+        (release.storage != Storage::kImageVolume || release.has_canary))
       service.replicas = std::min(service.replicas, 1);
   }
 

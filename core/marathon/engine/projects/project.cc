@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/id.h"
 #include "core/marathon/spec/modes.h"
@@ -65,7 +66,8 @@ bool HasNoInstances(const Catalog::Specs& services) {
 
 RunSpecPtr ScaledTo(const RunSpecPtr& spec, int instances) {
   if (IsSingleInstance(*spec) || RunsOnEveryAgent(*spec) ||
-      (HasExclusiveVolume(*spec) && !HasReplicaVolumes(*spec)))
+      (HasExclusiveVolume(*spec) && !HasReplicaVolumes(*spec) &&
+       !MayReplicateVolumes(*spec)))
     instances = std::min(instances, 1);
   if (spec->instances == instances) return spec;
   auto scaled = std::make_shared<RunSpec>(*spec);
