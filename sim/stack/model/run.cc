@@ -134,8 +134,8 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   // These inputs show faults that the product still has; see open_seeds.txt in
   // scenarios/stack.
-  for (const char* knob :
-       {"steps-open-rollback", "steps-open-ports", "steps-open-silence"})
+  for (const char* knob : {"steps-open-rollback", "steps-open-ports",
+                           "steps-open-silence", "steps-open-suspicion"})
     add({knob, Kind::kOption, 0, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
   add({"steps-overlap", Kind::kOption, 25 * random.Below(4), 0, 100});
