@@ -45,6 +45,7 @@ void ServedApp::Read(const Field& in) {
   in.Read(routes);
   in.Optional("versions", versions);
   in.Optional("deploying", deploying);
+  in.Optional("getsEveryClient", gets_every_client);
   in.Optional("instances", instances);
 }
 

@@ -68,6 +68,7 @@ struct ServedApp {
   std::vector<Routes> versions;
   std::vector<ServiceInstance> instances;  // Only on request.
   std::string deploying = {};  // The version, until its routes are confirmed.
+  bool gets_every_client = false;
 
   void Read(const Field& in);
 };

@@ -295,7 +295,8 @@ ServicePolicies PoliciesOf(const RunSpec& spec) {
           .takes_sidecars = true,
           .resolves_own_name = true,
           .calls_from_its_address = true,
-          .takes_unoffered_ports = has_image};
+          .takes_unoffered_ports = has_image,
+          .gets_every_client = true};
 }
 
 const std::string& HooksOf(const RunSpec& spec) {

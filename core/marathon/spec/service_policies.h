@@ -106,6 +106,9 @@ struct ServicePolicies {
   bool calls_from_its_address = false;
   // It may have fixed host ports that agents do not offer; see networking.h.
   bool takes_unoffered_ports = false;
+  // Load balancers pass each client of a TCP port on, even if their checks have
+  // found that port closed.
+  bool gets_every_client = false;
 
   bool operator==(const ServicePolicies&) const = default;
 };
