@@ -371,9 +371,10 @@ class MountTranslator {
           "instead with --replace-volumes, or copy them with 'mesos volume "
           "import'"));
     } else if (!Exists(name)) {
-      mount.Warn(
-          absl::StrCat(shown, " is missing or empty, and becomes the volume ",
-                       name, "; if it should have files, create them first"));
+      mount.Warn(absl::StrCat(
+          shown, " is missing or empty, and becomes the volume ", name,
+          "; if it should have files, create them first, or write each as the "
+          "'content' of an entry in 'configs'"));
     }
   }
 
