@@ -128,23 +128,50 @@ FrameworkClient::FrameworkClient(io::Clock& clock, io::Network& network,
                                  std::vector<io::Endpoint> servers,
                                  io::Duration timeout,
                                  std::string authorization, Service service)
-    : servers_(std::move(servers)),
-      service_(service),
-      channel_(TransportOver(clock, network, timeout),
-               {.origins = OriginsAt(servers_),
-                .authorization = std::move(authorization),
-                .connect_timeout = timeout}) {}
+    : transport_(TransportOver(clock, network, timeout)),
+      authorization_(std::move(authorization)),
+      service_(service) {
+  Open(std::move(servers));
+}
+
+void FrameworkClient::Open(std::vector<io::Endpoint> servers) {
+  servers_ = std::move(servers);
+  channel_.emplace(transport_,
+                   Channel::Options{.origins = OriginsAt(servers_),
+                                    .authorization = authorization_,
+                                    .connect_timeout = transport_.timeout});
+  channel_->set_reload_login(reload_);
+}
+
+void FrameworkClient::Exchange(http::Request request, Channel::Retry retry,
+                               Channel::Done done) {
+  if (!relocate_)
+    return channel_->Send(std::move(request), retry, std::move(done));
+  const uint64_t exchange = ++exchanges_;
+  std::optional<http::Request> again;
+  if (retry != Channel::Retry::kNever) again = request;
+  channel_->Send(
+      std::move(request), retry, [=, this](const Origin& from, auto response) {
+        if (response.ok()) return done(from, std::move(response));
+        relocate_([=, this](std::vector<io::Endpoint> found) {
+          if (exchange != exchanges_) return;  // It has been abandoned.
+          if (found.empty() || found == servers_) return done(from, response);
+          Open(std::move(found));
+          again ? channel_->Send(*again, retry, done) : done(from, response);
+        });
+      });
+}
 
 void FrameworkClient::Read(http::Request request, Done done) {
   Send(std::move(request), Channel::Retry::kEachInstance, std::move(done));
 }
 
 void FrameworkClient::Write(http::Request request, Done done) {
-  if (servers_.size() == 1 || channel_.is_in_touch())
+  if (servers_.size() == 1 || channel_->is_in_touch())
     return Send(std::move(request), Channel::Retry::kNever, std::move(done));
   // A stalled instance accepts connections, and a change that it has got cannot
   // go to another. So a request that may be repeated chooses the instance.
-  channel_.Send(
+  Exchange(
       {.target = "/ping"}, Channel::Retry::kEachInstance,
       [this, request = std::move(request), done = std::move(done)](
           const Origin& from, const absl::StatusOr<http::Response>& response) {
@@ -159,7 +186,7 @@ void FrameworkClient::Send(http::Request request, Channel::Retry retry,
   const bool as_text = request.headers.Get("Accept") == "text/plain";
   if (!as_text) request.headers.Set("Accept", "application/json");
   request.headers.Set("Content-Type", "application/json");
-  channel_.Send(
+  Exchange(
       std::move(request), retry,
       [this, as_text, done = std::move(done)](
           const Origin& from, const absl::StatusOr<http::Response>& response) {

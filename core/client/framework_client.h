@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,20 +51,38 @@ class FrameworkClient {
 
   const std::vector<io::Endpoint>& servers() const { return servers_; }
   // The instance that the next request goes to.
-  const io::Endpoint& server() const { return servers_[channel_.position()]; }
+  const io::Endpoint& server() const { return servers_[channel_->position()]; }
   // The texts of the Warning headers of the last response.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
   void set_reload_login(Channel::ReloadLogin reload) {
-    channel_.set_reload_login(std::move(reload));
+    reload_ = std::move(reload);
+    channel_->set_reload_login(reload_);
+  }
+
+  // After a request without any response, `relocate` is asked where the service
+  // is now; an empty list means that this is unknown. If the service has moved,
+  // a read is repeated there, and later requests go there. `relocate` must not
+  // call back once it is destroyed.
+  using OnRelocated = std::function<void(std::vector<io::Endpoint>)>;
+  void set_relocate(std::function<void(OnRelocated)> relocate) {
+    relocate_ = std::move(relocate);
   }
 
  private:
+  void Open(std::vector<io::Endpoint> servers);
+  void Exchange(http::Request request, Channel::Retry retry,
+                Channel::Done done);
   void Send(http::Request request, Channel::Retry retry, Done done);
 
-  const std::vector<io::Endpoint> servers_;
+  const Transport transport_;
+  const std::string authorization_;
+  std::vector<io::Endpoint> servers_;
   const Service service_;
-  Channel channel_;
+  std::optional<Channel> channel_;  // Leads to `servers_`.
+  Channel::ReloadLogin reload_;
+  std::function<void(OnRelocated)> relocate_;
+  uint64_t exchanges_ = 0;
   std::vector<std::string> warnings_;
 };
 
