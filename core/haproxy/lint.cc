@@ -34,9 +34,34 @@ void NoteUnusualNeeds(const PortRequest& port, Problems& problems) {
   }
 }
 
+void NoteUnserved(const std::vector<const PortRequest*>& ports,
+                  const std::vector<Grant>& grants,
+                  std::set<std::string>& unserved) {
+  std::set<std::pair<std::string, size_t>> served;
+  for (const auto& [members, granted] : grants) {
+    const uint16_t asked = members.front()->exposure.bind.port;
+    // On the HTTPS port, the host names still lead to the app.
+    const bool has_port =
+        granted.bind.port == asked ||
+        (!granted.hosts.empty() && asked == Settings().https_port);
+    if (!has_port || !granted.lost_routes.empty()) continue;
+    for (const PortRequest* port : members)
+      served.emplace(port->id, port->index);
+  }
+  for (const PortRequest* port : ports) {
+    if (!served.contains({port->id, port->index})) unserved.insert(port->id);
+  }
+}
+
 }  // namespace
 
 std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
+  std::set<std::string> unserved;
+  return Lint(services, unserved);
+}
+
+std::map<std::string, std::vector<std::string>> Lint(
+    const Services& services, std::set<std::string>& unserved) {
   Problems problems;
   std::vector<PortRequest> ports;
   for (const auto& [id, service] : services) {
@@ -52,6 +77,7 @@ std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
       if (has_group && port.groups.empty()) continue;
       problems[id].merge(port.problems);
       NoteUnusualNeeds(port, problems);
+      if (port.refused) unserved.insert(id);
       ports.push_back(std::move(port));
     }
   }
@@ -72,7 +98,8 @@ std::map<std::string, std::vector<std::string>> Lint(const Services& services) {
     }
     for (const PortRequest* port : members) compared += CountClaims(*port);
     Holders holders;
-    GrantClaims(members, Settings{}, holders, problems);
+    NoteUnserved(members, GrantClaims(members, Settings{}, holders, problems),
+                 unserved);
   }
   return AsSentences(problems, kMaxProblemsPerApp);
 }

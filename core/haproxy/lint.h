@@ -22,6 +22,10 @@ inline constexpr size_t kMaxProblemsPerApp = 20;
 // It reads `labels` and `since` of each service, and `number` and `tcp` of each
 // port. Apps without a HAPROXY_* label may be left out.
 std::map<std::string, std::vector<std::string>> Lint(const Services& services);
+// Also adds to `unserved` each app with a port or a route that gets no
+// requests, whatever the flags of the load balancers are.
+std::map<std::string, std::vector<std::string>> Lint(
+    const Services& services, std::set<std::string>& unserved);
 
 // The ports ("port 10000") and routes ("shop.example.com/api") that the app
 // asks for. Service::since should advance only with a change that adds one, or

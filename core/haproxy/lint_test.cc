@@ -94,5 +94,19 @@ TEST(LintTest, TheProblemsOfAnAppAreFewAndBeginWithTheWorst) {
   EXPECT_TRUE(absl::StrContains(problems.front(), "more than 100 unknown"));
 }
 
+TEST(LintTest, OnlyARefusalOrALostClaimLeavesAnAppUnserved) {
+  std::set<std::string> unserved;
+  Lint({{"/first", InGroup("a", 1, 0, {{"HAPROXY_0_VHOST", "a.test"}})},
+        {"/host", InGroup("a", 2, 1, {{"HAPROXY_0_VHOST", "a.test"}})},
+        {"/port", InGroup("a", 1, 1, {{"HAPROXY_0_VHOST", "b.test"}})},
+        {"/refused", InGroup("a", 3, 1, {{"HAPROXY_0_AUTH", "x"}})},
+        {"/template", InGroup("a", 4, 1, {{"HAPROXY_0_BACKEND_HEAD", "x"}})},
+        {"/tls", InGroup("a", 443, 1, {{"HAPROXY_0_VHOST", "c.test"}})},
+        {"/tls2", InGroup("a", 443, 1, {{"HAPROXY_0_VHOST", "d.test"}})},
+        {"/ungrouped", InGroup("", 1, 1)}},
+       unserved);
+  EXPECT_EQ(unserved, (std::set<std::string>{"/host", "/port", "/refused"}));
+}
+
 }  // namespace
 }  // namespace quorate::haproxy

@@ -160,7 +160,8 @@ std::map<std::string, std::string> LostNames(
 // entry.
 WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
                              const std::vector<std::string>& ids) {
-  auto notes = haproxy::Lint(WithRivals(catalog, pending, ids));
+  std::set<std::string> unserved;
+  auto notes = haproxy::Lint(WithRivals(catalog, pending, ids), unserved);
   for (auto& [id, sentence] : LostNames(catalog, pending, ids)) {
     notes[id].push_back(std::move(sentence));
   }
@@ -172,7 +173,8 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
       NoteMissedVolumes(*spec, notes[id]);
       NoteSharedGpus(*spec, notes[id]);
       found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
-                                 .notes = std::move(notes[id])});
+                                 .notes = std::move(notes[id]),
+                                 .leaves_unserved = unserved.contains(id)});
     }
   }
   return found;

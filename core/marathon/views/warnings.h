@@ -21,6 +21,8 @@ struct Warnings {
   bool awaits_role = false;
   // One sentence for each thing that a load balancer ignores or does not serve.
   std::vector<std::string> notes;
+  // One of its ports or routes gets no requests at any load balancer.
+  bool leaves_unserved = false;
 
   // The obstacle as a sentence, followed by the notes.
   std::vector<std::string> Sentences() const;
