@@ -78,6 +78,7 @@ struct Service {
   std::set<std::string> stopping_task_ids = {};
   // The version, if a deployment waits to hear that it is served.
   std::string deploying = {};
+  bool gets_every_client = false;  // See marathon::ServicePolicies.
   bool operator==(const Service&) const = default;
 };
 

@@ -126,6 +126,7 @@ std::string EncodeServices(const Services& services) {
     }
     out.EndObject();
     EncodeRoutes(service, out);
+    if (service.gets_every_client) out.Key("getsEveryClient").Bool(true);
     if (!service.versions.empty()) {
       out.Key("versions").StartArray();
       for (const Service& version : service.versions) {
@@ -172,6 +173,7 @@ absl::StatusOr<Services> ParseServices(absl::string_view body,
     Service& service = services[app.id];
     service.since = app.claims_since;
     service.deploying = app.deploying;
+    service.gets_every_client = app.gets_every_client;
     service.contested_claims = app.contested_claims;
     ParseRoutes(app.routes, service);
     for (const client::Routes& version : app.versions) {

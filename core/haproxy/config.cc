@@ -88,11 +88,13 @@ std::string PortObstacle(const Grant& grant, const Settings& settings,
 // Takes from the grant what this load balancer cannot provide.
 void Restrict(Grant& grant, const Settings& settings,
               const ClientSettings& clients, const CanListen& can_listen,
-              Problems& problems) {
+              BuiltConfig& built) {
   Exposure& exposure = grant.exposure;
-  const auto note = [&](absl::string_view what, absl::string_view reason) {
+  const auto note = [&](Cause cause, absl::string_view what,
+                        absl::string_view reason) {
     for (const PortRequest* port : grant.members) {
-      problems[port->id].insert(
+      built.Note(
+          port->id, cause,
           absl::StrCat("not serving ", what, " for ",
                        DescribePort(port->id, port->index), ": ", reason));
     }
@@ -100,7 +102,8 @@ void Restrict(Grant& grant, const Settings& settings,
   const std::string obstacle =
       exposure.bind.port == 0 ? "" : PortObstacle(grant, settings, can_listen);
   if (!obstacle.empty()) {
-    note(absl::StrCat("port ", std::exchange(exposure.bind.port, 0)),
+    note(Cause::kPortTaken,
+         absl::StrCat("port ", std::exchange(exposure.bind.port, 0)),
          obstacle + "; free that port, or choose another");
   }
   exposure.http |= settings.is_virtual_host_port(exposure.bind.port);
@@ -113,10 +116,11 @@ void Restrict(Grant& grant, const Settings& settings,
   }
   if (settings.serves_https()) return;
   if (settings.http_port == 0) {
-    note("the virtual hosts", "it runs without --http_port");
+    note(Cause::kNoHttpPort, "the virtual hosts",
+         "it runs without --http_port");
   } else if (exposure.redirect_to_https && exposure.certified_hosts.empty() &&
              !clients.has_proxies()) {
-    note("the virtual hosts",
+    note(Cause::kNoHttps, "the virtual hosts",
          "the label REDIRECT_TO_HTTPS needs --ssl_certs and --https_port");
   } else {
     return;
@@ -163,6 +167,8 @@ void AddProxies(const Grant& grant, const PortOptions& options,
     Proxy& tcp = config[ProxyName(first, exposure, config)] = proxy;
     tcp.exposure.hosts.clear();
     tcp.exposure.sticky = false;
+    tcp.options.gets_every_client =
+        first.service->gets_every_client && exposure.templates.empty();
     if (exposure.balance == "uri") tcp.exposure.balance = "roundrobin";
     exposure.bind.port = 0;
   }
@@ -185,6 +191,16 @@ std::set<io::Endpoint> AttainableServers(const std::set<io::Endpoint>& wanted,
   return known.empty() ? proxy.servers : known;
 }
 
+// Adds `command` for a server of the proxy `name`, and for its fallback.
+void AddServerCommand(absl::string_view command, const std::string& name,
+                      const Proxy& proxy, const io::Endpoint& server,
+                      std::vector<std::string>& commands) {
+  commands.push_back(
+      absl::StrCat(command, " server ", name, "/", ServerName(server)));
+  if (proxy.options.gets_every_client)
+    commands.push_back(commands.back() + kFallbackSuffix);
+}
+
 void UpdateServers(const std::string& name,
                    const std::set<io::Endpoint>& wanted, Proxy& proxy,
                    std::vector<std::string>& commands) {
@@ -198,14 +214,17 @@ void UpdateServers(const std::string& name,
       add("add server ", name, "/", ServerDefinition(server),
           ProtocolOptions(proxy.options));
       add("enable health ", name, "/", ServerName(server));
+      if (proxy.options.gets_every_client)
+        add("add server ", name, "/",
+            FallbackDefinition(server, proxy.options));
       // This computes the cookie of the new server.
       if (proxy.exposure.sticky) add("enable dynamic-cookie backend ", name);
     }
-    add("enable server ", name, "/", ServerName(server));
+    AddServerCommand("enable", name, proxy, server, commands);
   }
   for (const io::Endpoint& server : proxy.servers) {
     if (wanted.contains(server)) continue;
-    add("disable server ", name, "/", ServerName(server));
+    AddServerCommand("disable", name, proxy, server, commands);
     proxy.retired.insert(server);
   }
   proxy.servers = wanted;
@@ -251,7 +270,7 @@ BuiltConfig BuildConfig(const Services& services, const Settings& settings,
   for (Grant& grant :
        GrantClaims(requests, settings, built.holders, built.by_app)) {
     const PortOptions applied = SettleOptions(grant, built.by_app);
-    Restrict(grant, settings, clients, can_listen, built.by_app);
+    Restrict(grant, settings, clients, can_listen, built);
     AddProxies(grant, applied, built.config);
   }
   for (auto& [name, proxy] : built.config) {
@@ -315,8 +334,7 @@ std::vector<std::string> UpdateServers(const Config& wanted, Config& running,
                     commands);
       if (!next->has_primary || proxy.servers.empty()) continue;
       for (const io::Endpoint& former : proxy.retired) {
-        commands.push_back(absl::StrCat("shutdown sessions server ", name, "/",
-                                        ServerName(former)));
+        AddServerCommand("shutdown sessions", name, proxy, former, commands);
       }
     }
   }

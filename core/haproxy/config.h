@@ -67,6 +67,12 @@ struct BuiltConfig {
   std::set<std::string> problems;
   Problems by_app;
   Holders holders;
+  Causes causes = {};
+
+  void Note(const std::string& id, Cause cause, const std::string& line) {
+    by_app[id].insert(line);
+    causes[line] = cause;
+  }
 };
 
 // A problem of one port, such as an address that `can_listen` refuses, affects

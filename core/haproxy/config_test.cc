@@ -427,5 +427,35 @@ TEST(ConfigTest, ServersAreAddedBeforeOthersAreRetired) {
   EXPECT_EQ(CountRetired(running), 2);
 }
 
+TEST(ConfigTest, OnlyTheTcpPortsOfAServiceHaveFallbacks) {
+  Service app = App({}, {{.number = 21, .servers = {{"10.0.0.1", 1}}}});
+  EXPECT_FALSE(Has(Build({{"/a", app}}), "backup"));
+  app.gets_every_client = true;
+  BuiltConfig built =
+      Build(ParseServices(EncodeServices({{"/a", app}})).value());
+  EXPECT_TRUE(Has(built, "server 10.0.0.1_1 10.0.0.1:1 check inter 2s"));
+  EXPECT_TRUE(Has(built, "server 10.0.0.1_1.fallback 10.0.0.1:1 backup\n"));
+  EXPECT_EQ(absl::StrJoin(UpdateServers({}, built.config), "; "),
+            "disable server a_21/10.0.0.1_1; "
+            "disable server a_21/10.0.0.1_1.fallback");
+  app.labels["HAPROXY_0_MODE"] = "http";
+  EXPECT_FALSE(Has(Build({{"/a", app}}), "backup"));
+}
+
+TEST(ConfigTest, AProblemHasTheSameCauseWithAndWithoutItsCode) {
+  const Services site = {
+      {"/a", App({{"HAPROXY_0_VHOST", "a.test"},
+                  {"HAPROXY_0_REDIRECT_TO_HTTPS", "true"}})}};
+  for (const auto& [cause, built] : std::map<Cause, BuiltConfig>{
+           {Cause::kPortTaken, Build({{"/a", App({}, {{.number = 22}})}})},
+           {Cause::kNoHttpPort, Build(site, {.http_port = 0})},
+           {Cause::kNoHttps, Build(site)}}) {
+    EXPECT_EQ(built.causes, (Causes{{Log(built), cause}}));
+    EXPECT_EQ(ReportedCause(CodeOf(cause), ""), cause);
+    EXPECT_EQ(ReportedCause("unknown", AsSentence(Log(built))), Cause::kOther);
+    EXPECT_EQ(ReportedCause("", AsSentence(Log(built))), cause);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::haproxy

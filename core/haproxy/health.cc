@@ -8,10 +8,12 @@
 #include <set>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/haproxy/syntax.h"
 
 namespace quorate::haproxy {
@@ -59,7 +61,12 @@ struct ServerCount {
 };
 
 ServerCount CountServers(absl::string_view servers, bool was_fit) {
-  enum Column { kBackend = 1, kOperationalState = 5, kAdminState = 6 };
+  enum Column {
+    kBackend = 1,
+    kName = 3,
+    kOperationalState = 5,
+    kAdminState = 6
+  };
   constexpr int kInMaintenance = 1;
   std::map<absl::string_view, bool> reached;  // By backend.
   int listed = 0;
@@ -68,6 +75,7 @@ ServerCount CountServers(absl::string_view servers, bool was_fit) {
     const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
     int admin = 0;
     if (words.size() <= kAdminState || words[kBackend] == "successor" ||
+        absl::EndsWith(words[kName], kFallbackSuffix) ||
         !absl::SimpleAtoi(words[kAdminState], &admin) ||
         (admin & kInMaintenance) != 0)
       continue;
@@ -90,8 +98,14 @@ std::vector<std::string> DeadServers(absl::string_view servers,
   std::vector<std::string> dead;
   for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
     const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
-    if (words.size() > kOperationalState && words[kOperationalState] == "0" &&
-        silent.contains(std::string(words[kName])))
+    if (words.size() <= kOperationalState) continue;
+    absl::string_view name = words[kName];
+    const bool is_fallback = absl::ConsumeSuffix(&name, kFallbackSuffix);
+    if (!silent.contains(std::string(name))) continue;
+    // A fallback has no check, and is listed after the server that it copies.
+    if (is_fallback ? std::ranges::count(
+                          dead, absl::StrCat(words[kBackend], "/", name)) > 0
+                    : words[kOperationalState] == "0")
       dead.push_back(absl::StrCat(words[kBackend], "/", words[kName]));
   }
   return dead;

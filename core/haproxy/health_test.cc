@@ -82,5 +82,15 @@ TEST(Primary, ItsSuccessorEndsItsSessions) {
             "shutdown sessions server db/10.0.0.1_1");
 }
 
+TEST(BalancerHealth, AFallbackHasTheStateOfItsServer) {
+  const std::string fallback = "3 db 2 10.0.0.1_80.fallback 10.0.0.1 2 0\n";
+  const std::string down = "3 db 1 10.0.0.1_80 10.0.0.1 0 0\n" + fallback;
+  const std::string up = "3 db 1 10.0.0.1_80 10.0.0.1 2 0\n" + fallback;
+  constexpr char kSilent[] = "0: 0200000A:9C40 0100000A:0050 01 1:0 01:0 7 0";
+  EXPECT_FALSE(CanServe(down, /*follows_marathon=*/true));
+  EXPECT_EQ(DeadServers(down, kSilent).size(), 2);
+  EXPECT_EQ(DeadServers(up, kSilent).size(), 0);
+}
+
 }  // namespace
 }  // namespace quorate::haproxy

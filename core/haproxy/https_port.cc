@@ -14,8 +14,7 @@ std::string ObstacleOnHost(Haproxy& haproxy, const Settings& settings) {
   return status.ok() ? "" : absl::StrCat(status.message(), "; free that port");
 }
 
-std::string ObstacleToOpening(const Config& config, Haproxy& haproxy,
-                              const Settings& settings) {
+std::string ObstacleInConfig(const Config& config, const Settings& settings) {
   if (settings.https_port == 0) return "it runs without --https_port";
   for (const auto& [name, proxy] : config) {
     // An app with host names is still reached by them.
@@ -27,7 +26,7 @@ std::string ObstacleToOpening(const Config& config, Haproxy& haproxy,
                         DescribePort(*proxy.apps.begin(), proxy.port_index),
                         "; give that another port");
   }
-  return ObstacleOnHost(haproxy, settings);
+  return "";
 }
 
 }  // namespace
@@ -42,16 +41,19 @@ bool HttpsPort::Apply(const BuiltConfig& built, Haproxy& haproxy,
   });
   const bool has_port =
       settings.https_port != 0 && (open || settings.serves_https());
-  obstacle = needed && !has_port
-                 ? ObstacleToOpening(built.config, haproxy, settings)
-                 : "";
+  obstacle =
+      needed && !has_port ? ObstacleInConfig(built.config, settings) : "";
   // A first deployment ends before its certificate is issued.
   const bool awaited =
       !needed && std::ranges::any_of(built.config, [](const auto& each) {
         return !each.second.exposure.certified_hosts.empty();
       });
-  if (awaited && !has_port && settings.https_port != 0)
+  cause = Cause::kOther;
+  if ((needed || awaited) && obstacle.empty() && !has_port &&
+      settings.https_port != 0) {
     obstacle = ObstacleOnHost(haproxy, settings);
+    if (!obstacle.empty()) cause = Cause::kPortTaken;
+  }
   open = needed && obstacle.empty();
   PublicCertificates& served = settings.public_certificates;
   if (served.digest == available.digest && served.issued.empty() != open) {
@@ -68,7 +70,8 @@ void HttpsPort::AddProblems(BuiltConfig& built) const {
     if (proxy.exposure.certified_hosts.empty()) continue;
     for (const std::string& id : proxy.apps) {
       const std::string port = DescribePort(id, proxy.port_index);
-      built.by_app[id].insert(
+      built.Note(
+          id, cause,
           obstacle.empty()
               ? absl::StrCat("not updating the certificates of ", port, ": ",
                              copy_error)

@@ -22,9 +22,10 @@ struct HttpsPort {
   void AddProblems(BuiltConfig& built) const;
 
   PublicCertificates available;
-  std::string copy_error;  // Why `available` is out of date.
-  bool open = false;       // The virtual hosts have the port.
-  std::string obstacle;    // Why they cannot have it.
+  std::string copy_error;       // Why `available` is out of date.
+  bool open = false;            // The virtual hosts have the port.
+  std::string obstacle;         // Why they cannot have it.
+  Cause cause = Cause::kOther;  // That of the obstacle.
 };
 
 }  // namespace quorate::haproxy

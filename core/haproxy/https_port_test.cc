@@ -80,6 +80,7 @@ TEST_F(HttpsPortTest, ATakenPortIsReportedBeforeTheCertificateExists) {
   EXPECT_FALSE(Shows("; free that port"));
   taken_ = 443;
   EXPECT_TRUE(Shows("; free that port"));
+  EXPECT_EQ(port_.cause, Cause::kPortTaken);
 }
 
 TEST_F(HttpsPortTest, NothingIsServedInClearBeforeTheCertificateExists) {

@@ -22,6 +22,8 @@ struct PortOptions {
   std::map<std::string, std::string> users;  // The values are crypt(3) hashes.
   Headers request_headers;
   Headers response_headers;
+  // Service::gets_every_client, for a port in TCP mode without templates.
+  bool gets_every_client = false;
 
   bool needs_http() const {
     return h2c || !users.empty() || !request_headers.empty() ||

@@ -1,9 +1,9 @@
-// Opens a TCP connection to each server of the apps that are being deployed,
+// Begins a TCP handshake with each server of the apps that are being deployed,
 // and reports which ones this load balancer can reach. HAProxy's own checks
 // would delay each deployment: they run every 2 s, and count a server as up
 // before the first one.
 //
-// A server is tried until it accepts one connection, on which nothing is sent.
+// A server is tried until it answers once.
 // After its deployment, an app stays in the report while no server is reached.
 
 #ifndef QUORATE_CORE_HAPROXY_PROBER_H_
@@ -24,7 +24,8 @@ namespace quorate::haproxy {
 
 class Prober {
  public:
-  // The arguments outlive the prober.
+  // The arguments outlive the prober. `network` must not complete a handshake,
+  // or a program that awaits one client would take the probe for it.
   Prober(io::Clock& clock, io::Network& network, Reporter& reporter)
       : clock_(clock), network_(network), reporter_(reporter) {}
 

@@ -420,6 +420,17 @@ void RenderServers(TemplateContext context, const Proxy& proxy,
   }
 }
 
+// HAProxy drops a client that has sent nothing, and closes its sending side
+// while the connection to the server is being made. No option changes that, so
+// the connection waits briefly for the client's first byte or for its end.
+void RenderForEveryClient(const Proxy& proxy, std::string& text) {
+  Line(text, "tcp-request inspect-delay 5ms");
+  Line(text, "tcp-request content accept if { req.len gt 0 }");
+  Line(text, "option allbackups");
+  for (const io::Endpoint& server : proxy.servers)
+    Line(text, "server ", FallbackDefinition(server, proxy.options));
+}
+
 void RenderProxy(const std::string& name, const Proxy& proxy,
                  const Settings& settings, const ClientSettings& clients,
                  std::string& text) {
@@ -452,6 +463,7 @@ void RenderProxy(const std::string& name, const Proxy& proxy,
   if (exposure.http) RenderHttp(context, proxy, settings, clients, text);
   if (hands_over) RenderHandOver(handed_over, text);
   RenderServers(context, proxy, text);
+  if (proxy.options.gets_every_client) RenderForEveryClient(proxy, text);
 }
 
 // The first release wrote no holders. Its proxies are named "<id>_<port>", with

@@ -24,6 +24,19 @@ Reporter::Reporter(io::Clock& clock, Watcher& watcher, const std::string& name)
       target_("/v2/quorate/balancers/" + http::PercentEncode(name)) {}
 
 void Reporter::Update(const Services& services, const Problems& problems) {
+  Causes causes;
+  for (const auto& [id, lines] : problems) {
+    for (const std::string& line : lines)
+      causes[line] = ReportedCause("", AsSentence(line));
+  }
+  Update(services, problems, causes);
+}
+
+void Reporter::Update(const Services& services, const Problems& problems,
+                      const Causes& causes) {
+  Causes by_sentence;
+  for (const auto& [line, cause] : causes)
+    by_sentence[AsSentence(line)] = cause;
   auto known = Lint(services);
   std::string body;
   json::JsonWriter out(&body);
@@ -32,8 +45,11 @@ void Reporter::Update(const Services& services, const Problems& problems) {
   for (const auto& [id, messages] : AsSentences(problems, kMaxProblemsPerApp)) {
     for (const std::string& message : messages) {
       if (std::ranges::count(known[id], message) > 0) continue;
+      const Cause cause = by_sentence[message];
+      if (cause == Cause::kReloadFailed) loaded_.erase(id);
       if (++count > kMaxProblems) break;
       out.StartObject().Key("id").String(id);
+      out.Key("code").String(CodeOf(cause));
       out.Key("message").String(message).EndObject();
     }
   }

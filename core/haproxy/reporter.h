@@ -33,6 +33,10 @@ class Reporter {
   Reporter(io::Clock& clock, Watcher& watcher, const std::string& name);
 
   // Leaves out the problems that Marathon finds in `services` by itself.
+  // An app for which a reload has failed no longer counts as loaded.
+  void Update(const Services& services, const Problems& problems,
+              const Causes& causes);
+  // Takes the causes from the words, as Marathon does for release 3.3.
   void Update(const Services& services, const Problems& problems);
 
   // HAProxy has exactly the servers of `services`.

@@ -26,7 +26,8 @@ inline std::string ServerName(const io::Endpoint& server) {
 }
 
 // HAProxy's own TCP check notices a dead machine within seconds; Marathon may
-// need more than a minute.
+// need more than a minute. The check resets the connection before its handshake
+// is complete, so the program accepts nothing.
 inline constexpr char kDefaultCheckOptions[] = " check inter 2s fall 3 rise 1";
 
 // The name, address and options of a server.
@@ -40,6 +41,17 @@ inline std::string ProtocolOptions(const PortOptions& options) {
   return absl::StrCat(options.h2c ? " proto h2" : "",
                       options.proxy_protocol.empty() ? "" : " send-proxy",
                       options.proxy_protocol == "v2" ? "-v2" : "");
+}
+
+// A port that the program opens on demand counts as down when its client comes.
+// With PortOptions::gets_every_client, each server therefore has a fallback: an
+// unchecked copy, which HAProxy uses only while no server is up.
+inline constexpr char kFallbackSuffix[] = ".fallback";
+
+inline std::string FallbackDefinition(const io::Endpoint& server,
+                                      const PortOptions& options) {
+  return absl::StrCat(ServerName(server), kFallbackSuffix, " ",
+                      server.ToString(), " backup", ProtocolOptions(options));
 }
 
 inline std::string QuotedPath(absl::string_view path) {

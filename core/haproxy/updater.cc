@@ -19,9 +19,11 @@ void NoteUnloaded(const Config& running, BuiltConfig& wanted) {
       continue;
     }
     for (const std::string& id : proxy.apps) {
-      wanted.by_app[id].insert(absl::StrCat(
-          "not applying the labels of ", DescribePort(id, proxy.port_index),
-          ": HAProxy failed to reload; see the log of marathon-haproxy"));
+      wanted.Note(
+          id, Cause::kReloadFailed,
+          absl::StrCat(
+              "not applying the labels of ", DescribePort(id, proxy.port_index),
+              ": HAProxy failed to reload; see the log of marathon-haproxy"));
     }
   }
 }
@@ -85,6 +87,7 @@ void Updater::Step() {
   // The unknown configuration may serve the proxies that are not checked yet.
   if (!checked && !running_) return;
   if (reload_failed_) NoteUnloaded(running_ ? *running_ : none, wanted);
+  causes_ = std::move(wanted.causes);
   Report(std::move(wanted.by_app));
   // Servers come first: they must not wait for a reload, which may even fail.
   if (running_) {

@@ -46,6 +46,8 @@ class Updater {
 
   // Called after the first Update, and whenever the problems change.
   std::function<void(const Services&, const Problems&)> on_problems;
+  // The causes of those problems.
+  const Causes& causes() const { return causes_; }
 
   // Called whenever HAProxy is found to have all of the latest Update.
   std::function<void(const Services&)> on_settled;
@@ -101,6 +103,7 @@ class Updater {
   TemplateChecks templates_;
   Holders holders_;
   std::optional<Problems> problems_;
+  Causes causes_;
   Counters counters_;
   bool reload_failed_ = false;
   bool busy_ = false;

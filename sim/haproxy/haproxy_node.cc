@@ -103,7 +103,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         prober_(clock_, probed_, reporter_) {
     updater_.RestoreHolders(node.saved_);
     updater_.on_problems = [this](const auto&, const auto& problems) {
-      reporter_.Update(watcher_.services(), problems);
+      reporter_.Update(watcher_.services(), problems, updater_.causes());
     };
     updater_.on_settled = [this](const auto& all) {
       reporter_.SetHttps(updater_.has_https());

@@ -94,9 +94,11 @@ absl::Status BalancerReports::Put(const std::string& name,
     std::string message;
     item["id"].Required().Read(id);
     item["message"].Required().Read(message);
+    std::string code;
+    item["code"].Read(code);
     message = Abbreviate(message, kMaxMessageBytes);
-    report.bytes += id.size() + message.size();
-    report.messages[id].push_back(std::move(message));
+    report.bytes += id.size() + message.size() + code.size();
+    report.messages[id].push_back({std::move(message), std::move(code)});
   }
   Sighting seen{.time = clock_.Now()};
   // A balancer that only says why it cannot start counts as silent.
@@ -210,24 +212,35 @@ std::string BalancerReports::ReporterOf(const std::string& id) const {
 
 void BalancerReports::AddNotes(const std::string& id,
                                std::vector<std::string>& notes) const {
+  for (Note& note : NotesOf(id, notes)) notes.push_back(std::move(note.text));
+}
+
+std::vector<BalancerReports::Note> BalancerReports::NotesOf(
+    const std::string& id, const std::vector<std::string>& known) const {
   std::map<std::string, std::vector<const std::string*>> senders;
+  std::map<std::string, std::string> codes;
   for (const auto& [name, report] : reports_) {
     const auto messages = report.messages.find(id);
     if (messages == report.messages.end()) continue;
-    for (const std::string& message : messages->second) {
-      if (std::ranges::count(notes, message) > 0) continue;
+    for (const auto& [message, code] : messages->second) {
+      if (std::ranges::count(known, message) > 0) continue;
       if (senders.size() == kMaxNotes && !senders.contains(message)) continue;
+      if (!code.empty()) codes[message] = code;
       std::vector<const std::string*>& names = senders[message];
       if (names.empty() || names.back() != &name) names.push_back(&name);
     }
   }
+  std::vector<Note> notes;
   for (const auto& [message, names] : senders) {
-    notes.push_back(absl::StrCat(
-        message, " (Reported by ", *names.front(),
-        names.size() > 1 ? absl::StrCat(" and ", names.size() - 1, " more")
-                         : "",
-        ".)"));
+    notes.push_back(
+        {absl::StrCat(message, " (Reported by ", *names.front(),
+                      names.size() > 1
+                          ? absl::StrCat(" and ", names.size() - 1, " more")
+                          : "",
+                      ".)"),
+         codes[message]});
   }
+  return notes;
 }
 
 }  // namespace quorate::marathon

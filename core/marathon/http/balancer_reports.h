@@ -48,9 +48,9 @@ class BalancerReports {
   void NoteNameServer(const std::string& address);
 
   // Replaces the report of the balancer `name` with
-  // {"problems": [{"id": ..., "message": ...}]}. InvalidArgument if either is
-  // malformed, and ResourceExhausted if there is no room; the earlier report
-  // then stays.
+  // {"problems": [{"id": ..., "code": ..., "message": ...}]}. InvalidArgument
+  // if either is malformed, and ResourceExhausted if there is no room; the
+  // earlier report then stays.
   absl::Status Put(const std::string& name, const json::Value& body);
 
   // The balancer is about to stop for good, so its silence is no fault. It is
@@ -58,8 +58,15 @@ class BalancerReports {
   // all balancers that have last reported it, whatever their names.
   absl::Status Retire(const std::string& name);
 
-  // Appends each message about `id` that `notes` lacks, with the name of a
-  // balancer that sent it.
+  struct Note {
+    std::string text;
+    std::string code;  // For haproxy::ReportedCause.
+  };
+  // Each message about `id` that `known` lacks, with the name of a balancer
+  // that sent it.
+  std::vector<Note> NotesOf(const std::string& id,
+                            const std::vector<std::string>& known = {}) const;
+  // Appends the texts of NotesOf(id, notes).
   void AddNotes(const std::string& id, std::vector<std::string>& notes) const;
   // The name of one balancer that has a message about `id`, or "".
   std::string ReporterOf(const std::string& id) const;
@@ -85,7 +92,7 @@ class BalancerReports {
 
  private:
   struct Report {
-    std::map<std::string, std::vector<std::string>> messages;  // By id.
+    std::map<std::string, std::vector<Note>> messages;  // By id.
     size_t bytes = 0;
     io::Timer expiry;
   };

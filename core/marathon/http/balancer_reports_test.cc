@@ -136,5 +136,14 @@ TEST_F(BalancerReportsTest, LimitsTheBytes) {
   EXPECT_EQ(Notes(), message.substr(10) + "... (Reported by one.)");
 }
 
+TEST_F(BalancerReportsTest, ANoteHasTheCodeThatAnyBalancerSent) {
+  ASSERT_TRUE(Put("old", "Busy.").ok());
+  EXPECT_EQ(reports_.NotesOf("/a").at(0).code, "");
+  ASSERT_TRUE(PutText("new", R"({"problems":[
+      {"id":"/a","code":"port-taken","message":"Busy."}]})")
+                  .ok());
+  EXPECT_EQ(reports_.NotesOf("/a").at(0).code, "port-taken");
+}
+
 }  // namespace
 }  // namespace quorate::marathon

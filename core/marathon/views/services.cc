@@ -295,6 +295,7 @@ void WriteService(const State& state, const RunSpec& app, ObjectWriter& out) {
     }
   }
   PutServicePorts(app, instances, out);
+  if (PoliciesOf(app).gets_every_client) out.Put("getsEveryClient", true);
   if (const Workload* workload = state.FindWorkload(app.id);
       workload != nullptr && !workload->deployment_id.empty() &&
       PoliciesOf(app).must_answer)

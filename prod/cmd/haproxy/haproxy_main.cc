@@ -32,6 +32,7 @@
 #include "prod/cmd/haproxy/haproxy_flags.h"
 #include "prod/cmd/haproxy/health_flag.h"
 #include "prod/cmd/haproxy/managed_haproxy.h"
+#include "prod/cmd/haproxy/probe_network.h"
 #include "prod/environment.h"
 #include "prod/program.h"
 #include "prod/runtime/systemd.h"
@@ -142,19 +143,20 @@ absl::Status CheckOwnPorts(io::Network& network,
   return status;
 }
 
-haproxy::Problems UnservedApps(const haproxy::Services& services,
-                               const haproxy::Settings& settings,
-                               const absl::Status& cause) {
+haproxy::BuiltConfig UnservedApps(const haproxy::Services& services,
+                                  const haproxy::Settings& settings,
+                                  const absl::Status& cause) {
   const haproxy::BuiltConfig wanted = haproxy::BuildConfig(
       services, settings, [](const auto&) { return absl::OkStatus(); });
-  haproxy::Problems problems;
+  haproxy::BuiltConfig unserved;
   for (const auto& [name, proxy] : wanted.config) {
     for (const std::string& id : proxy.apps)
-      problems[id].insert(
+      unserved.Note(
+          id, haproxy::Cause::kPortTaken,
           absl::StrCat("not serving any port, because HAProxy cannot start: ",
                        cause.message(), "; free that port"));
   }
-  return problems;
+  return unserved;
 }
 
 // A daemon's port is free while it restarts, and it could never start again if
@@ -208,7 +210,7 @@ struct Lifecycle {
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
-    prober.emplace(loop, environment.network(), *reporter);
+    prober.emplace(loop, probe_network.emplace(&loop), *reporter);
     // Before the first services are loaded, an empty HAProxy is not fit.
     health.emplace(&loop, *process, [this, &watcher] {
       return has_settled && watcher.following();
@@ -244,7 +246,8 @@ struct Lifecycle {
     if (cause.ok()) return exit();
     haproxy::Watcher& watcher =
         marathon.Follow([this, &values, cause](const auto& all) {
-          reporter->Update(all, UnservedApps(all, values.settings(), cause));
+          const auto unserved = UnservedApps(all, values.settings(), cause);
+          reporter->Update(all, unserved.by_app, unserved.causes);
         });
     reporter.emplace(environment.clock(), watcher, values.name());
     reporter->SetDown();
@@ -256,6 +259,7 @@ struct Lifecycle {
   std::optional<SystemdNotifier> systemd;
   std::optional<ManagedHaproxy> process;
   std::optional<haproxy::Reporter> reporter;
+  std::optional<ProbeNetwork> probe_network;
   std::optional<haproxy::Prober> prober;
   std::optional<HealthFlag> health;
   std::optional<FloatingAddress> floating;
@@ -308,7 +312,8 @@ std::string FindHaproxy(const HaproxyFlags& values) {
       kName, environment, values.bridge(), marathon,
       [&](auto& out) { AddMetrics(updater, old, out); });
   updater.on_problems = [&](const auto&, const auto& problems) {
-    parts.reporter->Update(marathon.watcher()->services(), problems);
+    parts.reporter->Update(marathon.watcher()->services(), problems,
+                           updater.causes());
   };
   updater.on_settled = [&](const auto& all) { parts.OnSettled(updater, all); };
   haproxy::CertificateCopy certificates(
