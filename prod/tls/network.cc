@@ -108,8 +108,8 @@ class TlsConnector final : public io::Connector {
     if (may_downgrade()) return Downgrade();
     Finish(absl::UnauthenticatedError(absl::StrCat(
         to_.ToString(),
-        " did not answer with TLS; enable TLS there, or set "
-        "--ssl_support_downgrade (LIBPROCESS_SSL_SUPPORT_DOWNGRADE) here")));
+        " did not answer with TLS; check that no other program has that "
+        "port, and that TLS is enabled there")));
   }
 
   void Downgrade() {

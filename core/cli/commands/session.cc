@@ -50,6 +50,14 @@ absl::Status UpdateProfileMasters(Shell& shell, const std::string& path,
   return shell.StoreMasters(path, text);
 }
 
+http::Request FrameworksRequest() {
+  return {.method = "POST",
+          .target = "/api/v1",
+          .headers = {{"Content-Type", "application/json"},
+                      {"Accept", "application/json"}},
+          .body = R"({"type":"GET_FRAMEWORKS"})"};
+}
+
 }  // namespace
 
 Session::Session(Shell& shell, std::string command,
@@ -277,7 +285,8 @@ absl::StatusOr<json::Value> Session::MasterJson(const http::Request& request) {
 }
 
 // Instances whose names do not resolve are skipped while any other does.
-absl::Status Session::Open(Framework& framework, const std::string& addresses) {
+absl::StatusOr<std::vector<io::Endpoint>> Session::Resolve(
+    const Framework& framework, const std::string& addresses) {
   const client::Service& service = framework.service;
   // Existing command lines rely on Chronos' port even with a scheme.
   ASSIGN_OR_RETURN(
@@ -297,6 +306,11 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
         "expected host:port,... or http://host:port, without a path or "
         "credentials");
   }
+  return endpoints;
+}
+
+absl::Status Session::Open(Framework& framework, const std::string& addresses) {
+  ASSIGN_OR_RETURN(auto endpoints, Resolve(framework, addresses));
   framework.uses_https = absl::StrContains(addresses, "https://");
   if (framework.uses_https && !https_environment_) {
     https_environment_ = NewEnvironment(/*force_tls=*/true);
@@ -304,7 +318,8 @@ absl::Status Session::Open(Framework& framework, const std::string& addresses) {
   framework.client = std::make_unique<Client>(
       clock(),
       (framework.uses_https ? https_environment_ : environment_)->network(),
-      std::move(endpoints), framework_timeout(), authorization_, service);
+      std::move(endpoints), framework_timeout(), authorization_,
+      framework.service);
   framework.client->set_reload_login([this] {
     return authorization_ =
                shell_.Authorization(credential_).value_or(authorization_);
@@ -369,12 +384,7 @@ Session::Client* Session::Find(Framework& framework, const std::string& named) {
 
 void Session::FindAtMasters(Framework& framework) {
   if (!frameworks_) {
-    const auto list = AskMaster<client::FrameworkList>(
-        {.method = "POST",
-         .target = "/api/v1",
-         .headers = {{"Content-Type", "application/json"},
-                     {"Accept", "application/json"}},
-         .body = R"({"type":"GET_FRAMEWORKS"})"});
+    const auto list = AskMaster<client::FrameworkList>(FrameworksRequest());
     frameworks_ = list.ok() ? list->source : json::Value();
     search_error_ = list.status();
   }
@@ -388,10 +398,31 @@ void Session::FindAtMasters(Framework& framework) {
   if (!url.ok()) return Note(url.status().message());
   if (url->empty()) return;
   const absl::Status opened = Open(framework, *url);
-  if (opened.ok()) return;
+  if (opened.ok()) return FollowMoves(framework);
   search_error_ = absl::FailedPreconditionError(
       absl::StrCat("the address that they have for ", name,
                    " is of no use: ", opened.message()));
+}
+
+// `leader_` may be busy with another request, so this has a client of its own.
+// If the masters cannot tell, the user sees the framework's error.
+void Session::FollowMoves(Framework& framework) {
+  const absl::StatusOr<election::MasterLocation> location = LocateMasters();
+  if (!location.ok()) return;
+  const auto masters = std::make_shared<std::optional<LeaderClient>>();
+  framework.client->set_relocate([=, this, &framework](const auto& done) {
+    masters->emplace(*environment_, LeaderClient::Options{*location, timeout(),
+                                                          authorization_});
+    (*masters)->Send(
+        FrameworksRequest(), [this, &framework, done](const auto& body) {
+          const absl::StatusOr<std::string> url = TrustedFrameworkUrl(
+              json::Parse(body.value_or("")).value_or(json::Value()),
+              absl::AsciiStrToLower(framework.service.name),
+              !authorization_.empty());
+          done(Resolve(framework, url.value_or(""))
+                   .value_or(std::vector<io::Endpoint>()));
+        });
+  });
 }
 
 Session::Client& Session::Require(Framework& framework,

@@ -93,6 +93,8 @@ class Session {
   bool json() const { return json_; }
   // Precedes Parse.
   void set_default_timeout(io::Duration time) { timeout_ = time; }
+  // True if --timeout or set_default_timeout has chosen the time.
+  bool has_timeout() const { return timeout_.has_value(); }
   // For one request to a master or an agent.
   io::Duration timeout() const {
     return timeout_.value_or(std::chrono::seconds(5));
@@ -247,6 +249,10 @@ class Session {
   bool AnswersByDefault(uint16_t port, const char* target);
   Client* Find(Framework& framework, const std::string& named);
   void FindAtMasters(Framework& framework);
+  // Lets its client ask the masters again when the framework does not answer.
+  void FollowMoves(Framework& framework);
+  absl::StatusOr<std::vector<io::Endpoint>> Resolve(
+      const Framework& framework, const std::string& addresses);
   Client& Require(Framework& framework, const std::string& named);
   absl::Status Open(Framework& framework, const std::string& addresses);
 
