@@ -16,6 +16,7 @@
 #include "core/client/instances.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
+#include "core/marathon/spec/networking.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::cli::commands {
@@ -51,8 +52,10 @@ std::string PublishedPortsText(const marathon::Service& service) {
     if (route.hosts) ports.push_back(*route.hosts + target);
     if (route.port.host_port.value_or(0) > 0) {
       ports.push_back(absl::StrCat(*route.port.host_port, target));
-    } else if (!route.disabled && !route.only_by_host &&
-               !service.balancer_group.empty()) {
+    } else if (const int udp = marathon::PublishedUdpPortOf(route.port)) {
+      ports.push_back(absl::StrCat(udp, target));
+    } else if (route.port.protocol != "udp" && !route.disabled &&
+               !route.only_by_host && !service.balancer_group.empty()) {
       ports.push_back(
           absl::StrCat(route.bind_address ? *route.bind_address + ":" : "",
                        route.port.service_port, target));

@@ -61,6 +61,7 @@ other, unless -f, -t or a filter is given.
                     no longer has: where it ran, as HOST or HOST/AGENT_ID
   --tail=LINES      begins with the last LINES lines of each file
   --container=NAME  only this container of a pod
+  --timeout=TIME    waits this long for each host (5s), even for a silent one
 
 For operators of Mesos:
 
@@ -474,8 +475,9 @@ class LogsCommand {
     cli::LogMerger::Source source = {
         .environment = &session_.environment(),
         .host = task.host,
-        .is_silent = task.state == mesos::v1::TASK_UNREACHABLE ||
-                     (host != nullptr && (host->silent || !host->connected)),
+        .is_silent = !session_.has_timeout() &&
+                     (task.state == mesos::v1::TASK_UNREACHABLE ||
+                      (host != nullptr && (host->silent || !host->connected))),
         .has_ended = task.has_ended(),
         .tail = copy.tail,
         .authorization = [this] { return session_.authorization(); },
@@ -552,7 +554,7 @@ class LogsCommand {
     late_hosts_.insert(host);
     session_.Note(cli::Printable(
         absl::StrCat(session_.HostName(host),
-                     " does not answer; going on without its lines")));
+                     " does not answer yet; its lines may come late")));
   }
 
   // Returns false if the copy has begun again in another way.
@@ -575,15 +577,21 @@ class LogsCommand {
     output_->EndLastLines(copy.origin);
     output_->Flush();
     if (result.ok()) return true;
-    // An instance that is just starting has no files yet, and those of an
-    // earlier one do not stay forever.
-    if (owner_.empty() ||
-        !(IsStarting(copy.task) ||
-          (filters() && copy.task.has_ended() && absl::IsNotFound(result))))
-      ++failures_;
-    // OnLate has named the host once for all its tasks.
+    if (!owner_.empty() && filters() && copy.task.has_ended() &&
+        absl::IsNotFound(result)) {
+      if (!std::exchange(lacks_files_, true))
+        session_.Note(
+            "some earlier instances never started, or their output was "
+            "deleted");
+      return true;
+    }
+    // An instance that is just starting has no files yet.
+    if (owner_.empty() || !IsStarting(copy.task)) ++failures_;
     if (late_hosts_.contains(copy.task.host) && absl::IsUnavailable(result)) {
-      lost_hosts_.insert(copy.task.host);
+      if (lost_hosts_.insert(copy.task.host).second)
+        session_.Note(cli::Printable(absl::StrCat(
+            "the lines of ", session_.HostName(copy.task.host),
+            " are missing; --timeout sets how long to wait for them")));
       return true;
     }
     session_.Note(cli::Printable(absl::StrCat(
@@ -618,6 +626,8 @@ class LogsCommand {
       session_.Sleep(
           std::max<io::Duration>(std::chrono::milliseconds(500), 10 * took));
       if (!Reap() && owner_.empty() && !seen_.empty()) return;
+      for (Copy& copy : copies_) output_->EndIdleLines(copy.origin);
+      output_->Flush();
       RenewTickets();
       const io::Instant start = session_.loop().Now();
       const absl::StatusOr<cli::Selection> selection = Select();
@@ -666,6 +676,7 @@ class LogsCommand {
   bool uses_masters_ = false;
   bool uses_frameworks_ = false;
   bool prefixes_ = false;
+  bool lacks_files_ = false;  // An ended task without files has been noted.
   std::set<std::string> seen_;
   std::set<std::string> late_hosts_;
   std::set<std::string> lost_hosts_;  // The late ones that never answered.

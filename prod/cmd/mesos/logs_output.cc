@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "core/marathon/json/object.h"
 
@@ -25,6 +26,9 @@ void LogsOutput::Add(Origin& origin, io::Stdio::Stream stream,
   if (origin.prefix.empty() && !timestamps_ && !session_.json())
     return absl::StrAppend(&BufferOf(is_error), bytes);
   auto& state = origin.streams[is_error];
+  if (std::exchange(state.was_shown, false)) absl::ConsumePrefix(&bytes, "\n");
+  if (bytes.empty()) return;
+  state.idle_rounds = 0;
   if (!state.is_open) state.time_ms = time_ms;
   for (const std::string& line : state.lines.Feed(bytes))
     AddLine(origin, is_error, std::exchange(state.time_ms, time_ms), line);
@@ -36,6 +40,19 @@ void LogsOutput::EndLastLines(Origin& origin) {
     auto& state = origin.streams[is_error];
     for (const std::string& line : state.lines.Flush())
       AddLine(origin, is_error, state.time_ms, line);
+  }
+}
+
+void LogsOutput::EndIdleLines(Origin& origin) {
+  constexpr int kMaxIdleRounds = 4;
+  if (session_.json()) return;
+  for (const bool is_error : {false, true}) {
+    auto& state = origin.streams[is_error];
+    if (!state.is_open || ++state.idle_rounds <= kMaxIdleRounds) continue;
+    for (const std::string& line : state.lines.Flush())
+      AddLine(origin, is_error, state.time_ms, line);
+    state.is_open = false;
+    state.was_shown = true;
   }
 }
 

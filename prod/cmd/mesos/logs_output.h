@@ -24,16 +24,21 @@ class LogsOutput {
       cli::LineSplitter lines;
       bool is_open = false;            // Its last line has no end yet.
       std::optional<int64_t> time_ms;  // Of that line.
+      bool was_shown = false;  // That line has been written as far as it goes.
+      int idle_rounds = 0;
     } streams[2] = {};
   };
 
   LogsOutput(Session& session, bool timestamps)
       : session_(session), timestamps_(timestamps) {}
 
-  // These two only collect text.
+  // These three only collect text.
   void Add(Origin& origin, io::Stdio::Stream stream,
            std::optional<int64_t> time_ms, absl::string_view bytes);
   void EndLastLines(Origin& origin);
+  // Ends each line that has not grown during several calls, since it may say
+  // what its program waits for. With --json, a line stays one object.
+  void EndIdleLines(Origin& origin);
   void Flush();
 
  private:

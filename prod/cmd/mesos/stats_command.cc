@@ -39,6 +39,7 @@ all services. A service's disk is without its named volumes; see 'mesos volume'.
   --since=TIME      shows the history of the sum instead, for up to a week, from
                     an age (30m, 12h, 2d) or a time ('2026-01-31 22:00') on
   --until=TIME      ends the history there
+  --timeout=TIME    waits this long for each host (5s), even for a silent one
 )";
 
 constexpr int64_t kMaxUsageSeconds = 7 * 24 * 3600;
@@ -169,7 +170,8 @@ class StatsCommand {
     size_t busy = 0;
     for (auto& [host, questions] : questions_) {
       const client::JoinedHost* joined = session_.FindHost(host);
-      if (joined != nullptr && (joined->silent || !joined->connected))
+      if (!session_.has_timeout() && joined != nullptr &&
+          (joined->silent || !joined->connected))
         GiveUp(questions, absl::UnavailableError("it does not answer"));
       session_.shell().RunLoopUntil([&] { return busy < kMaxHostsAtOnce; });
       ++busy;
@@ -294,6 +296,12 @@ class StatsCommand {
       session_.Note(cli::Printable(absl::StrCat(
           "the usage on ", name, " is missing: ", error.message())));
     }
+    if (std::ranges::any_of(errors,
+                            [](const auto& each) {
+                              return absl::IsUnavailable(each.second);
+                            }) &&
+        !session_.has_timeout())
+      session_.Note("to wait for a slow host, add --timeout=20s");
     if (!errors.empty() || !is_whole_) session_.Exit(Session::kError);
   }
 

@@ -122,6 +122,9 @@ class NamesTest(unittest.TestCase):
         self.assertEqual(self.front.run(
             "getent hosts " + self.net.addresses("/shop/db")), "")
 
+    def test_ps_shows_published_udp_ports(self):
+        self.assertIn("5000->7/udp, 5001->8/udp", self.mesos("ps db"))
+
     def test_the_files_are_dockers(self):
         self.assertEqual(
             self.mesos("exec db cat /etc/resolv.conf"),

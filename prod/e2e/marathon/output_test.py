@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import select
 import shutil
 import signal
 import socket
@@ -101,8 +102,50 @@ class OutputTest(unittest.TestCase):
             self.assertLess(time.monotonic() - began, 6)
             notes = logs.communicate()[1]
             self.assertIn(HOST + " does not answer", notes)
+            self.assertIn("are missing; --timeout", notes)
             self.assertNotIn("cannot read", notes)
         self.assertEqual(logs.returncode, 1)
+
+    def start(self, words):
+        command = self.enterContext(subprocess.Popen(
+            self.mesos.argv(words), stdout=subprocess.PIPE, bufsize=0))
+        self.addCleanup(command.kill)
+        return command
+
+    def next_line(self, command):
+        self.assertTrue(select.select([command.stdout], [], [], 60)[0])
+        return command.stdout.readline().decode()
+
+    def test_a_line_without_an_end_is_followed(self):
+        self.deploy("/db", "r1", "printf waiting; until test -e "
+                    f"{self.folder}/go; do sleep .1; done; echo; echo ready")
+        logs = self.start("logs -f db")
+        self.assertRegex(self.next_line(logs), r"\] waiting$")
+        (self.folder / "go").touch()
+        self.assertRegex(self.next_line(logs), r"\] ready$")
+
+        self.deploy("/db", "r2", "echo ready")
+        for each in self.folder.glob("agent1/work/slaves/**/stdout"):
+            each.unlink(missing_ok=True)
+        found = self.mesos("logs db --search=ready")
+        self.assertIn("their output was deleted", found)
+        self.assertNotIn("cannot read", found)
+
+    def test_a_command_follows_marathon_to_another_port(self):
+        file = self.folder / "app.json"
+        file.write_text(json.dumps({
+            "id": "/late", "cmd": "sleep 600", "cpus": 0.1, "mem": 32,
+            "healthChecks": [{"protocol": "COMMAND", "intervalSeconds": 1,
+                              "delaySeconds": 0, "command": {
+                                  "value": f"test -e {self.folder}/go"}}]}))
+        deploy = self.start(f"deploy --no-verify {file}")
+        await_true("it is deploying", lambda: "/late" in self.mesos("apps"))
+        (marathon,) = self.cluster.frameworks
+        marathon.stop(30)
+        marathon.port = free_base_port(1)
+        marathon.launch(RUNFILES / "prod", self.cluster.layout.url)
+        (self.folder / "go").touch()
+        self.assertEqual(deploy.wait(90), 0, deploy.stdout.read())
 
     def test_times_are_rotated_with_their_lines(self):
         self.deploy("/big", "r1", "seq 20000; sleep 1; date +%s.%N; "
