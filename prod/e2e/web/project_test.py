@@ -181,7 +181,7 @@ class ProjectTest(fixture.WalkTest):
         self.walk("planProject", project="pasted", fields=fields,
                   expected="Failed")
         fields = {"Compose file": PASTED, "Variables": "TEXT=hi\nPORT=8004"}
-        self.walk("planProject", project="pasted", fields=fields,
+        self.walk("planProject", project="Pasted !", fields=fields,
                   expected="Planned")
         self.assertNotEqual(page_at(8004).status, 200)
         self.walk("deployPlan")

@@ -130,11 +130,20 @@ export function SourceCard({ source }: { source: Source }) {
   );
 }
 
+/** "My Blog" becomes "my-blog". A valid name stays as it is. */
+const idSegment = (name: string) =>
+  name
+    .toLowerCase()
+    .replace(/[^a-z0-9.]/g, "-")
+    .replace(/[-.]*\.[-.]*/g, ".")
+    .replace(/^[-.]+|[-.]+$/g, "");
+
 /** Stores the source, and returns the project's ID. Nothing is deployed yet. */
 async function plan(form: FormData): Promise<string> {
   const text = (name: string) => (form.get(name) as string | null) ?? "";
   const line = (name: string) => text(name).trim() || undefined;
-  const id = `/${text("name").split("/").filter(Boolean).join("/").trim()}`;
+  const id = `/${text("name").split("/").map(idSegment).filter(Boolean).join("/")}`;
+  if (id === "/") throw new Error("The name needs a letter from a to z, or a digit.");
   const existing = await get<Source>(urls.source(id)).catch((error: HttpError) => {
     if (error.status !== 404) throw error;
   });
@@ -229,7 +238,15 @@ export function NewProjectPage() {
           {origin === "git" ? (
             <GitFields />
           ) : (
-            <Input name="file" label="Compose file" lines={12} required wide code />
+            <Input
+              name="file"
+              label="Compose file"
+              hint="It cannot mount other files of yours. Write their text as the content of configs."
+              lines={12}
+              required
+              wide
+              code
+            />
           )}
           <Input
             name="variables"
