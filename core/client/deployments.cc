@@ -18,6 +18,11 @@ void Canary::Read(const Field& in) {
   in.Optional("taskIds", task_ids);
 }
 
+void ServiceVerdict::Read(const Field& in) {
+  in.Required("state", state);
+  in.Optional("cause", cause);
+}
+
 void AppSummary::Read(const Field& in) {
   in.Required("id", id);
   // A client that follows a deployment needs neither status nor counts.
@@ -38,6 +43,7 @@ void AppSummary::Read(const Field& in) {
   in.Optional("obstacle", obstacle);
   in.Optional("warnings", warnings);
   in.Optional("canary", canary);
+  in.Optional("verdict", verdict);
   in.Optional("suspectedTaskIds", suspected_task_ids);
   in.Optional("lastTaskFailure", last_failure);
 }

@@ -32,6 +32,14 @@ struct Canary {
   void Read(const Field& in);
 };
 
+// Whether a Compose service works.
+struct ServiceVerdict {
+  std::string state;  // "starting", "serving", "failed" or "unknown".
+  std::string cause;
+
+  void Read(const Field& in);
+};
+
 // An app or a pod.
 struct AppSummary {
   std::string id;
@@ -58,6 +66,7 @@ struct AppSummary {
   std::vector<std::string> answers_at = {};
   // The instances that count as healthy only because their image has no check.
   int64_t unchecked = 0;
+  std::optional<ServiceVerdict> verdict = {};  // Releases up to 3.3 have none.
 
   void Read(const Field& in);
 };

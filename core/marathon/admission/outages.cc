@@ -49,7 +49,7 @@ std::string CauseOfOutage(const RunSpec& spec) {
   if (HasExclusiveVolume(spec))
     return absl::StrCat(
         "only one instance may write to its volume. If the "
-        "program can share that, ",
+        "program can share that, which a database never can, ",
         is_service ? "give the volume 'x-shared: true'"
                    : "set external.shared");
   return is_service ? "it stops first (see update_config.order)"

@@ -19,6 +19,7 @@
 namespace quorate::marathon {
 
 class Recorder;
+class ServiceWatch;
 
 struct Context {
   // Has the supervisor evaluate `workload` before this turn is committed.
@@ -46,6 +47,7 @@ struct Context {
   Recorder* recorder = nullptr;  // Null outside an Engine.
   // The touched workloads whose running instances have adopted new settings.
   std::set<std::string> reconfigured = {};
+  ServiceWatch* services = nullptr;  // Null outside an Engine.
 };
 
 }  // namespace quorate::marathon

@@ -42,6 +42,7 @@
 #include "core/marathon/engine/secret_watch.h"
 #include "core/marathon/engine/supervisor.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/volumes/file_sender.h"
 #include "core/marathon/engine/volumes/host_changes.h"
 #include "core/marathon/engine/volumes/named_volumes.h"
@@ -124,6 +125,7 @@ class Engine::Core final : public scheduler::Scheduler,
 
   void Start() {
     RouteMessages();
+    context.services = &services;
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
@@ -138,9 +140,7 @@ class Engine::Core final : public scheduler::Scheduler,
           projects.OnDeploymentEnded(plan, result);
           leases.OnDeploymentEnded(plan);
         });
-    deployer.set_routes(&routes);
     deployer.Recover();
-    routes.Watch();
     projects.set_observer(std::bind_front(&ProjectJobs::Update, &project_jobs));
     projects.Recover();
     leases.Recover();
@@ -213,7 +213,7 @@ class Engine::Core final : public scheduler::Scheduler,
   Reconciler reconciler;
   OfferDemand demand;
   Tracker tracker;
-  SocketWatch sockets{context, calls, killer, tracker};
+  SocketWatch sockets{context, calls, killer};
   Reservations reservations;
   NamedVolumes named_volumes{context, calls, demand, tracker};
   VolumeSurvey volume_survey{context, calls, demand, named_volumes};
@@ -227,8 +227,11 @@ class Engine::Core final : public scheduler::Scheduler,
                           written_files};
   StoredOperations operations{context, maintenance, agent_watch};
   Launcher launcher;
-  RouteWatch routes{context, calls};
+  RouteWatch routes{context};
   Deployer deployer;
+  ServiceWatch services{
+      context, calls,    tracker,
+      routes,  projects, std::bind_front(&Deployer::OnExpired, &deployer)};
   OneOffLeases leases{context, deployer};
   Sources sources{context, deployer, environment_.random()};
   KeptImages kept_images{context, calls, files};
@@ -285,7 +288,7 @@ void Engine::Core::RouteMessages() {
         path_lookups.OnAnswer(agent_id, answer);
         written_files.OnAnswer(agent_id, answer);
         sockets.OnAnswer(agent_id, answer);
-        routes.OnAnswer(agent_id, answer);
+        services.OnAnswer(agent_id, answer);
         transfers.OnAnswer(agent_id, answer);
       });
 }
@@ -565,7 +568,7 @@ void Engine::WhenDurable(std::function<void()> callback) {
 }
 
 std::string Engine::WaitReason(const Workload& workload) const {
-  std::string fault = routes().FaultOf(workload);
+  std::string fault = services().FaultOf(workload);
   if (!fault.empty() && !workload.deployment_id.empty()) return fault;
   std::string reason =
       marathon::WaitReason(state(), workload, core_->context.clock.Now());
@@ -614,7 +617,7 @@ PathLookups& Engine::path_lookups() { return core_->path_lookups; }
 WrittenFiles& Engine::written_files() { return core_->written_files; }
 
 std::set<int> Engine::AnsweringPorts(const Workload& workload) const {
-  return core_->sockets.AnsweringPorts(workload);
+  return core_->services.AnsweringPorts(workload);
 }
 
 void Engine::OnBalancerReport(const std::string& name,
@@ -638,6 +641,8 @@ Transfers& Engine::transfers() { return core_->transfers; }
 RouteWatch& Engine::routes() { return core_->routes; }
 
 const RouteWatch& Engine::routes() const { return core_->routes; }
+
+const ServiceWatch& Engine::services() const { return core_->services; }
 
 NamedVolumes& Engine::named_volumes() { return core_->named_volumes; }
 

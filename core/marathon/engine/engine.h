@@ -54,6 +54,7 @@ class ProjectJobs;
 class Projects;
 class Recorder;
 class RouteWatch;
+class ServiceWatch;
 class Transfers;
 class VolumeSurvey;
 class WrittenFiles;
@@ -177,6 +178,7 @@ class Engine {
   NameServers& name_servers();
   RouteWatch& routes();
   const RouteWatch& routes() const;
+  const ServiceWatch& services() const;
   NamedVolumes& named_volumes();
   VolumeSurvey& volume_survey();
   Transfers& transfers();

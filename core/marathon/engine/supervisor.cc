@@ -10,6 +10,7 @@
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/sidecars.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/volumes/growth.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/networking.h"
@@ -71,6 +72,8 @@ void Supervisor::Evaluate(Workload& workload) {
   // 4. Queue the launches. They take place when offers arrive.
   QueueLaunches(workload);
 
+  if (context_.services != nullptr) context_.services->Wake(workload);
+
   // 5. Let the deployment judge the result. This is last because it may
   // activate other definitions, whose workloads then start again at step 1.
   if (!workload.deployment_id.empty()) return deployer_.OnEvaluated(workload);
@@ -93,6 +96,12 @@ void Supervisor::StopSurplus(Workload& workload) {
   std::erase_if(victims, [&](const Instance* each) {
     return ServesUntilHostAnswers(workload, *each);
   });
+  if (!victims.empty() && context_.services != nullptr &&
+      context_.services->KeepsOldInstances(workload)) {
+    std::erase_if(victims, [&](const Instance* each) {
+      return !workload.instances.IsCurrent(*each);
+    });
+  }
   RejectGrowthWithoutRoom(context_, workload, victims);
   if (pulls_ != nullptr) pulls_->HoldBack(workload, victims);
   RememberHomes(context_, workload, victims);

@@ -61,7 +61,8 @@ void NoteLoadedRoutes(const Call& call) {
   if (!call.caller.CheckFetchKeys().ok()) return;
   const auto is_deploying = [&](const std::string& id) {
     const Workload* workload = call.state().FindWorkload(id);
-    return workload != nullptr && !workload->deployment_id.empty();
+    return workload != nullptr && (!workload->deployment_id.empty() ||
+                                   workload->service_record.unproven);
   };
   RouteWatch::BalancerReport report{
       .has_https = call.body["https"].AsBool(true),
@@ -73,9 +74,15 @@ void NoteLoadedRoutes(const Call& call) {
   for (const json::Value& problem : call.body["problems"].items()) {
     const std::string id(problem["id"].AsString());
     const absl::string_view text = problem["message"].AsString();
-    if (is_deploying(id) && haproxy::FailsDeployment(text))
-      report.faults.emplace(
-          id, Abbreviate(text, BalancerReports::kMaxMessageBytes));
+    const haproxy::Cause cause =
+        haproxy::ReportedCause(problem["code"].AsString(), text);
+    std::string sentence = Abbreviate(text, BalancerReports::kMaxMessageBytes);
+    if (is_deploying(id) && haproxy::BreaksRoute(cause)) {
+      report.faults.emplace(id, std::move(sentence));
+    } else if (cause == haproxy::Cause::kPortTaken &&
+               call.state().FindWorkload(id) != nullptr) {
+      report.taken_ports.emplace(id, std::move(sentence));
+    }
   }
   ReadProbes(call, report);
   call.engine.routes().OnBalancerReport(call.name, std::move(report));

@@ -13,10 +13,10 @@
 #include "core/auth/secret_name.h"
 #include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
-#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
@@ -92,6 +92,19 @@ bool IsBeingChanged(const Call& call, const Workload& workload) {
                              });
 }
 
+// True if the last hour's version of its project has changed the service.
+bool WasJustUpgraded(const Call& call, const Workload& workload) {
+  const Project& project =
+      call.engine.projects().Get(ProjectOf(workload.active));
+  const ProjectVersion* current = project.Find(project.current);
+  const ProjectVersion* previous =
+      current ? project.Find(current->previous) : nullptr;
+  return previous != nullptr && workload.deployment_id.empty() &&
+         call.clock.WallNow() - current->time < std::chrono::hours(1) &&
+         previous->services.contains(workload.id) &&
+         ConfigDiffers(*previous->services.at(workload.id), *workload.active);
+}
+
 void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
   if (!workload.active || RunsOnce(*workload.active) || workload.Wanted() == 0)
     return;
@@ -139,8 +152,44 @@ void AddAppProblem(const Call& call, const Workload& workload, Found& out) {
                     : IsBeingChanged(call, workload) ? 5 * kChangeGrace
                                                      : kChangeGrace;
   }
+  if (!census.crash.empty() && WasJustUpgraded(call, workload))
+    absl::StrAppend(&problem.remedy, ", or undo its upgrade with ",
+                    problems::Advice(problems::Remedy::kRollBack, id));
   if (!reason.empty()) absl::StrAppend(&problem.summary, ": ", reason);
   out.push_back(std::move(problem));
+}
+
+// A wait without a deadline is listed once it has long made no progress. Any
+// progress gives the problem another id, and so starts its grace anew.
+void AddStuckChange(const Call& call, const Workload& workload, Found& out) {
+  const State& state = call.state();
+  const InstanceSet& instances = workload.instances;
+  const std::string& id = workload.id;
+  const bool holds = workload.deploying || HoldsDeployment(state, workload);
+  const int64_t moving = std::ranges::count_if(
+      instances.all(), [](const auto& each) { return each.second.evacuating; });
+  // Canaries wait for the user, and a migration may work for any time.
+  if ((!holds && moving == 0) ||
+      (workload.canary && workload.canary->phase == Canary::Phase::kHeld) ||
+      (workload.active && RunsOnce(*workload.active) && instances.Live() > 0))
+    return;
+  const std::string reason = call.engine.WaitReason(workload);
+  out.push_back(
+      {.kind = holds ? "deployment_stuck" : "move_stuck",
+       .subject = "app:" + id,
+       .summary = absl::StrCat(
+           !holds                               ? "the move of "
+           : IsBeingRolledBack(state, workload) ? "the rollback of "
+                                                : "the deployment of ",
+           id, " makes no progress", reason.empty() ? "" : ": ", reason),
+       .remedy =
+           holds ? "remove that cause, or deploy a corrected file with --force"
+                 : "remove that cause, or drain its host with --now",
+       .part = holds ? absl::StrCat(workload.deployment_id, "-",
+                                    instances.Live(Config::kOutdated))
+                     : absl::StrCat(moving),
+       .owner = id,
+       .grace = 5 * kChangeGrace});
 }
 
 // Swarm restarts such replicas, and Compose does not, so a file does not tell
@@ -280,21 +329,22 @@ void AddNameServerProblems(const Call& call, Found& out) {
 
 // Returns whether it has added a problem.
 bool AddReportedRoute(const Call& call, const std::string& id, Found& out) {
-  std::vector<std::string> notes;
-  call.balancers.AddNotes(id, notes);
+  const std::vector<BalancerReports::Note> notes = call.balancers.NotesOf(id);
   if (notes.empty()) return false;
-  const auto broken = std::ranges::find_if(notes, haproxy::FailsDeployment);
+  const auto broken = std::ranges::find_if(notes, [](const auto& each) {
+    return haproxy::BreaksRoute(haproxy::ReportedCause(each.code, each.text));
+  });
   const bool is_broken = broken != notes.end();
-  out.push_back(
-      {.kind = "app_route",
-       .subject = "app:" + id,
-       .severity = is_broken ? problems::Severity::kCritical
-                             : problems::Severity::kWarning,
-       .summary = absl::StrCat(id, ": ", is_broken ? *broken : notes.front()),
-       .remedy = "see 'mesos apps'",
-       .owner = id,
-       .grace = is_broken ? kRelaunchGrace : kChangeGrace,
-       .reporter = "balancer:" + call.balancers.ReporterOf(id)});
+  out.push_back({.kind = "app_route",
+                 .subject = "app:" + id,
+                 .severity = is_broken ? problems::Severity::kCritical
+                                       : problems::Severity::kWarning,
+                 .summary = absl::StrCat(
+                     id, ": ", (is_broken ? *broken : notes.front()).text),
+                 .remedy = "see 'mesos apps'",
+                 .owner = id,
+                 .grace = is_broken ? kRelaunchGrace : kChangeGrace,
+                 .reporter = "balancer:" + call.balancers.ReporterOf(id)});
   return true;
 }
 
@@ -302,8 +352,7 @@ bool AddReportedRoute(const Call& call, const std::string& id, Found& out) {
 bool HasRefusedRoute(const Call& call, const RunSpec& spec) {
   if (spec.instances == 0 || !UsesBalancers(spec)) return false;
   const WarningsById found = call.warnings.Find(call.state(), {spec.id});
-  return !found.empty() &&
-         std::ranges::any_of(found.at(spec.id).notes, haproxy::LeavesUnserved);
+  return !found.empty() && found.at(spec.id).leaves_unserved;
 }
 
 void AddRouteProblem(const Call& call, const RunSpec& spec, bool has_balancers,
@@ -316,10 +365,9 @@ void AddRouteProblem(const Call& call, const RunSpec& spec, bool has_balancers,
       .remedy = "see " + problems::Advice(problems::Remedy::kExplainApp, id),
       .owner = id};
   const Workload& workload = *call.state().FindWorkload(id);
-  std::string fault;
-  if (workload.deployment_id.empty())
-    fault = call.engine.routes().FaultOf(workload);
-  if (!fault.empty() && call.engine.routes().HasFailedDeployment(workload))
+  // The stored failure also lasts while a later deployment tries again.
+  std::string fault = workload.service_record.failure_text;
+  if (!fault.empty() && workload.service_record.unproven)
     problem.severity = problems::Severity::kCritical;
   if (fault.empty() && has_balancers && HasRefusedRoute(call, spec)) {
     // The warning itself may name the app of another team.
@@ -419,6 +467,8 @@ void AddProblems(const Call& call, io::Duration tenure,
     AddRouteProblem(call, *spec, has_balancers, out);
     if (call.issuer != nullptr) AddCertificateProblems(call, *spec, out);
   }
+  for (const auto& [id, workload] : call.state().workloads)
+    AddStuckChange(call, workload, out);
   AddUnscheduledJobs(call.engine.project_jobs(), out);
   AddSourceProblems(call, out);
   AddBalancerProblems(call, findings);

@@ -30,15 +30,16 @@ struct SummedService {
   const Workload* workload;
   int wanted;
   int available;
+  bool has_failed;
 
-  bool lacks_instances() const { return available < wanted; }
+  bool is_degraded() const { return available < wanted || has_failed; }
 };
 
 struct SummedGroup {
   std::string id;
   std::vector<SummedService> services;
   bool matches = false;
-  bool lacks_instances = false;
+  bool is_degraded = false;
 };
 
 std::vector<SummedGroup> SumGroups(const Call& call) {
@@ -54,7 +55,8 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
     group.services.push_back(
         {spec, &workload, workload.Wanted(*spec),
          workload.instances.Count(Availability::kAvailable) +
-             workload.instances.Count(Availability::kLeaving)});
+             workload.instances.Count(Availability::kLeaving),
+         workload.service_record.failure != ServiceCause::kNone});
     group.matches |= absl::StrContains(spec->id, search);
   }
   std::vector<SummedGroup> found;
@@ -66,11 +68,11 @@ std::vector<SummedGroup> SumGroups(const Call& call) {
         return each.spec->id == group.id + wire::kFollowerSuffix;
       });
     }
-    group.lacks_instances =
-        std::ranges::any_of(group.services, &SummedService::lacks_instances);
+    group.is_degraded =
+        std::ranges::any_of(group.services, &SummedService::is_degraded);
     if (group.matches) found.push_back(std::move(group));
   }
-  std::ranges::stable_partition(found, &SummedGroup::lacks_instances);
+  std::ranges::stable_partition(found, &SummedGroup::is_degraded);
   return found;
 }
 
@@ -110,11 +112,11 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
   const bool is_app = group.services.front().spec->id == group.id;
   out.Put("id", group.id);
   out.Put("kind", compose ? "project" : is_app ? "app" : "group");
-  out.Put("status", deploys                 ? "Deploying"
-                    : stopped               ? "Stopped"
-                    : group.lacks_instances ? "Degraded"
-                    : outdated              ? "Interrupted"
-                                            : "Running");
+  out.Put("status", deploys             ? "Deploying"
+                    : stopped           ? "Stopped"
+                    : group.is_degraded ? "Degraded"
+                    : outdated          ? "Interrupted"
+                                        : "Running");
   out.Put("instances", wanted).Put("available", available);
   out.Put("changed", changed).Put("serviceCount", group.services.size());
   if (const int64_t version = call.engine.projects().Get(group.id).current)
@@ -124,7 +126,7 @@ void WriteSummedGroup(const Call& call, const SummedGroup& group,
   const size_t most =
       call.id == kRootId ? kMaxServicesInList : kMaxServicesOfOne;
   if (shown.size() > most) {
-    std::ranges::stable_partition(shown, &SummedService::lacks_instances);
+    std::ranges::stable_partition(shown, &SummedService::is_degraded);
     shown.resize(most);
   }
   out.PutEach("services", shown,

@@ -14,7 +14,6 @@
 #include "core/http/url.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/name_servers.h"
-#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -179,11 +178,11 @@ absl::Status NoteNameServer(const Call& call) {
   return absl::OkStatus();
 }
 
-// A load balancer that starts later must also try a service that none reached.
+// A load balancer that starts later must also try an unproven service.
 void AskForProbes(const Call& call, const RunSpec& app, ObjectWriter& out) {
   const Workload* workload = call.state().FindWorkload(app.id);
   if (workload != nullptr && workload->deployment_id.empty() &&
-      call.engine.routes().IsUnreached(*workload))
+      workload->service_record.unproven)
     out.Put("deploying", app.version);
 }
 

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -200,8 +201,8 @@ struct Instance {
   // The ids of the instance's volumes. Its Reservation stores them.
   std::shared_ptr<const VolumeIds> volume_ids;
 
-  // The next four fields are not stored.
-  Suspicion suspicion = Suspicion::kNone;
+  Suspicion suspicion = Suspicion::kNone;  // kLost is stored as kSuspected.
+  // The next three fields are not stored.
   // The number of consecutive probes for which its whole host was silent.
   int unanswered_probes = 0;
   // The instance is inactive, and is given up as soon as it has been replaced.
@@ -216,12 +217,15 @@ struct Instance {
   bool predates_spec = false;
   // A backup has frozen the instance, or is about to. Not stored.
   bool paused = false;
-  // The instance has no health check, and does not yet listen on the ports on
-  // which its predecessor listened.
+  // The instance does not yet listen on the ports on which its predecessor
+  // listened.
   bool awaits_ports = false;
-  // An awaited port that is still closed, if one is known. Not stored.
+  // An awaited port that is still closed, or that was given up.
   int closed_port = 0;
   int slot = 0;  // See slots.h.
+  // The TCP ports of a service's process, if its agent has told them. Not
+  // stored.
+  std::optional<std::set<int>> open_ports;
 
   Condition condition() const;
   // True if every health check has a result that is alive, and false if one is

@@ -15,6 +15,7 @@
 #include "core/marathon/state/backoff.h"
 #include "core/marathon/state/instance_set.h"
 #include "core/marathon/state/offer_statistics.h"
+#include "core/marathon/state/service_record.h"
 #include "io/clock.h"
 
 namespace quorate::marathon {
@@ -188,6 +189,9 @@ struct Workload {
   std::optional<io::WallTime> alone_since;
   // The version that created a Compose service. No value if 3.1 did that.
   std::optional<Version> created_at;
+
+  // ---- Owned by engine/verdict ----
+  ServiceRecord service_record;
 };
 
 }  // namespace quorate::marathon

@@ -175,6 +175,45 @@ bool FitsDefinition(const records::Instance& record, const RunSpec& spec) {
       });
 }
 
+void WriteServiceRecord(const ServiceRecord& service,
+                        records::Workload& record) {
+  if (service.unproven) record.set_unproven(true);
+  if (service.failure != ServiceCause::kNone) {
+    record.set_failure_cause(static_cast<uint32_t>(service.failure));
+    record.set_failure_text(service.failure_text);
+  }
+  for (const PortRecord& each : service.ports) {
+    records::Workload::Ports& out = *record.add_ports();
+    out.set_config(Nanos(each.config));
+    out.mutable_open()->Add(each.open.begin(), each.open.end());
+    out.mutable_steady()->Add(each.steady.begin(), each.steady.end());
+    out.mutable_declared()->Add(each.declared.begin(), each.declared.end());
+    for (const auto& [name, port] : each.routes) {
+      records::Workload::Ports::Route& route = *out.add_routes();
+      route.set_name(name);
+      route.set_port(port);
+    }
+  }
+}
+
+ServiceRecord ReadServiceRecord(const records::Workload& record) {
+  ServiceRecord service{.unproven = record.unproven()};
+  // This release cannot tell when a cause of a later one ends.
+  if (record.failure_cause() <= static_cast<uint32_t>(ServiceCause::kLast)) {
+    service.failure = static_cast<ServiceCause>(record.failure_cause());
+    service.failure_text = record.failure_text();
+  }
+  for (const records::Workload::Ports& in : record.ports()) {
+    service.ports.push_back({Time(in.config()),
+                             {in.open().begin(), in.open().end()},
+                             {in.steady().begin(), in.steady().end()},
+                             {in.declared().begin(), in.declared().end()}});
+    for (const auto& route : in.routes())
+      service.ports.back().routes[route.name()] = route.port();
+  }
+  return service;
+}
+
 }  // namespace
 
 std::string EncodeFramework(const std::string& id) {
@@ -211,6 +250,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     out.set_time(Nanos(failure->time));
     out.set_version(Nanos(failure->version));
   }
+  WriteServiceRecord(workload.service_record, record);
   record.set_failures(workload.failures);
   record.set_suspended(workload.suspended);
   if (const auto& canary = workload.canary) {
@@ -264,6 +304,7 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
         .time = Time(in.time()),
         .version = Time(in.version())};
   }
+  workload.service_record = ReadServiceRecord(record);
   workload.failures = record.failures();
   workload.suspended = record.suspended();
   if (record.has_canary_phase()) {
@@ -307,6 +348,8 @@ std::string EncodeInstance(const Instance& instance) {
   if (instance.readiness && instance.readiness->awaits_uptime)
     record.set_passed_readiness(true);
   if (instance.awaits_ports) record.set_awaits_ports(true);
+  if (instance.closed_port != 0) record.set_closed_port(instance.closed_port);
+  if (instance.suspicion != Suspicion::kNone) record.set_suspected(true);
   if (instance.move_requested) record.set_move_requested(true);
   if (instance.slot > 0) record.set_slot(instance.slot);
   if (instance.index > 0) record.set_index(instance.index);
@@ -337,6 +380,8 @@ absl::StatusOr<Instance> DecodeInstance(std::string id,
                         IsReplicated(*instance.spec);
   for (const auto& task : record.tasks()) instance.tasks.push_back(Read(task));
   instance.awaits_ports = record.awaits_ports();
+  instance.closed_port = record.closed_port();
+  if (record.suspected()) instance.suspicion = Suspicion::kSuspected;
   if (record.passed_readiness())
     instance.readiness = {.ready = true, .awaits_uptime = true};
   if (record.has_unreachable_since()) {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/placement/rebalance.h"
 #include "core/marathon/planner/rollout.h"
 #include "core/marathon/spec/encoding.h"
@@ -155,13 +155,27 @@ void PutKnownCounts(const Instances& instances, ObjectWriter& out) {
 // The instances that run, and still do not work.
 int64_t CountUnsettled(const Engine& engine, const Workload& workload,
                        const Instances& instances) {
-  const bool is_closed = engine.routes().HasFailedDeployment(workload);
+  const bool is_closed = workload.service_record.unproven &&
+                         workload.deployment_id.empty() &&
+                         !engine.services().FaultOf(workload).empty();
   return std::ranges::count_if(instances, [&](const Instance* each) {
     return !each->decommissioned && !each->inactive &&
            (is_closed || each->healthy() == false ||
             (each->awaits_readiness &&
              each->tasks.front().process.restarts > 1));
   });
+}
+
+void PutVerdict(const Engine& engine, const Workload& workload,
+                ObjectWriter& out) {
+  const std::optional<ServiceVerdict> verdict =
+      engine.services().VerdictOn(workload);
+  if (!verdict || workload.Wanted() == 0) return;
+  ObjectWriter item = out.Object("verdict");
+  item.Put("state", CodeOf(verdict->state));
+  item.PutIfSet("cause", std::string(CodeOf(verdict->cause)));
+  if (verdict->time_left && !workload.deployment_id.empty())
+    item.Put("secondsLeft", *verdict->time_left / std::chrono::seconds(1));
 }
 
 // Where clients reach `route`, or "". A route with TLS also takes plain HTTP,
@@ -232,6 +246,7 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   if (spec && PoliciesOf(*spec).has_time_to_settle) {
     out.Put("unsettled", CountUnsettled(engine, workload, instances));
   }
+  PutVerdict(engine, workload, out);
   PutCanary(workload, out);
   if (spec && own.obstacle.empty()) PutAddresses(engine, workload, *spec, out);
   if (const auto moving =
@@ -269,7 +284,7 @@ void WriteProgress(const Engine& engine, const Deployment& deployment,
       if (workload != nullptr &&
           (i == deployment.step ||
            (action.type != Action::Type::kStart &&
-            !engine.routes().FaultOf(*workload).empty())))
+            !engine.services().FaultOf(*workload).empty())))
         actions.emplace_back(&action, workload);
     }
   }

@@ -46,9 +46,6 @@ void Flatten(const json::Value& value, const std::string& path,
   }
   for (size_t i = 0; i < value.items().size(); ++i)
     Flatten(value[i], StrCat(path, ".", i), out);
-  // A new leader has this warning only in the history.
-  if (absl::StartsWith(value.AsString(), "A new instance counted as ready"))
-    return;
   if (!value.is_array() && !value.is_object()) out[path] = json::ToText(value);
 }
 

@@ -9,6 +9,8 @@
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
+#include "core/marathon/engine/verdict/holds.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
@@ -102,12 +104,6 @@ void EmitHealthChecks(Context& context, Event::Type type,
   }
 }
 
-bool IsRollingBack(const State& state, const Workload& workload) {
-  const auto running = state.deployments.find(workload.deployment_id);
-  return running != state.deployments.end() &&
-         !running->second.plan->rollback_of.empty();
-}
-
 }  // namespace
 
 void MeasureDefinitions(State& state) {
@@ -160,10 +156,13 @@ void Activate(Context& context, Workload& workload, const RunSpecPtr& spec) {
     EmitHealthChecks(context, Event::Type::kAddHealthCheck, spec);
     ResetPlacement(workload);
   }
-  SwitchModeState(workload, spec, IsRollingBack(context.state, workload));
+  SwitchModeState(workload, spec, IsBeingRolledBack(context.state, workload));
   workload.active = spec;
   workload.instances.SetCurrent(spec);
-  if (spec && PoliciesOf(*spec).adopts_settings)
+  ServiceWatch* const services = context.services;
+  if (services != nullptr) services->OnActivated(workload, old);
+  if (spec && PoliciesOf(*spec).adopts_settings &&
+      (services == nullptr || !services->KeepsOldRoutes(workload)))
     ReconfigureInstances(context, workload);
   Resume(context, workload);
 }

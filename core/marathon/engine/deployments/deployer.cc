@@ -15,11 +15,12 @@
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/deployments/preconditions.h"
-#include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/deployments/takeover.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/modes/modes.h"
 #include "core/marathon/engine/modes/one_shots.h"
+#include "core/marathon/engine/verdict/holds.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/every_agent.h"
 #include "core/marathon/planner/plan.h"
@@ -29,7 +30,6 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
 #include "core/marathon/spec/residency.h"
-#include "core/marathon/spec/service_policies.h"
 #include "io/status_macros.h"
 
 namespace quorate::marathon {
@@ -39,7 +39,6 @@ using Type = Event::Type;
 
 // A new leader needs time to confirm instances before it judges a deadline.
 constexpr io::Duration kTimeAfterFailover = std::chrono::seconds(30);
-constexpr io::Duration kSettlingPollInterval = std::chrono::seconds(5);
 constexpr io::Duration kBarrierPollInterval = std::chrono::milliseconds(100);
 
 absl::Status NoSuchDeployment(const std::string& id) {
@@ -93,6 +92,31 @@ bool AwaitsAnother(const State& state, const DeploymentPlan& plan) {
   return std::ranges::any_of(plan.awaited, [&](const std::string& id) {
     return state.deployments.contains(id);
   });
+}
+
+bool AwaitsVerdict(const State& state, const DeploymentPlan& plan) {
+  return std::ranges::any_of(plan.change->specs, [&](const auto& each) {
+    return HoldsDeployment(state, *state.FindWorkload(each.first));
+  });
+}
+
+// Returns a clause, or "". A closed port may also wait for the conversion of
+// another service's data.
+std::string ReasonAgainstRollback(const State& state, const Workload& workload,
+                                  const ServiceVerdict& verdict) {
+  const DeploymentPlan& plan = *LockingPlan(state, workload);
+  if (!plan.rollback_of.empty() || verdict.cause == ServiceCause::kRouteRefused)
+    return "";
+  if (verdict.state == ServiceVerdict::kUnknown)
+    return "the definition is not at fault";
+  for (const auto& [id, entry] : plan.change->specs) {
+    const Workload& writer = *state.FindWorkload(id);
+    if (entry.Restarts() && WritesToVolume(*entry.after) &&
+        !RunsOnce(*entry.after) &&
+        (!workload.deploying || writer.deploying || OwesProof(state, writer)))
+      return "a service may be converting its data";
+  }
+  return "";
 }
 
 bool IsComplete(const Workload& workload, const SpecChange& change,
@@ -172,6 +196,18 @@ TaskFailure CulpritOf(const State& state, const DeploymentPlan& plan) {
   return UnsuccessfulRunOf(state, plan);
 }
 
+// Release 3.3 does not store which of a deployment's services are unproven.
+void ResumeVerification(Context& context, const DeploymentPlan& plan) {
+  if (!plan.verify || context.services == nullptr) return;
+  for (const auto& [id, entry] : plan.change->specs) {
+    Workload& workload = context.state.WorkloadFor(id);
+    if (workload.service_record.ports.empty() &&
+        !workload.service_record.unproven &&
+        IsSameVersion(workload.active, entry.after))
+      context.services->OnActivated(workload, entry.before);
+  }
+}
+
 }  // namespace
 
 Deployer::Deployer(Context& context)
@@ -193,6 +229,7 @@ void Deployer::Recover() {
     LOG(INFO) << "resuming deployment " << id << " at step "
               << deployment.step + 1;
     Track(deployment, kTimeAfterFailover);
+    ResumeVerification(context_, *deployment.plan);
     if (!Mutated(Bug::kMarathonDeploymentNotResumed)) StartStep(deployment);
   }
   // A release without canaries ends a deployment and leaves their phase behind.
@@ -330,29 +367,34 @@ void Deployer::Track(const Deployment& deployment, io::Duration least_time) {
   }
   if (HoldsPorts()) context_.state.catalog.HoldPorts(*plan.change);
   canaries_.Begin(plan);
-  if (routes_ != nullptr) routes_->Watch();
   StartDeadlines(deployment, least_time);
-  if (std::ranges::any_of(plan.change->specs, [](const auto& each) {
-        return each.second.after &&
-               PoliciesOf(*each.second.after).has_time_to_settle;
-      }))
-    PollSettling(deployment.plan, kTimeAfterFailover);
 }
 
-void Deployer::PollSettling(const DeploymentPlanPtr& plan, io::Duration delay) {
-  progress_.at(plan->id).settling_poll = context_.clock.RunAfter(delay, [this,
-                                                                         plan] {
-    const Workload* late =
-        UnsettledService(context_.state, *plan, context_.clock.WallNow());
-    if (late == nullptr) return PollSettling(plan, kSettlingPollInterval);
-    BlameLastFailure(context_.state.WorkloadFor(late->id));
-    Fail(std::string(plan->id),
-         absl::StrCat(late->id, " has not settled within ",
-                      kTimeToSettle / std::chrono::seconds(1), " s (",
-                      kDeployDeadlineLabel, "): ",
-                      WaitReason(context_.state, *late, context_.clock.Now())),
-         RollsBack(*late->active) && plan->rollback_of.empty());
-  });
+void Deployer::OnExpired(Workload& workload, const ServiceVerdict& verdict) {
+  const State& state = context_.state;
+  const DeploymentPlan& plan = *LockingPlan(state, workload);
+  const RunSpec& spec = *workload.active;
+  const bool rolls_back = RollsBack(spec) && plan.rollback_of.empty();
+  if (verdict.text.empty()) {
+    BlameLastFailure(workload);
+    return Fail(std::string(plan.id),
+                absl::StrCat(workload.id, " has not settled in time (",
+                             kDeployDeadlineLabel, "): ",
+                             WaitReason(state, workload, context_.clock.Now())),
+                rolls_back);
+  }
+  if (const Instance* culprit = state.FindByTask(verdict.task_id))
+    workload.culprit = {.task_id = verdict.task_id,
+                        .agent_id = culprit->agent->id};
+  const std::string reason =
+      absl::StrCat(workload.id, ": ", verdict.text,
+                   verdict.remedy.empty() ? "" : "; ", verdict.remedy);
+  const std::string against = ReasonAgainstRollback(state, workload, verdict);
+  if (against.empty()) return Fail(std::string(plan.id), reason, rolls_back);
+  // Fail would still roll back if a migration is pending.
+  ++counters_.failed;
+  Abandon(std::string(plan.id), Result::kFailed,
+          absl::StrCat(reason, "; nothing is rolled back, because ", against));
 }
 
 void Deployer::StartDeadlines(const Deployment& deployment,
@@ -436,8 +478,7 @@ void Deployer::CompleteStep(Deployment& deployment) {
 bool Deployer::MayCompleteStep(const Deployment& deployment) {
   const DeploymentPlan& plan = *deployment.plan;
   Progress& progress = progress_.at(plan.id);
-  if (!progress.unfinished.empty() || AwaitsRestart(context_.state, plan) ||
-      (routes_ != nullptr && routes_->Holds(deployment)))
+  if (!progress.unfinished.empty() || AwaitsVerdict(context_.state, plan))
     return false;
   const size_t next = deployment.step + 1;
   if (next == plan.steps.size()) return true;
@@ -467,14 +508,8 @@ void Deployer::OnEvaluated(Workload& workload) {
       context_.state.deployments.at(workload.deployment_id);
   const DeploymentPlanPtr plan = deployment.plan;
   if (!workload.rejection.empty()) {
-    const std::string against =
-        routes_ == nullptr ? "" : routes_->ReasonAgainstRollback(workload);
-    return Fail(plan->id,
-                absl::StrCat(
-                    workload.id, ": ", workload.rejection,
-                    against.empty() ? "" : "; nothing is rolled back, because ",
-                    against),
-                RollsBack(*workload.active) && against.empty());
+    return Fail(plan->id, absl::StrCat(workload.id, ": ", workload.rejection),
+                RollsBack(*workload.active));
   }
   if (const DeploymentOutcome* failed = FailedAwaited(context_.state, *plan)) {
     return Fail(
@@ -713,8 +748,7 @@ void Deployer::CheckInvariants(Invariants& check) const {
     const Progress& progress = progress_.at(id);
     check.Require(!progress.started || !progress.unfinished.empty() ||
                       progress.barrier || AwaitsAnother(state, plan) ||
-                      AwaitsRestart(state, plan) ||
-                      (routes_ != nullptr && routes_->Holds(deployment)),
+                      AwaitsVerdict(state, plan),
                   id, "a deployment that waits for nothing advances");
     for (const auto& [spec_id, change] : plan.change->specs) {
       const Workload* workload = state.FindWorkload(spec_id);

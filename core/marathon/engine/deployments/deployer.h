@@ -34,6 +34,7 @@
 namespace quorate::marathon {
 
 class RouteWatch;
+struct ServiceVerdict;
 
 class Deployer {
  public:
@@ -55,13 +56,16 @@ class Deployer {
   // Completes or fails the action that acts on `workload`, if it is time to.
   void OnEvaluated(Workload& workload);
 
+  // Fails the deployment of a service whose verdict has expired.
+  void OnExpired(Workload& workload, const ServiceVerdict& verdict);
+
   using OnEnd =
       std::function<void(const DeploymentPlan&, DeploymentOutcome::Result)>;
   void set_on_end(OnEnd on_end) { on_end_ = std::move(on_end); }
 
-  // Deployments check their routes only once this is set. `routes` outlives the
-  // deployer.
-  void set_routes(RouteWatch* routes) { routes_ = routes; }
+  // For programs of earlier releases. The routes are part of the verdicts of
+  // Context::services.
+  void set_routes(RouteWatch* /*routes*/) {}
 
   NameServers& name_servers() { return name_servers_; }
 
@@ -86,14 +90,11 @@ class Deployer {
     // Set while the next step waits for the name servers.
     std::optional<NameServers::Barrier> barrier;
     io::Timer barrier_poll;
-    io::Timer settling_poll;
   };
 
   // Applies `change` to the catalog and carries out `draft`, whose steps it
   // fills in.
   Submitted Start(const ChangePtr& change, DeploymentPlan draft);
-  // Fails the deployment when one of its services does not settle.
-  void PollSettling(const DeploymentPlanPtr& plan, io::Duration delay);
   // Withdraws the services that have not started, and stops nothing.
   void FailFirstDeployment(const std::string& id, std::string reason);
   // Like Start, for a change of ids that the deployments `locks` hold.
@@ -138,7 +139,6 @@ class Deployer {
   Version last_version_;
   Counters counters_;
   OnEnd on_end_;
-  RouteWatch* routes_ = nullptr;
 };
 
 }  // namespace quorate::marathon

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/marathon/engine/verdict/verdict.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
@@ -14,41 +15,6 @@ namespace {
 bool IsFirstStart(const SpecChange& entry) {
   return entry.after && PoliciesOf(*entry.after).has_time_to_settle &&
          (!entry.before || entry.before->instances == 0);
-}
-
-// Services that restart together race each other as they do at their first
-// start.
-bool MayCrashAtStart(const Change& change, const SpecChange& entry) {
-  return IsFirstStart(entry) || (change.specs.size() > 1 && entry.Restarts() &&
-                                 PoliciesOf(*entry.after).has_time_to_settle &&
-                                 !ConfigDiffers(*entry.before, *entry.after));
-}
-
-bool IsRestarting(const Instance& instance) {
-  const TaskProcess& process = instance.tasks.front().process;
-  return !instance.decommissioned && !instance.inactive &&
-         (!process.is_up() ||
-          (process.restarts > 0 && instance.awaits_readiness));
-}
-
-// A member of a replicated database may copy its data for any length of time.
-bool IsUnsettled(const Instance& instance) {
-  return instance.condition() == Condition::kRunning &&
-         instance.suspicion == Suspicion::kNone && instance.confirmed &&
-         (IsRestarting(instance) ||
-          (!instance.decommissioned && instance.healthy() == false &&
-           !HasReplicaVolumes(*instance.spec)));
-}
-
-// A rollback has no deadline, and may restore a version that has never worked.
-bool MustSettle(const DeploymentPlan& plan, const SpecChange& entry,
-                const Workload& workload) {
-  if (!entry.after || !PoliciesOf(*entry.after).has_time_to_settle)
-    return false;
-  if (!plan.rollback_of.empty()) return workload.deploying;
-  if (!workload.verifying) return false;
-  return workload.deploying ? !UpgradePolicyOf(*entry.after).deadline_seconds
-                            : MayCrashAtStart(*plan.change, entry);
 }
 
 // True if a rollback gives one of the volumes or host ports of `spec` back to
@@ -76,6 +42,12 @@ bool IsFirstDeployment(const Change& change) {
       change.specs, [](const auto& each) { return IsFirstStart(each.second); });
 }
 
+bool MayCrashAtStart(const Change& change, const SpecChange& entry) {
+  return IsFirstStart(entry) || (change.specs.size() > 1 && entry.Restarts() &&
+                                 PoliciesOf(*entry.after).has_time_to_settle &&
+                                 !ConfigDiffers(*entry.before, *entry.after));
+}
+
 bool IsInFirstStart(const State& state, const Workload& workload) {
   if (!workload.verifying) return false;
   const Change& change =
@@ -91,37 +63,6 @@ bool MayBeLaunchedAgain(const State& state, const Workload& workload,
   return workload.deploying && IsInFirstStart(state, workload) &&
          (UpgradePolicyOf(*workload.active).deadline_seconds ||
           now - workload.active->version < kTimeToSettle);
-}
-
-bool AwaitsRestart(const State& state, const DeploymentPlan& plan) {
-  return std::ranges::any_of(plan.change->specs, [&](const auto& each) {
-    const Workload& workload = *state.FindWorkload(each.first);
-    return workload.verifying && MayCrashAtStart(*plan.change, each.second) &&
-           std::ranges::any_of(workload.instances.all(), [](const auto& entry) {
-             return IsRestarting(entry.second);
-           });
-  });
-}
-
-const Workload* UnsettledService(const State& state, const DeploymentPlan& plan,
-                                 io::WallTime now) {
-  for (const auto& [id, entry] : plan.change->specs) {
-    const Workload& workload = *state.FindWorkload(id);
-    if (!MustSettle(plan, entry, workload)) continue;
-    for (const auto& [key, instance] : workload.instances.all()) {
-      // Versions and starts stay in the future long after a clock that was
-      // ahead.
-      const io::WallTime start =
-          instance.tasks.front().started_at.value_or(now);
-      const auto since = std::max<io::WallTime>(
-          plan.change->version <= now ? plan.change->version : Version(),
-          start <= now + kTimeToSettle ? start : io::WallTime());
-      if (now - since >= kTimeToSettle &&
-          workload.instances.IsCurrent(instance) && IsUnsettled(instance))
-        return &workload;
-    }
-  }
-  return nullptr;
 }
 
 std::vector<std::string> ServicesToSpare(const State& state,

@@ -16,8 +16,10 @@
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/modes/one_shots.h"
 #include "core/marathon/engine/recorder.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/service_policies.h"
 #include "core/marathon/state/durations.h"
 #include "core/marathon/state/replicas.h"
 #include "core/marathon/state/slots.h"
@@ -141,7 +143,8 @@ void Tracker::Recover() {
 
 const Instance& Tracker::Add(Instance instance) {
   instance.slot = ChooseSlot(context_.state.WorkloadOf(instance), instance);
-  instance.awaits_ports = sockets_ && sockets_->ExpectsPortsOf(instance);
+  instance.awaits_ports =
+      context_.services && context_.services->ExpectsPortsOf(instance);
   Instance& added = context_.state.AddInstance(std::move(instance));
   context_.journal.Save(added);
   context_.Touch(context_.state.WorkloadOf(added));
@@ -333,8 +336,8 @@ void Tracker::OnProcessReport(const TaskStatus& status, Instance& instance,
     Update(instance, [&] {
       instance.awaits_readiness = true;
       instance.readiness.reset();
-      instance.awaits_ports |=
-          has_peer && sockets_ && sockets_->ExpectsPortsOf(instance);
+      instance.awaits_ports |= has_peer && context_.services &&
+                               context_.services->ExpectsPortsOf(instance);
     });
   }
   context_.Emit({.type = Type::kInstanceChanged}, instance);
@@ -501,7 +504,8 @@ void Tracker::Follow(Instance& instance) {
   } else {
     monitor_.Forget(instance);
   }
-  if (sockets_) sockets_->WatchStart(instance);
+  if (context_.services)
+    context_.services->Wake(context_.state.WorkloadOf(instance));
   ArmTimeout(instance);
 }
 
@@ -515,6 +519,8 @@ void Tracker::Reassess(Instance& instance) {
                                      instance.address_reused})
     return;
   const bool was_inactive = instance.inactive;
+  const bool is_stored =
+      next.inactive == was_inactive && next.suspicion == instance.suspicion;
   LOG_IF(INFO, next.inactive && !was_inactive)
       << "replacing instance " << instance.id << ": its host "
       << instance.agent->hostname << " is silent";
@@ -523,7 +529,7 @@ void Tracker::Reassess(Instance& instance) {
     instance.inactive = next.inactive;
     instance.address_reused = next.address_reused;
   });
-  if (next.inactive != was_inactive) context_.journal.Save(instance);
+  if (!is_stored) context_.journal.Save(instance);
   context_.Touch(context_.state.WorkloadOf(instance));
   context_.Emit({.type = Type::kInstanceChanged}, instance);
 }
@@ -547,6 +553,11 @@ void Tracker::ArmTimeout(Instance& instance) {
   io::WallTime start = instance.staged_at;
   io::Duration limit = context_.options.task_launch_timeout;
   io::Duration least = std::min(limit, kTimeForNextUpdate);
+  // The agent reports each advance of a pull, and itself ends one that stalls.
+  if (PoliciesOf(*instance.spec).has_time_to_settle &&
+      instance.condition() == Condition::kStarting &&
+      !instance.tasks.front().message.empty())
+    least = limit;
   if (instance.unreachable_since && !strategy.disabled) {
     start = *instance.unreachable_since;
     least = io::Duration::zero();

@@ -41,7 +41,6 @@ class WithdrawalWatch {
   void OnBalancerReport(const std::string& name,
                         std::set<std::string> task_ids);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
-  bool has_balancers() const { return !reports_.empty(); }
 
  private:
   struct Withdrawal {

@@ -11,6 +11,7 @@
 #include "core/marathon/engine/placement/sidecars.h"
 #include "core/marathon/engine/private_messages.h"
 #include "core/marathon/engine/transfers/transfers.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/engine/wait_reason.h"
 #include "core/marathon/planner/rollout.h"
@@ -33,7 +34,6 @@ constexpr io::Duration kVolumeMovesMemory = std::chrono::hours(1);
 // A replacement that no offer has fitted for so long has no room.
 constexpr io::Duration kRoomPatience = std::chrono::seconds(15);
 constexpr io::Duration kRecentFailure = std::chrono::minutes(1);
-constexpr io::Duration kSlowStart = std::chrono::minutes(5);
 constexpr int kCrashesOfLoop = 3;
 constexpr io::Duration kRunOfLoop = std::chrono::seconds(10);
 
@@ -235,18 +235,18 @@ void ReportApps(const Context& context, const wire::EvacuationRequest& request,
 }
 
 // Such a replacement never takes over, so only the user can end the wait.
-void WarnOfClosedPort(const Workload& workload, io::WallTime now,
+void WarnOfClosedPort(const Context& context, const Workload& workload,
                       wire::EvacuationReport& report) {
-  for (const auto& [id, instance] : workload.instances.all()) {
-    if (!instance.awaits_ports || instance.closed_port == 0 ||
-        now - instance.staged_at < kSlowStart)
-      continue;
-    return report.add_notes(absl::StrCat(
-        "warning: ", workload.id, ": its replacement does not listen on port ",
-        instance.closed_port,
-        ", so the drain waits; repair the service, or repeat the drain with "
-        "--now"));
-  }
+  const std::optional<ServiceVerdict> verdict =
+      context.services->VerdictOn(workload);
+  if (!verdict || !verdict->HasExpired()) return;
+  const Instance* instance = context.state.FindByTask(verdict->task_id);
+  if (instance == nullptr || !instance->awaits_ports) return;
+  report.add_notes(absl::StrCat(
+      "warning: ", workload.id, ": its replacement does not listen on port ",
+      verdict->port,
+      ", so the drain waits; repair the service, or repeat the drain with "
+      "--now"));
 }
 
 // An upgradeStrategy may stop an instance before its replacement starts. One
@@ -258,7 +258,7 @@ void AwaitReplacements(const Context& context,
   for (const std::string& id : request.apps()) {
     const Workload* workload = context.state.FindWorkload(id);
     if (workload == nullptr || !IsMovable(context.state, *workload)) continue;
-    WarnOfClosedPort(*workload, context.clock.WallNow(), report);
+    WarnOfClosedPort(context, *workload, report);
     if (HasInstanceOn(*workload, request)) continue;
     const int64_t proven = CountProven(*workload, context.clock.WallNow());
     if (proven >= workload->Wanted()) continue;

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/image_check.h"
 #include "core/marathon/spec/policy.h"
@@ -51,7 +52,14 @@ absl::StatusOr<bool> UserWatch::Poll() {
     for (const Task& task : user->tasks)
       tasks.emplace_back(task.id, task.updated_at);
   }
-  const bool serves = volume_.IsServing();
+  // A silent host reports no exit, so its instances only seem to be available.
+  const bool serves =
+      volume_.IsServing() &&
+      std::ranges::none_of(volume_.Workloads(), [this](const Workload* each) {
+        const auto verdict = context_.engine.services->VerdictOn(*each);
+        return verdict && verdict->cause == ServiceCause::kHostSilent &&
+               !volume_.Users().empty();
+      });
   if (std::exchange(tasks_, tasks) != tasks || !serves) steady_since_ = now;
   if (serves && now - steady_since_ >= uptime) return true;
   if (steady_since_ - began_ <= deadline) return false;

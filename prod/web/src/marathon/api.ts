@@ -42,6 +42,8 @@ export interface Summary extends Counts {
   outdated: number;
   deploymentId?: string;
   canary?: Canary;
+  /** Whether a Compose service works. */
+  verdict?: { state: "starting" | "serving" | "failed" | "unknown"; cause?: string };
   /** The name in Chronos of a service that has a schedule. */
   job?: string;
   reason?: string;

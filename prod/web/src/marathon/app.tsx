@@ -87,6 +87,11 @@ function Actions({ app, kind, service }: { app: Summary; kind: Kind; service: bo
   );
 }
 
+function stateOfService({ status, verdict }: Summary) {
+  if (status === "Running" && verdict?.state === "failed") return "Failed";
+  return status === "Suspended" ? "Stopped" : status;
+}
+
 function Progress({ app }: { app: Summary }) {
   if (!app.reason) return null;
   const isHeld = app.status === "Delayed" || app.status === "Failed";
@@ -246,9 +251,7 @@ export function AppPage({ id }: { id: string }) {
     <Page
       title={id.slice(id.lastIndexOf("/") + 1)}
       crumbs={crumbsOfApp(id, service)}
-      status={
-        app && <Status state={service && app.status === "Suspended" ? "Stopped" : app.status} />
-      }
+      status={app && <Status state={service ? stateOfService(app) : app.status} />}
       actions={
         app?.kind &&
         (definition.data ?? definition.error) && (

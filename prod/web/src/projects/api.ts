@@ -67,13 +67,14 @@ export function useProjects(
 
 export const baseName = (id: string) => id.slice(id.lastIndexOf("/") + 1);
 
-export function stateOf({ status, available, instances, deploymentId }: Service): {
+export function stateOf({ status, available, instances, deploymentId, verdict }: Service): {
   state: string;
   tone: Tone;
 } {
   if (available < instances && !deploymentId) {
     return available === 0 ? { state: "Down", tone: "bad" } : { state: "Degraded", tone: "warn" };
   }
+  if (verdict?.state === "failed" && !deploymentId) return { state: "Failed", tone: "bad" };
   return { state: status === "Suspended" ? "Stopped" : status, tone: toneOf(status) };
 }
 

@@ -1,0 +1,23 @@
+// When a deployment waits for the verdict on one of its services.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_VERDICT_HOLDS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_VERDICT_HOLDS_H_
+
+#include "core/marathon/state/state.h"
+
+namespace quorate::marathon {
+
+// The deployment that locks `workload`, or null.
+const DeploymentPlan* LockingPlan(const State& state, const Workload& workload);
+bool IsBeingRolledBack(const State& state, const Workload& workload);
+
+// True if a deployment will not succeed before the workload is proven.
+bool OwesProof(const State& state, const Workload& workload);
+// True if its deployment must not leave the running step because of it.
+bool HoldsDeployment(const State& state, const Workload& workload);
+// True if the workload's deployment has launched all that it will.
+bool HasLaunchedAll(const State& state, const Workload& workload);
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_VERDICT_HOLDS_H_

@@ -1,0 +1,183 @@
+#include "core/marathon/engine/verdict/verdict.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace quorate::marathon {
+namespace {
+
+using std::chrono_literals::operator""s;
+using enum ServiceCause;
+using Seen = InstanceObservation;
+using Balancer = BalancerObservation;
+
+CauseClocks After(io::Duration time, ServiceCause cause,
+                  CauseClocks more = {}) {
+  more.Add(cause, time);
+  return more;
+}
+
+// "starting no_port 300": the state, the cause and the seconds that are left.
+std::string Judged(const ServiceObservations& observations) {
+  const ServiceVerdict verdict = JudgeService(observations);
+  std::string text(CodeOf(verdict.state));
+  if (verdict.cause != kNone)
+    absl::StrAppend(&text, " ", CodeOf(verdict.cause));
+  if (verdict.time_left) absl::StrAppend(&text, " ", *verdict.time_left / 1s);
+  return text;
+}
+
+struct Row {
+  const char* verdict;
+  ServiceObservations observations;
+};
+
+void ExpectVerdicts(const std::vector<Row>& rows) {
+  for (size_t i = 0; i < rows.size(); ++i)
+    EXPECT_EQ(Judged(rows[i].observations), rows[i].verdict) << "row " << i;
+}
+
+TEST(Verdict, Processes) {
+  const Seen sick{.health = Seen::kFailing, .waited = After(300s, kUnhealthy)};
+  ExpectVerdicts({
+      {"serving", {{Seen()}}},
+      {"serving", {.is_wanted = false}},
+      {"starting launching", {}},
+      {"failed crashing", {.is_suspended = true}},
+      {"starting min_uptime", {{{Seen::kYoung}}}},
+      {"starting hook_running 300", {{{Seen::kInHook}}}},
+      {"starting check_pending", {{{.health = Seen::kPending}}}},
+      {"starting crashing 300", {{{Seen::kDown}}}},
+      {"failed crashing",
+       {.instances = {{Seen::kDown}}, .is_deploying = false}},
+      {"failed unhealthy", {{Seen(), sick}}},
+      {"starting unhealthy 100", {.instances = {sick}, .deadline = 400s}},
+      {"starting unhealthy", {.instances = {sick}, .may_copy_data = true}},
+  });
+}
+
+TEST(Verdict, SilenceIsNeitherSuccessNorFailure) {
+  const CauseClocks ages = After(9999s, kHostSilent);
+  ExpectVerdicts({
+      {"unknown host_silent", {{{.process = Seen::kSilent, .waited = ages}}}},
+      {"unknown host_silent",
+       {{{.sockets = Seen::kUnanswered, .waited = ages}}}},
+      {"serving", {{{Seen::kSilent}, Seen()}}},
+      {"unknown balancers_silent 0",
+       {{Seen()}, {Balancer()}, {}, After(9999s, kBalancersSilent)}},
+      {"unknown balancers_loading 200",
+       {{Seen()}, {{Balancer::kLoading}}, {}, After(100s, kBalancersLoading)}},
+      {"failed no_port",
+       {.instances = {{Seen::kSilent}},
+        .is_deploying = false,
+        .stored_failure = kNoPort}},
+      {"serving",
+       {.instances = {Seen()},
+        .is_deploying = false,
+        .stored_failure = kNoPort}},
+  });
+}
+
+TEST(Verdict, PortsOfASuccessor) {
+  const PortDemand site{.required = {80}, .one_published = {80, 9100}};
+  const PortDemand backend{.awaited = {80}, .needs_a_port = true};
+  const auto next = [](Seen::Health health, PortSet open, CauseClocks waited) {
+    return Seen{.health = health,
+                .open = std::move(open),
+                .replaces = true,
+                .waited = waited};
+  };
+  for (const Seen::Health health : {Seen::kUnchecked, Seen::kPassed}) {
+    ExpectVerdicts({
+        {"serving", {{next(health, {80}, {})}, {}, site}},
+        {"starting port_closed 1",
+         {{next(health, {9100}, After(299s, kPortClosed))}, {}, site}},
+        {"failed port_closed",
+         {{next(health, {9100}, After(300s, kPortClosed))}, {}, site}},
+        {"failed no_port",
+         {{next(health, {}, After(300s, kNoPort))}, {}, backend}},
+        {"starting port_awaited 30", {{next(health, {81}, {})}, {}, backend}},
+        {"serving",
+         {{next(health, {81}, After(30s, kPortAwaited))}, {}, backend}},
+    });
+  }
+  ExpectVerdicts(
+      {{"starting no_port",
+        {.instances = {next(Seen::kUnchecked, {}, After(999s, kNoPort))},
+         .ports = site,
+         .may_convert_data = true}}});
+}
+
+TEST(Verdict, PublishedPorts) {
+  const PortDemand site{.one_published = {80, 81}, .named = {80}};
+  const Seen other{.open = {9300}};
+  const Seen checked{.health = Seen::kPassed, .open = {9300}};
+  ExpectVerdicts({
+      {"starting port_closed 150",
+       {{other}, {}, site, After(150s, kPortClosed)}},
+      {"failed port_closed", {{checked}, {}, site, After(30s, kPortClosed)}},
+      {"starting port_closed 29",
+       {{checked}, {}, site, After(1s, kPortClosed, After(99s, kNoPort))}},
+      {"serving", {{other, {.open = {80}}}, {}, site}},
+      {"serving", {{{.sockets = Seen::kHidden}}, {}, site}},
+      {"serving", {{{.open = {81}}}, {}, site}},
+      {"failed name_unserved",
+       {.instances = {{.open = {81}}},
+        .ports = site,
+        .waited = After(30s, kNameUnserved),
+        .is_deploying = false}},
+  });
+}
+
+TEST(Verdict, LoadBalancers) {
+  const Balancer good{Balancer::kConnected}, cut{Balancer::kCannotConnect};
+  ExpectVerdicts({
+      {"serving", {{Seen()}, {good, Balancer()}}},
+      {"serving", {.instances = {Seen()}, .taken_port = "80"}},
+      {"starting port_taken 15",
+       {.instances = {Seen()}, .is_deploying = false, .taken_port = "80"}},
+      {"starting balancers_probing 5", {{Seen()}, {good, cut}}},
+      {"serving", {{Seen()}, {good, cut}, {}, After(5s, kBalancersProbing)}},
+      {"starting unreachable 30", {{Seen()}, {{Balancer::kLoaded}, cut}}},
+      {"failed unreachable", {{Seen()}, {cut}, {}, After(30s, kUnreachable)}},
+      {"failed route_refused",
+       {{Seen()}, {good, {Balancer::kLoaded, "b", "No."}}}},
+      {"unknown balancers_loading 300",
+       {{Seen()}, {{Balancer::kLoading, "b", "No."}}}},
+  });
+}
+
+TEST(PortDemand, FollowsARouteThatHasAnswered) {
+  const PortRecord before{.open = {80, 81, 9100},
+                          .steady = {80, 9100},
+                          .declared = {80, 81},
+                          .routes = {{":8201", 80}, {":8202", 81}}};
+  const PortDemand demand =
+      DemandOfNew({.declared = {81, 8000, 9229},
+                   .published = {81, 8000, 9229},
+                   .routes = {{":8201", 8000}, {":8202", 81}, {":9229", 9229}},
+                   .has_udp = true},
+                  before);
+  EXPECT_EQ(demand.required, PortSet{8000});
+  EXPECT_EQ(demand.awaited, (PortSet{81, 9100}));
+}
+
+TEST(PortDemand, AVersionThatHasWorkedOwesOnlyWhatItDid) {
+  const AskedPorts asked{.declared = {9229}, .published = {9229}};
+  const PortRecord open{.open = {9229}, .steady = {9229}}, closed;
+  for (const PortRecord* own :
+       {&closed, static_cast<const PortRecord*>(nullptr)}) {
+    EXPECT_EQ(DemandOfWorked(asked, open, own).required, PortSet());
+    EXPECT_EQ(DemandOfWorked(asked, open, own).one_published, PortSet());
+  }
+  EXPECT_EQ(DemandOfWorked(asked, closed, &open).required, PortSet{9229});
+}
+
+}  // namespace
+}  // namespace quorate::marathon
