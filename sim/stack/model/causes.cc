@@ -114,6 +114,7 @@ constexpr Wording kFailures[] = {
     {"has not created the volume", kNeedsLost},
     {"exists; ", kExists},
     {"not on the published port", kDefect},
+    {"as its predecessor did", kDefect},
     {"post_start hook", kDefect},
     {"no agent fits", kNoRoom | kDrained},
     {"which is drained or full", kDrained | kNeedsLost},

@@ -166,11 +166,24 @@ int UnverifiedJob(Model& m, const Project& project, const State& file) {
 
 std::string DrawFlags(Model& m, const Project& project, const Change& change) {
   std::string flags = m.overlaps() ? " --detach" : "";
-  if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")))
+  if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")) ||
+      change.forces)
     flags += " --force";
   if ((change.facts & kLosesData) != 0 && (m.is_careful() || m.Chance(70)))
     flags += " --replace-volumes";
   return flags;
+}
+
+// The user skips the verification of some correct files, and is then promised
+// nothing about requests.
+void WatchRequests(Model& m, const Project& project, const State& file,
+                   Change& change) {
+  if (!project.IsDefective(file)) {
+    if (m.Knob("no-verify") != 0 && !m.is_careful() && !m.Chance(70))
+      return absl::StrAppend(&change.line, " --no-verify");
+    m.traffic.Plan(project, file);
+  }
+  if (m.is_authorized()) m.clients.BeginDeployment(project, file);
 }
 
 }  // namespace
@@ -204,6 +217,7 @@ bool Apply(Model& m, Project& project, const Change& change) {
   const Exit exit =
       m.Run(change.line + flags,
             facts & ~If(absl::StrContains(flags, "--replace"), kLosesData));
+  m.clients.EndDeployment(exit.status.ok() && !exit.held() && !m.overlaps());
   if (m.was_refused) {
     project.possible = before.possible;
     project.open_commands = before.open_commands;
@@ -249,7 +263,7 @@ bool Apply(Model& m, Project& project, const Change& change) {
   return true;
 }
 
-bool Deploy(Model& m, Project& project, State file) {
+bool Deploy(Model& m, Project& project, State file, bool forces) {
   // A file cannot say that a global service is stopped.
   if (file.contains(kGlobal)) file[kGlobal].replicas = 1;
   const std::string path = WriteFile(m.stack, project, file);
@@ -269,6 +283,7 @@ bool Deploy(Model& m, Project& project, State file) {
         project.file.at(name).release == service.release)
       project.reused.insert(service.release);
   }
+  change.forces = forces;
   change.unverified_job = UnverifiedJob(m, project, file);
   change.services.insert(project.labelled_pods.begin(),
                          project.labelled_pods.end());
@@ -276,12 +291,7 @@ bool Deploy(Model& m, Project& project, State file) {
     change.facts |= If(project.DropsMount(each, file), kLosesData);
   m.Note(absl::StrCat("the file of ", project.name, " has ", ToString(file)));
   if (m.is_authorized()) project.file = file;
-  if (was_sound && !project.IsDefective(file)) {
-    const bool verifies =
-        m.Knob("no-verify") == 0 || m.is_careful() || m.Chance(70);
-    verifies ? m.traffic.Plan(project, file)
-             : absl::StrAppend(&change.line, " --no-verify");
-  }
+  if (was_sound) WatchRequests(m, project, file, change);
   if (!Apply(m, project, change)) {
     // A file that only changes replicas also makes a version.
     if (m.is_authorized() && !resized.empty()) project.ForgetHistory();

@@ -18,12 +18,13 @@ struct Change {
   Facts facts = 0;                 // Beyond those of the project.
   bool restarts = false;  // It also replaces the containers that stay the same.
   int unverified_job = 0;
+  bool forces = false;
 };
 
 // If these return true, the command has succeeded, no other one was open, and
 // the project is known to be in the new state.
 bool Apply(Model& m, Project& project, const Change& change);
-bool Deploy(Model& m, Project& project, State file);
+bool Deploy(Model& m, Project& project, State file, bool forces = false);
 
 std::set<std::string> AllServices();
 std::set<std::string> Differences(const State& a, const State& b);

@@ -47,12 +47,25 @@ void DrawPolicies(Model& m, const Project& project, const std::string& name,
                                                                      : 0;
   r.deadline_seconds = has("deadline", 10) ? 240 : 0;
   if (r.is_app) return;
+  r.is_bound = m.Knob("steps-ports") != 0 && has("bind address", 10);
   r.parallelism = can_overlap && has("parallelism", 10) ? 2 : 1;
   r.pauses_on_failure = m.Chance(25) && !r.has_canary;
   r.restart = has("limit", 10)
                   ? "on-failure:3"
                   : m.OneOf<std::string>({"", "always", "always", "on-failure",
                                           "unless-stopped"});
+}
+
+void DrawPorts(Model& m, Release& r) {
+  const auto has = DiceOf(m, r.container);
+  r.has_callers = has("callers", 80);
+  r.has_udp |= has("more udp", 10);
+  r.has_metrics = has("metrics", 25);
+  r.publishes_metrics = r.has_metrics && has("published metrics", 50);
+  r.is_slow |= r.storage == Storage::kNone && has("slow despite a check", 15);
+  // Nothing else would tell the cluster that the program is still starting.
+  if (r.needs_main_port() && !r.has_health_check && has("very slow", 25))
+    r.start_seconds = 40;
 }
 
 void DrawContainer(Model& m, const Project& project, const std::string& name,
@@ -78,6 +91,7 @@ void DrawContainer(Model& m, const Project& project, const std::string& name,
   r.has_own_addresses = !has_replicas && has("dnsrr", 8);
   r.is_slow =
       r.storage == Storage::kNone && !r.has_health_check && has("slow", 40);
+  if (m.Knob("steps-ports") != 0) DrawPorts(m, r);
   r.ignores_stop = !r.is_slow && has("ignores stop", 10);
   if (r.storage != Storage::kNone) return;
   if (!r.is_published() && has("host port", 20))
@@ -137,10 +151,7 @@ Defect DrawDefect(Model& m, const Release& release) {
 
 void GiveDefect(Model& m, Release& release, Defect defect) {
   release.defect = defect;
-  // A rollback to such a release has no deadline.
-  const bool blocks_rollback = release.is_app || !EndsProcess(defect);
-  release.is_incurable =
-      m.Chance(60) && (!blocks_rollback || m.Knob("steps-open-rollback") != 0);
+  release.is_incurable = m.Chance(60);
   m.Note(absl::StrCat(
       "r", release.container, " ", Describe(defect),
       release.is_incurable ? " for good" : " until the next checkpoint"));

@@ -28,6 +28,7 @@ void Tick(Model& m) {
   m.stack.faults.Tick();
   m.programs.Tick();
   m.traffic.Tick();
+  m.clients.Tick();
   const int64_t tick = m.stack.world.elapsed() / kTick;
   if (tick % 4 != 0) return;
   m.data.WriteRows();

@@ -52,7 +52,8 @@ std::string LabelsOf(const Project& project, const std::string& name,
   add(!r.host_name.empty(), "traefik.http.routers." + name + ".rule",
       "Host(`" + r.host_name + "`)");
   add(!r.host_name.empty(),
-      "traefik.http.services." + name + ".loadbalancer.server.port", 80);
+      "traefik.http.services." + name + ".loadbalancer.server.port",
+      r.is_misrouted ? 8000 : kMainPort);
   return labels.text;
 }
 
@@ -171,7 +172,9 @@ std::string YamlOfService(const Project& project, const State& file,
   keys.Add(r.ignores_stop, "stop_grace_period: 3s");
   keys.Add(r.has_secret, "secrets: [key]");
   keys.Add(r.moves_tag && !r.is_built, "pull_policy: always");
-  ports.Add(r.port != 0, "'", r.port, ":80'");
+  ports.Add(r.port != 0, r.is_bound ? "'127.0.0.1:" : "'", r.port, ":80'");
+  ports.Add(r.publishes_metrics, "'", project.PortOf(name) + 30, ":",
+            kMetricsPort, "'");
   ports.Add(r.has_udp, "'", project.PortOf(name), ":80/udp'");
   ports.Add(r.host_port != 0,
             "{target: 80, mode: host, published: ", r.host_port, "}");

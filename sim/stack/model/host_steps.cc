@@ -236,20 +236,7 @@ bool ReplaceHost(Model& m, bool is_dead) {
   return true;
 }
 
-// Marathon stores no suspicion of an instance that it does not replace.
-bool WouldForgetSuspicion(Model& m) {
-  const auto is_lost = [&](const Host* each) {
-    return m.stack.faults.IsLost(*each);
-  };
-  return m.Knob("steps-open-suspicion") == 0 &&
-         std::ranges::any_of(m.stack.product.cluster.agents(), is_lost) &&
-         std::ranges::any_of(m.projects, [](const Project& each) {
-           return each.state.contains(kGlobal);
-         });
-}
-
 bool HandOver(Model& m) {
-  if (WouldForgetSuspicion(m)) return false;
   m.checks.OnFault();
   m.Ask("/v2/leader", "DELETE");
   return true;
@@ -260,8 +247,6 @@ bool RestartALeader(Model& m) {
   Node* const leader =
       m.OneOf<Node*>({product.cluster.Leader(), product.marathon.Leader(),
                       product.chronos.Leader()});
-  if (leader == product.marathon.Leader() && WouldForgetSuspicion(m))
-    return false;
   if (leader != nullptr) m.Restart(*leader);
   return leader != nullptr;
 }

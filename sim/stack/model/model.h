@@ -5,7 +5,7 @@
 // 2. Every acknowledged row is in its volume, and a restore gives the moment
 //    that was asked for (data.h).
 // 3. Names and ports lead to the instances that serve, and a planned change
-//    refuses no call (traffic.h).
+//    refuses no call (traffic.h). No file ends a site unnoticed (clients.h).
 // 4. A command takes effect wholly or not at all. Exit status 0 means wholly, a
 //    refusal means not at all, and the cause of a failure is true (causes.h).
 // 5. At a checkpoint, all work has ended, and the API and the hosts show the
@@ -28,6 +28,7 @@
 
 #include "sim/frameworks/api_client.h"
 #include "sim/stack/model/causes.h"
+#include "sim/stack/model/clients.h"
 #include "sim/stack/model/data.h"
 #include "sim/stack/model/project.h"
 #include "sim/stack/model/traffic.h"
@@ -152,6 +153,7 @@ class Model {
   Programs programs;
   Data data;
   Traffic traffic;
+  Clients clients{stack, checks, programs};
   Account account;
   ApiClient client;  // For requests to one particular server.
   std::map<std::string, Secret> secrets;  // By the project's name.

@@ -240,8 +240,8 @@ Facts FactsOf(Model& m, const Project& project) {
     const bool is_hasty =
         release.deadline_seconds != 0 && release.deadline_seconds < 60;
     facts |= If(project.IsDefective(service) || is_hasty, kDefect) |
-             If((lacks_balancer && (release.is_published() || release.has_udp ||
-                                    release.host_port != 0)) ||
+             If((lacks_balancer &&
+                 (release.is_published() || release.publishes_metrics)) ||
                     (lacks_chronos && name == kScheduled),
                 kNeedsLost);
     return false;

@@ -105,10 +105,24 @@ void Repair(Model& m) {
   }
 }
 
+// The user follows the remedy of a problem, but only a defect justifies one.
+void ReplaceStuckDeployment(Model& m, Project& project) {
+  const bool has_defect =
+      project.MayHave([&](const std::string&, const Service& each) {
+        return project.IsDefective(each);
+      });
+  if (!has_defect || !IsStuck(m, project)) return;
+  State file = project.file;
+  for (const auto& [name, service] : project.file)
+    Renew(m, project, file, name).has_canary = false;
+  CompleteFile(m, project, file);
+  Deploy(m, project, file, /*forces=*/true);
+}
+
 std::string FindUnfinishedWork(Model& m, Project& project,
                                const std::set<std::string>& begun) {
   if (!Observe(m, project)) {
-    PromoteCanaries(m, project);
+    if (!PromoteCanaries(m, project)) ReplaceStuckDeployment(m, project);
     return json::ToText(m.Ask("/v2/quorate/apps/" + project.name));
   }
   const json::Value all = m.Ask("/v2/quorate/transfers/" + project.name);

@@ -11,9 +11,6 @@
 namespace quorate::sim::stack::model {
 namespace {
 
-// Longer than the default minimum uptime.
-constexpr io::Duration kTimeToListen = 7s;
-
 std::string MarkerOf(Defect defect, const Release& release) {
   return absl::StrCat("/defect", static_cast<int>(defect), "-",
                       release.container);
@@ -78,9 +75,10 @@ Programs::Programs(Stack& stack) : stack_(stack) {
       return std::ranges::any_of(running, [&](const auto& each) {
         const Process& process = each.second;
         const Host& host = *process.instance->host;
-        return (process.address == server.ip || host.ip() == server.ip) &&
-               process.listens && !IsOfPort(process.defect) && host.up() &&
-               network.Reaches(balancer->ip(), host.ip()) &&
+        const bool is_mapped = host.ip() == server.ip;
+        return (process.address == server.ip || is_mapped) &&
+               process.Answers(is_mapped ? kMainPort : server.port) &&
+               host.up() && network.Reaches(balancer->ip(), host.ip()) &&
                network.Reaches(host.ip(), balancer->ip());
       });
     };
@@ -124,9 +122,9 @@ void Programs::Update(Process& process, bool is_new) {
         release.Reveals(each.defect))
       defect = each.defect;
   }
-  const bool listens =
-      defect != Defect::kNeverListens &&
-      (!release.is_slow || now >= instance.started + kTimeToListen);
+  const bool listens = defect != Defect::kNeverListens &&
+                       (!release.is_slow ||
+                        now >= instance.started + release.start_seconds * 1s);
   io::ContainerSockets& sockets =
       instance.host->containers().sockets[instance.spec.id];
   sockets.connections = now < process.busy_until ? 1 : 0;
@@ -135,7 +133,8 @@ void Programs::Update(Process& process, bool is_new) {
   process.listens = listens;
   process.since = now;
   sockets.listening.assign(listens ? 1 : 0,
-                           defect == Defect::kWrongPort ? 81 : 80);
+                           defect == Defect::kWrongPort ? 81 : kMainPort);
+  if (release.has_metrics) sockets.listening.push_back(kMetricsPort);
   for (int kind = 1; !IsOfPort(Defect{kind}); ++kind)
     SetMarker(*instance.host, MarkerOf(Defect{kind}, release),
               Defect{kind} == defect);

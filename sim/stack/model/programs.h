@@ -35,6 +35,11 @@ class Programs {
  public:
   struct Process {
     bool works() const { return listens && defect == Defect::kNone; }
+    bool Answers(int port) const {
+      if (port == kMetricsPort)
+        return release->has_metrics && defect != Defect::kUnreachable;
+      return port == kMainPort && listens && !IsOfPort(defect);
+    }
 
     const Instance* instance;
     const Release* release;

@@ -52,8 +52,17 @@ bool Project::DropsMount(const State& before, const State& after) const {
   });
 }
 
+int Project::Remaining(const Service& before, const Service& after) const {
+  const Release &old = ReleaseOf(before), &next = ReleaseOf(after);
+  if (old.storage != next.storage) return 0;
+  const bool keeps_all = next.is_app && next.storage == Storage::kNone;
+  return std::min(before.replicas, after.replicas) -
+         (keeps_all ? 0 : std::max(old.parallelism, next.parallelism));
+}
+
 bool Project::IsDefective(const Service& service) const {
-  return ContainerOf(service).defect != Defect::kNone;
+  return ContainerOf(service).defect != Defect::kNone ||
+         ReleaseOf(service).is_misrouted;
 }
 
 bool Project::IsDefective(const State& services) const {

@@ -68,6 +68,8 @@ struct Project {
                    holds) const;
   // Whether a service would start without a volume that it has in `before`.
   bool DropsMount(const State& before, const State& after) const;
+  // How many instances stay while `before` is replaced by `after`.
+  int Remaining(const Service& before, const Service& after) const;
   bool IsDefective(const Service& service) const;
   bool IsDefective(const State& services) const;
 

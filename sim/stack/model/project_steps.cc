@@ -19,41 +19,20 @@ Facts UnlessDeployed(const Project& project, const std::string& name = "") {
             kMissing);
 }
 
-// Whether nothing can keep a failure of `file` from being rolled back.
-bool IsPlainUpgrade(Model& m, const Project& project, const State& file) {
-  return m.checks.is_calm() && !m.overlaps() && FactsOf(m, project) == 0 &&
-         std::ranges::all_of(
-             Differences(project.state, file), [&](const std::string& name) {
-               if (!file.contains(name)) return true;
-               const Release& release = project.ReleaseOf(file.at(name));
-               return project.state.contains(name) &&
-                      release.storage == Storage::kNone &&
-                      !release.pauses_on_failure && !release.has_canary;
-             });
-}
-
 // Some releases fail from their start, and others only for a time.
 void Spoil(Model& m, Project& project, const State& file,
            const std::string& name) {
   Release& release = project.releases.at(file.at(name).release);
   const Defect defect = DrawDefect(m, release);
-  // Marathon forgets the fault of a port unless it rolls the release back at
-  // once.
-  bool is_open = IsOfPort(defect) && m.Knob("steps-open-ports") == 0 &&
-                 !IsPlainUpgrade(m, project, file);
-  // It takes a first start, or an app's upgrade, on a silent host for a
-  // success.
-  const bool is_first =
-      UnlessDeployed(project, name) != 0 && name != kMigration;
-  is_open |= m.Knob("steps-open-silence") == 0 &&
-             (m.checks.is_calm() ? is_first && m.overlaps()
-                                 : is_first || release.is_app);
+  // Marathon takes an app's upgrade on a silent host for a success.
+  const bool is_open = m.Knob("steps-open-silence") == 0 && release.is_app &&
+                       !m.checks.is_calm();
   if (m.Chance(20) || is_open)
     return BeginEpisode(m, {defect, project.IdOf(name), nullptr, m.now(),
                             m.now() + (is_open ? 3 : 1) * m.AnyOutage()});
   if (m.is_short()) release.deadline_seconds = 12 + release.uptime_seconds;
   GiveDefect(m, release, defect);
-  release.may_have_worked = false;
+  release.may_have_worked = IsOfPort(defect) && !release.needs_main_port();
 }
 
 // Deploys an edit, with a new release of `optional` unless that is null.
@@ -84,6 +63,11 @@ bool EditPolicy(Model& m) {
     return false;
   CompleteFile(m, project, file);
   EditInPlace(m, project, file, name);
+  Release& edited = project.releases.at(file.at(name).release);
+  // Without the published port, the containers would get another $PORT.
+  edited.is_misrouted = m.Knob("steps-ports") != 0 && edited.port != 0 &&
+                        !edited.host_name.empty() && m.Has("wrong route", 60);
+  if (edited.is_misrouted && m.is_short()) edited.deadline_seconds = 15;
   Deploy(m, project, file);
   return true;
 }

@@ -10,6 +10,9 @@
 
 namespace quorate::sim::stack::model {
 
+inline constexpr int kMainPort = 80;
+inline constexpr int kMetricsPort = 9100;
+
 enum class Storage {
   kNone,
   kOneVolume,
@@ -28,7 +31,7 @@ enum class Defect {
   kUnhealthy,
   kCheckHangs,
   kHookFails,
-  kNeverListens,
+  kNeverListens,  // Or only on its loopback address, which looks the same.
   kWrongPort,
   kUnreachable,  // It listens, but no connection arrives.
 };
@@ -47,10 +50,15 @@ struct Release {
   bool needs_own_host() const {
     return storage == Storage::kVolumePerReplica || host_port != 0;
   }
+  // Whether it is of no use without its main port. Otherwise a main port that
+  // has never answered only gets a warning.
+  bool needs_main_port() const {
+    return is_published() && !is_app && !has_udp && !publishes_metrics;
+  }
   // Whether the definition lets a program have this defect, and show it.
   bool Reveals(Defect kind) const {
     if (FailsCheck(kind)) return has_health_check;
-    if (IsOfPort(kind)) return is_published() && !is_app && !has_udp;
+    if (IsOfPort(kind)) return has_callers || needs_main_port();
     if (kind == Defect::kQuits) return restart == "always" || is_app;
     if (kind == Defect::kOutOfMemory) return memory_mb != 0;
     return kind != Defect::kHookFails || has_hooks;
@@ -78,7 +86,11 @@ struct Release {
   bool has_hooks = false;
   bool has_udp = false;
   bool has_own_addresses = false;  // Its endpoint mode is dnsrr.
-  bool is_slow = false;  // It listens late, and its requests take time.
+  bool is_slow = false;   // It listens late, and its requests take time.
+  int start_seconds = 7;  // That is longer than the default minimum uptime.
+  bool has_callers = false;
+  bool has_metrics = false;  // It opens kMetricsPort at once.
+  bool publishes_metrics = false;
   bool ignores_stop = false;
   int host_port = 0;
   int memory_mb = 0;
@@ -89,6 +101,8 @@ struct Release {
   // A change of these applies to the running containers of a Compose service.
   int port = 0;
   std::string host_name;
+  bool is_misrouted = false;  // The host name leads to a port that it lacks.
+  bool is_bound = false;      // `port` is open on one address only.
   std::string restart;
   std::string order;
   int parallelism = 1;

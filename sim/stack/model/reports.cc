@@ -172,6 +172,12 @@ bool AreJobsPaused(Model& m) {
          });
 }
 
+bool IsStuck(Model& m, const Project& project) {
+  return std::ranges::any_of(ListProblems(m), [&](const auto& each) {
+    return each.first.starts_with("deployment_stuck:app:" + project.IdOf(""));
+  });
+}
+
 void CheckProblems(Model& m) {
   const io::Instant began = m.now();
   m.checks.Await("the problems are those of the model", 150s, [&] {

@@ -25,6 +25,8 @@ void CheckProblems(Model& m);
 // Whether a clock was ahead, and Chronos says that it will not repeat that
 // time.
 bool AreJobsPaused(Model& m);
+// Whether a problem says that a deployment of the project needs another file.
+bool IsStuck(Model& m, const Project& project);
 // Runs the remedies that the problems print, until none is left.
 void ResolveProblems(Model& m);
 void CheckPages(Model& m);

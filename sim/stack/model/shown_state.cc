@@ -427,8 +427,6 @@ std::string ChangesAfter(Stack& stack, ApiClient& client, io::Random& random,
   // Marathon forgets a released reservation some minutes later.
   for (const std::string& place : ReleasedReservations(stack))
     shown.Disregard(place);
-  // Marathon does not store this warning.
-  shown.Disregard("counted as ready without listening");
   const bool had_transfer = shown.Has("tasks[quorate-volume.");
   event();
   shown.ReadAgain();

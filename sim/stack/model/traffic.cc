@@ -30,17 +30,6 @@ std::string Mismatch(const std::string& name,
                       where, " has [", absl::StrJoin(found, " "), "]");
 }
 
-// How many instances stay while `before` is replaced by `after`.
-int Remaining(const Project& project, const Service& before,
-              const Service& after) {
-  const Release &old = project.ReleaseOf(before),
-                &next = project.ReleaseOf(after);
-  if (old.storage != next.storage) return 0;
-  const bool keeps_all = next.is_app && next.storage == Storage::kNone;
-  return std::min(before.replicas, after.replicas) -
-         (keeps_all ? 0 : std::max(old.parallelism, next.parallelism));
-}
-
 }  // namespace
 
 void Traffic::OnSteady(const Project& project, const std::string& service) {
@@ -56,7 +45,7 @@ void Traffic::OnRolling(const Project& project, const std::string& service) {
   int least = before.replicas;
   for (const State& next : project.possible)
     least = std::min(least, next.contains(service)
-                                ? Remaining(project, before, next.at(service))
+                                ? project.Remaining(before, next.at(service))
                                 : 0);
   floor = {floor.processes - (before.replicas - least), false};
   lost_.erase(project.IdOf(service));
@@ -72,7 +61,7 @@ void Traffic::Plan(const Project& project, const State& next) {
         std::ranges::all_of(programs_.Live(app), [&](const Instance* each) {
           return programs_.Of(*each).works();
         }))
-      planned_[app] = {Remaining(project, service, next.at(name))};
+      planned_[app] = {project.Remaining(service, next.at(name))};
   }
   // The first requests are under way before the change begins.
   Tick();
@@ -147,7 +136,8 @@ void Traffic::Call(const Project& project, const std::string& service) {
   for (const Instance* each : running) {
     Programs::Process& process = programs_.Of(*each);
     if (process.release->is_slow && backends.contains(process.address)) {
-      is_refused |= !process.listens;
+      // A check that passes asks for requests.
+      is_refused |= !process.listens && !process.release->has_health_check;
       process.busy_until = now() + kRequestTime;
     }
     if (process.release->storage != Storage::kVolumePerReplica) continue;
