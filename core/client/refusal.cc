@@ -23,6 +23,7 @@ void Refusal::Read(const Field& in) {
 }
 
 constexpr char kCauseUrl[] = "quorate/http-status";
+constexpr char kCodesHeader[] = "Quorate-Codes";  // See codes.h.
 constexpr char kNoConnection[] = "no connection";
 
 absl::Status WithCause(absl::Status error,
@@ -30,6 +31,8 @@ absl::Status WithCause(absl::Status error,
   if (response.ok()) {
     const std::string status = absl::StrCat(response->status);
     error.SetPayload(kCauseUrl, absl::Cord(status));
+    if (const auto codes = response->headers.Get(kCodesHeader))
+      error.SetPayload(kCodesHeader, absl::Cord(*codes));
   } else if (absl::IsUnavailable(response.status())) {
     error.SetPayload(kCauseUrl, absl::Cord(kNoConnection));
   }

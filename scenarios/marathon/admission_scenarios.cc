@@ -133,6 +133,7 @@ SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
                StrCat("{'services': [", services, "]}"));
     if (answer.status != status || !StrContains(answer.body, text))
       world.Fail(StrCat(services, " got ", answer.status, " ", answer.body));
+    return answer.headers.Get("Quorate-Codes").value_or("");
   };
   expect(service("a", 1883), "", 200, "/shop/a");
   expect(service("a", 1883) + "," + service("b", 1883), "", 409,
@@ -143,8 +144,12 @@ SCENARIO(Admission, AHostPortMustBeFreeOfDaemonsAndOfOtherServices) {
                   "'HAPROXY_GROUP': 'external'}, "
                   "'portDefinitions': [{'port': 53}]"),
          "", 409, "belongs to marathon-dns");
-  expect(service("a", 5051), "", 409, "belongs to mesos-agent");
-  expect(service("a", 8080), "", 409, "marathon.http_port=5080");
+  EXPECT_NOW(!StrContains(
+      expect(service("a", 5051), "", 409, "belongs to mesos-agent"),
+      "marathon-port"));
+  EXPECT_NOW(StrContains(
+      expect(service("a", 8080), "", 409, "marathon.http_port=5080"),
+      "marathon-port"));
   expect(service("a", 8080), "&movesMarathon=true", 200, "moves to 5080");
   expect(service("a", 8080) + "," + service("b", 5080), "&movesMarathon=true",
          409, "port 8080 belongs to marathon");

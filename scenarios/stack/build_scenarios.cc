@@ -117,6 +117,29 @@ SCENARIO(BuiltImages, BelongToTheTeamOfTheirProject) {
   s.Expect(s.Run("deploy /cafe", false, "admin"), "login");
 }
 
+SCENARIO(BuiltImages, AreNotGuessedFromTheNameOfAPulledOne) {
+  BuiltBlog s(world);
+  const auto deploy = [&](const std::string& image, const std::string& flags) {
+    s.stack.mesos.files["/blog/compose.yaml"] = absl::StrCat(
+        "services: {web: {build: {dockerfile_inline: 'sleep 1000000'}, image: "
+        "'",
+        image, "'}}");
+    return s.Run("deploy /blog " + flags);
+  };
+  const std::string name = "registry.test/blog/web";
+  auto& images = s.stack.product.remote.images;
+  images[name + ":latest"].command = "sleep 1000000";
+  deploy(name + ":latest", "--dry-run");  // The registry learns the digest.
+  const auto by_digest = images.lower_bound(name + "@");
+  REQUIRE_NOW(by_digest != images.end());
+  deploy(by_digest->first, "");
+  s.Expect(deploy(name + ":latest", "--dry-run"), "is pulled, and not built");
+  deploy(name + ":latest", "--build");
+  s.Expect(deploy(name + ":latest", "--dry-run"), "would build and push built");
+  s.Run("rollback blog");
+  s.Expect(deploy(name + ":latest", "--dry-run"), "would build and push built");
+}
+
 // The scenario plays the follower, whose program runs only on real hosts.
 SCENARIO(Sources, KeepTheirLastReportAndEndWithTheirProject) {
   BuiltBlog s(world);

@@ -1,7 +1,11 @@
 // What commands do after edits that keep the containers, and beside other
 // deployments or a lost server.
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/client/codes.h"
+#include "core/json/copy.h"
 #include "scenarios/scenario.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/stack_swarm.h"
@@ -239,6 +243,161 @@ SCENARIO(Commands, AChangePassesAStalledServer) {
   s.stack.faults.Stall(*s.stack.product.marathon.instances()[0], 5min);
   world.RunFor(1min);
   EXPECT_NOW(s.Does("volume restore --lost"));
+}
+
+// A database with a step, and a seed, whose translations differ in 3.2.
+struct TwoReleases : CommandSite {
+  using Edits = std::vector<std::pair<std::string, std::string>>;
+
+  explicit TwoReleases(sim::World& world) : CommandSite(world, 1) {
+    stack.mesos.files["/kiosk/init.sql"] = "create";
+    stack.instances.on_started = [this](const auto&) { ++starts; };
+  }
+
+  // Both return the number of containers that start, or -1 for an error.
+  int Today(const std::string& edit, const std::string& mode = "") {
+    const std::string keys =
+        absl::StrCat("environment: [EDIT=", edit,
+                     "], volumes: ['./init.sql:/init.sql", mode, "']");
+    starts = 0;
+    const sim::stack::Exit exit = kiosk.Deploy(
+        kiosk.Service("seed", "true", keys) +
+        kiosk.Service(
+            "db", kiosk.kForever,
+            keys +
+                ", stdin_open: true, pre_start: [{image: registry.test/kiosk, "
+                "command: /bin/sh -c true}], "
+                "depends_on: {seed: {condition: "
+                "service_completed_successfully}}"));
+    output = exit.output;
+    return exit.status.ok() ? starts : -1;
+  }
+  // Sends the deployed services as the command of 3.2 does, after `edits`.
+  int As32(Edits edits = {}, const char* agent = "mesos") {
+    edits.insert(edits.end(), {{R"("RW")", R"("RO")"},
+                               {R"(,{"key":"interactive","value":"true"})", ""},
+                               {R"({"key":"interactive","value":"true"},)", ""},
+                               {R"({"key":"interactive","value":"true"})", ""},
+                               {R"(_STEPS":")", R"(_STEPS":"0)"}});
+    stack.mesos.login = sim::stack::LoginOf("admin");
+    const std::string apps =
+        json::ToText(stack.mesos.Marathon({.target = "/v2/groups/kiosk"})
+                         .value_or(json::Value())["apps"]);
+    starts = 0;
+    answer = stack.mesos
+                 .Marathon({.method = "PUT",
+                            .target = "/v2/quorate/projects/kiosk",
+                            .headers = {{"User-Agent", agent}},
+                            .body = R"({"services":)" +
+                                    absl::StrReplaceAll(apps, edits) + "}"})
+                 .status();
+    stack.world.RunFor(1min);
+    return answer.ok() ? starts : -1;
+  }
+  void RestartMarathon() {
+    for (sim::Node* node : stack.product.marathon.instances()) {
+      node->Kill();
+      node->Restart();
+    }
+    stack.world.RunFor(90s);
+  }
+
+  int starts = 0;
+  std::string output;
+  absl::Status answer;
+};
+
+SCENARIO(Commands, AnotherReleaseReplacesNoUnchangedService) {
+  TwoReleases s(world);
+  REQUIRE_NOW(s.Today("edit1") == 3);
+  EXPECT_NOW(s.As32() == 0);
+  EXPECT_NOW(s.Today("edit1") == 0);
+  REQUIRE_NOW(s.As32({{"edit1", "edit2"}}) == 3);
+  EXPECT_NOW(s.Today("edit2") == 0);
+  EXPECT_NOW(absl::StrContains(s.output, "as release 3.2 set them"));
+  s.RestartMarathon();
+  EXPECT_NOW(s.Today("edit2") == 0);
+  EXPECT_NOW(s.Today("edit3") == 3);
+  EXPECT_NOW(s.kiosk.Says("show kiosk/db --json", "interactive"));
+  REQUIRE_NOW(s.Does("rollback kiosk"));
+  EXPECT_NOW(s.Today("edit2") == 0);
+}
+
+SCENARIO(Commands, AnEditOfWhatReleasesTranslateDifferentlyIsDeployed) {
+  TwoReleases s(world);
+  REQUIRE_NOW(s.Today("edit1") == 3);
+  REQUIRE_NOW(s.As32({{"edit1", "edit2"}}) == 3);
+  REQUIRE_NOW(s.Today("edit2", ":ro") == 0);
+  s.RestartMarathon();
+  EXPECT_NOW(s.Today("edit2") == 3);
+  EXPECT_NOW(s.Today("edit2", ":ro") == 3);
+  EXPECT_NOW(s.As32({}, "curl") == 2);  // Only db has stdin_open.
+}
+
+SCENARIO(Commands, AnOlderCommandCannotTurnAJobIntoAService) {
+  TwoReleases s(world);
+  REQUIRE_NOW(s.Deploys("x-schedule: '0 3 1 * *'"));
+  s.RestartMarathon();
+  EXPECT_NOW(s.As32({{"QUORATE_SCHEDULE", "a"}, {"QUORATE_MODE", "b"}}) == -1);
+  EXPECT_NOW(client::CodesOf(s.answer).contains("old-client"));
+  EXPECT_NOW(absl::StrContains(s.answer.message(), "web uses x-schedule"));
+  REQUIRE_NOW(s.Deploys("environment: [EDIT=edit1]"));
+  EXPECT_NOW(s.As32({{"edit1", "edit2"}}) == 1);
+}
+
+SCENARIO(Commands, ADryRunOrARefusalStoresNoSecret) {
+  CommandSite s(world, 1);
+  s.stack.mesos.files["/kiosk/key"] = "horse";
+  const auto deploy = [&](const std::string& keys, const char* flags) {
+    return s.kiosk.Deploy(
+        s.kiosk.Service("web", s.kiosk.kForever, "secrets: [key], " + keys) +
+            "\nsecrets: {key: {file: key}}\nvolumes: {old: {external: true}}",
+        flags);
+  };
+  REQUIRE_NOW(absl::StrContains(deploy("volumes: ['old:/old']", "").output,
+                                "volume does not exist"));
+  REQUIRE_NOW(deploy("", "--dry-run").status.ok());
+  EXPECT_NOW(!s.kiosk.Says("secret list", "kiosk/key"));
+  REQUIRE_NOW(deploy("", "--strict --detach").status.ok());
+  EXPECT_NOW(s.kiosk.Says("secret list", "kiosk/key"));
+}
+
+SCENARIO(Commands, AMistypedExtensionGetsANoteThatPassesStrict) {
+  CommandSite s(world, 1);
+  const std::pair<const char*, const char*> cases[] = {
+      {"x-shedule: '0 3 * * *'", "'x-schedule'?"},
+      {"x-primray: {command: 'true'}", "'x-primary'?"},
+      {"deploy: {x-schedule: '0 3 * * *'}", "directly in the service?"},
+      {"x-restart: false", "'x-restart' in 'healthcheck'?"},
+      {"x-export: 1, healthcheck: {disable: true, x-restart: false}", nullptr}};
+  for (const auto& [keys, note] : cases) {
+    const sim::stack::Exit exit = s.kiosk.Deploy(
+        s.kiosk.Service("web", "true", keys) + "\nx-shared: {init: true}",
+        "--print --strict");
+    EXPECT_NOW(exit.status.ok());
+    EXPECT_NOW(note ? absl::StrContains(exit.output, note)
+                    : !absl::StrContains(exit.output, "note:"));
+  }
+}
+
+SCENARIO(Commands, RefusalsAndWarningsHaveCodes) {
+  TwoReleases s(world);
+  const std::string keys = "volumes: ['db:/data']";
+  const std::string plan = s.kiosk
+                               .Deploy(s.kiosk.Service("a", "true", keys) +
+                                           s.kiosk.Service("b", "true", keys) +
+                                           "\nvolumes: {db: {}}",
+                                       "--dry-run --json")
+                               .output;
+  EXPECT_NOW(absl::StrContains(plan, R"("codes":["two-writers"])"));
+  EXPECT_NOW(absl::StrContains(plan, R"("code":"new-volume")"));
+  REQUIRE_NOW(s.Deploys("healthcheck: {test: 'true', x-restart: false}"));
+  s.As32(
+      {{R"(Failures":0)", R"(Failures":3)"}, {R"(Factor":)", R"(Factor":-)"}});
+  for (const char* code : {"invalid", "old-client"})
+    EXPECT_NOW(client::CodesOf(s.answer).contains(code));
+  const auto job = s.stack.mesos.Chronos({.target = "/v1/scheduler/job/none"});
+  EXPECT_NOW(client::CodesOf(job.status()).contains(client::kUnknownJobCode));
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "core/chronos/http/views.h"
 #include "core/chronos/job/job_lint.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/client/codes.h"
 #include "core/framework_host/request_audit.h"
 #include "core/json/writer.h"
 #include "core/wire/project_jobs/names.h"
@@ -30,6 +31,13 @@
 
 namespace quorate::chronos {
 namespace {
+
+// The commands of 3.3 and earlier search for the last two words.
+absl::Status NoSuchJobError(absl::string_view name) {
+  return client::WithCodes(
+      absl::NotFoundError(absl::StrCat("Job ", Quoted(name), " not found")),
+      {client::kUnknownJobCode});
+}
 
 // An error is the caller's fault and becomes a 400, as in the original, or
 // a 403.
@@ -171,10 +179,7 @@ Result CompareJob(const ApiCall& call) {
   RETURN_IF_ERROR(call.caller.Check(rights::kReadId, posted.name()));
   RETURN_IF_ERROR(CheckShares(call.caller, call.engine.table(), posted));
   const Job* job = call.engine.table().Find(posted.name());
-  if (job == nullptr) {
-    return absl::NotFoundError(
-        absl::StrCat("Job ", Quoted(posted.name()), " not found"));
-  }
+  if (job == nullptr) return NoSuchJobError(posted.name());
   ASSIGN_OR_RETURN(std::string text, JobChangeJson(*job, posted));
   return http::Response::Json(std::move(text));
 }
@@ -391,8 +396,11 @@ std::optional<absl::string_view> Match(absl::string_view pattern,
 
 http::Response ResponseOf(Result result) {
   if (result.ok()) return *std::move(result);
-  return ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
-                       result.status().message());
+  http::Response response =
+      ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
+                    result.status().message());
+  client::SendCodes(result.status(), response);
+  return response;
 }
 
 http::Response Dispatch(absl::string_view path, ApiCall call) {
@@ -411,8 +419,7 @@ http::Response Dispatch(absl::string_view path, ApiCall call) {
     if (names_job && method != "GET") call.affected = {call.segment};
     absl::Status status = call.caller.Check(route.need, call.segment);
     if (status.ok() && names_job && call.job == nullptr) {
-      status = absl::NotFoundError(
-          absl::StrCat("Job ", Quoted(*segment), " not found"));
+      status = NoSuchJobError(*segment);
     }
     if (status.ok()) return ResponseOf(route.handle(call));
     // A later route may still match: /job/stat/runs for a job named "stat".

@@ -35,7 +35,9 @@ void ComposeBuilds::CheckFlags() {
   }
 }
 
-std::string ComposeBuilds::RegistryOf(const std::string& image) const {
+std::string ComposeBuilds::RegistryOf(const std::string& image,
+                                      const json::Value& origin) const {
+  if (!origin["built"].AsBool(true)) return "";
   const std::string repository = image.substr(0, image.find("@sha256:"));
   const std::string group = "/" + compose::IdSegment(project_.name);
   const std::string parent = repository.substr(0, repository.rfind('/'));
@@ -48,19 +50,24 @@ std::string ComposeBuilds::RegistryOf(const std::string& image) const {
 }
 
 std::string ComposeBuilds::RememberedRegistry() {
-  for (const compose::DeployedApp& app : options_.cluster.project.apps) {
-    if (std::string found = RegistryOf(app.image); !found.empty()) return found;
-  }
   if (options_.cluster.project.apps.empty()) return "";
-  // A rollback to a version that was pulled does not end the building.
   const auto stored = session_.Marathon(
-      {.target = absl::StrCat(client::ProjectList::kPath, "/",
-                              compose::IdSegment(project_.name))});
-  if (absl::IsNotFound(stored.status())) return "";
-  const json::Value newest =
-      session_.Check(stored)["projects"][size_t{0}]["versions"][size_t{0}];
+      {.target =
+           absl::StrCat(client::ProjectList::kPath, "/",
+                        compose::IdSegment(project_.name), "?embed=origins")});
+  const json::Value project =
+      absl::IsNotFound(stored.status())
+          ? json::Value()
+          : session_.Check(stored)["projects"][size_t{0}];
+  for (const compose::DeployedApp& app : options_.cluster.project.apps) {
+    std::string found = RegistryOf(app.image, project["origins"][app.id]);
+    if (!found.empty()) return found;
+  }
+  // A rollback to a version that was pulled does not end the building.
+  const json::Value& newest = project["versions"][size_t{0}];
   for (const auto& [id, image] : newest["images"].members()) {
-    std::string found = RegistryOf(std::string(image.AsString()));
+    std::string found =
+        RegistryOf(std::string(image.AsString()), newest["origins"][id]);
     if (!found.empty()) return found;
   }
   return "";

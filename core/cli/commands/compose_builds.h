@@ -1,7 +1,8 @@
 // Decides whether the images of a Compose project are built, and builds them.
 //
-// A project remembers that it was built, and where to, through the names of its
-// images: only a build makes "REGISTRY/PROJECT/SERVICE@sha256:...".
+// Marathon records whether a service's image was built, and its name tells
+// where to: "REGISTRY/PROJECT/SERVICE@sha256:...". Without a record, as after
+// the command of 3.3, such a name counts as built.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
 #define QUORATE_CORE_CLI_COMMANDS_COMPOSE_BUILDS_H_
@@ -36,7 +37,8 @@ class ComposeBuilds {
 
  private:
   // Empty unless `image` is the result of a build of this project.
-  std::string RegistryOf(const std::string& image) const;
+  std::string RegistryOf(const std::string& image,
+                         const json::Value& origin) const;
   std::string RememberedRegistry();
   bool KeepsDeployedImage(const std::string& repository);
   absl::StatusOr<std::string> Build(const std::string& repository,

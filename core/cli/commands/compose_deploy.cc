@@ -81,6 +81,18 @@ void WriteComposeFiles(Session& session, const compose::Project& project,
               });
 }
 
+// These are parameters, because Marathon 3.3 refuses unknown keys in the body.
+std::string QueryOfOrigins(const compose::Translation& translation) {
+  std::string query =
+      absl::StrCat("translation=", compose::kTranslationName, "&");
+  for (const json::Value& app : translation.apps) {
+    if (translation.built_images.contains(
+            std::string(app["container"]["docker"]["image"].AsString())))
+      absl::StrAppend(&query, "built=", app["id"].AsString(), "&");
+  }
+  return query;
+}
+
 }  // namespace
 
 const char ComposeDeploy::kUsage[] = R"(
@@ -314,6 +326,8 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
   if (!print_) InspectCluster();
   builds_.ChooseRegistry(/*is_offline=*/print_);
   std::vector<Definition> definitions = Definitions();
+  for (const std::string& line : report_.notes())
+    session_.Note("note: " + line);
   definitions.front().ignored = report_.warnings();
   if (!print_) return definitions;
   for (const std::string& line : report_.warnings())
@@ -404,10 +418,10 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
   if (!stored.ok())
     return ProjectAsApps(session_, id, translation_, options_, remove_orphans_);
   moves_marathon_ = keeps_files && MustMoveMarathon(session_, translation_);
-  file.target =
-      absl::StrCat(path, QueryOfVerifiedRoute(options),
-                   options_.replace_volumes ? "replaceVolumes=true&" : "",
-                   moves_marathon_ ? "movesMarathon=true&" : "");
+  file.target = absl::StrCat(
+      path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),
+      options_.replace_volumes ? "replaceVolumes=true&" : "",
+      moves_marathon_ ? "movesMarathon=true&" : "");
   file.body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
     const auto put = [&](const char* key, const auto& names) {
       out.Put(key, std::vector(names.begin(), names.end()));
@@ -445,22 +459,32 @@ void ComposeDeploy::PlacePins() {
   }
 }
 
-void ComposeDeploy::ImportDirectories(const ImportDirectory& import) {
+std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
+                                                const DeployOptions& options,
+                                                const ImportDirectory& import) {
+  std::erase_if(translation_.secrets, [this](const auto& each) {
+    return options_.cluster.secrets &&
+           options_.cluster.secrets->contains(each.first);
+  });
+  if (!moves_marathon_ && translation_.secrets.empty() &&
+      translation_.placed_volumes.empty() && !has_imports())
+    return {};
+  const DeployResult trial = PreviewSilently(session_, request, options);
+  if (trial.kind == DeployResult::Kind::kError) session_.Fail(trial.message);
+  std::vector<std::string> warnings;
+  if (moves_marathon_) warnings.push_back(MoveMarathon(session_));
+  for (const auto& [name, value] : translation_.secrets) {
+    session_.Progress("store secret " + name);
+    session_.Check(session_.MasterJson(
+        {.method = "PUT", .target = "/secrets/" + name, .body = value}));
+  }
+  PlacePins();
   for (const auto& [volume, source] : translation_.imports) {
     if (!import)
       session_.Fail("this program cannot import " + source.directory);
     import({.volume = volume, .to = source.host}, source.directory);
   }
-}
-
-void ComposeDeploy::StoreSecrets() {
-  for (const auto& [name, value] : translation_.secrets) {
-    if (options_.cluster.secrets && options_.cluster.secrets->contains(name))
-      continue;
-    session_.Progress("store secret " + name);
-    session_.Check(session_.MasterJson(
-        {.method = "PUT", .target = "/secrets/" + name, .body = value}));
-  }
+  return warnings;
 }
 
 }  // namespace quorate::cli::commands

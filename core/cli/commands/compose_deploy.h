@@ -45,18 +45,18 @@ class ComposeDeploy {
   // Build, with their files packed.
   DefinitionFile Request(std::vector<Definition> services,
                          const DeployOptions& options);
-  // Whether MoveMarathon must precede that request.
-  bool moves_marathon() const { return moves_marathon_; }
-  // Stores the secrets that the cluster lacks.
-  void StoreSecrets();
-  // Fills the new volumes that stand for directories with data.
-  void ImportDirectories(const ImportDirectory& import);
+  // Makes the changes that must precede `request`, unless Marathon refuses its
+  // dry run: moves Marathon off a published port, stores secrets, ties services
+  // to the agents with their host paths, and imports directories. Returns the
+  // warnings that it has printed.
+  std::vector<std::string> Prepare(const DefinitionFile& request,
+                                   const DeployOptions& options,
+                                   const ImportDirectory& import = nullptr);
   bool has_imports() const { return !translation_.imports.empty(); }
   bool has_jobs() const;
-  // Creates the volumes that tie services to the agents with their host paths.
-  void PlacePins();
 
  private:
+  void PlacePins();
   void InspectCluster();
   void InspectMaster();
   void FailOnErrors();

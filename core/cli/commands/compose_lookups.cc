@@ -7,16 +7,16 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/older_marathon.h"
 #include "core/cli/compose/app.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
+#include "core/client/codes.h"
 #include "core/client/projects.h"
-#include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
@@ -290,9 +290,7 @@ std::set<std::string> FindUnnamedOutside(Session& session,
                      marathon::IsWithin(each["name"].AsString(), group);
             }))
       continue;
-    const absl::Status trial = TryDefinition(session, app);
-    if (client::IsDenied(trial) &&
-        absl::StrContains(trial.message(), "host_names"))
+    if (IsRefusedFor(TryDefinition(session, app), client::kSharedAliasCode))
       ids.emplace(app["id"].AsString());
   }
   return ids;
@@ -323,9 +321,7 @@ bool CanPublishUdp(Session& session, const std::string& group,
           session.Marathon({.target = client::ProjectList::kPath + group})
               .status()))
     return fall_back("upgrade the cluster first");
-  const absl::Status trial = TryDefinition(session, *app);
-  if (client::IsDenied(trial) &&
-      absl::StrContains(trial.message(), "'udp_ports'"))
+  if (IsRefusedFor(TryDefinition(session, *app), client::kUdpPrivilegeCode))
     return fall_back("your team needs the privilege udp_ports");
   WarnOfClosedUdpPorts(session);
   return true;

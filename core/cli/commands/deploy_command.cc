@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,13 +16,14 @@
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/local_files.h"
-#include "core/cli/commands/marathon_port.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/project_commands.h"
 #include "core/cli/definitions/definitions.h"
 #include "core/cli/deploy/lines.h"
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
+#include "core/client/codes.h"
 #include "core/client/jobs.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
@@ -167,8 +169,7 @@ std::vector<std::string> ParseDeployPaths(Session& session,
 // Like the original, Chronos answers 400 for a job that it does not have.
 bool IsUnknownJob(const absl::Status& error) {
   return absl::IsNotFound(error) ||
-         (client::HttpStatusOf(error) == 400 &&
-          absl::EndsWith(error.message(), " not found"));
+         IsRefusedFor(error, client::kUnknownJobCode);
 }
 
 // Chronos checks a new job, and then answers that it has none to compare.
@@ -230,18 +231,6 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
       absl::StrCat("job ", job.name, before.ok() ? " replaced" : " created",
                    due.empty() ? "" : "; next run at ", due);
   return result;
-}
-
-DeployResult PreviewSilently(Session& session, const DefinitionFile& file,
-                             DeployOptions options) {
-  options.dry_run = true;
-  Session::Client& client = session.marathon();
-  std::optional<Deployer> preview;
-  return session.Await<DeployResult>([&](auto done) {
-    preview.emplace(
-        session.clock(), client, file, options, [](const std::string&) {},
-        done);
-  });
 }
 
 // A shell turns the id "/$UNSET" into "/", which then looks intended.
@@ -442,20 +431,12 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
   if (is_compose) definitions = compose.Build(options.dry_run);
   options.uploads = PackLocalFiles(session, definitions);
   if (is_compose) {
-    const DeployPlan plan = {
-        {compose.Request(std::move(definitions), options)}};
-    if (!options.dry_run && compose.moves_marathon()) {
-      CheckAllParts(session, plan, options);
-      warnings.push_back(MoveMarathon(session));
-    }
-    if (!options.dry_run) compose.StoreSecrets();
-    if (!options.dry_run) compose.PlacePins();
-    if (!options.dry_run && compose.has_imports()) {
-      CheckAllParts(session, plan, options);
-      compose.ImportDirectories(import);
-    }
-    DeployProject(session, plan.deployments.front(), options, warnings,
-                  compose.has_jobs());
+    const DefinitionFile project =
+        compose.Request(std::move(definitions), options);
+    if (!options.dry_run)
+      std::ranges::move(compose.Prepare(project, options, import),
+                        std::back_inserter(warnings));
+    DeployProject(session, project, options, warnings, compose.has_jobs());
   }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,
             warnings);

@@ -146,6 +146,18 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   return *std::move(result);
 }
 
+DeployResult PreviewSilently(Session& session, const DefinitionFile& file,
+                             DeployOptions options) {
+  options.dry_run = true;
+  Session::Client& client = session.marathon();
+  std::optional<Deployer> preview;
+  return session.Await<DeployResult>([&](auto done) {
+    preview.emplace(
+        session.clock(), client, file, options, [](const std::string&) {},
+        done);
+  });
+}
+
 json::Value ReportResult(Session& session, const DeployResult& result) {
   const bool succeeded = result.kind == DeployResult::Kind::kSucceeded;
   if (!succeeded) {

@@ -37,6 +37,10 @@ inline const char* QueryOfVerifiedRoute(const DeployOptions& options) {
 DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options);
 
+// A dry run that prints nothing.
+DeployResult PreviewSilently(Session& session, const DefinitionFile& file,
+                             DeployOptions options);
+
 // Prints the last line, which goes to standard error for a failure, and returns
 // the result for --json.
 json::Value ReportResult(Session& session, const DeployResult& result);

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/settings_commands.h"
+#include "core/client/codes.h"
 #include "core/json/copy.h"
 #include "core/settings/values.h"
 
@@ -24,8 +25,7 @@ bool IsRefusedForMarathonsPort(Session& session,
       session.Marathon({.method = "PUT",
                         .target = "/v2/apps?partialUpdate=false&dryRun=true",
                         .body = json::ToText(json::Value(draft.apps))});
-  return absl::StrContains(trial.status().message(),
-                           settings::kMarathonPortName);
+  return IsRefusedFor(trial.status(), client::kMarathonPortCode);
 }
 
 }  // namespace

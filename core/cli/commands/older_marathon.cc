@@ -5,16 +5,20 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/view_commands.h"
 #include "core/cli/table.h"
 #include "core/cli/workloads/history.h"
 #include "core/client/apps.h"
+#include "core/client/codes.h"
+#include "core/client/refusal.h"
 #include "core/json/copy.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/problems/remedies.h"
+#include "core/settings/values.h"
 
 namespace quorate::cli::commands {
 namespace {
@@ -103,6 +107,21 @@ void CheckUndo(Session& session, const std::string& path, bool force) {
 }
 
 }  // namespace
+
+bool IsRefusedFor(const absl::Status& error, const std::string& code) {
+  if (const auto codes = client::CodesOf(error); !codes.empty())
+    return codes.contains(code);
+  const absl::string_view text = error.message();
+  if (code == client::kMarathonPortCode)
+    return absl::StrContains(text, settings::kMarathonPortName);
+  if (code == client::kSharedAliasCode)
+    return client::IsDenied(error) && absl::StrContains(text, "host_names");
+  if (code == client::kUdpPrivilegeCode)
+    return client::IsDenied(error) && absl::StrContains(text, "'udp_ports'");
+  return code == client::kUnknownJobCode &&
+         client::HttpStatusOf(error) == 400 &&
+         absl::EndsWith(text, " not found");
+}
 
 DefinitionFile ProjectAsApps(Session& session, const std::string& group,
                              const compose::Translation& translation,

@@ -1,5 +1,5 @@
-// What the commands do for a Marathon of 3.1 or earlier, which has no routes
-// for projects and rollbacks.
+// What the commands do for older servers. 3.1 has no routes for projects and
+// rollbacks, and 3.3 no codes in its refusals.
 
 #ifndef QUORATE_CORE_CLI_COMMANDS_OLDER_MARATHON_H_
 #define QUORATE_CORE_CLI_COMMANDS_OLDER_MARATHON_H_
@@ -12,6 +12,10 @@
 #include "core/cli/workloads/names.h"
 
 namespace quorate::cli::commands {
+
+// Whether `error` has this code of core/client/codes.h, or has no codes and the
+// words that 3.3 and earlier use for it.
+bool IsRefusedFor(const absl::Status& error, const std::string& code);
 
 // The request that deploys `translation` as the apps of `group`. Fails if a
 // service would leave its data or write beside its former self, which such a

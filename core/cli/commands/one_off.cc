@@ -54,8 +54,6 @@ marathon::Service OneOff::FromFiles(const std::string& name) {
   // The others are the steps of its `pre_start`, whose ids are longer.
   apps = {std::ranges::min(apps, {}, &Definition::name)};
   uploads_ = PackLocalFiles(session_, apps);
-  compose_.StoreSecrets();
-  compose_.PlacePins();
   marathon::Service service = ReadServiceToRun(session_, apps.front().value);
   const compose::Node& written = compose_.project().root["services"][name];
   compose::Report report;  // The translation has reported all errors.
@@ -163,13 +161,13 @@ std::string OneOff::Start(const std::string& name,
   body.erase("version");
   if (copy.role.empty()) body.erase("role");
   id_ = copy.id;
-  const DeployResult result =
-      RunDeployment(session_,
-                    {"/v2/apps" + client::IdPath(id_) + "?",
-                     json::ToText(json::Value(body)),
-                     {id_},
-                     "PUT"},
-                    {.verify = true, .uploads = uploads_});
+  const DefinitionFile request = {"/v2/apps" + client::IdPath(id_) + "?",
+                                  json::ToText(json::Value(body)),
+                                  {id_},
+                                  "PUT"};
+  const DeployOptions options = {.verify = true, .uploads = uploads_};
+  compose_.Prepare(request, options);
+  const DeployResult result = RunDeployment(session_, request, options);
   if (result.kind != DeployResult::Kind::kSucceeded) {
     Remove();
     session_.Fail(result.message);

@@ -44,6 +44,36 @@ std::optional<double> ParseGoSeconds(absl::string_view text) {
   return total;
 }
 
+// Empty unless the unread `key` of the mapping at `path` seems meant as one of
+// our extensions. At the top level, such names usually hold YAML's anchors.
+std::string AdviceOnExtension(const std::string& path, const std::string& key) {
+  const bool is_service =
+      path.starts_with("services.") && std::ranges::count(path, '.') == 1;
+  const bool is_mount = path.ends_with(".volumes");
+  const struct {
+    std::string key;
+    const char* place;
+    bool is_here;
+  } extensions[] = {
+      {"x-schedule", "directly in the service", is_service},
+      {"x-primary", "directly in the service", is_service},
+      {"x-restart", "in 'healthcheck'", path.ends_with(".healthcheck")},
+      {"x-import", "in a mount", is_mount},
+      {"x-shared", "in a mount or a top-level volume",
+       is_mount || path.starts_with("volumes.")},
+      {"x-skip-docker-socket", "at the top level", path.empty()}};
+  const std::string word = absl::AsciiStrToLower(key.substr(0, 50));
+  for (const auto& [known, place, is_here] : extensions) {
+    // Two edits would turn "x-export" into "x-import".
+    if ((is_here ? key == known : path.empty()) ||
+        !flags::Nearest(word, {known}, known.size() > 8 ? 2 : 1))
+      continue;
+    return absl::StrCat("has no effect; did you mean '", known, "'",
+                        is_here ? "" : " ", is_here ? "" : place, "?");
+  }
+  return "";
+}
+
 }  // namespace
 
 Field Field::Child(const Node& node, const std::string& key) const {
@@ -205,7 +235,10 @@ void Field::ReportUnreadKeys(bool descend) const {
     const Field child = Child(member, key);
     if (asked->second.contains(key)) {
       if (descend) child.ReportUnreadKeys();
-    } else if (!key.starts_with("x-") && !ReportIfUnsupported(child)) {
+    } else if (key.starts_with("x-")) {
+      if (const auto advice = AdviceOnExtension(path_, key); !advice.empty())
+        reading_->report.Note(*child.position_, child.path_ + ": " + advice);
+    } else if (!ReportIfUnsupported(child)) {
       const auto near = flags::Nearest(
           key.substr(0, 50), {asked->second.begin(), asked->second.end()}, 2);
       child.Refuse(near ? "is unknown; did you mean '" + *near + "'?"

@@ -101,9 +101,11 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
   if (!builder.empty() && !options.registry.empty()) {
     image = AddBuild(context, builder);
     if (options.built.contains(image)) image = options.built.at(image);
+    context.result.built_images.insert(image);
   } else if (image.empty()) {
     const DeployedApp* deployed = options.cluster.project.Find(app.id);
     if (!builder.empty() && deployed != nullptr) image = deployed->image;
+    context.result.built_images.insert(image);
     if (image.empty())
       service.Refuse(builder.empty()
                          ? "needs an 'image' or a 'build'"

@@ -60,4 +60,8 @@ void Report::Warn(const Node& at, absl::string_view message) {
   AddMessage(at, message, warnings_);
 }
 
+void Report::Note(const Node& at, absl::string_view message) {
+  AddMessage(at, message, notes_);
+}
+
 }  // namespace quorate::cli::compose

@@ -49,14 +49,18 @@ class Report {
 
   void Refuse(const Node& at, absl::string_view message);
   void Warn(const Node& at, absl::string_view message);
+  // Unlike a warning, a note passes --strict.
+  void Note(const Node& at, absl::string_view message);
 
   bool ok() const { return errors_.empty(); }
   const std::vector<std::string>& errors() const { return errors_; }
   const std::vector<std::string>& warnings() const { return warnings_; }
+  const std::vector<std::string>& notes() const { return notes_; }
 
  private:
   std::vector<std::string> errors_;
   std::vector<std::string> warnings_;
+  std::vector<std::string> notes_;
 };
 
 }  // namespace quorate::cli::compose

@@ -18,6 +18,10 @@
 
 namespace quorate::cli::compose {
 
+// The first release that made the same containers from the same files; see
+// core/marathon/admission/translations.h.
+inline constexpr char kTranslationName[] = "3.3";
+
 // What the cluster has said about the name of an image.
 struct ImageAnswer {
   std::optional<marathon::ResolvedImage> image;
@@ -85,6 +89,8 @@ struct Translation {
   std::map<std::string, std::vector<marathon::Mount>> donated;
   // The VOLUMEs of running services that get a new volume, as "APP:PATH".
   std::set<std::string> emptied_paths;
+  // The images of `apps` that come from a `build`, now or earlier.
+  std::set<std::string> built_images;
 };
 
 // The result must not be used unless `report` is ok.

@@ -165,14 +165,22 @@ absl::Status FitUploads(const DeployOptions& options, const Value& dry_run,
                    "; delete unused apps, or raise --max_file_bytes"));
 }
 
+// Marathon 3.3 and earlier send no codes.
+bool WarnsOfTwoWriters(const Value& app) {
+  if (app["codes"].is_array())
+    return std::ranges::any_of(app["codes"].items(), [](const Value& each) {
+      return each.AsString() == "two-writers";
+    });
+  return std::ranges::any_of(app["warnings"].items(), [](const Value& each) {
+    return absl::StrContains(each.AsString(), "would damage a database");
+  });
+}
+
 // Marathon cannot tell a second database from a second worker, so it only
-// warns. Its earlier releases use the same words.
-bool Accepts(const DeployOptions& options,
-             const std::vector<std::string>& warnings) {
+// warns.
+bool Accepts(const DeployOptions& options, const Value& dry_run) {
   const bool has_two_writers =
-      std::ranges::any_of(warnings, [](const std::string& each) {
-        return absl::StrContains(each, "would damage a database");
-      });
+      std::ranges::any_of(dry_run["warnings"].items(), WarnsOfTwoWriters);
   return !has_two_writers || !options.confirm ||
          options.confirm("May both write to that volume at once?");
 }
@@ -292,7 +300,7 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     return Conclude(changes.empty() ? "nothing to change"
                                     : "dry run: nothing was changed");
   }
-  if (!submitted_ && !Accepts(options_, result_.warnings))
+  if (!submitted_ && !Accepts(options_, dry_run.source))
     return Finish(Kind::kError, "nothing was changed");
   changes.empty() ? Inspect() : Submit();
 }

@@ -206,5 +206,16 @@ TEST_F(DeployerTest, PrintsACountdownOnceAndGivesUpAfterALongOutage) {
   EXPECT_TRUE(absl::EndsWith(lines_[3], "; retrying"));
 }
 
+TEST_F(DeployerTest, AsksAboutTwoWritersByTheirCodeOrByTheWordsOf33) {
+  for (const std::string keys : {R"(["Other words"],"codes":["two-writers"])",
+                                 R"(["It would damage a database"])"}) {
+    const std::string plan =
+        R"({"changes":[],"warnings":[{"id":"/a","warnings":)" + keys + "}]}";
+    const DeployResult result =
+        Deploy({{kDryRun, 200, plan}}, {.confirm = [](auto) { return false; }});
+    EXPECT_EQ(result.message, "nothing was changed");
+  }
+}
+
 }  // namespace
 }  // namespace quorate::cli

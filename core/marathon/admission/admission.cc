@@ -1,9 +1,11 @@
 #include "core/marathon/admission/admission.h"
 
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/marathon/admission/checks.h"
 #include "core/marathon/engine/deployments/migrations.h"
 #include "core/marathon/engine/deployments/preconditions.h"
@@ -107,61 +109,99 @@ void CheckRunningDeployments(Review& review) {
                            review.engine.options().max_running_deployments));
 }
 
-using AdmissionCheck = void (*)(Review&);
+struct AdmissionCheck {
+  void (*run)(Review&);
+  const char* code;  // Clients act on it, so it never changes.
+};
 
 // These follow the validation and the caller's rights. They also run if the
 // validation has failed, so that one answer names all that must be corrected.
 constexpr AdmissionCheck kDefinitionChecks[] = {
-    CheckReplacedVolumes,   // No app swaps its volume for a new, empty one,
-    CheckRemovedMounts,     // starts without its data,
-    CheckInheritedVolumes,  // or gets that of a deleted app unawares.
-    CheckRestoredMounts,    // No rollback returns to a deleted volume.
-    CheckEarlierWriters,    // No volume gets a second writer: later,
-    CheckWritersTogether,   // in the same change,
-    CheckServicesLeftOut,   // or because a service was renamed.
-    CheckExternalVolumes,   // The cluster has the volumes,
-    CheckExternalSecrets,   // the secrets,
-    CheckHostPorts,         // the fixed ports
-    CheckUploads,           // and the files that the definitions name.
-    CheckPublishedPorts,    // No other app has a port that a service publishes.
-    CheckUdpPorts,          // The same holds for UDP.
-    CheckDaemonPorts,       // Nor does a daemon have it.
-    CheckUnofferedPorts,    // A port with `mode: host` is free on enough hosts.
-    CheckBindAddresses,     // A load balancer has the address of a port.
-    CheckRedirections,  // No route redirects to an HTTPS that nobody serves.
-    CheckSidecars,      // A sidecar has a network to share.
-    CheckMemoryShare,   // A team keeps to its share of Marathon's memory
-    CheckPortShare,     // and of the service ports.
+    // The client knows the keys that its services use.
+    {CheckFeaturesOfClient, "old-client"},
+    // No app swaps its volume for a new, empty one, starts without its data,
+    // gets that of a deleted app unawares, or returns to a deleted volume.
+    {CheckReplacedVolumes, "replaced-volume"},
+    {CheckRemovedMounts, "removed-mount"},
+    {CheckInheritedVolumes, "inherited-volume"},
+    {CheckRestoredMounts, "deleted-volume"},
+    // No volume gets a second writer: later, in the same change, or because a
+    // service was renamed.
+    {CheckEarlierWriters, "earlier-writer"},
+    {CheckWritersTogether, "two-writers"},
+    {CheckServicesLeftOut, "service-left-out"},
+    // The cluster has what the definitions name.
+    {CheckExternalVolumes, "missing-volume"},
+    {CheckExternalSecrets, "missing-secret"},
+    {CheckHostPorts, "host-port"},
+    {CheckUploads, "missing-upload"},
+    // No other app and no daemon has a port that a service publishes.
+    {CheckPublishedPorts, "taken-port"},
+    {CheckUdpPorts, "taken-udp-port"},
+    {CheckDaemonPorts, "daemon-port"},
+    // A port with `mode: host` is free on enough hosts.
+    {CheckUnofferedPorts, "host-port"},
+    // A load balancer has the address of a port.
+    {CheckBindAddresses, "bind-address"},
+    // No route redirects to an HTTPS that nobody serves.
+    {CheckRedirections, "no-https"},
+    // A sidecar has a network to share.
+    {CheckSidecars, "sidecar-network"},
+    // A team keeps to its share of Marathon's memory and of the service ports.
+    {CheckMemoryShare, "memory-share"},
+    {CheckPortShare, "port-share"},
 };
 
 // These decide whether a valid change can be deployed now.
 constexpr AdmissionCheck kDeploymentChecks[] = {
-    CheckRightToForce,        // It cancels no deployment of another team.
-    CheckPersistentVolumes,   // It destroys no persistent volume.
-    CheckLocks,               // No deployment holds its apps, unless forced.
-    CheckConstraints,         // Its services have agents to run on.
-    CheckFullDisks,           // What it stops has the space to start again.
-    CheckOneShots,            // It skips no migration.
-    CheckIndexes,             // It stops no index that is still needed.
-    CheckVolumeHosts,         // Its services have their volumes on one host.
-    CheckSecretsOfStopped,    // What it stops has its secrets to start again.
-    CheckDeploymentShare,     // The team may start another deployment,
-    CheckRunningDeployments,  // and so may Marathon.
+    // It cancels no deployment of another team, and destroys no persistent
+    // volume. No deployment holds its apps, unless it is forced.
+    {CheckRightToForce, "forbidden"},
+    {CheckPersistentVolumes, "persistent-volume"},
+    {CheckLocks, "locked"},
+    // Its services have agents to run on, and the space to start again.
+    {CheckConstraints, "constraints"},
+    {CheckFullDisks, "full-disk"},
+    // It skips no migration, and stops no index that is still needed.
+    {CheckOneShots, "skipped-migration"},
+    {CheckIndexes, "needed-replica"},
+    // Its services have their volumes on one host.
+    {CheckVolumeHosts, "volumes-apart"},
+    // What it stops has its secrets to start again.
+    {CheckSecretsOfStopped, "missing-secret"},
+    // The team may start another deployment, and so may Marathon.
+    {CheckDeploymentShare, "deployment-share"},
+    {CheckRunningDeployments, "deployment-limit"},
 };
 
 // These refuse nothing, and say what the user will notice.
 constexpr AdmissionCheck kAnnouncements[] = {
-    AnnounceOutages,             // An app is down,
-    AnnounceLeftData,            // leaves data behind,
-    AnnounceDisposableFiles,     // gives up the files of its containers,
-    AnnounceLostFiles,           // loses them,
-    AnnounceWrittenFiles,        // loses its changes of uploaded ones,
-    AnnounceNewVolumes,          // or starts on a volume without data,
-    AnnounceFilesOnClosedHosts,  // or on another host than its files.
-    AnnounceTakenUdpPorts,       // It takes a port from the hosts,
-    AnnounceKeptPorts,           // may collide with the cluster's,
-    AnnouncePlainText,           // or serves a site without TLS at first.
+    // An app is down, or leaves data behind.
+    {AnnounceOutages, "outage"},
+    {AnnounceLeftData, "left-data"},
+    // It gives up the files of its containers, loses them, or loses its changes
+    // of uploaded ones.
+    {AnnounceDisposableFiles, "disposable-files"},
+    {AnnounceLostFiles, "lost-files"},
+    {AnnounceWrittenFiles, "written-files"},
+    // It starts on a volume without data, or on another host than its files.
+    {AnnounceNewVolumes, "new-volume"},
+    {AnnounceFilesOnClosedHosts, "files-on-closed-host"},
+    // It takes a port from the hosts, may collide with the cluster's, or serves
+    // a site without TLS at first.
+    {AnnounceTakenUdpPorts, "hides-udp-port"},
+    {AnnounceKeptPorts, "cluster-ports"},
+    {AnnouncePlainText, "plain-text"},
+    // It stays as another release has translated it.
+    {WarnOfKeptTranslations, "kept-translation"},
 };
+
+void RunChecks(std::span<const AdmissionCheck> checks, Review& review) {
+  for (const AdmissionCheck& check : checks) {
+    review.code = check.code;
+    check.run(review);
+  }
+}
 
 // New settings finish an upgrade that was stopped halfway. A version with
 // canaries may spread only by a promotion, so its upgrade starts again.
@@ -196,33 +236,37 @@ absl::Status WithOwnIds(const Applicant& applicant, const absl::Status& error) {
 
 absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
                                const RequestEdit& edit) {
+  constexpr char kInvalid[] = "invalid";
   EditNotes notes{.names_unknown_keys = applicant.intent.strict};
   context.notes = &notes;
   context.caller = &applicant.caller;
   absl::StatusOr<Change> edited = edit(context);
-  const absl::Status valid = WithOwnIds(applicant, edited.status());
+  const absl::Status valid =
+      client::WithCodes(WithOwnIds(applicant, edited.status()), {kInvalid});
   if (!valid.ok() && !notes.invalid_change) return valid;
   Change& change = valid.ok() ? *edited : *notes.invalid_change;
   const absl::Status allowed =
       Authorize(applicant.caller, context.catalog, change,
                 applicant.engine.options().mesos_user);
-  if (!allowed.ok()) return valid.ok() ? allowed : valid;
+  if (!allowed.ok())
+    return valid.ok() ? client::WithCodes(allowed, {"forbidden"}) : valid;
 
   RepeatUnfinishedCanaries(applicant.engine.state(), change);
   Review review(applicant, change);
+  review.code = kInvalid;
   review.Refuse(valid);
-  for (const AdmissionCheck check : kDefinitionChecks) check(review);
+  RunChecks(kDefinitionChecks, review);
   if (valid.ok()) {
-    for (const AdmissionCheck check : kDeploymentChecks) check(review);
-    for (const AdmissionCheck check : kAnnouncements) check(review);
+    RunChecks(kDeploymentChecks, review);
+    RunChecks(kAnnouncements, review);
   }
+  review.code = "no-effect";
   for (const auto& [id, sentences] : notes.warnings) {
     for (const std::string& each : sentences) review.Lint(id, each);
   }
-  std::vector<Consequence> consequences = std::move(review.consequences);
-  ASSIGN_OR_RETURN(SentencesById warnings, std::move(review).Verdict());
-  return Admitted{std::move(change), std::move(warnings),
-                  std::move(consequences)};
+  ASSIGN_OR_RETURN(Admitted admitted, std::move(review).Verdict());
+  admitted.change = std::move(change);
+  return admitted;
 }
 
 std::vector<MissingUpload> FindMissingUploads(Engine& engine,

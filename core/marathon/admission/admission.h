@@ -7,6 +7,7 @@
 #define QUORATE_CORE_MARATHON_ADMISSION_ADMISSION_H_
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ struct Consequence {
   Kind kind;
   std::string id;
   std::string sentence;
+  std::string code;
 };
 
 struct Admitted {
@@ -43,14 +45,17 @@ struct Admitted {
   // These may also concern definitions that `change` leaves as they are.
   SentencesById warnings;
   std::vector<Consequence> consequences = {};
+  // The code of each of `warnings`, in the same order.
+  std::map<std::string, std::vector<std::string>> warning_codes = {};
 };
 
 // Reads and validates the definitions of a request.
 using RequestEdit = std::function<absl::StatusOr<Change>(const EditContext&)>;
 
 // Evaluates `edit` and checks its change; it changes no state. The error has
-// the code and the message of the first refusal, and ProblemsOf names the
-// others. A caller who lacks a right learns nothing else about the cluster.
+// the status and the message of the first refusal, ProblemsOf names the others,
+// and client::CodesOf has the causes of all. A caller who lacks a right learns
+// nothing else about the cluster.
 absl::StatusOr<Admitted> Admit(const Applicant& applicant, EditContext context,
                                const RequestEdit& edit);
 

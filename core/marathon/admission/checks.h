@@ -53,6 +53,10 @@ void AnnounceFilesOnClosedHosts(Review& review);
 void AnnounceTakenUdpPorts(Review& review);
 void AnnouncePlainText(Review& review);
 
+// translations.cc
+void CheckFeaturesOfClient(Review& review);
+void WarnOfKeptTranslations(Review& review);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_ADMISSION_CHECKS_H_

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_ADMISSION_INTENT_H_
 #define QUORATE_CORE_MARATHON_ADMISSION_INTENT_H_
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,6 +22,8 @@ struct ProjectIntent {
   std::set<std::string> orphans;
   // The ids of the deployed services whose profiles are not selected.
   std::set<std::string> other_profiles;
+  // The unchanged services that stay in another translation, with its name.
+  std::map<std::string, std::string> kept_translations;
 };
 
 struct Intent {
@@ -44,6 +47,8 @@ struct Intent {
   std::optional<ProjectIntent> project;
   // In a dry run: the client will move Marathon off a port that it publishes.
   bool moves_marathon = false;
+  // It is a `mesos` that ignores the features of FeaturesOf.
+  bool client_predates_3_3 = false;
 };
 
 }  // namespace quorate::marathon

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/haproxy/port_request.h"
 #include "core/haproxy/settings.h"
 #include "core/marathon/admission/checks.h"
@@ -239,10 +240,13 @@ void CheckDaemonPorts(Review& review) {
       // An app that an earlier release has admitted can still be changed.
       if (held.contains(port)) {
         review.Warn(after->id, clause);
-      } else {
-        review.Refuse(absl::FailedPreconditionError(
-            absl::StrCat(after->id, ": ", clause)));
+        continue;
       }
+      const absl::Status error =
+          absl::FailedPreconditionError(absl::StrCat(after->id, ": ", clause));
+      review.Refuse(port == own
+                        ? client::WithCodes(error, {client::kMarathonPortCode})
+                        : error);
     }
   }
 }

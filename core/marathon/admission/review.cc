@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/marathon/json/text.h"
 
 namespace quorate::marathon {
@@ -28,6 +29,8 @@ Review::Review(const Applicant& applicant, const Change& change)
 
 void Review::Refuse(const absl::Status& error) {
   if (error.ok() || error == first_refusal_) return;
+  refusal_codes_.insert(code);
+  refusal_codes_.merge(client::CodesOf(error));
   const std::vector<Problem> problems = ProblemsOf(error);
   for (const Problem& each : problems) problems_.Add(each.path, each.error);
   if (problems.empty() && !first_refusal_.ok())
@@ -36,12 +39,14 @@ void Review::Refuse(const absl::Status& error) {
 }
 
 void Review::Warn(const std::string& id, absl::string_view clause) {
-  if (++warning_count_ <= kMaxWarnings)
-    warnings_[id].push_back(WarningSentence(clause));
+  if (++warning_count_ > kMaxWarnings) return;
+  findings_.warnings[id].push_back(WarningSentence(clause));
+  findings_.warning_codes[id].push_back(code);
 }
 
 void Review::Lint(const std::string& id, absl::string_view clause) {
   if (!intent.strict) return Warn(id, clause);
+  refusal_codes_.insert(code);
   flaws_.Add("/", absl::StrCat(id, ": ", WarningSentence(clause)));
 }
 
@@ -52,14 +57,15 @@ void Review::Object(const std::string& id, absl::string_view clause) {
 
 void Review::Announce(Consequence::Kind kind, const std::string& id,
                       absl::string_view clause) {
-  if (consequences.size() < kMaxWarnings)
-    consequences.push_back({kind, id, WarningSentence(clause)});
+  if (findings_.consequences.size() < kMaxWarnings)
+    findings_.consequences.push_back({kind, id, WarningSentence(clause), code});
 }
 
-absl::StatusOr<SentencesById> Review::Verdict() && {
+absl::StatusOr<Admitted> Review::Verdict() && {
+  code = "strict";
   Refuse(flaws_.ToStatus("--strict (strict=true) refuses these warnings"));
-  if (first_refusal_.ok()) return std::move(warnings_);
-  return problems_.AttachTo(first_refusal_);
+  if (first_refusal_.ok()) return std::move(findings_);
+  return client::WithCodes(problems_.AttachTo(first_refusal_), refusal_codes_);
 }
 
 }  // namespace quorate::marathon

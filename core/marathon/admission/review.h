@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_ADMISSION_REVIEW_H_
 #define QUORATE_CORE_MARATHON_ADMISSION_REVIEW_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,20 +35,21 @@ class Review : public Applicant {
   void Announce(Consequence::Kind kind, const std::string& id,
                 absl::string_view clause);
 
-  // All refusals as one error, or else the warnings.
-  absl::StatusOr<SentencesById> Verdict() &&;
+  // All refusals as one error, or else the findings, without the change.
+  absl::StatusOr<Admitted> Verdict() &&;
 
   const State& state;
   const Change& change;
   // The entries of `change` that do more than scale, restart or remove.
   std::vector<SpecChange> defined;
-  std::vector<Consequence> consequences;
+  std::string code;  // That of the running check, which its findings get.
 
  private:
   absl::Status first_refusal_;
   Problems problems_;
   Problems flaws_;
-  SentencesById warnings_;
+  std::set<std::string> refusal_codes_;
+  Admitted findings_;
   size_t warning_count_ = 0;
 };
 

@@ -144,7 +144,7 @@ WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
 void WriteConsequence(const Consequence& each, ObjectWriter& out) {
   constexpr const char* kKinds[] = {"outage", "data", "exposure"};
   out.Put("kind", kKinds[static_cast<int>(each.kind)]);
-  out.Put("id", each.id).Put("message", each.sentence);
+  out.Put("id", each.id).Put("message", each.sentence).Put("code", each.code);
 }
 
 // With restores=VERSION, the new definition has that version's configuration
@@ -234,6 +234,7 @@ Intent IntentOf(const Call& call, bool force_by_default) {
                 .strict = query.Flag("strict"),
                 .replace_volumes = query.Flag("replaceVolumes"),
                 .client_guards_volumes = IsFromCommand31(call)};
+  intent.client_predates_3_3 = intent.client_guards_volumes;
   intent.moves_marathon = intent.dry_run && query.Flag("movesMarathon");
   if (intent.dry_run && !query.Last("force") && !force_by_default)
     intent.force.reset();
@@ -298,8 +299,9 @@ http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
     WriteDryRun(state, change, warnings, out);
     WriteMissingFiles(call, change, out);
     out.PutEachIfAny("warnings", admitted.warnings,
-                     [](const auto& own, ObjectWriter& item) {
+                     [&](const auto& own, ObjectWriter& item) {
                        item.Put("id", own.first).Put("warnings", own.second);
+                       item.Put("codes", admitted.warning_codes.at(own.first));
                      });
     out.PutEachIfAny("consequences", admitted.consequences, WriteConsequence);
     out.Put("volumeRetentionSeconds",

@@ -1,6 +1,7 @@
 #include "core/marathon/http/projects.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <set>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/marathon/admission/translations.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
@@ -43,7 +45,29 @@ struct ProjectRequest {
   ProjectIntent intent;
   std::set<std::string> removed;
   VersionFiles source = {};
+  std::vector<SentService> services = {};
+  // These take the place of the definitions that were sent.
+  std::map<std::string, RunSpec> kept = {};
 };
+
+// The commands of 3.2 and 3.3 name none, but only the later one sends files.
+std::string TranslationOfClient(const Call& call) {
+  if (const auto named = call.query.Last("translation"))
+    return *named == kTranslationOf33 ? *named : "";
+  if (call.request.headers.Get("User-Agent") != "mesos") return "";
+  return call.body["files"].is_null() ? kTranslationOf32 : kTranslationOf33;
+}
+
+SentService DescribeSentService(const Call& call, const RunSpec& spec) {
+  SentService sent = {spec, TranslationOfClient(call)};
+  if (call.query.Last("translation"))
+    sent.built = std::ranges::count(call.query.All("built"), spec.id) > 0;
+  const RunSpecPtr deployed = call.catalog().FindSpec(spec.id);
+  if (ProjectOf(deployed) != call.id) return sent;
+  sent.deployed = deployed;
+  sent.origin = call.engine.projects().Get(call.id).OriginOf(*deployed);
+  return sent;
+}
 
 VersionFiles ReadVersionFiles(const Field& body) {
   constexpr size_t kMaxCommitBytes = 256;
@@ -94,6 +118,7 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
           "must have QUORATE_COMPOSE_SERVICE, with the service's name");
     sent.insert(ComposeSourceOf(spec).service);
     left.erase(spec.id);
+    request.services.push_back(DescribeSentService(call, spec));
   }
   if (sent.empty()) body["services"].Fail("must have at least one service");
   for (const auto& [id, spec] : left) {
@@ -109,6 +134,58 @@ ProjectRequest ReadProjectRequest(const Call& call, const Field& body) {
     request.source.differs |= !request.removed.contains(id);
   }
   return request;
+}
+
+absl::StatusOr<Change> EditProject(const Call& call,
+                                   const ProjectRequest& request,
+                                   const EditContext& context) {
+  Admission admission(context);
+  for (const std::string& id : request.removed)
+    admission.draft().RemoveSpec(id);
+  for (const json::Value& item : call.body["services"].items()) {
+    const std::string id = ResolveId(item["id"].AsString(), call.id);
+    RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
+    if (request.kept.contains(id)) spec = request.kept.at(id);
+    admission.Admit(spec, id, item);
+  }
+  return std::move(admission).Finish();
+}
+
+// A service stays in its deployed translation if that saves its containers and
+// those of all its steps.
+void KeepUnchangedServices(const Call& call, ProjectRequest& request) {
+  for (const SentService& each : request.services) {
+    if (auto kept = each.InDeployedTranslation())
+      request.kept[each.spec.id] = *std::move(kept);
+  }
+  if (request.kept.empty()) return;
+  const absl::StatusOr<Change> trial =
+      EditProject(call, request,
+                  {.catalog = call.catalog(),
+                   .rules = call.rules,
+                   .version = call.engine.NextVersion(),
+                   .keep_instances = call.query.Flag("keepInstances"),
+                   .caller = &call.caller});
+  if (!trial.ok()) return;  // The admission finds the same error.
+  std::set<std::string> changed;
+  for (const auto& [id, entry] : trial->specs) {
+    if (entry.Restarts()) changed.insert(ComposeSourceOf(*entry.after).service);
+  }
+  for (const SentService& each : request.services) {
+    const std::string& id = each.spec.id;
+    if (changed.contains(ComposeSourceOf(each.spec).service))
+      request.kept.erase(id);
+    if (request.kept.contains(id))
+      request.intent.kept_translations[id] = each.origin.translation;
+  }
+}
+
+ServiceOrigins OriginsAfter(const ProjectRequest& request,
+                            const Change& change) {
+  ServiceOrigins origins;
+  for (const SentService& each : request.services)
+    origins[each.spec.id] = each.OriginAfter(change);
+  return origins;
 }
 
 // Only a project that was stopped as a whole knows its numbers of instances.
@@ -144,6 +221,16 @@ bool Embeds(const Call& call, const char* part) {
   return std::ranges::count(call.query.All("embed"), part) > 0;
 }
 
+void WriteOrigins(const ServiceOrigins& origins, ObjectWriter& out) {
+  ObjectWriter all = out.Object("origins");
+  for (const auto& [id, origin] : origins) {
+    all.Object(id)
+        .PutIfSet("translation", origin.translation)
+        .PutIfSet("built", origin.built)
+        .Put("features", origin.features);
+  }
+}
+
 void WriteVersionContents(const Call& call, const ProjectVersion& version,
                           ObjectWriter& out) {
   out.PutIfSet("user", version.user).PutIfSet("commit", version.source.commit);
@@ -162,6 +249,7 @@ void WriteVersionContents(const Call& call, const ProjectVersion& version,
     if (IsScheduled(*spec)) jobs.push_back(id);
   }
   out.Put("images", images).Put("jobs", jobs);
+  if (Embeds(call, "origins")) WriteOrigins(version.origins, out);
 }
 
 // `spec` is a service that is scheduled, or that was in the verified version.
@@ -244,6 +332,7 @@ void WriteProject(const Call& call, const std::string& id, ObjectWriter& out) {
   out.Put("services", ids).Put("instances", wanted).Put("available", available);
   out.Put("deployments", std::vector(running.begin(), running.end()));
   WriteProjectJobs(call.engine.project_jobs(), services, out);
+  if (Embeds(call, "origins")) WriteOrigins(project.OriginsOf(services), out);
   if (project.current != 0) out.Put("version", project.current);
   out.PutEach("versions", std::views::reverse(project.versions),
               [&](const auto& each, ObjectWriter& item) {
@@ -274,23 +363,16 @@ http::Response PutProject(const Call& call) {
   if (call.id == kRootId)
     return MessageResponse(422, "The path must end in the project's name");
   Problems problems;
-  const ProjectRequest request =
-      ReadProjectRequest(call, Field(call.body, problems));
+  ProjectRequest request = ReadProjectRequest(call, Field(call.body, problems));
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  KeepUnchangedServices(call, request);
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
   intent.client_guards_volumes = false;
+  intent.client_predates_3_3 = TranslationOfClient(call) == kTranslationOf32;
   intent.project = request.intent;
   const RequestEdit edit = [&](const EditContext& context) {
-    Admission admission(context);
-    for (const std::string& id : request.removed)
-      admission.draft().RemoveSpec(id);
-    for (const json::Value& item : call.body["services"].items()) {
-      const std::string id = ResolveId(item["id"].AsString(), call.id);
-      RunSpec spec = ReadProjectService(admission.Open(item, id), call.id);
-      admission.Admit(spec, id, item);
-    }
-    return std::move(admission).Finish();
+    return EditProject(call, request, context);
   };
   if (call.query.Flag("onlyFiles") && !intent.dry_run) {
     intent.dry_run = true;
@@ -299,15 +381,16 @@ http::Response PutProject(const Call& call) {
     if (!admitted.ok()) return ErrorResponse(admitted.status());
     if (!admitted->change.specs.empty())
       return MessageResponse(409, "These files change services; deploy them");
-    call.engine.projects().OnSameFiles(call.id, request.source);
+    call.engine.projects().OnSameFiles(call.id, request.source,
+                                       OriginsAfter(request, admitted->change));
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
   }
   return Deploy(
       call, edit,
       [&](const Submitted& submitted) {
-        call.engine.projects().OnDeploy(call.id, *submitted.change,
-                                        call.request.principal.value_or(""),
-                                        request.source);
+        call.engine.projects().OnDeploy(
+            call.id, *submitted.change, call.request.principal.value_or(""),
+            request.source, OriginsAfter(request, *submitted.change));
         return DeploymentResult(submitted);
       },
       intent);

@@ -3,6 +3,7 @@
 #include <map>
 #include <vector>
 
+#include "core/client/codes.h"
 #include "core/marathon/engine/engine.h"
 #include "core/marathon/spec/problem.h"
 
@@ -58,6 +59,7 @@ http::Response ErrorResponse(const absl::Status& status) {
         [](const std::string& id, ObjectWriter& item) { item.Put("id", id); });
   });
   response.status = HttpStatusFor(status.code(), !by_path.empty());
+  client::SendCodes(status, response);
   return response;
 }
 

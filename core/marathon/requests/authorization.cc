@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/client/codes.h"
 #include "core/haproxy/port_request.h"
 #include "core/marathon/catalog/claims.h"
 #include "core/marathon/catalog/overlay.h"
@@ -257,6 +258,19 @@ absl::Status CheckNewDependencies(const Caller& caller,
   return absl::OkStatus();
 }
 
+// Names the refused demands that a Compose service can do without.
+std::set<std::string> CodesOfRefusedDemands(const Caller& caller,
+                                            const RunSpec& spec) {
+  std::set<std::string> codes;
+  Demands udp;
+  if (!PublishedUdpPortsOf(spec).empty()) udp.Add(Privilege::kUdpPorts);
+  if (!caller.CheckBounds(spec.id, udp).ok())
+    codes.insert(client::kUdpPrivilegeCode);
+  if (!caller.CheckBounds(spec.id, SharedAliasDemands(caller, spec)).ok())
+    codes.insert(client::kSharedAliasCode);
+  return codes;
+}
+
 absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
                            const std::string& id, const SpecChange& entry,
                            const std::string& default_user) {
@@ -272,7 +286,10 @@ absl::Status AuthorizeSpec(const Caller& caller, const Catalog& catalog,
   demands.AddAll(NewBalancerDemands(entry));
   demands.AddAll(NewLimitDemands(entry));
   demands.AddAll(SharedAliasDemands(caller, *entry.after));
-  RETURN_IF_ERROR(caller.CheckBounds(id, demands));
+  if (const absl::Status bounded = caller.CheckBounds(id, demands);
+      !bounded.ok())
+    return client::WithCodes(bounded,
+                             CodesOfRefusedDemands(caller, *entry.after));
   if (const std::string owner = NetworkOwnerOf(*entry.after); !owner.empty())
     RETURN_IF_ERROR(caller.Check(Right::kDeploy, owner));
   if (!entry.before) RETURN_IF_ERROR(CheckNewName(caller, catalog, id));
@@ -307,17 +324,20 @@ absl::Status Authorize(const Caller& caller, const Catalog& catalog,
                        const Change& change, const std::string& default_user) {
   if (caller.MayAll(Right::kAdminister)) return absl::OkStatus();
   std::vector<std::string> refusals;
+  std::set<std::string> codes;
   for (const auto& [id, entry] : change.specs) {
     const absl::Status allowed =
         AuthorizeSpec(caller, catalog, id, entry, default_user);
     if (allowed.ok()) continue;
     refusals.emplace_back(allowed.message());
+    codes.merge(client::CodesOf(allowed));
     // The list must not name the apps of another team.
     if (refusals.size() == kMaxRefusedSpecs || !caller.May(Right::kDeploy, id))
       break;
   }
   if (!refusals.empty())
-    return absl::PermissionDeniedError(absl::StrJoin(refusals, ". "));
+    return client::WithCodes(
+        absl::PermissionDeniedError(absl::StrJoin(refusals, ". ")), codes);
   for (const auto& [id, entry] : change.groups) {
     RETURN_IF_ERROR(AuthorizeGroup(caller, id, entry));
   }

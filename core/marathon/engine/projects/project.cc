@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 
 #include "core/marathon/spec/anonymous_volumes.h"
 #include "core/marathon/spec/encoding.h"
@@ -9,6 +10,7 @@
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/named_mounts.h"
 #include "core/marathon/spec/one_off.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/service_policies.h"
 
 namespace quorate::marathon {
@@ -22,6 +24,28 @@ int64_t Project::Verified() const {
   const ProjectVersion* version = Find(current);
   return version != nullptr && version->interrupted ? version->previous
                                                     : current;
+}
+
+ServiceOrigin Project::OriginOf(const RunSpec& spec) const {
+  std::vector<const ProjectVersion*> known = {proposed ? &*proposed : nullptr,
+                                              Find(current)};
+  for (const auto& [number, version] : std::views::reverse(versions))
+    known.push_back(&version);
+  std::erase_if(known, [&](const ProjectVersion* each) {
+    return each == nullptr || !each->origins.contains(spec.id);
+  });
+  if (known.empty()) return {.features = FeaturesOf(spec, spec.instances)};
+  const auto same =
+      std::ranges::find_if(known, [&](const ProjectVersion* each) {
+        return !NeedsNewInstances(*each->services.at(spec.id), spec);
+      });
+  return (same == known.end() ? known.front() : *same)->origins.at(spec.id);
+}
+
+ServiceOrigins Project::OriginsOf(const Catalog::Specs& services) const {
+  ServiceOrigins origins;
+  for (const auto& [id, spec] : services) origins[id] = OriginOf(*spec);
+  return origins;
 }
 
 size_t VersionFiles::Bytes() const {
@@ -57,6 +81,26 @@ std::vector<std::string> DifferingServices(const Catalog::Specs& a,
     if (!a.contains(id)) ids.push_back(id);
   }
   return ids;
+}
+
+std::vector<std::string> FeaturesOf(const RunSpec& spec, int instances) {
+  std::vector<std::string> features;
+  const App& app = *spec.app();
+  if (IsScheduled(spec)) features.emplace_back("x-schedule");
+  if (std::ranges::count(app.health_checks, 0,
+                         &HealthCheckSpec::max_consecutive_failures) > 0)
+    features.emplace_back("x-restart");
+  if (instances <= 1 &&
+      std::ranges::any_of(VolumesOf(spec), [](const VolumeSpec& each) {
+        return IsNamed(each) && each.external->shared;
+      }))
+    features.emplace_back("x-shared");
+  if (app.container &&
+      std::ranges::any_of(app.container->parameters, [](const auto& each) {
+        return each.first == "mountpoint";
+      }))
+    features.emplace_back("marathon.shared_paths");
+  return features;
 }
 
 bool HasNoInstances(const Catalog::Specs& services) {

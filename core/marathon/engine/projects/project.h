@@ -32,6 +32,23 @@ struct VersionFiles {
   bool differs = false;
 };
 
+// A translation of Compose files is named after the first release that had it.
+inline constexpr char kTranslationOf32[] = "3.2";
+inline constexpr char kTranslationOf33[] = "3.3";
+
+// How the definition of one service was made.
+struct ServiceOrigin {
+  // The one that has made its containers. Empty unless that was `mesos deploy`.
+  std::string translation;
+  // Set once the other translation has sent this service as unchanged. It is a
+  // checksum of what that sent in the parts where the two differ.
+  std::optional<uint32_t> other_translation;
+  std::optional<bool> built;  // The commands of 3.3 and earlier do not say.
+  std::vector<std::string> features;  // See FeaturesOf.
+  bool operator==(const ServiceOrigin&) const = default;
+};
+using ServiceOrigins = std::map<std::string, ServiceOrigin>;  // By id.
+
 struct ProjectVersion {
   // The version that this one has replaced, or 0. It is never an interrupted
   // one or one that a service was rolled back from, and may no longer be kept.
@@ -48,6 +65,7 @@ struct ProjectVersion {
   bool is_saved = false;
   std::string user = {};  // Who asked for it. Empty if that is unknown.
   VersionFiles source = {};
+  ServiceOrigins origins = {};  // One for each of `services`.
 };
 
 struct Project {
@@ -58,6 +76,10 @@ struct Project {
   const ProjectVersion* Find(int64_t number) const;
   // The current version or, if that was interrupted, the one before it.
   int64_t Verified() const;
+  // What is recorded for a definition with the containers of `spec`. A service
+  // that was changed by itself has the origin from before that change.
+  ServiceOrigin OriginOf(const RunSpec& spec) const;
+  ServiceOrigins OriginsOf(const Catalog::Specs& services) const;
 
   std::map<int64_t, ProjectVersion> versions;  // Numbered from 1.
   int64_t current = 0;  // 0 until the first deployment has ended.
@@ -84,6 +106,11 @@ Catalog::Specs ServicesOf(const Catalog& catalog, const std::string& project);
 // instances differ.
 std::vector<std::string> DifferingServices(const Catalog::Specs& a,
                                            const Catalog::Specs& b);
+
+// The keys and settings behind `spec` that the commands before 3.3 silently
+// ignore. Replicas share a volume without a key, so `instances` is the number
+// in the file.
+std::vector<std::string> FeaturesOf(const RunSpec& spec, int instances);
 
 bool HasNoInstances(const Catalog::Specs& services);
 

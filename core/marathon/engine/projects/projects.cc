@@ -12,6 +12,7 @@
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/modes.h"
 #include "core/marathon/spec/policy.h"
+#include "core/marathon/spec/replacement.h"
 #include "core/marathon/spec/version.h"
 
 namespace quorate::marathon {
@@ -103,7 +104,7 @@ bool RunsAsDefined(const State& state, const std::string& id, int least) {
   const RunSpecPtr live = state.catalog.FindSpec(id);
   const Workload& workload = *state.FindWorkload(id);
   if (RunsOnce(*live)) return workload.HasCompleted();
-  return live->instances >= least &&
+  return live->instances >= least && !workload.service_record.unproven &&
          workload.instances.Live(Config::kOutdated) == 0 &&
          workload.instances.Count(Availability::kAvailable) >=
              workload.Wanted();
@@ -151,6 +152,13 @@ void ForgetUnfinishedThatRun(Context& context, const std::string& id,
         RunsAsDefined(state, service, 1))
       project.unfinished.erase(UnfinishedKey(*spec));
   }
+}
+
+// Scaling succeeds without a verdict. A rollback changes no outcome.
+bool IsUnproven(const State& state, const DeploymentPlan& plan,
+                const std::string& id) {
+  return plan.rollback_of.empty() && state.FindWorkload(id)->Wanted() > 0 &&
+         state.FindWorkload(id)->service_record.unproven;
 }
 
 void NoteOutcome(Project& project, const DeploymentPlan& plan,
@@ -256,6 +264,42 @@ void AdoptFiles(const VersionFiles& source, ProjectVersion& version) {
   version.is_saved = false;
 }
 
+void AdoptOrigins(const ServiceOrigins& origins, ProjectVersion& version) {
+  for (auto& [id, own] : version.origins) {
+    if (!origins.contains(id) || origins.at(id) == own) continue;
+    own = origins.at(id);
+    version.is_saved = false;
+  }
+}
+
+// Completes a record of 3.3 or earlier. Only the command of 3.3 sent files, and
+// it may have left out services that `earlier`, which may be null, has too.
+void AddMissingOrigins(const ProjectVersion* earlier, ProjectVersion& version) {
+  for (const auto& [id, spec] : version.services) {
+    if (version.origins.contains(id)) continue;
+    ServiceOrigin origin = {.translation = kTranslationOf33,
+                            .features = FeaturesOf(*spec, spec->instances)};
+    if ((version.source.differs || version.source.files.empty()) &&
+        earlier != nullptr && earlier->origins.contains(id) &&
+        !NeedsNewInstances(*earlier->services.at(id), *spec)) {
+      origin = earlier->origins.at(id);
+    } else if (version.source.files.empty()) {
+      origin = {.translation = kTranslationOf32};
+    }
+    version.origins[id] = std::move(origin);
+  }
+}
+
+ServiceOrigin DecodeOrigin(const records::ProjectVersion::Origin& record) {
+  ServiceOrigin origin = {
+      .translation = record.translation(),
+      .features = {record.features().begin(), record.features().end()}};
+  if (record.has_other_translation())
+    origin.other_translation = record.other_translation();
+  if (record.has_built()) origin.built = record.built();
+  return origin;
+}
+
 std::optional<ProjectVersion> DecodeProjectVersion(
     const records::ProjectVersion& record) {
   ProjectVersion version = {
@@ -274,6 +318,10 @@ std::optional<ProjectVersion> DecodeProjectVersion(
     if (!spec.ok()) return std::nullopt;
     version.services[(*spec)->id] = *spec;
     version.bytes += SizeOf(**spec);
+  }
+  for (const records::ProjectVersion::Origin& origin : record.origins()) {
+    if (!version.services.contains(origin.id())) return std::nullopt;
+    version.origins[origin.id()] = DecodeOrigin(origin);
   }
   return version;
 }
@@ -295,6 +343,16 @@ records::ProjectVersion EncodeProjectVersion(int64_t number,
     records::ProjectVersion::File& file = *record.add_files();
     file.set_path(path);
     file.set_content(content);
+  }
+  for (const auto& [id, origin] : version.origins) {
+    records::ProjectVersion::Origin& stored = *record.add_origins();
+    stored.set_id(id);
+    stored.set_translation(origin.translation);
+    if (origin.other_translation)
+      stored.set_other_translation(*origin.other_translation);
+    if (origin.built) stored.set_built(*origin.built);
+    stored.mutable_features()->Add(origin.features.begin(),
+                                   origin.features.end());
   }
   return record;
 }
@@ -356,6 +414,12 @@ absl::Status Projects::Load(const store::State& stored) {
     if (!version) return UnreadableProject(key);
     projects_[id].versions[record.number()] = *std::move(version);
   }
+  for (auto& [id, project] : projects_) {
+    for (auto& [number, version] : project.versions)
+      AddMissingOrigins(project.Find(version.previous), version);
+    if (project.proposed)
+      AddMissingOrigins(project.Find(project.current), *project.proposed);
+  }
   return absl::OkStatus();
 }
 
@@ -363,11 +427,15 @@ void Projects::Recover() {
   for (const auto& [id, spec] : context_.state.catalog.specs())
     projects_.try_emplace(ProjectOf(spec));
   projects_.erase("");
-  for (const auto& [id, project] : projects_) {
+  for (auto& [id, project] : projects_) {
     due_[id] = false;
     if (!project.versions.empty()) continue;
     Catalog::Specs services = ServicesBeforeDeployments(context_.state, id);
-    if (!HasNoInstances(services)) AddVersion(id, std::move(services), false);
+    if (HasNoInstances(services)) continue;
+    AddVersion(id, std::move(services), false);
+    // They come from 3.1, which had the faults of 3.2's translation too.
+    for (auto& [service, origin] : project.versions.at(project.current).origins)
+      origin.translation = kTranslationOf32;
   }
   Flush();
 }
@@ -389,10 +457,14 @@ void Projects::OnRequest(const Change& change, const std::string& user) {
 }
 
 void Projects::OnDeploy(const std::string& id, const Change& change,
-                        const std::string& user, VersionFiles source) {
+                        const std::string& user, VersionFiles source,
+                        const ServiceOrigins& origins) {
   if (!change.specs.empty()) projects_[id].requester = user;
-  projects_[id].proposed = {.services = ServicesOf(context_.state.catalog, id),
-                            .source = std::move(source)};
+  ProjectVersion proposed = {.services = ServicesOf(context_.state.catalog, id),
+                             .source = std::move(source)};
+  proposed.origins = projects_[id].OriginsOf(proposed.services);
+  AdoptOrigins(origins, proposed);
+  projects_[id].proposed = std::move(proposed);
   for (const auto& [service, entry] : change.specs) {
     if (!entry.before || !entry.after ||
         entry.before->instances == entry.after->instances)
@@ -405,12 +477,14 @@ void Projects::OnDeploy(const std::string& id, const Change& change,
   due_.try_emplace(id);
 }
 
-void Projects::OnSameFiles(const std::string& id, VersionFiles source) {
+void Projects::OnSameFiles(const std::string& id, VersionFiles source,
+                           const ServiceOrigins& origins) {
   if (!Get(id).Find(Get(id).current) ||
       !DeploymentsOf(context_.state, id).empty())
     return;
   Project& project = projects_.at(id);
   AdoptFiles(source, project.versions.at(project.current));
+  AdoptOrigins(origins, project.versions.at(project.current));
   ForgetUnfinishedThatRun(context_, id, project);
   due_.try_emplace(id);
   DropVersions(id);
@@ -438,7 +512,8 @@ void Projects::OnDeploymentEnded(const DeploymentPlan& plan,
       if (id.empty()) continue;
       ids.insert(id);
       due_[id] = !has_succeeded;
-      NoteOutcome(projects_[id], plan, entry, has_succeeded);
+      NoteOutcome(projects_[id], plan, entry,
+                  has_succeeded && !IsUnproven(context_.state, plan, service));
       if (!entry.after) RememberScaling(projects_[id], entry);
       if (!plan.rollback_of.empty()) projects_[id].restoring = 0;
     }
@@ -489,8 +564,10 @@ void Projects::Settle(const std::string& id, bool interrupted) {
                           known->services)
             .empty()) {
       project.current = number;
-      if (IsProposed(project, known->services))
+      if (IsProposed(project, known->services)) {
         AdoptFiles(project.proposed->source, project.versions.at(number));
+        AdoptOrigins(project.proposed->origins, project.versions.at(number));
+      }
       // A restart gives a definition another key than it has in `known`.
       if (!interrupted && !HasUnfinished(project, services))
         ConfirmVersion(context_.state, project.versions.at(number));
@@ -517,7 +594,8 @@ void Projects::AddVersion(const std::string& id, Catalog::Specs services,
                             .time = context_.clock.WallNow(),
                             .interrupted = interrupted,
                             .user = project.requester,
-                            .source = FilesOfNewVersion(project, services)};
+                            .source = FilesOfNewVersion(project, services),
+                            .origins = project.OriginsOf(services)};
   version.services = std::move(services);
   version.bytes = version.source.Bytes();
   project.current =

@@ -48,13 +48,16 @@ class Projects {
   const Project& Get(const std::string& id) const;
 
   // Each follows the submission of its change, in the same turn.
-  // OnRequest is for the changes of all routes.
+  // OnRequest is for the changes of all routes. `origins` are those of the
+  // services that the request defines.
   void OnRequest(const Change& change, const std::string& user);
   void OnDeploy(const std::string& id, const Change& change,
-                const std::string& user, VersionFiles source);
+                const std::string& user, VersionFiles source,
+                const ServiceOrigins& origins);
   // The files define the services as they are. It does nothing while one of
   // them is being deployed.
-  void OnSameFiles(const std::string& id, VersionFiles source);
+  void OnSameFiles(const std::string& id, VersionFiles source,
+                   const ServiceOrigins& origins);
   void OnStop(const std::string& id, const Change& change);
   void OnRollback(const std::string& id, int64_t version);
 

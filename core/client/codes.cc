@@ -1,0 +1,32 @@
+#include "core/client/codes.h"
+
+#include "absl/strings/cord.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+
+namespace quorate::client {
+namespace {
+
+// The name of the header and of the payload; WithCause copies one to the other.
+constexpr char kCodesName[] = "Quorate-Codes";
+
+}  // namespace
+
+absl::Status WithCodes(absl::Status error, std::set<std::string> codes) {
+  codes.merge(CodesOf(error));
+  if (!codes.empty())
+    error.SetPayload(kCodesName, absl::Cord(absl::StrJoin(codes, ", ")));
+  return error;
+}
+
+std::set<std::string> CodesOf(const absl::Status& error) {
+  const std::string text(error.GetPayload(kCodesName).value_or(absl::Cord()));
+  return absl::StrSplit(text, absl::ByAnyChar(", "), absl::SkipEmpty());
+}
+
+void SendCodes(const absl::Status& error, http::Response& response) {
+  if (const auto codes = error.GetPayload(kCodesName))
+    response.headers.Set(kCodesName, std::string(*codes));
+}
+
+}  // namespace quorate::client
