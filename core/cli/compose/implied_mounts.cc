@@ -141,6 +141,9 @@ void AddImageVolumes(const Context& context, const Field& service, App& app) {
         "QUORATE_IMAGE_VOLUMES=discard");
   std::erase_if(paths, launch_spec::IsScratchPath);
   const std::string obstacle = paths.empty() ? "" : ObstacleToVolumes(app);
+  // Before its build, these are the VOLUMEs of the image that it replaces.
+  if (!obstacle.empty() && context.result.builds.contains(app.image().name))
+    return;
   for (const std::string& path : paths) {
     if (IsCovered(path, service.node(), app)) continue;
     if (!obstacle.empty()) {
