@@ -26,6 +26,10 @@ def without_details(text):
     return re.sub(r"\d+", "0", text)
 
 
+def visits_on(page):
+    return int(re.search(r"This is visit (\d+)", page)[1])
+
+
 class DemoTest(unittest.TestCase):
     # Takes rights away from the cluster.
     wrapper = ""
@@ -46,8 +50,7 @@ class DemoTest(unittest.TestCase):
             f"--binaries={RUNFILES}/prod {arguments}")
 
     def visit(self):
-        page = http_client.fetch(self.url, timeout=20).text
-        return int(re.search(r"This is visit (\d+)", page)[1])
+        return visits_on(http_client.fetch(self.url, timeout=20).text)
 
     @contextlib.contextmanager
     def visitors(self):
@@ -131,10 +134,9 @@ class DemoTest(unittest.TestCase):
         visits = self.visit()
         self.assertIn("stopped " + stops, self.dev("down"))
         self.assertNotIn("/v2/apps", self.dev("up"))
-        port = demo.Demo(self.directory / ".local").port
-        await_true("the project answers again", lambda: http_client.try_request(
-            (cluster.HOST, port), "GET", "/").status == 200)
-        self.assertGreater(self.visit(), visits)
+        # The hosts return one by one, so a second request may still fail.
+        page = demo.Demo(self.directory / ".local").await_answer()
+        self.assertGreater(visits_on(page), visits)
 
 
 if __name__ == "__main__":

@@ -237,6 +237,9 @@ void AnnounceAnAddress(User& u) {
                   (port == 80),
               "an address is named when its port is open");
   }
+  // The load balancer must still report at the end of the minimum uptime.
+  u.world.RunFor(30s);
+  u.Accepted("PUT", "/v2/quorate/balancers/a", "{'problems':[]}");
   u.AwaitEnd(deployment);
 }
 
