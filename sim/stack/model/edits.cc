@@ -54,6 +54,11 @@ void DrawPolicies(Model& m, const Project& project, const std::string& name,
                   ? "on-failure:3"
                   : m.OneOf<std::string>({"", "always", "always", "on-failure",
                                           "unless-stopped"});
+  // A check that cannot start on a full disk counts as the program's failure.
+  if (r.restart == "on-failure:3" && r.has_health_check &&
+      m.Knob("disk-full") + m.Knob("all-disks-full") != 0 &&
+      m.Knob("steps-open-full-disk") == 0)
+    r.restart = "on-failure";
 }
 
 void DrawPorts(Model& m, Release& r) {
@@ -64,8 +69,9 @@ void DrawPorts(Model& m, Release& r) {
   r.publishes_metrics = r.has_metrics && has("published metrics", 50);
   r.is_slow |= r.storage == Storage::kNone && has("slow despite a check", 15);
   // Nothing else would tell the cluster that the program is still starting.
-  if (r.needs_main_port() && !r.has_health_check && has("very slow", 25))
-    r.start_seconds = 40;
+  if (r.has_metrics && r.needs_main_port() && !r.has_health_check &&
+      has("very slow", 50))
+    r.start_seconds = 35;
 }
 
 void DrawContainer(Model& m, const Project& project, const std::string& name,
