@@ -17,6 +17,19 @@ bool IsRateLimit(absl::string_view error) {
          absl::StrContains(error, "429 Too Many");
 }
 
+bool IsUntrustedServer(absl::string_view error) {
+  return absl::StrContains(error, "x509:") ||
+         absl::StrContains(error, "HTTP response to HTTPS client");
+}
+
+bool IsUnreachableServer(absl::string_view error) {
+  return absl::StrContains(error, "connection refused") ||
+         absl::StrContains(error, "no such host") ||
+         absl::StrContains(error, "i/o timeout") ||
+         absl::StrContains(error, "no route to host") ||
+         absl::StrContains(error, "network is unreachable");
+}
+
 // The error also quotes names that users choose, so each text has a space.
 bool IsPassingFault(absl::string_view error) {
   for (const char* text :

@@ -20,9 +20,11 @@ namespace quorate {
 // Whether the same request may get another HTTP status a little later.
 bool IsPassingStatus(int http_status);
 
-// These two read the error of a program written in Go, such as skopeo.
+// These four read the error of a program written in Go, such as skopeo.
 bool IsPassingFault(absl::string_view error);
 bool IsRateLimit(absl::string_view error);
+bool IsUntrustedServer(absl::string_view error);
+bool IsUnreachableServer(absl::string_view error);
 
 // Whether lego's error is the server's lasting refusal of a request. A failed
 // challenge is none, because it depends on DNS and on the load balancers.

@@ -1,5 +1,6 @@
 #include "core/client/operations.h"
 
+#include "absl/strings/match.h"
 #include "core/json/copy.h"
 
 namespace quorate::client {
@@ -15,6 +16,12 @@ void Operation::Read(const Field& in) {
   in.Required("error", error);
   in.Required("started", started);
   in.Required("cancellable", cancellable);
+  in.Optional("left_down", left_down);
+  if (!left_down.empty()) return;
+  // Masters up to 3.3 lack that key.
+  for (const std::string& note : notes) {
+    if (absl::StrContains(note, kLeftDown)) left_down.push_back(note);
+  }
 }
 
 void Operation::Write(json::JsonWriter& writer) const {
@@ -23,6 +30,8 @@ void Operation::Write(json::JsonWriter& writer) const {
   writer.Key("step").String(step);
   json::WriteStrings(waiting, writer.Key("waiting"));
   json::WriteStrings(notes, writer.Key("notes"));
+  if (!left_down.empty())
+    json::WriteStrings(left_down, writer.Key("left_down"));
   writer.Key("error").String(error).Key("started").String(started);
   writer.Key("cancellable").Bool(cancellable).EndObject();
 }

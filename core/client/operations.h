@@ -29,6 +29,8 @@ struct Operation {
   std::string error;    // Why it has not succeeded.
   std::string started;  // A time in the form of ISO 8601.
   bool cancellable = false;
+  // The notes of a drain about services that have found no room at all.
+  std::vector<std::string> left_down = {};
 
   bool ended() const { return state != "running" && state != "cancelling"; }
   void Read(const Field& in);
@@ -38,7 +40,7 @@ struct Operation {
 // The step of a drain in which all kills have begun.
 inline constexpr char kStoppingStep[] = "waiting for the tasks to stop";
 
-// A note of a drain has these words if a service has found no room at all.
+// Releases up to 3.3 tell the notes of `left_down` only by these words.
 inline constexpr char kLeftDown[] = ", which leaves it down";
 
 // The masters' /maintenance/drains, and Marathon's /v2/quorate/operations.

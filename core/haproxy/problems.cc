@@ -85,6 +85,7 @@ std::map<std::string, std::vector<std::string>> AsSentences(
   return sentences;
 }
 
+// These two remain only for programs that were written against release 3.3.
 bool LeavesUnserved(absl::string_view sentence) {
   return absl::StartsWith(sentence, "The load balancer is not serving ") &&
          !absl::StrContains(sentence, " unless it runs with ") &&

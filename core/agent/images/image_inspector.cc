@@ -165,6 +165,8 @@ void ImageInspector::OnError(Lookup& lookup, const absl::Status& error) {
   }
   const bool has_login =
       !CredentialsForRegistry(lookup.credentials, reference.registry).empty();
+  lookup.facts.set_summary(SummarizePullError(reference, has_login, error)
+                               .substr(0, kMaxLookupMessageBytes));
   Finish(
       lookup,
       IsRegistryOutage(error) ? ImageFacts::UNREACHABLE : ImageFacts::REFUSED,

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/manifest.h"
 #include "core/agent/images/pull_messages.h"
@@ -116,8 +115,7 @@ void ImagePull::ReadManifest() {
       WhileAlive([this](const absl::StatusOr<StoredImage>& image) {
         // Another pull of the same manifest rewrites its file in place, so that
         // is empty for a moment.
-        if (absl::StartsWith(image.status().message(),
-                             "cannot read the manifest: syntax error")) {
+        if (absl::IsAborted(image.status())) {
           if (const auto pause = attempts_.After("unexpected EOF")) {
             retry_ = context_.environment.clock().RunAfter(
                 *pause, [this] { ReadManifest(); });

@@ -2,7 +2,6 @@
 
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/agent/images/reference.h"
 #include "core/agent/launch_steps/annotate.h"
@@ -16,13 +15,17 @@ namespace {
 constexpr size_t kMaxLayers = 190;
 constexpr uint64_t kMaxDocumentBytes = 8 << 20;
 
-absl::StatusOr<json::Value> ReadJson(io::Disk& disk, const std::string& path) {
+absl::StatusOr<json::Value> ReadJson(
+    io::Disk& disk, const std::string& path,
+    absl::StatusCode if_malformed = absl::StatusCode::kInvalidArgument) {
   ASSIGN_OR_RETURN(const io::FileInfo info, disk.Stat(path));
   if (info.size > kMaxDocumentBytes) {
     return absl::InvalidArgumentError("it is larger than 8 MB");
   }
   ASSIGN_OR_RETURN(const std::string text, disk.ReadFile(path));
-  return json::Parse(text);
+  auto value = json::Parse(text);
+  if (!value.ok()) return absl::Status(if_malformed, value.status().message());
+  return value;
 }
 
 // The digest becomes a file name, so it is validated first.
@@ -34,11 +37,13 @@ absl::StatusOr<std::string> HexDigest(const json::Value& descriptor) {
   return std::string(digest.substr(digest.find(':') + 1));
 }
 
-absl::StatusOr<json::Value> ReadBlob(io::Disk& disk,
-                                     const std::string& blob_directory,
-                                     const json::Value& descriptor) {
+absl::StatusOr<json::Value> ReadBlob(
+    io::Disk& disk, const std::string& blob_directory,
+    const json::Value& descriptor,
+    absl::StatusCode if_malformed = absl::StatusCode::kInvalidArgument) {
   ASSIGN_OR_RETURN(const std::string hex, HexDigest(descriptor));
-  return ReadJson(disk, absl::StrCat(blob_directory, "/sha256/", hex));
+  return ReadJson(disk, absl::StrCat(blob_directory, "/sha256/", hex),
+                  if_malformed);
 }
 
 absl::Status AddLayers(const json::Value& manifest, StoredImage* image) {
@@ -94,7 +99,8 @@ absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
   const auto index = ReadJson(disk, layout_directory + "/index.json");
   if (!index.ok()) return Annotate("cannot read the index", index.status());
   const json::Value& descriptor = (*index)["manifests"][size_t{0}];
-  const auto manifest = ReadBlob(disk, blob_directory, descriptor);
+  const auto manifest =
+      ReadBlob(disk, blob_directory, descriptor, absl::StatusCode::kAborted);
   if (!manifest.ok()) {
     return Annotate("cannot read the manifest", manifest.status());
   }

@@ -14,7 +14,7 @@ namespace quorate::agent {
 
 // Fills in the id, the layers and the configuration. A layer that occurs
 // several times is listed once, at its highest position, which gives the same
-// file system. Blocks.
+// file system. Blocks. Returns Aborted if the manifest is not valid JSON.
 absl::StatusOr<StoredImage> ReadImageLayout(io::Disk& disk,
                                             const std::string& layout_directory,
                                             const std::string& blob_directory);

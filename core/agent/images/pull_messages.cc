@@ -49,12 +49,12 @@ std::string AdviceFor(absl::string_view error, const ImageReference& image,
             : "the registry requires a login; add credentials for ",
         image.registry, has_credentials ? " in " : " to ", kWhereCredentialsGo);
   }
-  if (says({"x509:", "HTTP response to HTTPS client"})) {
+  // Marathon 3.3 searches for the first clauses of the next two.
+  if (IsUntrustedServer(error)) {
     return "the registry has no trusted certificate; install its certificate "
            "authority on the agent, or add it to --insecure_registries";
   }
-  if (says({"connection refused", "no such host", "i/o timeout",
-            "no route to host", "network is unreachable"})) {
+  if (IsUnreachableServer(error)) {
     return "the agent cannot reach the registry; check its address and that "
            "it is running";
   }
@@ -72,6 +72,13 @@ absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
                    advice.empty()
                        ? std::string(error.message())
                        : absl::StrCat(advice, " (", error.message(), ")")));
+}
+
+std::string SummarizePullError(const ImageReference& image,
+                               bool has_credentials,
+                               const absl::Status& error) {
+  const std::string advice = AdviceFor(error.message(), image, has_credentials);
+  return advice.empty() ? std::string(error.message()) : advice;
 }
 
 std::string ExplainLoginError(const absl::Status& error) {

@@ -15,6 +15,9 @@ namespace quorate::agent {
 // registries commonly give. The original text comes last.
 absl::Status ExplainPullError(const ImageReference& image, bool has_credentials,
                               const absl::Status& error);
+// Only the cause and the remedy, or else only the original text.
+std::string SummarizePullError(const ImageReference& image,
+                               bool has_credentials, const absl::Status& error);
 
 // "12.3 MB", or "45 KB" for less than a megabyte.
 std::string DownloadSizeText(uint64_t bytes);

@@ -265,6 +265,12 @@ overlay::Report OverlayMember::Describe() const {
   }
   if (!updater_.problem().ok())
     report.set_problem(std::string(updater_.problem().message()));
+  if (report.has_problem()) {
+    // The first word of the script's output is its severity.
+    report.set_problem_is_warning(
+        report.problem() == firewall_.obstacle() &&
+        firewall_.obstacle().starts_with("warning: "));
+  }
   return report;
 }
 

@@ -38,6 +38,7 @@ struct LookupResult {
   std::string label;
   std::vector<std::string> agent_ids;
   std::vector<std::string> missing;  // Host paths that no agent has.
+  std::string summary;
 
   void Read(const client::Field& in) {
     in.Required("name", name);
@@ -46,6 +47,7 @@ struct LookupResult {
     in.Optional("label", label);
     in.Optional("agentIds", agent_ids);
     in.Optional("missing", missing);
+    in.Optional("summary", summary);
   }
 };
 
@@ -102,7 +104,10 @@ std::vector<LookupResult> AwaitLookup(Session& session, const std::string& path,
 
 // A warning leaves out the image's name, which it has already, and the
 // registry client's own words, which follow the advice.
-std::string ShortCause(std::string message) {
+std::string ShortCause(const LookupResult& result) {
+  if (!result.summary.empty()) return result.summary;
+  // Up to release 3.3, a failed pull has no summary.
+  std::string message = result.message;
   constexpr absl::string_view kEndOfName = "': ";
   const size_t name = message.find("Failed to pull image '");
   if (const size_t end = message.find(kEndOfName.data(), name);
@@ -186,10 +191,10 @@ void LookUpImages(Session& session, const std::string& group,
       if (dry_run && each.state == "refused")
         answer.error += "; --print checks the files without looking up images";
     } else if (!answer.image) {
-      unresolved[ShortCause(each.message)].push_back(each.name);
+      unresolved[ShortCause(each)].push_back(each.name);
     } else if (!each.message.empty()) {
-      session.Progress(Printable(absl::StrCat("warning: ", each.name, ": ",
-                                              ShortCause(each.message))));
+      session.Progress(Printable(
+          absl::StrCat("warning: ", each.name, ": ", ShortCause(each))));
     }
   }
   for (const auto& [cause, names] : unresolved) {

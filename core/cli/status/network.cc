@@ -6,15 +6,10 @@
 #include "core/overlay/public_address.h"
 
 namespace quorate::cli {
-namespace {
-
-constexpr char kNotEncrypted[] = "; not encrypted";
-
-}  // namespace
 
 void WarnOfOpenTraffic(const State& state, Part& network) {
   const auto& agents = state.get_agents().agents();
-  if (!network.summary.ends_with(kNotEncrypted) || agents.size() < 2) return;
+  if (!network.is_unencrypted_network || agents.size() < 2) return;
   for (const auto& agent : agents) {
     if (!overlay::IsPublicAddress(agent.agent_info().hostname())) continue;
     return network.details.push_back(
@@ -42,7 +37,8 @@ void AddNetwork(
     part.summary = absl::StrCat(
         Printable(report->range), report->encrypted ? ", encrypted, " : ", ",
         "subnets: ", report->subnets.size(), ", apps: ", report->services,
-        report->encrypted ? "" : kNotEncrypted);
+        report->encrypted ? "" : "; not encrypted");
+    part.is_unencrypted_network = !report->encrypted;
   }
   for (const Lines* lines : {&report->problems, &report->warnings}) {
     for (const std::string& line : *lines)

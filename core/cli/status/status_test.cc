@@ -1,7 +1,9 @@
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "core/cli/status/maintenance.h"
+#include "core/cli/status/network.h"
 #include "core/cli/status/status_view.h"
 #include "core/client/deployments.h"
 #include "core/client/quorum.h"
@@ -12,6 +14,24 @@ namespace quorate::cli {
 namespace {
 
 json::Value Json(absl::string_view text) { return json::Parse(text).value(); }
+
+TEST(Status, WarnsOfPublicAddressesOnlyWithoutEncryption) {
+  State state;
+  for (const char* host : {"10.0.0.1", "11.0.0.1"})
+    state.mutable_get_agents()
+        ->add_agents()
+        ->mutable_agent_info()
+        ->set_hostname(host);
+  for (const bool encrypted : {false, true}) {
+    client::Answer<client::NetworkReport> report;
+    report.range = "10.64.0.0/12";
+    report.encrypted = encrypted;
+    std::vector<Part> parts;
+    AddNetwork(report, parts);
+    WarnOfOpenTraffic(state, parts.at(0));
+    EXPECT_EQ(parts[0].details.empty(), encrypted);
+  }
+}
 
 TEST(Status, ALostReplicaOfAFrameworkDegradesTheCluster) {
   const Part part = FrameworkPart(

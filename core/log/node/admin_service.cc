@@ -43,6 +43,7 @@ void AdminService::OnRequest(const MemberId& from, AdminRequest* request) {
         std::move(reply));
   }
   if (!proposer_.leading()) {
+    reply.set_leader_address("");  // Answer fills it in, if it is known.
     return Answer(from, id,
                   absl::FailedPreconditionError(
                       watch_.LeaderAddress().empty()
@@ -88,6 +89,8 @@ void AdminService::Answer(const MemberId& to, uint64_t id,
   reply.set_id(id);
   reply.set_code(static_cast<int>(status.code()));
   reply.set_message(std::string(status.message()));
+  // An empty address tells the client to ask any other replica.
+  if (status == NotLeadingError()) reply.set_leader_address("");
   if (!proposer_.leading() && !watch_.LeaderAddress().empty()) {
     reply.set_leader_address(std::string(watch_.LeaderAddress()));
   }

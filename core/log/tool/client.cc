@@ -174,7 +174,8 @@ void Client::OnAdminReply(const log::AdminReply& reply) {
   last_problem_ = absl::StrCat(server_.ToString(), ": ", reply.message());
   auto leader = io::ParseEndpoint(reply.leader_address());
   if (leader.ok() && !(*leader == server_)) return Dial(*leader);
-  // A refusal by the leader itself is final.
+  // A refusal by the leader itself is final. A replica that knows no leader
+  // sends an empty address, but up to release 3.3 only these words.
   if (!reply.has_leader_address() &&
       reply.message().find("does not lead") == std::string::npos) {
     return Finish(reply);

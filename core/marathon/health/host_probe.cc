@@ -26,7 +26,8 @@ std::set<io::Endpoint> EndpointsOnHostOf(const Instance& instance) {
 
 }  // namespace
 
-// io::Network has one code for a refusal and for a host without a route.
+// io::Network has one code for a refusal and for a host without a route, so the
+// C library's text for ECONNREFUSED decides.
 bool IsRefusal(const absl::Status& status) {
   return absl::IsUnavailable(status) &&
          absl::StrContains(status.message(), "refused");

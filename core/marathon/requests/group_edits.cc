@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/marathon/catalog/edits.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/read_parts.h"
@@ -256,8 +257,10 @@ absl::StatusOr<Change> CreateGroup(const EditContext& context,
   absl::StatusOr<Change> change = Define(context, id, body);
   const std::string target = TargetGroup(id, body);
   if (context.catalog.FindSpec(target)) {
-    return absl::AlreadyExistsError(absl::StrCat("An app or pod with the path ",
-                                                 target, " already exists."));
+    return client::WithCodes(
+        absl::AlreadyExistsError(absl::StrCat("An app or pod with the path ",
+                                              target, " already exists.")),
+        {"id-taken"});
   }
   if (change.ok() && context.catalog.FindGroup(target) != nullptr) {
     return absl::AlreadyExistsError(

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/json/write.h"
 #include "core/marathon/requests/admission.h"
@@ -107,9 +108,10 @@ absl::StatusOr<Change> Create(const EditContext& context, Admission& admission,
   admission.Admit(spec, "", body);
   const RunSpecPtr stored = context.catalog.FindSpec(spec.id);
   if (stored && !admission.malformed()) {
-    return absl::AlreadyExistsError(
-        absl::StrCat(stored->app() ? "An app" : "A pod", " with id [", spec.id,
-                     "] already exists."));
+    return client::WithCodes(absl::AlreadyExistsError(absl::StrCat(
+                                 stored->app() ? "An app" : "A pod",
+                                 " with id [", spec.id, "] already exists.")),
+                             {"id-taken"});
   }
   return std::move(admission).Finish();
 }

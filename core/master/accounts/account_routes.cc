@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/auth/strict_json.h"
+#include "core/client/codes.h"
 #include "core/crypto/password.h"
 #include "core/flags/text.h"
 #include "core/master/accounts/account_lists.h"
@@ -38,9 +39,13 @@ absl::Status CheckNoSecretsAreTaken(const registry::RegistryState& state,
   for (const auto& [name, secret] : state.secrets()) {
     if (!name.starts_with(team + "/") && !name.starts_with(team + "-"))
       continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "The new team would get the existing secret ", NameBeforeDeletion(name),
-        "; choose another name, or confirm that by adding secrets+=", team));
+    return client::WithCodes(
+        absl::FailedPreconditionError(absl::StrCat(
+            "The new team would get the existing secret ",
+            NameBeforeDeletion(name),
+            "; choose another name, or confirm that by adding secrets+=",
+            team)),
+        {"takes-secrets"});
   }
   return absl::OkStatus();
 }

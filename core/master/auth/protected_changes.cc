@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/client/codes.h"
 
 namespace quorate::master {
 
@@ -41,7 +42,9 @@ http::Response ErrorResponse(const absl::Status& status) {
                    : absl::IsFailedPrecondition(status) ? 409
                    : absl::IsOutOfRange(status)         ? 413
                                                         : 503;
-  return http::Response::Text(code, status.message());
+  http::Response response = http::Response::Text(code, status.message());
+  client::SendCodes(status, response);
+  return response;
 }
 
 void ApplyAndRespond(

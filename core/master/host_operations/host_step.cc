@@ -395,8 +395,12 @@ HostStep::Result HostStep::Direct(MarathonPoll::Action action,
   RETURN_IF_ERROR(reports.status());
   for (const auto& [id, report] : reports->by_framework) {
     RETURN_IF_ERROR(CheckPermitted(report));
-    for (const std::string& note : report.notes())
-      Note(note.substr(0, kMaxLineBytes));
+    for (const std::string& note : report.notes()) {
+      // Marathon up to 3.3 sends only the words.
+      Note(note.substr(0, kMaxLineBytes),
+           std::ranges::count(report.left_down(), note) > 0 ||
+               absl::StrContains(note, client::kLeftDown));
+    }
     RememberApps(id, report);
     if (report.has_error()) return absl::AbortedError(report.error());
     for (const std::string& line : report.waiting())
@@ -430,11 +434,12 @@ void HostStep::RememberApps(const std::string& marathon,
   }
 }
 
-void HostStep::Note(const std::string& text) {
+void HostStep::Note(const std::string& text, bool left_down) {
   // No other note may crowd out one that decides the command's exit status.
-  const int limit = wire::kMaxEvacuationLines *
-                    (absl::StrContains(text, client::kLeftDown) ? 2 : 1);
-  changed_ |= AddOnce(text, *operation_.mutable_notes(), limit);
+  const int limit = wire::kMaxEvacuationLines * (left_down ? 2 : 1);
+  if (!AddOnce(text, *operation_.mutable_notes(), limit)) return;
+  if (left_down) operation_.add_left_down(text);
+  changed_ = true;
 }
 
 }  // namespace quorate::master

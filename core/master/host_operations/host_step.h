@@ -100,7 +100,7 @@ class HostStep {
                             const MarathonPoll::Reports& reports);
   void RememberApps(const std::string& marathon,
                     const wire::EvacuationReport& report);
-  void Note(const std::string& text);
+  void Note(const std::string& text, bool left_down = false);
 
   const HostOperation::Request& request() const { return operation_.request(); }
   io::Duration elapsed() const { return context_.clock().Now() - start_; }

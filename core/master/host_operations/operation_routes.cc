@@ -154,6 +154,8 @@ client::Operation ViewOf(const HostOperations& operations,
       MayAll(request, Action::kAccessLog)) {
     view.waiting = operations.WaitingOf(operation.number());
     view.notes.assign(operation.notes().begin(), operation.notes().end());
+    view.left_down.assign(operation.left_down().begin(),
+                          operation.left_down().end());
     view.error = operation.error();
   }
   return view;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
 #include "core/auth/view_filter.h"
+#include "core/client/codes.h"
 #include "core/master/http/calls.h"
 #include "core/master/http/confirmed_read.h"
 #include "core/master/roles/role_views.h"
@@ -41,7 +42,9 @@ RoleSettings::OnDone RoleAnswer(http::Responder responder, int overcommitted) {
     if (outcome.ok()) return answer->Send(Response{});
     if (absl::IsInvalidArgument(outcome)) status = 400;
     if (absl::IsFailedPrecondition(outcome)) status = overcommitted;
-    answer->Send(Response::Text(status, outcome.message()));
+    Response refusal = Response::Text(status, outcome.message());
+    client::SendCodes(outcome, refusal);
+    answer->Send(std::move(refusal));
   };
 }
 

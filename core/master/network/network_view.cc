@@ -27,8 +27,10 @@ std::string DescribeBadPath(const std::string& from, const std::string& to,
 }
 
 // An agent with such a problem still carries all traffic.
-bool IsWarning(absl::string_view problem) {
-  return absl::StartsWith(problem, "warning: ");
+bool IsWarning(const overlay::Report& report) {
+  if (report.has_problem_is_warning()) return report.problem_is_warning();
+  // Agents up to 3.3 send only the text.
+  return absl::StartsWith(report.problem(), "warning: ");
 }
 
 // Agents that are down are reported elsewhere, and so are not blamed here.
@@ -44,7 +46,7 @@ void WriteAgentProblems(const Cluster& cluster,
       continue;
     const absl::string_view problem =
         member.lease.ok() ? member.report.problem() : member.lease.message();
-    if (problem.empty() || IsWarning(problem)) {
+    if (problem.empty() || (member.lease.ok() && IsWarning(member.report))) {
       working[id] = member.host_name;
     } else {
       out.String(absl::StrCat(member.host_name, ": ", problem));
@@ -112,7 +114,7 @@ void WriteNetworkWarnings(const Cluster& cluster, const overlay::Leases& leases,
   }
   for (const auto& [id, member] : condition.agents) {
     const Agent* agent = cluster.FindAgent(id);
-    if (agent == nullptr || !IsWarning(member.report.problem())) continue;
+    if (agent == nullptr || !IsWarning(member.report)) continue;
     out.String(absl::StrCat(member.host_name, ": ", member.report.problem()));
   }
   for (const std::string& key : leases.waiting()) {

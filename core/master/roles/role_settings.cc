@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 #include "core/master/roles/role_views.h"
 #include "core/master/state/limits.h"
 #include "core/resources/amount.h"
@@ -225,8 +226,11 @@ absl::StatusOr<registry::Operation> RoleSettings::MakeWeights(
 absl::StatusOr<registry::Operation> RoleSettings::MakeQuotas(
     const registry::UpdateQuotas& update, bool force) const {
   RETURN_IF_ERROR(CheckRoom(update));
-  if (!force) RETURN_IF_ERROR(CheckLimits(update));
-  if (!force) RETURN_IF_ERROR(CheckGuarantees(update));
+  if (!force) {
+    RETURN_IF_ERROR(client::WithCodes(CheckLimits(update), {"needs-force"}));
+    RETURN_IF_ERROR(
+        client::WithCodes(CheckGuarantees(update), {"needs-force"}));
+  }
   registry::Operation operation;
   *operation.mutable_update_quotas() = update;
   return operation;

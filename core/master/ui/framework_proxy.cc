@@ -45,8 +45,8 @@ http::ProxiedRequest::Plan PlanForFrameworkResponse(
     if (head.headers.Get("Content-Type").value_or("").starts_with(type))
       headers.Set("Content-Type", type);
   }
-  for (const char* name :
-       {"Content-Encoding", "Marathon-Deployment-Id", "WWW-Authenticate"}) {
+  for (const char* name : {"Content-Encoding", "Marathon-Deployment-Id",
+                           "Quorate-Codes", "WWW-Authenticate"}) {
     if (const auto value = head.headers.Get(name)) headers.Set(name, *value);
   }
   return {.headers = std::move(headers),

@@ -4,7 +4,6 @@
 #include <map>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/client/apps.h"
@@ -29,8 +28,7 @@ void CheckCompleteness(const Export& file, Findings& out) {
     return client::As<ServerRecord>(server).type == "agent";
   };
   const auto is_of_agent = [](const Value& omission) {
-    return absl::StartsWith(client::As<Omission>(omission).object,
-                            "the flags of agent");
+    return client::As<Omission>(omission).flags_of == "agent";
   };
   if (!file.agents.empty() && std::ranges::none_of(file.servers, has_flags) &&
       std::ranges::none_of(file.omissions, is_of_agent)) {

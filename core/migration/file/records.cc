@@ -1,6 +1,7 @@
 #include "core/migration/file/records.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/client/apps.h"
 #include "core/client/cluster.h"
 #include "core/client/deployments.h"
@@ -50,6 +51,11 @@ void ServerRecord::Read(const client::Field& in) {
 void Omission::Read(const client::Field& in) {
   in.Required("object", object);
   in.Optional("error", error);
+  in.Optional("flags_of", flags_of);
+  // Files of releases up to 3.3 lack the key.
+  if (absl::string_view rest = object;
+      flags_of.empty() && absl::ConsumePrefix(&rest, "the flags of "))
+    flags_of = std::string(rest.substr(0, rest.find(' ')));
 }
 
 absl::string_view IdOf(const json::Value& record) {

@@ -38,6 +38,7 @@ struct ServerRecord {
 struct Omission {
   std::string object;
   std::string error;
+  std::string flags_of;  // The server's type, if only its flags are missing.
 
   void Read(const client::Field& in);
 };

@@ -177,7 +177,7 @@ void Exporter::ReadAgentFlags() {
         OriginsIn(agent.Address(), first_client_.origin().tls);
     if (origins.empty()) {
       Omit(absl::StrCat("the flags of agent ", agent.id),
-           "the master has no address for it");
+           "the master has no address for it", "agent");
       continue;
     }
     ReadServer(
@@ -203,6 +203,7 @@ void Exporter::ReadServer(const Origin& origin, Value record, bool may_relay) {
       may_relay && !login.empty() && record["type"].AsString() == "agent";
   Queue& queue =
       NewQueue({{is_relayed ? first_client_.origin() : origin}, login});
+  queue.flags_of = std::string(record["type"].AsString());
   const auto take = [server](absl::string_view body, const char* key) {
     const absl::StatusOr<Value> answer = json::Parse(body);
     if (!answer.ok() || (*answer)[key].is_null()) {
@@ -415,18 +416,21 @@ void Exporter::OnAnswer(Queue& queue, const absl::StatusOr<std::string>& body) {
   if (status.ok() || read.optional) return;
   const std::string error =
       absl::StrCat("GET ", read.target, ": ", status.message());
-  Omit(read.object, error);
+  Omit(read.object, error, queue.flags_of);
   if (!absl::IsUnavailable(status)) return;
   // Each further read would wait as long for the same result.
   for (const Read& rest : std::exchange(queue.reads, {})) {
-    if (rest.object != read.object) Omit(rest.object, error);
+    if (rest.object != read.object) Omit(rest.object, error, queue.flags_of);
     ++reads_done_;
   }
 }
 
-void Exporter::Omit(absl::string_view object, absl::string_view error) {
-  export_.omissions.emplace_back(
+void Exporter::Omit(absl::string_view object, absl::string_view error,
+                    absl::string_view flags_of) {
+  Value omission(
       Value::Object{{"object", Text(object)}, {"error", Text(error)}});
+  if (!flags_of.empty()) omission = With(omission, "flags_of", Text(flags_of));
+  export_.omissions.push_back(std::move(omission));
 }
 
 }  // namespace quorate::migration

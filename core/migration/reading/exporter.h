@@ -61,6 +61,7 @@ class Exporter {
     Service service;
     std::deque<Read> reads = {};
     std::unique_ptr<ServiceClient> client = nullptr;
+    std::string flags_of = {};  // For its omissions.
   };
 
   void OnState(const absl::StatusOr<std::string>& body);
@@ -87,7 +88,8 @@ class Exporter {
   void StartQueues();
   void SendNext(std::list<Queue>::iterator queue);
   void OnAnswer(Queue& queue, const absl::StatusOr<std::string>& body);
-  void Omit(absl::string_view object, absl::string_view error);
+  void Omit(absl::string_view object, absl::string_view error,
+            absl::string_view flags_of = "");
 
   Options options_;
   const Done done_;

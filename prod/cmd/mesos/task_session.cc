@@ -226,6 +226,7 @@ absl::StatusOr<int> TaskSession::Run(const cli::TaskSummary& task,
   }
   client_.reset();
   streams_.input = -1;
+  // An agent of release 3.1 tries to run that program, and names it.
   if (absl::StrContains(result_->status().message(), launch_spec::kExecProgram))
     return absl::UnimplementedError(
         "the task's agent is too old for this command or its flags; upgrade "

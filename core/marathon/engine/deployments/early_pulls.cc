@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "core/base/mutation.h"
+#include "core/base/outside_call.h"
 #include "core/marathon/engine/placement/homes.h"
 #include "core/marathon/engine/placement/launch_queue.h"
 #include "core/marathon/engine/private_messages.h"
@@ -87,10 +88,9 @@ bool MayHaveRegistryLogin(const RunSpec& spec) {
          });
 }
 
-// No login would have helped. The first two phrases are the agent's advice.
+// No login would have helped. The agent's error ends with skopeo's.
 bool RegistryIsUnusable(const std::string& error) {
-  return absl::StrContains(error, "cannot reach the registry") ||
-         absl::StrContains(error, "has no trusted certificate") ||
+  return IsUnreachableServer(error) || IsUntrustedServer(error) ||
          absl::StrContains(error, "unexpected HTTP status: 5");
 }
 

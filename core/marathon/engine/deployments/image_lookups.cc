@@ -79,10 +79,12 @@ ImageFacts ImageLookups::Poll(const std::string& key, const RunSpec& spec) {
   const Source& best = *std::ranges::min_element(
       sources, {}, [](const Source& each) { return RankOfAnswer(each.facts); });
   ImageFacts facts = best.facts;
-  if (!facts.message().empty())
-    facts.set_message(absl::StrCat("on ",
-                                   context_.state.agents.NameOf(best.agent_id),
-                                   ": ", facts.message()));
+  if (!facts.message().empty()) {
+    const std::string place =
+        absl::StrCat("on ", context_.state.agents.NameOf(best.agent_id), ": ");
+    facts.set_message(place + facts.message());
+    if (facts.has_summary()) facts.set_summary(place + facts.summary());
+  }
   if (facts.state() != ImageFacts::PENDING) return facts;
   const bool asks_all =
       &best != &sources.front() || now - lookup.began >= kHeadStart;

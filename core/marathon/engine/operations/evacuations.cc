@@ -274,6 +274,7 @@ void AwaitReplacements(const Context& context,
           "warning: ", line, ", and no other agent can take the rest",
           proven == 0 ? client::kLeftDown : "", "; see ",
           problems::Advice(problems::Remedy::kExplainApp, id)));
+      if (proven == 0) report.add_left_down(*report.notes().rbegin());
     } else if (report.waiting_size() < wire::kMaxEvacuationLines) {
       const std::string reason = WaitReason(context.state, *workload, now);
       report.add_waiting(

@@ -121,9 +121,9 @@ function askToAddTeam(): void {
       refused = name;
       return change("POST", "teams", name, confirmed ? { "secrets+": [name] } : {});
     },
-    forcible: ({ message }) =>
-      message.includes("secrets+=")
-        ? `${message.split(";")[0]}. Its members could read and replace it.`
+    forcible: (error) =>
+      error.hasCode("takes-secrets", /secrets\+=/)
+        ? `${error.message.split(";")[0]}. Its members could read and replace it.`
         : undefined,
   });
 }

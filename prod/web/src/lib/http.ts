@@ -12,8 +12,14 @@ export class HttpError extends Error {
     message: string,
     readonly status: number,
     readonly body?: unknown,
+    readonly codes?: string[],
   ) {
     super(message);
+  }
+
+  /** Servers up to 3.3 send no codes, and then `olderWords` in the message decide. */
+  hasCode(code: string, olderWords: RegExp): boolean {
+    return this.codes?.includes(code) ?? olderWords.test(this.message);
   }
 
   /** Whether the same request may succeed later, as after a failover. */
@@ -54,7 +60,9 @@ async function errorOf(response: Response): Promise<HttpError> {
     response.status === 403
       ? "You are not allowed to do this. Ask an administrator to change the ACLs."
       : `The server answered ${response.status} ${response.statusText}.`;
-  return new HttpError((body ? body.message : text.trim()) || fallback, response.status, body);
+  const message = (body ? body.message : text.trim()) || fallback;
+  const codes = response.headers.get("Quorate-Codes")?.split(/, */);
+  return new HttpError(message, response.status, body, codes);
 }
 
 /** Resolves with a successful response, and otherwise throws an HttpError. */

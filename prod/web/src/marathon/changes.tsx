@@ -57,7 +57,7 @@ async function submit(change: Change, force: boolean, params?: Params): Promise<
     const error = toError(thrown);
     told.lock = isLocked(error);
     const all = problemsOf(error).map(({ message }) => message);
-    throw new HttpError(all.join("; ") || error.message, error.status, error.body);
+    throw new HttpError(all.join("; ") || error.message, error.status, error.body, error.codes);
   }
 }
 

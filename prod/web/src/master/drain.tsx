@@ -29,6 +29,7 @@ export interface Operation {
   step: string;
   waiting: string[];
   notes: string[];
+  left_down?: string[];
   error: string;
   started: string;
   cancellable: boolean;
@@ -44,7 +45,7 @@ export const DRAINS = "maintenance/drains";
 /** What an operation waits for changes without an event. */
 export const PROGRESS_MS = 1000;
 const CHECK_MS = 200;
-/** Marks a note for which `mesos drain` fails; see kLeftDown in core/client/operations.h. */
+/** Masters up to 3.3 send no `left_down`, and mark those notes only by these words. */
 const LEFT_DOWN = ", which leaves it down";
 
 export const runs = ({ state }: Operation) => state === "running" || state === "cancelling";
@@ -215,7 +216,7 @@ export function DrainProgress({ agent }: { agent: string }) {
 
 function KillProgress({ drain, last }: { drain?: Drain; last?: Operation }) {
   if (drain?.state === "DRAINED") {
-    const down = last?.notes.filter((note) => note.includes(LEFT_DOWN)) ?? [];
+    const down = last?.left_down ?? last?.notes.filter((note) => note.includes(LEFT_DOWN)) ?? [];
     if (down.length > 0) {
       return (
         <Notice tone="bad" title="The drain has left a service down">
