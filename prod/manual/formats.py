@@ -36,7 +36,7 @@ def manual_page(page: Help, summary: str, section: int, version: str,
              ".nh", ".ad l", ".SH NAME",
              r"%s \- %s" % (_roff(page.name), _roff(summary)),
              *_roff_body(page, ".SH")]
-    for command in page.distinct_commands():
+    for command in page.pages()[1:]:
         lines += ['.SH "%s"' % _roff(command.name.upper()),
                   *_roff_body(command, ".SS")]
     lines += ['.SH "SEE ALSO"', "The guides in /usr/share/doc/quorate."]

@@ -11,7 +11,7 @@ _HEADING = re.compile(r"^([A-Z][A-Z ]+)\n", re.M)
 _FLAG = re.compile(r"^    --(\[no-\])?([\w-]+)(?:=(.+))?\n", re.M)
 # A row of the list of commands in the help of `mesos` or `mesos-log`.
 _COMMAND = re.compile(r"^  ([a-z][a-z-]*)  +\S", re.M)
-_TAKES_NAME = re.compile(r"usage: \S+ \S+ \[flags\] \[?(APP|JOB|NAME)\b")
+_TAKES_NAME = re.compile(r"usage: \S+ \S+ \[flags\] \[?(JOB|NAME|SERVICE)\b")
 
 
 class HelpError(Exception):
@@ -58,9 +58,15 @@ class Help:
         return words + ["--no-" + f.name for f in self.flags if f.negatable]
 
     def options_of(self, command: "Help") -> list[str]:
-        """Those of a command, with the program's own if it refers to them."""
+        """Those of a command and its verbs, and any that it refers to."""
         shares = "'%s --help' lists" % self.name in command.text
-        return sorted({*command.options(), *self.options() * shares})
+        own = [word for page in command.pages() for word in page.options()]
+        return sorted({*own, *self.options() * shares})
+
+    def pages(self) -> list["Help"]:
+        """This help, and that of all commands and verbs below it."""
+        return [self, *(page for command in self.distinct_commands()
+                        for page in command.pages())]
 
     def commands_with_names(self) -> list[str]:
         """The commands whose first argument `PROGRAM names` can complete."""
@@ -103,6 +109,15 @@ def parse(name: str, text: str) -> Help:
                  for heading, body in sections.items() if body.strip()})
 
 
+def _verbs(page: Help) -> list[str]:
+    """Those whose help the page refers to. A word like VERB means each row."""
+    words = re.findall(r"'%s (\S+) --help'" % re.escape(page.name),
+                       " ".join(page.text.split()))
+    rows = _COMMAND.findall(page.text)
+    return [each for word in words
+            for each in (rows if word.isupper() else [word])]
+
+
 def _ask(emulator: tuple[str, ...], program: pathlib.Path,
          *command: str) -> Help:
     name = " ".join([program.name, *command])
@@ -117,11 +132,14 @@ def _ask(emulator: tuple[str, ...], program: pathlib.Path,
         raise HelpError("cannot run %s: %s" % (program, error)) from error
     if done.returncode != 0 or not done.stdout:
         raise HelpError("%s --help failed: %s" % (name, done.stderr.strip()))
-    return parse(name, done.stdout)
+    page = parse(name, done.stdout)
+    return dataclasses.replace(page, commands=tuple(
+        _ask(emulator, program, *command, verb)
+        for verb in _verbs(page) if command))
 
 
 def read(program: pathlib.Path, emulator: tuple[str, ...] = ()) -> Help:
-    """Runs the program, and each command that its help lists, with --help."""
+    """Runs the program, and each of its commands and verbs, with --help."""
     page = _ask(emulator, program)
     if page.flags:
         return page

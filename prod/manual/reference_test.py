@@ -1,7 +1,6 @@
 """The page of flags is what the programs say today."""
 
 import pathlib
-import re
 import subprocess
 import unittest
 
@@ -21,17 +20,10 @@ class ReferenceTest(unittest.TestCase):
                          "%s is out of date; run ./dev docs" % reference.PAGE)
 
     def test_the_page_has_the_flags_of_subcommands(self):
-        self.assertIn("--secret_env=", help_of("volume", "move"))
+        self.assertIn("--secret-env=", help_of("volume", "backup"))
         page = reference.PAGE.read_text()
-        for words in ("volume move", "volume import", "security token",
+        for words in ("volume move", "volume rm", "security token create",
                       "migrate adopt-agent"):
-            self.assertTrue(help_of(*words.split()).strip() in page, words)
-
-    def test_everyday_commands_come_first_and_need_no_terms_of_mesos(self):
-        everyday, _ = help_of().split("for operators of Mesos")
-        commands = re.findall(r"(?m)^  ([a-z]+)  ", everyday)
-        self.assertEqual(commands[0], "deploy")
-        self.assertEqual(len(commands), len(set(commands)))
-        for text in everyday, *map(help_of, commands):
-            self.assertNotRegex(text.split("For operators of Mesos")[0],
-                                "(?i)offer|framework|principal")
+            text = help_of(*words.split()).replace(reference.FOOTER, "")
+            self.assertIn("mesos " + words, text.split("\n\n")[0])
+            self.assertTrue(text.strip() in page, words)

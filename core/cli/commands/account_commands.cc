@@ -19,54 +19,112 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kUserUsage[] = R"(usage: mesos user list
-       mesos user add [flags] USER
-       mesos user set [flags] USER
-       mesos user passwd [--password_stdin] [USER]
-       mesos user remove USER
-       mesos user revert USER
+constexpr char kUserUsage[] =
+    R"(usage: mesos user list|add|set|passwd|remove|revert ...
+example: mesos user add alice --team=shop
 
-The masters store users, and send each change to all hosts. add prints a random
-password, and so does passwd USER. passwd alone changes your own: it asks for
-the current and the new one, or reads them as two lines. remove also revokes the
-user's tokens, and those that the user has made for others.
+The masters store users, and send each change to all hosts.
 
-What is stored about a user overrides the files of --credentials and --rights.
-revert forgets it, so that the files decide again.
+usage: mesos user list
+example: mesos user list
+
+Lists the users with their rights.
+
+usage: mesos user add [flags] USER
+example: mesos user add alice --team=shop
+
+Adds a user, and prints a random password.
 
   --team=TEAM[:RIGHT]  read, deploy (the default), administer or none in this
                        team; may be repeated
   --right=RIGHT        monitor, read, administer or none over the whole cluster
-  --password_stdin     asks for the password, or reads it from standard input
+  --password-stdin     asks for the password, or reads it from standard input
+
+usage: mesos user set [--team=TEAM[:RIGHT]]... [--right=RIGHT] USER
+example: mesos user set alice --team=blog:read
+
+Changes a user's rights. It takes the flags of 'mesos user add'.
+
+usage: mesos user passwd [--password-stdin] [USER]
+example: mesos user passwd alice
+
+Changes a password. USER gets a random one, which is printed. Without USER, it
+asks for your current and your new password, or reads them as two lines.
+
+  --password-stdin     asks for USER's password, or reads it from standard input
+
+usage: mesos user remove USER
+example: mesos user remove alice
+
+Removes a user. It revokes the user's tokens, also those made for others.
+
+usage: mesos user revert USER
+example: mesos user revert alice
+
+Forgets what is stored about a user. The files of the masters' --credentials and
+--rights, which that overrides, then decide again.
 )";
 
-constexpr char kTeamUsage[] = R"(usage: mesos team list
-       mesos team add TEAM [KEY=LIST]...
-       mesos team set TEAM KEY=LIST...
-       mesos team remove TEAM
-       mesos team revert TEAM
+constexpr char kTeamUsage[] =
+    R"(usage: mesos team list|add|set|remove|revert ...
+example: mesos team add shop
 
-A new team owns the project /TEAM and the jobs TEAM-*. Give it members with
-'mesos user add USER --team=TEAM'. KEY is a key of a team in --rights, and LIST
-has commas. KEY+=LIST adds entries, and KEY-=LIST removes them:
+A team owns projects and jobs. 'mesos user add USER --team=TEAM' adds a member.
 
-  mesos team set shop host_names+=shop.example.com
+usage: mesos team list
+example: mesos team list
 
-remove keeps the team's apps, jobs, volumes and secrets. What is stored about a
-team overrides the file of --rights, and revert forgets it.
+Lists the teams.
+
+usage: mesos team add TEAM [KEY=LIST]...
+example: mesos team add shop host_names=shop.example.com
+
+Adds a team, which owns the project TEAM and the jobs TEAM-*. KEY=LIST is as in
+'mesos team set'.
+
+usage: mesos team set TEAM KEY=LIST...
+example: mesos team set shop host_names+=www.example.com
+
+Changes what a team owns and may do. KEY is a key of a team in the masters'
+--rights, and LIST has commas. KEY+=LIST adds entries, and KEY-=LIST removes
+them.
+
+usage: mesos team remove TEAM
+example: mesos team remove shop
+
+Removes a team. Its services, jobs, volumes and secrets stay.
+
+usage: mesos team revert TEAM
+example: mesos team revert shop
+
+Forgets what is stored about a team. The file of the masters' --rights, which
+that overrides, then decides again.
 )";
 
-constexpr char kRegistryUsage[] = R"(usage: mesos registry list
-       mesos registry login --username=USER [flags] HOST[:PORT]
-       mesos registry logout [--team=TEAM] HOST[:PORT]
+constexpr char kRegistryUsage[] = R"(usage: mesos registry list|login|logout ...
+example: mesos registry login ghcr.io --username=robot
 
-Stores the login with which all hosts pull private images from a registry. login
-asks for the password, or reads it from standard input. It stores the login
-only if the registry accepts it from an agent. Docker Hub is docker.io.
+Manages the logins with which all hosts pull private images.
+
+usage: mesos registry list
+example: mesos registry list
+
+Lists the stored logins, without their passwords.
+
+usage: mesos registry login --username=USER [flags] HOST[:PORT]
+example: mesos registry login ghcr.io --username=robot
+
+Stores a login, if the registry accepts it from a host. It asks for the
+password, or reads it from standard input. Docker Hub is docker.io.
 
   --username=USER  the name at the registry
-  --team=TEAM      only for this team's apps and jobs, instead of all
-  --no_check       stores the login without asking the registry
+  --team=TEAM      only for this team's services and jobs, instead of all
+  --no-check       stores the login without asking the registry
+
+usage: mesos registry logout [--team=TEAM] HOST[:PORT]
+example: mesos registry logout ghcr.io
+
+Deletes a login. With --team, it deletes that team's.
 )";
 
 constexpr char kNoAccountRoutes[] =
@@ -279,11 +337,14 @@ void RunRegistryCommand(Session& session) {
   session.AddFlag(&team, "team");
   session.AddFlag(&username, "username");
   bool unchecked = false;
-  session.AddFlag(&unchecked, "no_check");
+  session.AddFlag(&unchecked, "no_check");  // The spelling of 3.3.
+  bool check = true;
+  session.AddFlag(&check, "check");
   session.set_default_timeout(kAccountTimeout);
   const auto words = session.Parse({kRegistryUsage, 1, SIZE_MAX});
+  unchecked |= !check;
   if (unchecked && !username)
-    session.FailUsage("only 'registry login --username=USER' takes --no_check");
+    session.FailUsage("only 'registry login --username=USER' takes --no-check");
   if (words.size() == 1 && words[0] == "list" && !team && !username)
     return ListStoredRegistries(session);
   if (words.size() != 2 || words[0] != (username ? "login" : "logout"))

@@ -17,22 +17,51 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kAlertsUsage[] = R"(usage: mesos alerts [list]
-       mesos alerts add slack|ntfy|alertmanager|heartbeat URL
-       mesos alerts test|start|remove NAME
-       mesos alerts prometheus
+constexpr char kAlertsUsage[] =
+    R"(usage: mesos alerts [list|add|test|start|remove|prometheus] ...
+example: mesos alerts add ntfy https://ntfy.example.com/cluster
 
-Sends the problems of 'mesos status', and their ends, to webhooks. 'add' stores
-a URL only if it accepts a test message; '-' reads the URL from standard input.
-A heartbeat URL is requested every minute while the masters have a leader.
-'prometheus' prints a configuration that finds its targets through any master.
-'start' is for a webhook that 'mesos restore --trial' has paused.
+Sends the problems of 'mesos status', and their ends, to webhooks.
 
-  --name=NAME           with add: the default is the name of the format
-  --replace             with add: changes the URL of an existing webhook
-  --keys=DIRECTORY      with prometheus: where it finds ca.pem and password
-                        (default: /etc/prometheus/quorate)
-  --haproxy_port=PORT   with prometheus: also reads HAProxy on each agent's host
+usage: mesos alerts list
+example: mesos alerts list
+
+Lists the webhooks, with their queues and errors. This is the default verb.
+
+usage: mesos alerts add [flags] slack|ntfy|alertmanager|heartbeat URL
+example: mesos alerts add ntfy https://ntfy.example.com/cluster
+
+Stores a webhook, if it accepts a test message. '-' reads the URL from standard
+input. A heartbeat URL is requested every minute while the masters have a
+leader.
+
+  --name=NAME           by default the name of the format
+  --replace             changes the URL of an existing webhook
+
+usage: mesos alerts test NAME
+example: mesos alerts test ntfy
+
+Sends a test message to a webhook.
+
+usage: mesos alerts start NAME
+example: mesos alerts start ntfy
+
+Starts a webhook that 'mesos restore --trial' has paused.
+
+usage: mesos alerts remove NAME
+example: mesos alerts remove ntfy
+
+Removes a webhook.
+
+usage: mesos alerts prometheus [flags]
+example: mesos alerts prometheus --haproxy-port=9090
+
+Prints a configuration for Prometheus. That finds its targets through any
+master.
+
+  --keys=DIRECTORY      where it finds ca.pem and password
+                        (/etc/prometheus/quorate)
+  --haproxy-port=PORT   also reads HAProxy on each host
 )";
 
 // $0 is the settings for TLS and the login, and $1 the discovery.
@@ -164,9 +193,9 @@ void RunAlertsCommand(Session& session) {
   if ((name || replace) && verb != "add")
     session.FailUsage("--name and --replace need add");
   if ((keys || haproxy_port) && verb != "prometheus")
-    session.FailUsage("--keys and --haproxy_port need prometheus");
+    session.FailUsage("--keys and --haproxy-port need prometheus");
   if (haproxy_port && (*haproxy_port < 1 || *haproxy_port > 65535))
-    session.FailUsage("--haproxy_port must be from 1 to 65535");
+    session.FailUsage("--haproxy-port must be from 1 to 65535");
   if (verb == "prometheus")
     return PrintPrometheusConfig(
         session, keys.value_or("/etc/prometheus/quorate"), haproxy_port);

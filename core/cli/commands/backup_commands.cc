@@ -30,17 +30,18 @@ constexpr int kMaxKeptInRepository = 500;
 constexpr char kBackupUsage[] = R"(usage: mesos backup [flags] FILE
        mesos backup --repository=URL --secret=NAME [--every=TIME] [flags]
        mesos backup --every=TIME [--keep=N] [--after=COMMAND] DIRECTORY
-       mesos backup --schedule | --unschedule | --if_due
+       mesos backup --schedule | --unschedule | --if-due
+example: sudo mesos backup /root/cluster.backup
 
 Writes the state of the masters, Marathon and Chronos to FILE while they run. In
 a cluster from 'mesos init', run it as root on a master host: FILE then also has
 the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
 
-  --no-with_marathon, --no-with_chronos
+  --no-with-marathon, --no-with-chronos
            for a cluster that does not run this program
   --force  replace FILE if it exists
-  --repository=URL, --secret=NAME, --password_file=PATH,
-  --secret_env=VARIABLE=SECRET
+  --repository=URL, --secret=NAME, --password-file=PATH,
+  --secret-env=VARIABLE=SECRET
            write to a restic repository, as 'mesos volume backup' does;
            such a backup also has the built images
   --every=TIME
@@ -56,7 +57,7 @@ the cluster's keys and logins. 'mesos volume backup' saves the data of volumes.
            exits with 3 if a backup is overdue
   --unschedule
            end both, and stop expecting backups of hosts that have left
-  --if_due take the scheduled backup if it is due, as mesos-backup.timer does
+  --if-due take the scheduled backup if it is due, as mesos-backup.timer does
 )";
 
 std::string FetchFrameworkBackup(Session& session, Session::Client* client,
@@ -309,10 +310,10 @@ void ApplyRepositoryFlags(Session& session, const BackupFlags& flags,
         "--repository must be an absolute path, or a location such as "
         "s3:HOST/BUCKET");
   if (schedule.secret.empty() != schedule.password_file.starts_with("/"))
-    session.FailUsage("give either --secret, or an absolute --password_file");
+    session.FailUsage("give either --secret, or an absolute --password-file");
   for (const std::string& each : schedule.secret_env) {
     if (each.starts_with("=") || !absl::StrContains(each, '='))
-      session.FailUsage("--secret_env must be VARIABLE=SECRET");
+      session.FailUsage("--secret-env must be VARIABLE=SECRET");
   }
   if (schedule.keep < 1 || schedule.keep > kMaxKeptInRepository)
     session.FailUsage("--keep must be between 1 and 500");
@@ -359,10 +360,10 @@ BackupFlags::BackupFlags(Session& session) {
       (every && words.empty() && !repository))
     session.FailUsage(
         "expected one of FILE, --repository, DIRECTORY with --every, "
-        "--schedule, --unschedule and --if_due");
+        "--schedule, --unschedule and --if-due");
   if (!repository && (secret || password_file || !secret_env.empty() || at))
     session.FailUsage(
-        "--secret, --password_file, --secret_env and --at need --repository");
+        "--secret, --password-file, --secret-env and --at need --repository");
   if (repository && (after || force || !with.marathon || !with.chronos))
     session.FailUsage(
         "--after, --force and --no-with_... do not apply to --repository");

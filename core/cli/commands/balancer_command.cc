@@ -16,13 +16,14 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kBalancerUsage[] =
-    R"(usage: mesos balancer [--floating_address=IP] [--forget=NAME]
+    R"(usage: mesos balancer [--floating-address=IP] [--forget=NAME]
+example: mesos balancer --floating-address=10.0.0.77
 
 Lists the load balancers. If they have a floating address, the exit status is 3
 unless one holds it and all others stand by.
 
 flags
-  --floating_address=IP  gives them an unused IPv4 address, which moves to
+  --floating-address=IP  gives them an unused IPv4 address, which moves to
                          another one when its host fails; none removes it
   --forget=NAME          stops missing one that is gone for good, or the name
                          server dns@IP

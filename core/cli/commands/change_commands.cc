@@ -29,18 +29,20 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] APP INSTANCES
+constexpr char kScaleUsage[] = R"(usage: mesos scale [flags] NAME INSTANCES
+example: mesos scale shop/web 3
 
-Sets the number of instances of an app or a pod. If a new instance fails, the
-earlier number is restored, and the command exits with 3.
+Sets the number of instances of a service. If a new instance fails, the earlier
+number is restored, and the command exits with 3.
 
 )";
 
 constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME]
+example: mesos restart shop/web
 
-Replaces the instances of an app or a pod, within its upgradeStrategy. If a new
-instance fails, the command exits with 3. A pod is restarted by setting its
-label QUORATE_RESTARTED_AT. NAME may also be one replica, such as shop/db-2.
+Replaces the instances of a service, as many at a time as in an upgrade. If a
+new instance fails, the command exits with 3. NAME may also be one replica, such
+as shop/db-2.
 
 For a Compose project, by default that of this directory, restarts the services
 in the order of their dependencies, except stopped ones and those that run once.
@@ -53,31 +55,34 @@ containers. The command says so first, and asks on a terminal.
 )";
 
 constexpr char kStopUsage[] = R"(usage: mesos stop [flags] [NAME]
+example: mesos stop shop
 
-Scales an app or a pod to 0 and keeps its definition; 'mesos scale' starts it
-again. For a Compose project, stops all its services until 'mesos start'. For a
-job, ends its current runs and keeps its schedule. The default is the project of
-this directory.
+Scales a service to 0 and keeps its definition; 'mesos scale' starts it again.
+For a Compose project, stops all its services until 'mesos start'. For a job,
+ends its current runs and keeps its schedule. The default is the project of this
+directory.
 
 )";
 
 constexpr char kDeleteUsage[] = R"(usage: mesos delete [flags] NAME
+example: mesos delete shop/worker
 
-Deletes an app, a pod or a job, and ends its tasks. Persistent volumes are kept
-for a time; see 'mesos volume'. A job that is the parent of others needs
---force.
+Deletes a service or a job, and ends its instances. Named volumes stay, and
+persistent ones are kept for a time; see 'mesos volume restore --help'. A job
+that is the parent of others needs --force.
 
-  --group           NAME is a group or a Compose project; deletes all its apps
+  --group           NAME is a project or a group; deletes all its services
 )";
 
 constexpr char kRollbackUsage[] =
     R"(usage: mesos rollback [flags] [NAME [VERSION]]
+example: mesos rollback shop
 
-Undoes the running deployment of an app, a pod or a Compose project. If there is
+Undoes the running deployment of a service or a Compose project. If there is
 none, deploys the previous version, or the VERSION that 'mesos history' shows.
 The number of instances stays, unless a project's file has changed it. The
 rollback goes on without this command; see 'mesos operations'. If Marathon keeps
-no volumes of deleted apps, undoing the creation of one that has some needs
+no volumes of deleted services, undoing the creation of one that has some needs
 --force. Without NAME, the command asks whether to take the project of this
 directory, so a script must give it.
 
@@ -222,6 +227,8 @@ const char kRunUsage[] = R"(usage: mesos run [flags] JOB
        mesos run [flags] SERVICE COMMAND [ARGUMENT...]
        mesos run [flags] --rm SERVICE
        mesos run [flags] PROJECT/SERVICE
+example: mesos run shop/web ./manage.py migrate
+         mesos run report
 
 Runs a job now, and waits for the run to end. Exits with 3 unless it succeeds.
 
@@ -260,9 +267,12 @@ void Restart(Session& session) {
   ChangeFlags flags(session);
   bool pull = true;
   session.AddFlag(&pull, "pull");
+  const std::string usage = ChangeFlags::Usage(kRestartUsage) + R"(
+For operators of Mesos: a pod is restarted by setting its label
+QUORATE_RESTARTED_AT.
+)";
   const std::string name = NameOrLocalProject(
-      session, session.Parse({ChangeFlags::Usage(kRestartUsage).c_str(),
-                              RequiredNames(session), 1}));
+      session, session.Parse({usage.c_str(), RequiredNames(session), 1}));
   const auto project = FindProject(session, name);
   if (!absl::IsNotFound(project.status()) &&
       ExpandServiceName(session, name) == name)

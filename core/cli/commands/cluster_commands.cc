@@ -27,6 +27,7 @@ namespace {
 using StatusReports = std::vector<StatusReport>;
 
 constexpr char kQuorumUsage[] = R"(usage: mesos quorum [flags]
+example: mesos quorum
 
 Shows the members of the masters' log, and each problem with its remedy. Exits
 with 3 if the masters serve but something needs attention, and with 4 if none
@@ -34,17 +35,20 @@ leads or they are not one cluster with one leader.
 )";
 
 constexpr char kMastersUsage[] = R"(usage: mesos masters [flags]
+example: mesos masters
 
 Lists the masters. Exits with 3 if one does not answer or a deposed leader still
 claims to lead, and with 4 if they are not one cluster with one leader.
 )";
 
 constexpr char kAgentsUsage[] = R"(usage: mesos agents [flags]
+example: mesos agents
 
 Lists the agents with their state, and their used and total resources.
 )";
 
 constexpr char kTasksUsage[] = R"(usage: mesos tasks [flags]
+example: mesos tasks --all
 
 Lists the tasks of all frameworks.
 
@@ -52,6 +56,7 @@ Lists the tasks of all frameworks.
 )";
 
 constexpr char kFrameworksUsage[] = R"(usage: mesos frameworks [flags]
+example: mesos frameworks
 
 Lists the frameworks with the resources that they use.
 
@@ -59,19 +64,22 @@ Lists the frameworks with the resources that they use.
 )";
 
 constexpr char kRolesUsage[] = R"(usage: mesos roles [flags]
+example: mesos roles
 
 Lists each role with its weight, resources and quota.
 )";
 
 constexpr char kReplicatedLogUsage[] = R"(usage: mesos log [flags]
+example: mesos log
 
 Shows the masters' replicated log. 'mesos logs' shows the output of tasks.
 
-  --replica_credential=FILE
+  --replica-credential=FILE
                     if the masters' replicas authenticate
 )";
 
 constexpr char kReinitializeUsage[] = R"(usage: mesos reinitialize [flags]
+example: mesos reinitialize
 
 Lets masters whose log was removed or lost go on with an empty one, as the
 cluster that ZooKeeper names. The agents return with their tasks. Quotas,
@@ -79,7 +87,7 @@ weights, the maintenance schedule, tokens and secrets are lost. All masters must
 run.
 
   --confirm=VALUE   the value that the command prints without this flag
-  --replica_credential=FILE
+  --replica-credential=FILE
                     if the masters' replicas authenticate
 )";
 

@@ -23,6 +23,7 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kDownUsage[] = R"(usage: mesos down [flags] [PROJECT]
+example: mesos down shop
 
 Deletes all services of a Compose project, by default that of this directory,
 and forgets its versions. Its volumes stay.

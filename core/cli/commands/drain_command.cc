@@ -17,33 +17,35 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kDrainUsage[] = R"(usage: mesos drain [flags] [AGENT]
+constexpr char kDrainUsage[] = R"(usage: mesos drain [flags] [HOST]
+example: mesos drain host2 --move-volumes
+         mesos drain host2 --reactivate
 
-Empties AGENT. It gives the agent no new tasks, has Marathon replace the agent's
-instances within their upgradeStrategy, waits for its Chronos runs, and then
-kills what is left, such as instances with volumes. The masters do the work, so
-it goes on if the command is interrupted; see 'mesos operations'. It exits with
-3 if it has stopped a service for which no other agent has room.
-AGENT is an id or a host name. Without AGENT, lists the agents that are not
-active and the machines of the maintenance schedule.
+Moves the services off HOST. It gives the host nothing new, replaces its
+instances on other hosts as an upgrade would, waits for its running jobs, and
+then kills what is left, such as instances with volumes. The masters do the
+work, so it goes on if the command is interrupted; see 'mesos operations'. It
+exits with 3 if it has stopped a service for which no other host has room. HOST
+is a name, or an id from 'mesos agents'. Without HOST, lists the hosts that are
+not active and the machines of the maintenance schedule.
 
-  --now             kill all tasks at once, without moving any
-  --max_grace_period=TIME
-                    give each Chronos run at most TIME to end, and each killed
-                    task at most TIME to exit, such as 30secs
+  --now             kill all instances at once, without moving any
+  --max-grace-period=TIME
+                    give each running job at most TIME to end, and each killed
+                    instance at most TIME to exit, such as 30secs
   --wait=TIME       exit with 3 if the moves take longer; they go on
-  --mark_gone       remove the agent for good once it is drained; with --now,
+  --mark-gone       remove the host for good once it is drained; with --now,
                     also one that is not connected
-  --move_volumes    first move its volumes, with their apps, to other agents
-  --leave_volumes   let --mark_gone go on although the agent has persistent
-                    volumes; their apps stay down
-  --require_marathon
+  --move-volumes    first move its volumes, with their services, to other hosts
+  --leave-volumes   let --mark-gone go on although the host has volumes; their
+                    services stay down
+  --require-marathon
                     refuse if Marathon is down, instead of going on with a
                     warning after 30 s; a cluster of 'mesos init' always does
   --detach          return after the moves, as soon as the kills have begun
   --no-kill         stop after the moves; what is left keeps running
-  --deactivate      only keep new tasks away; the agent's own keep running
-  --reactivate      let the agent take tasks again, and cancel its drain
+  --deactivate      only keep new instances away; the host's own keep running
+  --reactivate      let the host take instances again, and cancel its drain
 )";
 
 // A cancellation waits 3 s for a Marathon that is away, and then reactivates.
@@ -109,7 +111,7 @@ void ConfirmOutages(Session& session, const std::string& agent_id) {
                  absl::StrCat(Printable(absl::StrJoin(here, ", ")),
                               " will be down until the agent is reactivated, "
                               "because the data is there. "
-                              "--move_volumes avoids that."));
+                              "--move-volumes avoids that."));
 }
 
 // This and the next return the last report on the agent.
@@ -192,12 +194,11 @@ void Drain(Session& session) {
   }
   if (wait && now) session.FailUsage("--wait cannot be used with --now");
   if (!kill && (now || options.mark_gone))
-    session.FailUsage("--no-kill cannot be used with --now or --mark_gone");
+    session.FailUsage("--no-kill cannot be used with --now or --mark-gone");
   if (leave_volumes && !options.mark_gone)
-    session.FailUsage("--leave_volumes needs --mark_gone");
+    session.FailUsage("--leave-volumes needs --mark-gone");
   if (words.empty()) {
-    if (tunes || deactivate || reactivate)
-      session.FailUsage("AGENT is missing");
+    if (tunes || deactivate || reactivate) session.FailUsage("HOST is missing");
     const auto drains = session.Check(session.AskMaster<client::DrainReport>(
         {.target = "/maintenance/drains"}));
     return session.Show(drains.source,

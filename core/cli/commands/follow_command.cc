@@ -22,6 +22,7 @@ constexpr char kFollowUsage[] =
     R"(usage: mesos follow [flags] PROJECT URL
        mesos follow [--now | --stop] PROJECT
        mesos follow
+example: mesos follow shop https://git.example.com/shop.git --branch=main
 
 Has the cluster fetch, build and deploy each new commit of a Git repository, and
 waits for the first one. Repeat the command to change a setting; the variables

@@ -43,8 +43,9 @@ constexpr char kAppsTarget[] = "/v2/quorate/apps";
 constexpr char kJobsTarget[] = "/v1/scheduler/jobs/summary";
 
 constexpr char kNamesUsage[] = R"(usage: mesos names [flags]
+example: mesos names
 
-Prints the name of each app, pod and job, one in a line. The shell's completion
+Prints the name of each service and job, one in a line. The shell's completion
 uses it.
 )";
 

@@ -15,18 +15,29 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kOperationsUsage[] = R"(usage: mesos operations [flags]
-       mesos operations follow|cancel [flags] ID
+constexpr char kOperationsUsage[] =
+    R"(usage: mesos operations [follow|cancel] ...
+example: mesos operations
 
 Lists the drains, removals of hosts, rebalancings, rollbacks and transfers of
 volumes. The servers run them, so they go on if a command is interrupted.
 
-  follow            shows its progress, and exits with 0 if it succeeds
-  cancel            ends it. A drain or a removal puts its agent back in service.
-                    What has already moved or been replaced stays so
+  --all             also lists those that ended before the last 20
 
-  --all             also list those that ended before the last 20
-  --wait=TIME       exit with 3 if it takes longer; it goes on
+usage: mesos operations follow [flags] ID
+example: mesos operations follow "$ID" --wait=10m
+
+Shows the progress of an operation. Exits with 0 if that succeeds.
+
+  --wait=TIME       exits with 3 if it takes longer; it goes on
+
+usage: mesos operations cancel [flags] ID
+example: mesos operations cancel "$ID"
+
+Ends an operation. A drain or a removal puts its host back in service. What has
+already moved or been replaced stays so.
+
+  --wait=TIME       exits with 3 if it takes longer to end
 )";
 
 constexpr char kMasterOperations[] = "/maintenance/drains";

@@ -13,11 +13,12 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kPromoteUsage[] = R"(usage: mesos promote [flags] APP
+constexpr char kPromoteUsage[] = R"(usage: mesos promote [flags] NAME
+example: mesos promote shop/web
 
 Lets an upgrade that is held at its canaries replace the remaining instances,
 and shows progress until it and the deployments that wait for it have ended. The
-label QUORATE_CANARY_INSTANCES holds an upgrade. 'mesos rollback APP' gives it
+label QUORATE_CANARY_INSTANCES holds an upgrade. 'mesos rollback NAME' gives it
 up instead.
 
   --force           promote although the canaries are not all available

@@ -23,9 +23,10 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kPsUsage[] = R"(usage: mesos ps [flags] [PROJECT|SERVICE|REPLICA]
+example: mesos ps shop
 
 Lists the containers of a Compose project or a service, and the services that
-have none. The default is the project of this directory, or else all apps.
+have none. The default is the project of this directory, or else all services.
 
   -a, --all         is always in effect
 )";

@@ -15,11 +15,12 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kRebalanceUsage[] = R"(usage: mesos rebalance [flags] [APP]
+constexpr char kRebalanceUsage[] = R"(usage: mesos rebalance [flags] [NAME]
+example: mesos rebalance shop --dry-run
 
-Moves instances, within their upgradeStrategy, until they are spread over hosts
-and zones, and as their GROUP_BY, UNIQUE and MAX_PER constraints ask. APP is an
-app, a pod or a group; without it, all are rebalanced. Exits with 3 if the
+Moves instances, as many at a time as in an upgrade, until they are spread over
+hosts and zones, and as their constraints (GROUP_BY, UNIQUE, MAX_PER) ask. NAME
+is a project or a service; without it, all are rebalanced. Exits with 3 if the
 spread of a constraint stays uneven. Marathon does the work, so it goes on if
 the command is interrupted; see 'mesos operations'.
 

@@ -18,13 +18,15 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kReplicasUsage[] = R"(usage: mesos replicas [flags] APP
+constexpr char kReplicasUsage[] = R"(usage: mesos replicas [flags] NAME
+example: mesos replicas shop/postgres
 
-Lists the numbered replicas of an app, with their hosts and volumes, and says
+Lists the numbered replicas of a service, with their hosts and volumes, and says
 which one is the primary.
 )";
 
-constexpr char kReplaceUsage[] = R"(usage: mesos replace [flags] APP-NUMBER
+constexpr char kReplaceUsage[] = R"(usage: mesos replace [flags] SERVICE-NUMBER
+example: mesos replace shop/postgres-2
 
 Starts one replica, such as shop/postgres-2, anew with empty volumes, on a host
 that has no other replica, and waits until it is healthy. Use it when a host or
@@ -154,7 +156,8 @@ void ReplaceReplica(Session& session) {
   int index = 0;
   if (dash == word.npos || !absl::SimpleAtoi(word.substr(dash + 1), &index))
     session.FailUsage(
-        "name one replica, such as shop/postgres-2; 'mesos replicas APP' lists "
+        "name one replica, such as shop/postgres-2; 'mesos replicas NAME' "
+        "lists "
         "them");
   const std::string id = FindApp(session, word.substr(0, dash)).id;
   const auto answer = session.Check(session.AskMarathon<client::AppReplicaList>(

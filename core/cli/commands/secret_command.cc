@@ -21,33 +21,53 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kSecretUsage[] =
-    R"(usage: mesos secret set [--file=PATH] SCOPE/SECRET
-       mesos secret list [--deleted] [SCOPE]
-       mesos secret delete [--purge] [--force] SCOPE/SECRET
-       mesos secret restore SCOPE/SECRET [VERSION]
-       mesos secret purge SCOPE/SECRET
-       mesos secret rekey
+    R"(usage: mesos secret set|list|delete|restore|purge|rekey ...
+example: mesos secret set shop/password --file=password.txt
+         mesos secret list --deleted shop
 
-The masters keep secrets encrypted, and give shop/password only to tasks in the
-scope shop: Marathon's /shop and below, and the Chronos jobs shop-* and shop.*.
-A task gets the value when it starts. No command shows a value.
+The masters keep secrets encrypted, and give shop/password only to the scope
+shop: the services at or below /shop, and the jobs shop-* and shop.*. An
+instance gets the value when it starts. No command shows a value.
 
-set stores the exact bytes of standard input, up to 512 KiB. On a terminal it
-asks for one line.
+usage: mesos secret set [--file=PATH] SCOPE/SECRET
+example: mesos secret set shop/password --file=password.txt
 
-delete withholds the value from new tasks at once. A value that was deleted or
-replaced is kept for a week: list --deleted shows its VERSION, restore brings it
-back, and purge destroys it. Only the latest are kept: 10 for a secret, 1,000
-with 16 MiB for a top-level scope, and 10,000 with 64 MiB in all.
+Stores a value. That is the exact bytes of standard input, up to 512 KiB. On a
+terminal, it asks for one line.
 
-rekey encrypts all secrets with the first key of the masters' --secrets_key.
-
-flags of set
   --file=PATH  reads the value from this file
 
-flags of delete
+usage: mesos secret list [--deleted] [SCOPE]
+example: mesos secret list shop
+
+Lists the secrets, without their values.
+
+  --deleted    lists the deleted and replaced ones, each with its VERSION
+
+usage: mesos secret delete [--purge] [--force] SCOPE/SECRET
+example: mesos secret delete shop/password
+
+Withholds a value from new instances at once. 'mesos secret restore' undoes it.
+
   --purge      destroys the value, and all earlier ones
-  --force      does not check whether an app, a job or a backup needs it
+  --force      does not check whether a service, a job or a backup needs it
+
+usage: mesos secret restore SCOPE/SECRET [VERSION]
+example: mesos secret restore shop/password
+
+Brings back a value that was deleted or replaced. 'mesos secret list --deleted'
+shows each VERSION. They are kept for a week, but only the latest: 10 for a
+secret, 1,000 with 16 MiB for a top-level scope, and 10,000 with 64 MiB in all.
+
+usage: mesos secret purge SCOPE/SECRET
+example: mesos secret purge shop/password
+
+Destroys the deleted and replaced values of a secret.
+
+usage: mesos secret rekey
+example: mesos secret rekey
+
+Encrypts all secrets anew. It takes the first key of the masters' --secrets_key.
 )";
 
 // Reads at most one byte more than a secret may have.

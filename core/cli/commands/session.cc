@@ -11,6 +11,7 @@
 #include "core/base/version.h"
 #include "core/cli/commands/environment_with_network.h"
 #include "core/cli/setup/arguments.h"
+#include "core/cli/setup/help.h"
 #include "core/cli/setup/settings.h"
 #include "core/cli/terminal.h"
 #include "core/cli/zookeeper_masters.h"
@@ -88,10 +89,10 @@ std::vector<std::string> Session::Parse(const Syntax& syntax) {
   absl::StatusOr<Arguments> split =
       SplitArguments(arguments_, with_value_, syntax.flags_first, letters_);
   if (!split.ok()) FailUsage(split.status().message());
-  LoadFlags(std::move(split->flags), syntax);
   const std::vector<std::string>& words = split->words;
-  const absl::string_view usage = syntax.usage;
-  const absl::string_view synopsis = usage.substr(0, usage.find("\n\n"));
+  const std::string help = HelpPage(syntax.usage, command_, words);
+  LoadFlags(std::move(split->flags), help);
+  const std::string synopsis = help.substr(0, help.find("\n\n"));
   if (words.size() < syntax.min_words) {
     FailUsage(absl::StrCat("an argument is missing\n", synopsis));
   }
@@ -103,12 +104,17 @@ std::vector<std::string> Session::Parse(const Syntax& syntax) {
   if (!words.empty() && words.front().empty()) {
     FailUsage(absl::StrCat("an argument is empty\n", synopsis));
   }
+  // This check is last, because the test of the help's examples stops here.
+  if (timeout() <= io::Duration::zero()) {
+    FailUsage("--timeout must be more than 0");
+  }
   shell_.StartLogging();
   if (syntax.connects) Connect();
   return words;
 }
 
-void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
+void Session::LoadFlags(std::vector<std::string> flags,
+                        const std::string& help) {
   std::erase_if(flags, [this](const std::string& flag) {
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(flag, absl::MaxSplits('=', 1));
@@ -126,7 +132,7 @@ void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
   const absl::Status loaded = flags_.Load({.arguments = std::move(flags)});
   if (!loaded.ok()) FailUsage(loaded.message());
   if (flags_.help_requested()) {
-    Print(absl::StrCat(syntax.usage,
+    Print(absl::StrCat(help,
                        "\n'mesos --help' lists the flags that every command "
                        "takes, such as --json."));
     Exit(kOk);
@@ -134,9 +140,6 @@ void Session::LoadFlags(std::vector<std::string> flags, const Syntax& syntax) {
   if (flags_.version_requested()) {
     Write(Shell::kStdout, flags_.VersionText());
     Exit(kOk);
-  }
-  if (timeout() <= io::Duration::zero()) {
-    FailUsage("--timeout must be more than 0");
   }
 }
 

@@ -52,7 +52,7 @@ class Session {
   };
 
   struct Syntax {
-    const char* usage;  // The text of --help.
+    const char* usage;  // The pages of --help; see setup/help.h.
     size_t min_words = 0;
     size_t max_words = 0;
     bool flags_first = false;  // What follows the first word is no flag.
@@ -240,7 +240,7 @@ class Session {
   }
   std::string Fitted(int fd, absl::string_view text);
   void EraseLiveProgress();
-  void LoadFlags(std::vector<std::string> flags, const Syntax& syntax);
+  void LoadFlags(std::vector<std::string> flags, const std::string& help);
   void Connect();
   io::Environment* NewEnvironment(bool force_tls);
   void UseTunnels();

@@ -19,34 +19,66 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kSettingsUsage[] = R"(usage: mesos settings [list]
-       mesos settings set [--host=HOST] PROGRAM.FLAG=VALUE...
-       mesos settings unset [--host=HOST] PROGRAM.FLAG...
-       mesos settings show [--host=HOST] [PREFIX]
-       mesos settings names
+constexpr char kSettingsUsage[] =
+    R"(usage: mesos settings [list|set|unset|show|names] ...
+example: mesos settings set haproxy.trusted_proxies=10.0.5.0/24
 
-Changes the flags of all hosts, also of those that return or join later. PROGRAM
-is master, agent, marathon, chronos, haproxy or dns.
+Manages the flags of the programs 'master', 'agent', 'marathon', 'chronos',
+'haproxy' and 'dns' on all hosts, also on those that return or join later.
 
-Every host checks a change first. Then the program restarts host by host, while
-tasks keep running. The first failure undoes the change. It goes on if the
-command is interrupted. The command exits with 3 if the change was refused by a
-host or undone, or if a host's own file overrides it.
+usage: mesos settings list
+example: mesos settings list
 
-list prints the stored values, and the hosts that differ. show prints each flag
-of the running programs with its source. names prints what can be set.
+Lists the stored values, and the hosts that differ. This is the default verb.
+
+usage: mesos settings set [--host=HOST] PROGRAM.FLAG=VALUE...
+example: mesos settings set haproxy.trusted_proxies=10.0.5.0/24
+
+Changes flags. Every host checks the change first. Then the program restarts
+host by host, while services keep running. The first failure undoes the change.
+It goes on if the command is interrupted. The command exits with 3 if the change
+was refused by a host or undone, or if a host's own file overrides it.
 
   --host=HOST  only for this host
+
+usage: mesos settings unset [--host=HOST] PROGRAM.FLAG...
+example: mesos settings unset haproxy.trusted_proxies
+
+Removes stored values. The change proceeds as in 'mesos settings set'.
+
+usage: mesos settings show [--host=HOST] [PREFIX]
+example: mesos settings show --host=host2 haproxy
+
+Prints each flag of the running programs with its source.
+
+usage: mesos settings names
+example: mesos settings names
+
+Prints what can be set.
 )";
 
-constexpr char kLabelUsage[] = R"(usage: mesos label [list]
-       mesos label set HOST KEY=VALUE...
-       mesos label unset HOST KEY...
+constexpr char kLabelUsage[] = R"(usage: mesos label [list|set|unset] ...
+example: mesos label set host2 disk=ssd zone=b
 
 Manages the labels by which services choose hosts, as in the constraint
-'node.labels.disk == ssd'. The label 'zone' is also the host's zone, and
-instances are spread over zones. A change applies at once, to new instances;
-only a service that runs on every host leaves a host that no longer matches.
+'node.labels.disk == ssd'. A change applies at once, to new instances; only a
+service that runs on every host leaves a host that no longer matches.
+
+usage: mesos label list
+example: mesos label list
+
+Lists the labels of the hosts. This is the default verb.
+
+usage: mesos label set HOST KEY=VALUE...
+example: mesos label set host2 disk=ssd zone=b
+
+Adds or changes labels of a host. The label 'zone' is also the host's zone, and
+instances are spread over zones.
+
+usage: mesos label unset HOST KEY...
+example: mesos label unset host2 disk
+
+Removes labels from a host.
 )";
 
 constexpr io::Duration kSettingsPoll = std::chrono::milliseconds(500);

@@ -33,16 +33,19 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kStatusUsage[] = R"(usage: mesos status [flags]
+example: mesos status
 
-Shows the masters, the agents, Marathon, Chronos and the load balancers, and
-each problem with its remedy. Exits with 3 if a part is degraded or unknown or
-an app is down, and with 4 if a part is unavailable. Other problems of apps and
-jobs are listed, and do not count. 'mesos alerts' sends problems to a webhook.
+Shows the masters, the hosts, Marathon, Chronos and the load balancers, and each
+problem with its remedy. Exits with 3 if a part is degraded or unknown or a
+service is down, and with 4 if a part is unavailable. Other problems of services
+and jobs are listed, and do not count. 'mesos alerts' sends problems to a
+webhook.
 
-  --ignore_apps   an app that is down does not count either
+  --ignore-apps   a service that is down does not count either
 )";
 
 constexpr char kMaintainUsage[] = R"(usage: mesos maintain [flags] [HOST...]
+example: mesos maintain host2 --in=2h --duration=30m
 
 Schedules the maintenance of each HOST, which is an agent's host name, address
 or id. Marathon then moves its instances to other agents before the start.

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/commands/names.h"
+#include "core/cli/commands/volume_command.h"
 #include "core/cli/table.h"
 #include "core/client/refusal.h"
 #include "core/client/transfers.h"
@@ -27,59 +28,6 @@ namespace quorate::cli::commands {
 namespace {
 
 using TransferAnswer = client::Answer<client::TransferList>;
-
-constexpr char kTransferUsage[] =
-    R"(usage: mesos volume move|backup|restore|cancel|unschedule [flags] VOLUME
-       mesos volume transfers|backups [VOLUME]
-       mesos volume restore --lost
-
-VOLUME is a named volume, or an app or a pod with persistent volumes. Except for
-move, it may also be a service or a project, and then means all of its volumes.
-Marathon does the work, so it goes on if the command is interrupted.
-
-  move              copies it to another agent while its users run, stops them
-                    for the last changes, verifies, and keeps the source
-  backup            copies all volumes of its apps on their disk, pauses the
-                    apps for the last changes, and uploads the copy with restic
-  restore           with --backup or --copy: replaces it, and keeps what it had
-  transfers         lists the recent moves, backups and restores
-  backups           lists the schedules, and the backups that are kept
-  cancel            ends its transfers
-  unschedule        ends its scheduled backups
-
-  --to=AGENT        for move and restore; the default is an agent that fits
-  --instance=ID     one instance of an app that has several
-  --all             for move and restore: every instance, one after the other;
-                    for a service's backup: every replica, and not a healthy one
-  --lost            restore the latest backup of each volume whose host is lost,
-                    and of each service that has lost all its replicas
-  --backup=ID       the backup to restore, or 'latest'
-  --copy=ID         the kept source of an earlier move or restore to return to
-  --as=NAME         restore into a new named volume, and replace nothing
-  --host_is_off     restore although the volume's host does not answer; if it
-                    still runs, the writes that it takes are left behind
-  --only            back up or restore without the other volumes of its apps
-  --force           go on although another instance is down; for restore, accept
-                    incomplete or torn files, and keep them if the app fails
-  --repository=URL  a restic location, or a directory that all agents share
-  --secret=NAME     the secret with the repository's password
-  --password_file=PATH
-                    instead, a file with that password on the agents
-  --secret_env=VARIABLE=SECRET
-                    a variable for restic, such as a key for S3; may be repeated
-  --every=TIME      repeat the backup, such as every 1d; a backup without this
-                    flag leaves a schedule as it is
-  --at=HH:MM        with --every: the time of day, in UTC
-  --keep=N          keep the last N backups; the default with --every is 7, and
-                    those by hand are counted apart from a schedule's
-  --before=COMMAND  first run this in the app's container, such as a dump
-  --in=NAME         the app or the pod's container for that, if there are several
-  --max_pause=TIME  give the backup up after a pause this long; default: 30secs
-  --stop            make no local copy, and stop the users during the upload
-  --live            neither copy nor pause; unsafe for the files of a database
-  --detach          do not wait
-  --wait=TIME       exit with 3 if it takes longer; it goes on
-)";
 
 constexpr io::Duration kTransferPoll = std::chrono::milliseconds(200);
 constexpr io::Duration kTransferLineInterval = std::chrono::seconds(2);
@@ -491,7 +439,7 @@ bool IsTransferCommand(const std::vector<std::string>& arguments) {
 void RunTransferCommand(Session& session) {
   TransferFlags flags;
   flags.Declare(session);
-  const std::vector<std::string> words = session.Parse({kTransferUsage, 1, 2});
+  const std::vector<std::string> words = session.Parse({kVolumeUsage, 1, 2});
   const std::string verb =
       words[0] == "restore" && flags.texts["copy"] ? "revert" : words[0];
   if (!TransferVerbs().contains(verb) || words[0] == "revert")

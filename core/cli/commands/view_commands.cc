@@ -31,34 +31,40 @@
 namespace quorate::cli::commands {
 namespace {
 
-constexpr char kAppsUsage[] = R"(usage: mesos apps [flags] [APP]
+constexpr char kAppsUsage[] = R"(usage: mesos apps [flags] [NAME]
+example: mesos apps shop
 
-Lists Marathon's apps and pods, or those at or below the id APP, and says why
-any of them is not running as defined. Warnings below the table name what is not
-served as written, such as a host name that another app has.
+Lists the services of all projects and those without one, or those at or below
+NAME, and says why any of them is not running as defined. Warnings below the
+table name what is not served as written, such as a host name that another
+service has.
 )";
 
 constexpr char kJobsUsage[] = R"(usage: mesos jobs [flags] [JOB]
+example: mesos jobs report
 
-Lists the jobs of Chronos, or the recent runs of JOB.
+Lists the jobs, or the recent runs of JOB.
 )";
 
 constexpr char kShowUsage[] = R"(usage: mesos show [flags] [NAME]
+example: mesos show shop/web
 
-Shows the state, the definition and the tasks of an app, a pod or a job. With
---json, prints the whole definition, which 'mesos deploy' accepts. For a project,
-by default that of this directory, shows the state of each service.
+Shows the state, the definition and the instances of a service or a job. With
+--json, prints the whole definition, which 'mesos deploy' accepts. For a
+project, by default that of this directory, shows the state of each service.
 )";
 
 constexpr char kHistoryUsage[] = R"(usage: mesos history [flags] [NAME]
+example: mesos history shop
 
-Lists the versions of an app, a pod or a Compose project with what each changed,
-or the recent runs of a job. The default is the project of this directory.
+Lists the versions of a service or a Compose project with what each changed, or
+the recent runs of a job. The default is the project of this directory.
 )";
 
 constexpr char kWhyUsage[] = R"(usage: mesos why [flags] [NAME]
+example: mesos why shop/web
 
-Explains why a service, an app, a job or a task does not run. For a project, by
+Explains why a service, a job or an instance does not run. For a project, by
 default that of this directory, explains each service.
 
 For operators of Mesos: NAME may also be the id or name of a framework that gets

@@ -23,49 +23,197 @@
 #include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
-namespace {
 
-constexpr char kVolumeUsage[] =
-    R"(usage: mesos volume VERB [flags] [APP|NAME]
+const char kVolumeUsage[] =
+    R"(usage: mesos volume VERB [flags] [VOLUME]
+example: mesos volume ls
+         mesos volume move /shop/pgdata --to=host2
 
-A named volume has a NAME such as /shop/pgdata, and stays until it is deleted.
-A deleted one, and the persistent volumes of a deleted APP, are kept, by default
-for a week. In a project's directory, NAME may be that in its Compose file.
-Docker's verbs rm and inspect stand for delete and show.
+A volume has a name such as /shop/pgdata, and stays until it is deleted. In a
+project's directory, VOLUME may be the name in its Compose file.
 
-  list [GROUP]      lists the volumes, with their hosts, usage and states;
-                    with --deleted, also the named ones that were deleted
-  ls [GROUP]        the same, by default for the project of this directory
-  show APP|NAME     shows a named volume, or each volume of an app or a pod
-  create NAME       creates a named volume on --host; an app creates its own,
-                    but a job does not
-  restore APP       creates a deleted app or pod again, with its data; with
-                    --instance, as it was defined when that instance ran
-  restore NAME      brings a deleted named volume back
-  delete NAME       deletes a named volume; with --force, also that of an app
-                    that has no task, which then starts empty
-  delete APP        destroys the kept volumes of a deleted app or pod
-  allow-empty [APP] after a restore of Marathon, stops waiting for agents that
-                    may have volumes; with APP, lets it start without those
-                    that were found
-  import, export    copy a directory or a tar stream into or out of a named
-                    volume; see 'mesos volume import --help'
-  restore APP|NAME --backup=ID [--as=NAME] [--host_is_off]
-  restore --lost    restores the backups of all volumes whose hosts are lost
-  move, backup, transfers, backups, cancel, unschedule
-                    see 'mesos volume move --help'
+usage: mesos volume list [--deleted] [PROJECT]
+       mesos volume ls [--deleted] [PROJECT]
+example: mesos volume list shop
 
-delete takes the first four flags, --dry-run and --force. On a terminal, it asks
-before it destroys data.
+Lists the volumes, with their hosts, usage and states. The default is all
+projects, but for ls the project of this directory.
 
-  --purge           destroys the data without asking, also that of a named
-                    volume and of its earlier deletions
+  --deleted         also lists the deleted ones that are still kept
+
+usage: mesos volume show VOLUME|SERVICE
+       mesos volume inspect VOLUME|SERVICE
+example: mesos volume show /shop/pgdata
+
+Shows a volume, or each volume of a service.
+
+usage: mesos volume create --host=HOST VOLUME
+example: mesos volume create /reports/data --host=host2
+
+Creates an empty volume. A service creates its own, but a job does not.
+
+  --host=HOST       the host that gets it
+
+usage: mesos volume delete [flags] VOLUME
+       mesos volume rm [flags] VOLUME
+example: mesos volume delete /shop/cache
+
+Deletes a volume. Its data is kept for 'mesos volume restore', by default for a
+week. On a terminal, the command asks before it destroys data.
+
+  --purge           destroys the data without asking, also that of the volume's
+                    earlier deletions
+  --copy=ID         destroys one copy that a move has left
+  --force           also deletes the volume of a service that does not run,
+                    which then starts empty
+  --dry-run         shows what would change, and changes nothing
+
+For operators of Mesos: VOLUME may be a deleted app or pod, whose kept
+persistent volumes are then destroyed.
+
   --instance=ID     destroys the volumes of one instance that has no task; if
                     its app still exists, a new one starts with empty volumes
-  --copy=ID         destroys one copy that a move of a named volume has left
   --kind=KIND       named or persistent, if the word stands for both
-  --host=HOST       for create: the agent's host name or id
+
+usage: mesos volume import [flags] VOLUME DIRECTORY|FILE|-
+example: mesos volume import /shop/uploads ./uploads
+
+Creates a volume from a directory or a tar archive. Files keep their owners,
+modes and times. '-' is standard input, and an archive may be compressed with
+gzip. No service can use the volume until all data has arrived.
+
+  --to=HOST         by default the host with the project's other volumes, or
+                    else the one with the most free memory
+  --replace         replaces a volume that exists. Its services are restarted,
+                    and its former data is kept for a time
+
+usage: mesos volume export [flags] VOLUME DIRECTORY|-
+example: mesos volume export --stop /shop/pgdata ./pgdata
+
+Copies a volume into a new directory or a tar stream. '-' is standard output.
+Files keep their modes and times, and in DIRECTORY their owners if you are root.
+
+  --stop            stops the volume's services until the copy has ended
+  --live            reads while they run; unsafe for a database
+
+usage: mesos volume move [flags] VOLUME
+example: mesos volume move /shop/pgdata --to=host2
+
+Moves a volume to another host. It copies while the volume's services run, stops
+them for the last changes, verifies the copy, and keeps the source for a time.
+The move goes on if the command is interrupted.
+
+  --to=HOST         by default a host that fits
+  --force           goes on although another instance is down
+  --detach          does not wait
+  --wait=TIME       exits with 3 if it takes longer; it goes on
+
+For operators of Mesos: VOLUME may be an app or a pod with persistent volumes.
+
+  --instance=ID     moves those of one instance
+  --all             moves those of every instance, one after the other
+
+usage: mesos volume backup [flags] PROJECT|SERVICE|VOLUME
+example: mesos volume backup shop --every=1d --at=03:00 \
+           --repository=rest:https://nas.example.com --secret=backups/password
+
+Backs volumes up, now or on a schedule. It copies all volumes of a service on
+their disk, pauses the service for the last changes, and uploads the copy with
+restic. The backup goes on if the command is interrupted.
+
+  --repository=URL  a restic location, or a directory that all hosts share
+  --secret=NAME     the secret with the repository's password
+  --password-file=PATH
+                    instead, a file with that password on the hosts
+  --secret-env=VARIABLE=SECRET
+                    a variable for restic, such as a key for S3; may be repeated
+  --every=TIME      repeats the backup; without this, a schedule stays as it is
+  --at=HH:MM        with --every: the time of day, in UTC
+  --keep=N          keeps the last N backups; the default with --every is 7, and
+                    those by hand are counted apart from a schedule's
+  --all             backs up the volumes of every replica of a service. By
+                    default, only one healthy replica is backed up
+  --only            leaves out the other volumes of VOLUME's services
+  --before=COMMAND  first runs this in the service's container, such as a dump
+  --in=NAME         the service or the container for that, if there are several
+  --max-pause=TIME  gives the backup up after a pause this long (30s)
+  --stop            makes no local copy, and stops the services for the upload
+  --live            neither copies nor pauses; unsafe for a database
+  --force           goes on although another instance is down
+  --detach          does not wait
+  --wait=TIME       exits with 3 if it takes longer; it goes on
+
+For operators of Mesos: SERVICE may be an app or a pod with persistent volumes.
+
+  --instance=ID     backs up those of one instance
+
+usage: mesos volume backups [PROJECT|SERVICE|VOLUME]
+example: mesos volume backups shop
+
+Lists the schedules, and the backups that are kept.
+
+usage: mesos volume unschedule PROJECT|SERVICE|VOLUME
+example: mesos volume unschedule shop
+
+Ends scheduled backups.
+
+usage: mesos volume restore --backup=ID [flags] PROJECT|SERVICE|VOLUME
+       mesos volume restore [--copy=ID] [flags] VOLUME
+       mesos volume restore --lost [flags]
+example: mesos volume restore shop/db --backup=latest
+         mesos volume restore /shop/cache
+
+Brings back a backup, an earlier copy or a deleted volume. What it replaces is
+kept. The restore goes on if the command is interrupted.
+
+  --backup=ID       one that 'mesos volume backups' lists, or 'latest'
+  --copy=ID         the kept source of an earlier move or restore
+  --lost            the latest backup of each volume whose host is lost, and of
+                    each service that has lost all its replicas
+  --as=NAME         restores into a new volume, and replaces nothing
+  --only            leaves out the other volumes of VOLUME's services
+  --to=HOST         for a backup: by default a host that fits
+  --repository=URL, --secret=NAME, --password-file=PATH,
+  --secret-env=VARIABLE=SECRET
+                    where the backup is, as in 'mesos volume backup'
+  --host-is-off     restores although the volume's host does not answer; if it
+                    still runs, the writes that it takes are left behind
+  --force           goes on although another instance is down, accepts torn or
+                    incomplete files, and keeps them if the service fails
+  --detach          does not wait
+  --wait=TIME       exits with 3 if it takes longer; it goes on
+
+Without --backup, --copy or --lost, VOLUME is a deleted one.
+
+  --dry-run         only checks that it can be brought back
+
+For operators of Mesos: VOLUME may be an app or a pod with persistent volumes. A
+deleted one is deployed again with its data, which is kept by default for a
+week.
+
+  --instance=ID     one instance; a deleted app is defined as when that one ran
+  --all             with --backup: every instance, one after the other
+  --no-verify       for a deleted app: as in 'mesos deploy', and so is --force
+
+usage: mesos volume transfers [PROJECT|SERVICE|VOLUME]
+example: mesos volume transfers shop
+
+Lists the recent moves, backups and restores.
+
+usage: mesos volume cancel PROJECT|SERVICE|VOLUME
+example: mesos volume cancel /shop/pgdata
+
+Ends the moves, backups and restores that are under way.
+
+usage: mesos volume allow-empty [SERVICE]
+example: mesos volume allow-empty shop/db
+
+Lets services start without their data after a restore. A restored Marathon
+waits for the hosts that may have volumes, and this ends the wait. With SERVICE,
+it lets that one start without the volumes that were found.
 )";
+
+namespace {
 
 constexpr io::Duration kVolumePollPause = std::chrono::milliseconds(100);
 constexpr int kMaxUsagePolls = 30;
@@ -411,8 +559,7 @@ void RunVolumeCommand(Session& session) {
   session.AddFlag(&flags.host, "host");
   session.AddFlag(&flags.purge, "purge");
   session.AddFlag(&flags.deleted, "deleted");
-  const std::vector<std::string> words =
-      session.Parse({ChangeFlags::Usage(kVolumeUsage).c_str(), 1, 2});
+  const std::vector<std::string> words = session.Parse({kVolumeUsage, 1, 2});
   const DeployOptions& options = change.options();
   const std::string verb = VolumeVerb(words.front());
   const bool restores = verb == "restore";
@@ -433,7 +580,7 @@ void RunVolumeCommand(Session& session) {
     return AllowEmptyVolumes(session, id);
   // An empty variable in a path must not select other volumes.
   if (id == marathon::kRootId || absl::StrContains(words[1] + "/", "//"))
-    session.FailUsage("APP or NAME is missing, or has an empty part");
+    session.FailUsage("VOLUME is missing, or has an empty part");
   if (verb == "allow-empty") return AllowEmptyVolumes(session, id);
   if (verb == "show") return ShowVolumes(session, id);
   if (flags.host) return CreateVolume(session, id, *flags.host);

@@ -10,6 +10,9 @@
 
 namespace quorate::cli::commands {
 
+// The help of all verbs, whichever function runs them.
+extern const char kVolumeUsage[];
+
 void RunVolumeCommand(Session& session);
 
 // A table of the volumes of an app or a pod, with their usage. Empty without

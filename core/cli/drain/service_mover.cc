@@ -213,7 +213,7 @@ void ServiceMover::FinishOrPoll(const client::ServiceDrain& services) {
       continue;
     lines.push_back(
         absl::StrCat("waiting for the Chronos run ", task.id,
-                     " to end; --max_grace_period limits the wait"));
+                     " to end; --max-grace-period limits the wait"));
   }
   const bool waits = !lines.empty();
   const Lines stuck =

@@ -210,7 +210,7 @@ absl::Status PauseMarathon(io::WallTime now, store::State& stored,
   if (const auto address = stored.extract(std::string(keys::kFloatingAddress));
       address && !address.mapped().empty()) {
     NotePause("the floating address", {address.mapped()},
-              "'mesos balancer --floating_address=IP' with another address",
+              "'mesos balancer --floating-address=IP' with another address",
               trial);
   }
   return MarkAsTrial(state.framework_id, stored, trial);

@@ -70,7 +70,7 @@ struct Subcommand {
 // clang-format off
 const Subcommand kCommands[] = {
     {"every day"},
-    {"deploy", "deploys a Compose file, an app or a job", DeployWithImports},
+    {"deploy", "deploys a Compose project, a single service or a job", DeployWithImports},
     {"follow", "has the cluster deploy each commit of a Git repository", FollowOrServe},
     {"ps", "lists the containers of a project", commands::ShowContainers},
     {"logs", "the output of a project, a service or a job", ShowLogs},
@@ -118,15 +118,19 @@ const Subcommand kCommands[] = {
     {"keys", "replaces the keys that a removed master knew", ManageKeys},
     {"version", "the versions of this program and of all daemons", ShowVersion},
 
+    {"rehearsals"},
+    {"export", "writes the hosts, services and jobs to a file", ExportCluster},
+    {"simulate", "rehearses the loss of a host, or a change, on that file", Simulate},
+
     {"single services and jobs"},
-    {"apps", "lists the services of all projects, and other apps", commands::ShowApps},
+    {"apps", "lists the services of all projects, and single ones", commands::ShowApps},
     {"jobs", "lists the jobs, or the runs of one", commands::ShowJobs},
     {"show", "the state and the definition of a service or a job", commands::ShowWorkload},
-    {"delete", "deletes one service, app or job", commands::Delete},
+    {"delete", "deletes one service or job", commands::Delete},
     {"promote", "continues an upgrade that is held at its canaries", commands::Promote},
-    {"replicas", "the numbered replicas of an app, and its primary", commands::ShowReplicas},
+    {"replicas", "the numbered replicas of a service, and its primary", commands::ShowReplicas},
     {"replace", "starts a lost replica anew with empty volumes", commands::ReplaceReplica},
-    {"names", "the names of all apps and jobs, for completion", commands::ListNames},
+    {"names", "the names of all services and jobs, for completion", commands::ListNames},
 
     {"for operators of Mesos"},
     {"masters", "the masters that answer, and the leader", commands::ShowMasters},
@@ -140,14 +144,16 @@ const Subcommand kCommands[] = {
     {"maintain", "schedules the downtime of hosts", commands::Maintain},
     {"security", "certificates, credentials, ACLs and tokens",
      RunTokenOrSecurityCommand},
-    {"export", "writes the cluster to a file", ExportCluster},
-    {"simulate", "rehearses a failure or a change on such a file", Simulate},
     {"migrate", "moves a Mesos installation to this cluster", Migrate},
 };
 // clang-format on
 
+// The tests of 3.1 to 3.3 look here for the spellings that their manuals use.
 constexpr char kCommonHelp[] = R"(
-'mesos help COMMAND' explains one command.
+In Mesos' terms, a project is a group, a service is an app, an instance is a
+task, and a host is an agent. Most commands for a service take any app or pod.
+
+'mesos help COMMAND [VERB]' explains one command, with an example.
 
 flags
   --master=WHERE    host[:port],... of masters, not necessarily all, or
@@ -167,6 +173,10 @@ flags
 
 A TIME is written like 30s, 10m, 1h30m, 1d or 2w.
 
+Flags keep their older spellings with underscores, such as --ca_hash, --dns_env,
+--floating_address, --haproxy_port, --host_is_off, --ignore_apps, --mark_gone,
+--leave_volumes, --move_volumes, --password_file, --secret_env and --work_dir.
+
 exit status
   0  done
   1  a server does not answer or refuses, or a file cannot be used
@@ -176,7 +186,8 @@ exit status
 )";
 
 std::string HelpOfAllCommands() {
-  std::string text = "usage: mesos COMMAND [flags]\n";
+  std::string text =
+      "usage: mesos COMMAND [flags]\n\nexample: mesos deploy .\n";
   for (const Subcommand& command : kCommands) {
     if (command.run == nullptr) {
       absl::StrAppend(&text, "\n", command.name, "\n");
@@ -246,8 +257,9 @@ void RunCommand(const std::string& command,
     const bool names_one = !arguments.empty() && !arguments[0].starts_with("-");
     std::vector<std::string> rest = {"--help"};
     // As in 'mesos help volume move'.
-    if (names_one && arguments.size() > 1 && !arguments[1].starts_with("-"))
-      rest.push_back(arguments[1]);
+    for (size_t i = 1; i < arguments.size() && !arguments[i].starts_with("-");
+         ++i)
+      rest.push_back(arguments[i]);
     RunCommand(names_one ? arguments[0] : "", rest);
   }
   Session session(command, arguments);

@@ -15,15 +15,19 @@ namespace {
 
 constexpr char kCopyUsage[] = R"(usage: mesos cp [flags] NAME:PATH LOCAL_PATH
        mesos cp [flags] LOCAL_PATH NAME:PATH
+example: mesos cp shop/web:/etc/nginx/nginx.conf .
 
 Copies a file or a directory out of or into one running container, as 'docker
-cp' does. NAME is a service, an app, a job or a task. Its image needs no tar. A
-source that ends in '/.' stands for its content, and '-' is a tar stream. Begin
-a local path that has a colon with './'. For a whole volume, see 'mesos volume
-import --help'.
+cp' does. NAME is a service, a job or the id of an instance. Its image needs no
+tar. A source that ends in '/.' stands for its content, and '-' is a tar stream.
+Begin a local path that has a colon with './'. For a whole volume, see 'mesos
+volume import --help'.
 
   -a, --archive     keeps the owners; otherwise the copies belong to root in
                     the container, and to you on this machine
+
+For operators of Mesos:
+
   --container=NAME  the container of a pod
 )";
 

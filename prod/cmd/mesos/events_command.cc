@@ -23,15 +23,16 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kEventsUsage[] = R"(usage: mesos events [flags] [NAME]
+example: mesos events shop --since=12h
 
 Shows what has happened, oldest first and in local time: deployments, exits,
 memory kills, failed checks, lost hosts and moves. Repeats share one line. NAME
-is an app, a pod, a group, a job, host:HOST, or a subject such as user:USER.
-'mesos logs --previous NAME TASK' shows the output of a task in the list.
+is a project, a service, a job, host:HOST, or a subject such as user:USER.
+'mesos logs --previous NAME ID' shows the output of an instance in the list.
 
   --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
   --limit=LINES     shows the latest LINES lines (200; at most 10000)
-  --tasks           lists each task that has ended, and nothing else
+  --tasks           lists each instance that has ended, and nothing else
   --all             on a terminal, overrides the default NAME, which is the
                     project of this directory
 )";

@@ -25,11 +25,12 @@ namespace {
 
 constexpr char kExecUsage[] =
     R"(usage: mesos exec [flags] NAME COMMAND [ARGUMENT...]
+example: mesos exec -it shop/web sh
 
-Runs COMMAND inside a task, or a running instance of an app, a pod or a job, as
-the task's user and with its environment. The exit status is that of COMMAND,
-128 + N if signal N ended it, or 125 if it could not be run. Flags go before
-NAME. With --json, each line of the output is an object.
+Runs COMMAND inside a running instance of a service or a job, as the instance's
+user and with its environment. The exit status is that of COMMAND, 128 + N if
+signal N ended it, or 125 if it could not be run. Flags go before NAME. With
+--json, each line of the output is an object.
 
   -i, --interactive passes standard input to the command
   -t, --tty         gives the command a terminal
@@ -39,10 +40,10 @@ NAME. With --json, each line of the output is an object.
   -e, --env=NAME[=VALUE]
                     sets a variable, by default to yours; may be repeated
   -w, --workdir=DIR runs it in this directory
+
+For operators of Mesos: NAME may also be an app, a pod or a task.
+
   --container=NAME  the container of a pod
-
-For operators of Mesos:
-
   --framework=ID    the framework of the task, by id or name
 )";
 

@@ -23,32 +23,50 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kHostsUsage[] = R"(usage: mesos hosts
-       mesos hosts token agent|master [--expires=TIME]
-       mesos hosts tokens
-       mesos hosts revoke ID|TOKEN
-       mesos hosts readdress [--ip=ADDRESS] [--masters=ADDRESS,...] [--copy]
-       mesos hosts renew [--dir=PATH] [--until_removed]
+constexpr char kHostsUsage[] =
+    R"(usage: mesos hosts [token|tokens|revoke|readdress|renew] ...
+example: mesos hosts
 
 Lists the hosts of a cluster that 'mesos init' has founded.
 
-token prints a token for 'mesos join', which admits any number of hosts. A
-master's token gives control of the whole cluster. Hosts that have joined stay
-when their token expires or is revoked.
+usage: mesos hosts token agent|master [--expires=TIME]
+example: mesos hosts token agent --expires=1h
 
-readdress runs as root on a host whose address has changed. The host keeps its
-name, volumes and votes, and its services' instances are restarted. The only
-master host records that it has moved, and so outranks its former server if users
-change both. --copy records nothing, for a clone whose original goes on.
+Prints a token for 'mesos join'. It admits any number of hosts. With 'agent',
+they run services. With 'master', they also become masters, so that token gives
+control of the whole cluster. Hosts stay when their token expires.
 
-renew runs until it is stopped, as the unit mesos-renew. It renews this host's
-certificate, stores the current list of masters, and applies 'mesos settings'.
+  --expires=TIME  how long the token is valid, up to 731d (1d)
 
-  --expires=TIME  how long the token is valid, up to 731days (1days)
+usage: mesos hosts tokens
+example: mesos hosts tokens
+
+Lists the join tokens by their ids.
+
+usage: mesos hosts revoke ID|TOKEN
+example: mesos hosts revoke "$TOKEN"
+
+Revokes a join token. The hosts that have joined with it stay.
+
+usage: mesos hosts readdress [flags]
+example: sudo mesos hosts readdress --ip=10.0.0.7
+
+Moves this host to its new address. The host keeps its name, volumes and votes,
+and its services' instances are restarted. The only master host records that it
+has moved, and so outranks its former server if users change both.
+
   --ip=ADDRESS    the new address, if this host has several
-  --masters=LIST  the masters' addresses, if those have changed
+  --masters=LIST  the masters' addresses, with commas, if those have changed
+  --copy          records nothing, for a clone whose original goes on
+
+usage: mesos hosts renew [flags]
+example: sudo mesos hosts renew
+
+Keeps this host's certificate and settings current. It also stores the current
+list of masters. It runs until it is stopped, as the unit mesos-renew.
+
   --dir=PATH      the host's files (/etc/mesos-security)
-  --until_removed exit with 3 when the leader says that this host was removed
+  --until-removed exits with 3 when the leader says that this host was removed
 )";
 
 void AddPrintable(cli::Table& table, std::vector<std::string> cells) {
@@ -173,7 +191,7 @@ void RunHostsCommand(Session& session) {
   if (expires && verb != "token")
     session.FailUsage("only 'token' takes --expires");
   if ((directory || until_removed) && verb != "renew")
-    session.FailUsage("only 'renew' takes --dir and --until_removed");
+    session.FailUsage("only 'renew' takes --dir and --until-removed");
   if ((!ip.empty() || !masters.empty()) && verb != "readdress")
     session.FailUsage("only 'readdress' takes --ip and --masters");
   if (is_copy && verb != "readdress")

@@ -16,33 +16,40 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kHttpsUsage[] = R"(usage: mesos https
-       mesos https enable --server=URL --email=ADDRESS
-       mesos https disable
+constexpr char kHttpsUsage[] = R"(usage: mesos https [enable|disable] ...
+example: mesos https
 
-Lists the public certificates of the apps with the label HAPROXY_n_ACME=true.
-The exit status is 3 if one is missing or cannot be renewed.
+Lists the public certificates. A service gets one with Traefik's label
+tls.certresolver, or with HAPROXY_n_ACME=true. The exit status is 3 if one is
+missing or cannot be renewed. enable needs --server and --email, and for
+--wildcards also --dns.
 
-enable chooses the cluster's ACME server, and accepts its terms of service.
-Repeating it retries all failed names at once. After disable, the certificates
-are served until they expire.
+usage: mesos https enable --server=URL --email=ADDRESS [flags]
+example: mesos https enable --email=ops@example.com \
+           --server=https://acme-v02.api.letsencrypt.org/directory
 
-flags of enable
-  --server=URL          the server's directory; for Let's Encrypt,
-                        https://acme-v02.api.letsencrypt.org/directory
+Chooses the ACME server, and accepts its terms of service. Repeating it retries
+all failed names at once.
+
+  --server=URL          the server's directory; the example has Let's Encrypt's
   --email=ADDRESS       the contact of the cluster's account
-  --server_ca=FILE      the authority of a private server's own certificate
-  --check_address=HOST  a load balancer's host[:port], at which Marathon tests
+  --server-ca=FILE      the authority of a private server's own certificate
+  --check-address=HOST  a load balancer's host[:port], at which Marathon tests
                         challenges if it cannot reach the public addresses
   --wildcards=NAMES     such as '*.example.com', separated by commas; all host
                         names directly below one share its certificate
   --dns=PROVIDER        the wildcards' DNS provider; see 'lego dnshelp'
-  --dns_env=FILE        the provider's credentials, as lines of NAME=VALUE
-  --dns_resolver=HOST   a name server's host[:port], in place of the system's
-  --dns_unchecked       does not wait until the zone's name servers have the
+  --dns-env=FILE        the provider's credentials, as lines of NAME=VALUE
+  --dns-resolver=HOST   a name server's host[:port], in place of the system's
+  --dns-unchecked       does not wait until the zone's name servers have the
                         challenge, for hosts that cannot reach them
-  --discard_unreadable  deletes the account and the certificates that Marathon's
+  --discard-unreadable  deletes the account and the certificates that Marathon's
                         --certificates_key does not decrypt, if the key is lost
+
+usage: mesos https disable
+example: mesos https disable
+
+Stops ordering and renewing certificates. They are served until they expire.
 )";
 
 struct AcmeFlags {
@@ -70,7 +77,7 @@ void WriteWildcards(Session& session, const AcmeFlags& flags,
     if (line.empty() || line.front() == '#') continue;
     const size_t equals = line.find('=');
     if (equals == line.npos || line.back() == '"' || line.back() == '\'')
-      session.Fail("each line of --dns_env must be NAME=VALUE, without quotes");
+      session.Fail("each line of --dns-env must be NAME=VALUE, without quotes");
     out.Key(line.substr(0, equals)).String(line.substr(equals + 1));
   }
   out.EndObject();

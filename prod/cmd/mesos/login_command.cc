@@ -39,7 +39,8 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kLoginUsage[] =
-    R"(usage: mesos login MASTER --user=NAME (--ca_hash=HASH | --ca_file=FILE)
+    R"(usage: mesos login MASTER --user=NAME (--ca-hash=HASH | --ca-file=FILE)
+example: mesos login 203.0.113.10 --user=alice --ca-hash="$HASH"
 
 Asks for your password, or reads it from standard input, and writes a profile
 with a token to ~/.config/mesos. The password is not stored, and is sent only to
@@ -51,12 +52,12 @@ public address, a DNS name, a TCP load balancer or an SSH tunnel. A cluster from
 'mesos init' needs no other port.
 
   --user=NAME       your user name
-  --ca_hash=HASH    the SHA-256 of the authority's file, as 'mesos init' prints
-  --ca_file=FILE    that file itself, for a cluster that was set up by hand
+  --ca-hash=HASH    the SHA-256 of the authority's file, as 'mesos init' prints
+  --ca-file=FILE    that file itself, for a cluster that was set up by hand
   --profile=NAME    the profile to write (default)
   --expires=TIME    how long the token is valid (30days)
-  --print           writes no profile, and prints one line instead. A CI job needs
-                    only that line, in the secret variable MESOS_LOGIN
+  --print           writes no profile, and prints one line instead. A CI job
+                    needs only that line, in the secret variable MESOS_LOGIN
 )";
 
 // Sends nothing but the request, because the server cannot be verified yet.

@@ -39,9 +39,11 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kLogsUsage[] = R"(usage: mesos logs [flags] [NAME...]
-       mesos logs [flags] --previous NAME [TASK]
+       mesos logs [flags] --previous NAME [ID]
+example: mesos logs -f shop/web
+         mesos logs shop --since=1h --search=error
 
-Copies the stdout and stderr of an app, a pod, a job or a task to standard
+Copies the stdout and stderr of a service, a job or one instance to standard
 output and standard error. That is the output of each instance and of a recent
 failure, or of a job's last run. Lines are merged by their times, and begin with
 their instance and host if there may be several. With --json, each line is an
@@ -49,22 +51,24 @@ object. NAME may also be a replica or a Compose project, and is by default the
 project of this directory. In a pipe or a file, a project's services follow each
 other, unless -f, -t or a filter is given.
 
-  -f, --follow      goes on, also with instances that start later; for a task,
-                    until it has ended
+  -f, --follow      goes on, also with instances that start later; for one
+                    instance, until it has ended
   -t, --timestamps  shows the time of each line
   --since=TIME      an age (30m, 12h, 2d) or a time ('2026-01-31 22:00')
   --until=TIME      only the lines before then
   --search=TEXT     only the lines that contain TEXT, in either case; like
                     --since and --until, it includes instances that have ended
-  --previous        the task that has ended last, or the TASK of 'mesos events'
-  --host=HOST       with --previous and the whole id of a task that the history
-                    no longer has: where it ran, as HOST or HOST/AGENT_ID
+  --previous        the instance that has ended last, or the one with this ID in
+                    'mesos events'
+  --host=HOST       with --previous and the whole ID of an instance that the
+                    history no longer has: where it ran, as HOST or
+                    HOST/AGENT_ID
   --tail=LINES      begins with the last LINES lines of each file
-  --container=NAME  only this container of a pod
   --timeout=TIME    waits this long for each host (5s), even for a silent one
 
-For operators of Mesos:
+For operators of Mesos: NAME may also be an app, a pod or a task.
 
+  --container=NAME  only this container of a pod
   --framework=ID    the framework of the tasks, by id or name
 )";
 
@@ -112,7 +116,7 @@ class LogsCommand {
     if (words.size() > 1) ended_task_ = words[1];
     if (words.size() > 2 && previous_)
       session.FailUsage(
-          "too many arguments; --previous takes a NAME and a TASK");
+          "too many arguments; --previous takes a NAME and an ID");
     if (words.size() > 1 && !previous_ &&
         !(container_ + query_.framework).empty())
       session.FailUsage("--container and --framework take only one NAME");

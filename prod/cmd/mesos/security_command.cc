@@ -17,6 +17,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/auth/credentials.h"
 #include "core/base/version.h"
+#include "core/cli/setup/help.h"
 #include "core/flags/flags.h"
 #include "core/json/writer.h"
 #include "prod/options/common.h"
@@ -28,24 +29,20 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kUsage[] =
-    R"(usage: mesos security init --dir=DIR --hosts=HOST,... [--days=N] [--json]
-       mesos security add-hosts --dir=DIR --hosts=HOST,... [--days=N]
-       mesos security hash PRINCIPAL
-       mesos security token create|list|revoke ...
+    R"(usage: mesos security init|add-hosts|hash|token ...
+example: mesos security init --dir=security --hosts=10.0.0.1,10.0.0.2
 
-init writes a certificate authority, certificates for the hosts, credentials,
-ACLs, rights and the key of the stored secrets into an empty directory, and
-prints the flags of each program.
+Makes the files that secure a cluster that is set up by hand. Exits with 1 if a
+file cannot be read or written. For the logins of scripts, in any secured
+cluster, see 'mesos security token --help'.
 
-add-hosts writes certificates for further hosts. To renew a host's certificates,
-delete its files and add it again.
+usage: mesos security init --dir=DIR --hosts=HOST,... [--days=N] [--json]
+example: mesos security init --dir=security --hosts=10.0.0.1,10.0.0.2
 
-hash reads a secret from standard input and prints an entry for a credentials
-file that holds only its hash.
+Writes all files into an empty directory. These are a certificate authority,
+certificates for the hosts, credentials, ACLs, rights and the key of the stored
+secrets. It prints the flags of each program.
 
-token manages logins for scripts; see 'mesos security token --help'.
-
-flags
   --dir=DIR         where the files are
   --hosts=HOST,...  each machine's name or address. Join several names of one
                     machine with '+': node1+10.0.0.1. The address that the first
@@ -53,10 +50,17 @@ flags
   --days=N          how long the hosts' certificates are valid (825)
   --json            prints the flags as one JSON object
 
-exit status
-  0  done
-  1  a file cannot be read or written
-  2  a wrong command line
+usage: mesos security add-hosts --dir=DIR --hosts=HOST,... [--days=N]
+example: mesos security add-hosts --dir=security --hosts=node3+10.0.0.3
+
+Writes certificates for further hosts. To renew a host's certificates, delete
+its files and add it again. The flags are as in 'mesos security init'.
+
+usage: mesos security hash PRINCIPAL
+example: mesos security hash alice
+
+Prints an entry for a credentials file. That holds only the hash of the secret,
+which is read from standard input.
 )";
 
 enum ExitCode { kOk = 0, kError = 1, kUsageError = 2 };
@@ -107,7 +111,8 @@ CommandLine Parse(const std::vector<std::string>& arguments) {
   flags.Add(&line.json, "json", "");
   const absl::Status loaded = flags.Load(sources);
   if (!loaded.ok()) Fail(kUsageError, loaded.message());
-  if (flags.help_requested()) Finish(kUsage);
+  if (flags.help_requested())
+    Finish(cli::HelpPage(kUsage, "security", line.words));
   if (flags.version_requested()) Finish(flags.VersionText());
   if (line.days < 1 || line.days > kAuthorityDays) {
     Fail(kUsageError,

@@ -30,6 +30,7 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kStatsUsage[] = R"(usage: mesos stats [flags] [NAME...]
+example: mesos stats shop --since=12h
 
 Shows the CPUs, memory, disk and network that services and hosts really use,
 beside what is reserved. NAME is a project, a service, a replica, a job or

@@ -17,22 +17,33 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kTokenUsage[] = R"(usage: mesos security token create [flags]
-       mesos security token list
-       mesos security token revoke ID
+constexpr char kTokenUsage[] =
+    R"(usage: mesos security token create|list|revoke ...
+example: mesos security token create --description=CI --expires=90d
 
 A token is a login for a script. Give it to mesos in MESOS_TOKEN, or send it to
 a master, an agent, Marathon or Chronos as 'Authorization: Bearer TOKEN'. Each
 server accepts it if its credentials file has the token's principal.
 
-create prints the token, which cannot be shown again. revoke also revokes the
-tokens that were created with this one.
+usage: mesos security token create [flags]
+example: mesos security token create --description=CI --expires=90d
 
-flags of create
+Prints a new token, which cannot be shown again.
+
   --expires=TIME      how long it is valid, up to 731days (30days)
   --description=TEXT  what it is for
   --principal=NAME    another principal than yours, which needs a rule in the
                       ACL manage_tokens
+
+usage: mesos security token list
+example: mesos security token list
+
+Lists the tokens by their ids.
+
+usage: mesos security token revoke ID|TOKEN
+example: mesos security token revoke "$TOKEN"
+
+Revokes a token, and those that were created with it.
 )";
 
 struct TokenFlags {

@@ -31,12 +31,13 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kVersionUsage[] = R"(usage: mesos version [flags]
+example: mesos version --daemons
 
 Shows the version of Mesos that this program and each master report.
 
 flags
   --daemons         adds the version of Quorate and the commit of each master,
-                    agent, Marathon and Chronos; the default on a terminal. To
+                    host, Marathon and Chronos; the default on a terminal. To
                     see all instances of a Marathon or Chronos that uses
                     ZooKeeper, name them with --marathon or --chronos
 )";

@@ -22,24 +22,6 @@ namespace {
 namespace fs = std::filesystem;
 using cli::commands::VolumeStream;
 
-constexpr char kVolumeStreamUsage[] =
-    R"(usage: mesos volume import [flags] NAME DIRECTORY|FILE|-
-       mesos volume export [flags] NAME DIRECTORY|-
-
-Copies all files of a named volume, with their owners, modes and times. '-' is a
-tar stream. For import, that or the tar FILE may be compressed with gzip.
-
-import creates the volume, which no service can use until all data has arrived.
-export creates DIRECTORY, and keeps the owners if you are root.
-
-  --to=AGENT        for import; by default the agent with the project's other
-                    volumes, or else the one with the most free memory
-  --replace         lets import replace a volume that exists. Its users are
-                    restarted, and its former data is kept for a time
-  --stop            lets export stop the volume's users until it has ended
-  --live            lets export read while they run; unsafe for a database
-)";
-
 std::vector<std::string> LocalTar(const char* verb,
                                   const std::string& directory) {
   return {"tar",
@@ -148,7 +130,7 @@ void RunVolumeCommandWithStreams(Session& session) {
   session.AddFlag(&request.stop, "stop");
   session.AddFlag(&request.live, "live");
   session.ReserveOutput();
-  const auto words = session.Parse({kVolumeStreamUsage, 3, 3});
+  const auto words = session.Parse({cli::commands::kVolumeUsage, 3, 3});
   const bool imports = words[0] == "import";
   request.kind = words[0];
   request.volume =
@@ -157,7 +139,7 @@ void RunVolumeCommandWithStreams(Session& session) {
     session.FailUsage("one of the flags does not apply to " + words[0]);
   if (words[1].empty() || words[2].empty() ||
       (words[1] + "/").find("//") != std::string::npos)
-    session.FailUsage("an argument or a part of NAME is empty");
+    session.FailUsage("an argument or a part of VOLUME is empty");
   if (words[2] == "-" &&
       (imports ? isatty(STDIN_FILENO) != 0
                : isatty(STDOUT_FILENO) != 0 || session.json()))

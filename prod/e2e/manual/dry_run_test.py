@@ -70,8 +70,10 @@ class DryRunTest(unittest.TestCase):
         if program in ("mesos", "mesos-log"):
             self.assertRegex(text, r"(?m)^ +%s\b" % words[0])
             text += help_of(program, words[0])
-            if words[0] in ("hosts", "migrate", "security", "volume"):
-                text += help_of(program, *words[:2])
+            if re.search("(VERB|STEP) --help", text):
+                text += help_of(program, "help", *words[:3])
+        if program == "mesos":
+            text, *words = (each.replace("_", "-") for each in (text, *words))
         known = set(re.findall(r"--(?:\[no-\]|no-)?([\w-]+)", text))
         for word in words:
             if flag := re.match(r"--(?:no-)?([\w-]+)", word):

@@ -190,7 +190,7 @@ void HostChecks::CheckClock() {
 }
 
 void HostChecks::CheckKernel() {
-  constexpr char kWaiver[] = ", or go without it with --no-check_kernel";
+  constexpr char kWaiver[] = ", or go without it with --no-check-kernel";
   if (!PathExists("/sys/fs/cgroup/memory/memory.limit_in_bytes") &&
       !FileMentions("/sys/fs/cgroup/cgroup.controllers", "memory")) {
     Add(

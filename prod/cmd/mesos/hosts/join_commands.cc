@@ -29,31 +29,35 @@ using hosts::Joiner;
 using hosts::Role;
 
 constexpr char kInitUsage[] = R"(usage: mesos init [flags]
+example: sudo mesos init --ip=10.0.0.1
 
-Founds a cluster on this host, with TLS and authentication: a master, an agent,
-Marathon, Chronos, a load balancer and a name server. It checks the host, writes
-the settings to /etc, starts the units, and prints the commands that add hosts.
-If it is interrupted, run it again. It never overwrites a cluster.
+Founds a cluster on this host, with TLS and authentication. Besides your
+services, the host runs a master, Marathon, Chronos, a load balancer and a name
+server. The command checks the host, writes the settings to /etc, starts the
+units, and prints the commands that add hosts. If it is interrupted, run it
+again. It never overwrites a cluster.
 
   --ip=ADDRESS      the address that other hosts reach, if there are several
   --name=NAME       this host's name in the cluster (its host name)
-  --cluster_network=CIDR
+  --cluster-network=CIDR
                     the addresses of containers, which no host may use for
                     anything else, or 'none' (10.200.0.0/14 if that is free)
   --encrypt         encrypt the containers' traffic between hosts with WireGuard
-  --no-check_kernel go on although tasks cannot have limits or images
+  --no-check-kernel go on although containers cannot have limits or images
 )";
 
 constexpr char kJoinUsage[] = R"(usage: mesos join [flags] TOKEN
+example: sudo mesos join "$TOKEN"
 
-Adds this host to a cluster, as an agent or as a master host, depending on the
-token. 'mesos init' and 'mesos hosts token agent|master' print tokens. If TOKEN
-is 'stdin', it is read from there, where other users cannot see it. A master's
-token also promotes an agent. If the command is interrupted, run it again.
+Adds this host to a cluster, to run services or also to be a master, depending
+on the token. 'mesos init' and 'mesos hosts token agent|master' print tokens. If
+TOKEN is 'stdin', it is read from there, where other users cannot see it. A
+master's token also promotes a host that has already joined. If the command is
+interrupted, run it again.
 
   --ip=ADDRESS      this host's address (the one from which it reaches a master)
   --name=NAME       this host's name in the cluster (its host name)
-  --no-check_kernel go on although tasks cannot have limits or images
+  --no-check-kernel go on although containers cannot have limits or images
 )";
 
 // Fails unless this command can continue what an earlier one has done.

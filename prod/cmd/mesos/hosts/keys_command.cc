@@ -18,15 +18,18 @@
 namespace quorate::prod {
 namespace {
 
-constexpr char kKeysUsage[] = R"(usage: mesos keys
-       mesos keys rotate [--yes] [--wait=TIME]
+constexpr char kKeysUsage[] = R"(usage: mesos keys [rotate] ...
+example: mesos keys
 
 Shows when the cluster's keys were replaced, and which hosts have them.
 
-rotate replaces the keys on a master's host: the authority, the secrets of the
-three logs, the keys of stored secrets and certificates, and the generated
-passwords of admin, Prometheus and the daemons. It revokes all join tokens.
-Nothing restarts, and hosts that are down follow when they return.
+usage: mesos keys rotate [--yes] [--wait=TIME]
+example: sudo mesos keys rotate
+
+Replaces the keys that a master's host has. These are the authority, the secrets
+of the three logs, the keys of stored secrets and certificates, and the
+generated passwords of admin, Prometheus and the daemons. It revokes all join
+tokens. Nothing restarts, and hosts that are down follow when they return.
 
 Run it as root on a master host, after 'mesos leave' has removed the master that
 must lose its access. The masters go on if the command is interrupted.

@@ -22,23 +22,25 @@ namespace {
 using client::JoinedHost;
 
 constexpr char kLeaveUsage[] = R"(usage: mesos leave [flags] [HOST]
+example: sudo mesos leave --move-volumes
 
-Takes this host out of its cluster: moves its services to other agents, removes
+Takes this host out of its cluster: moves its services to other hosts, removes
 it from the replicated logs, revokes it, stops its units, and removes its
 settings and keys. Its data is moved aside in /var/lib. It refuses to break a
 quorum or to strand a volume. The masters go on if the command is interrupted;
 see 'mesos operations', and run it again to clear this host.
 
-With HOST, a name or an address from 'mesos hosts', it removes that agent, or
-that dead master.
+With HOST, a name or an address from 'mesos hosts', it removes that host; a
+master must be dead for this.
 
-  --dead            the host's agent is down for good; its tasks are given up
-  --move_volumes    first move its volumes, with their apps, to other agents
-  --leave_volumes   go on although the host has volumes; their apps stay down
+  --dead            the host is down for good; its instances are given up
+  --move-volumes    first move its volumes, with their services, to other hosts
+  --leave-volumes   go on although the host has volumes; their services stay
+                    down
   --wait=TIME       exit with 3 if the moves take longer; they go on
-  --force           only clear this host and kill its tasks, without asking the
-                    cluster: for a host that was removed, or the last one. Its
-                    keys are moved aside too
+  --force           only clear this host and kill its instances, without asking
+                    the cluster: for a host that was removed, or the last one.
+                    Its keys are moved aside too
 )";
 
 // Returns false if the cluster has no host with this name or address.

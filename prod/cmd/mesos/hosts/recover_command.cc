@@ -30,19 +30,20 @@ namespace {
 using log_tool::RecoveryStep;
 
 constexpr char kRecoverUsage[] = R"(usage: mesos recover [--yes]
+example: sudo mesos recover
 
 Revives a cluster that has lost a majority of its masters. Run it as root on ONE
 surviving master host, which becomes the only member of the logs of the masters,
-Marathon and Chronos. It first says what may be lost. Tasks keep running. It
-refuses while a host that it reaches still sees the other masters lead, and exits
-with 3 if a running host does not follow the recovered master.
+Marathon and Chronos. It first says what may be lost. Services keep running. It
+refuses while a host that it reaches still sees the other masters lead, and
+exits with 3 if a running host does not follow the recovered master.
 
 On a former master of a cluster that was recovered elsewhere, it sets the
 outdated logs aside, lists the changes that only they have, and makes the host a
 master again.
 
-On a host that has given way to a copy of itself, it revives this host's history,
-once the copy is switched off.
+On a host that has given way to a copy of itself, it revives this host's
+history, once the copy is switched off.
 
 It leaves a log alone that has a majority. If it is interrupted, run it again.
 

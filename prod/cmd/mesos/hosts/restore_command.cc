@@ -37,33 +37,35 @@ using cli::RestoreKind;
 
 constexpr char kRestoreUsage[] =
     R"(usage: mesos restore --agents=lost|alive [flags] FILE
-       mesos restore --agents=lost|alive --repository=URL --password_file=PATH
+       mesos restore --agents=lost|alive --repository=URL --password-file=PATH
        mesos restore --trial [flags] FILE|--repository=URL
+example: sudo mesos restore --agents=lost /root/cluster.backup
 
 Makes this host the first master of the cluster that 'mesos backup' has saved.
 No old master may run, except beside a trial. It never overwrites a cluster. If
 it is interrupted, run it again.
 
-  --agents=lost     all old hosts are gone for good; their apps start elsewhere
-  --agents=alive    some old agents will return, with their tasks and volumes
+  --agents=lost     all old hosts are gone for good; their services start
+                    elsewhere
+  --agents=alive    some old hosts will return, with their instances and volumes
   --trial           make a separate cluster, which leaves the original alone and
                     only reads its repositories; everything in it is paused
 
 instead of FILE
   --repository=URL  that of 'mesos backup'; restic reads its keys, such as
                     AWS_ACCESS_KEY_ID, from the environment
-  --password_file=PATH
+  --password-file=PATH
                     a file with the repository's password
   --backup=ID       an earlier backup than the latest; a wrong ID lists them
-  --no-with_images  leave out the built images, if they are damaged
+  --no-with-images  leave out the built images, if they are damaged
 
 for a cluster from 'mesos init', which this command starts
-  --ip=ADDRESS, --name=NAME, --no-check_kernel  as for 'mesos init'
-  --cluster_network=CIDR
+  --ip=ADDRESS, --name=NAME, --no-check-kernel  as for 'mesos init'
+  --cluster-network=CIDR
                     with --trial: other addresses for its containers
 
 for a cluster that was set up by hand
-  --work_dir=PATH   that of this host's master, which must exist
+  --work-dir=PATH   that of this host's master, which must exist
 )";
 
 constexpr uint64_t kMaxBackupBytes = 1 << 30;
@@ -238,7 +240,7 @@ absl::Status WriteAllLogs(Session& session, OpenedBackup& opened,
         RETURN_IF_ERROR(session.environment().disk().RemoveTree(path));
     }
     if (service.port == hosts::kMasterPort && opened.download_images) {
-      session.Note("restoring the built images; --no-with_images skips them");
+      session.Note("restoring the built images; --no-with-images skips them");
       opened.download_images(service.state);
     }
     RETURN_IF_ERROR(
@@ -334,14 +336,14 @@ struct BackupSource {
     if (words.size() + repository.has_value() != 1 ||
         repository.has_value() != password_file.has_value() ||
         ((id || !with_images) && !repository))
-      session.FailUsage("give FILE, or else --repository and --password_file");
+      session.FailUsage("give FILE, or else --repository and --password-file");
     if (!repository) return {words.front()};
     MakeDownloadDirectory(session);
     const auto absolute = [](const std::string& path) {
       return std::filesystem::absolute(path).string();
     };
     if (repository->empty() || password_file->empty())
-      session.FailUsage("--repository and --password_file must not be empty");
+      session.FailUsage("--repository and --password-file must not be empty");
     if (!absl::StrContains(*repository, ':'))
       repository = absolute(*repository);
     return DownloadBackup(session, *repository, absolute(*password_file),

@@ -25,21 +25,22 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kAdoptAgentUsage[] =
-    R"(usage: mesos migrate adopt-agent --work_dir=PATH [flags]
+    R"(usage: mesos migrate adopt-agent --work-dir=PATH [flags]
+example: sudo mesos migrate adopt-agent --work-dir=/var/lib/mesos --precheck
 
 Takes over the stopped agent of this host with its reservations and volumes, and
 announces its resident instances to the new Marathon. The volumes stay where
 they are. The old agent's directories are renamed to *.mesos and never written
 to. Run it as root; it can be repeated after any interruption.
 
-  --work_dir=PATH   the old agent's, which becomes the new agent's
+  --work-dir=PATH   the old agent's, which becomes the new agent's
   --resources=TEXT  those that the new agent will have, as for mesos-agent
-  --default_role=ROLE
+  --default-role=ROLE
                     the same
   --hostname=NAME   the same; by default that of the old agent's checkpoint
-  --from_framework_id=ID
+  --from-framework-id=ID
                     the old Marathon, if several have reservations here
-  --allow_unused_volumes
+  --allow-unused-volumes
                     go on if an instance has no app or does not fit its app;
                     its volumes are kept, and nothing runs on them
   --dry-run         make all checks, and change nothing
@@ -48,6 +49,7 @@ to. Run it as root; it can be repeated after any interruption.
 
 constexpr char kAdoptInstancesUsage[] =
     R"(usage: mesos migrate adopt-instances [flags] AGENT
+example: mesos migrate adopt-instances node7
 
 Gives Marathon the resident instances of an adopted agent that has registered,
 and prints the commands that start them. AGENT is an id, a host name or
@@ -57,22 +59,23 @@ host:port. It can be repeated.
 )";
 
 constexpr char kReturnAgentUsage[] =
-    R"(usage: mesos migrate return-agent --work_dir=PATH [flags]
+    R"(usage: mesos migrate return-agent --work-dir=PATH [flags]
+example: sudo mesos migrate return-agent --work-dir=/var/lib/mesos --precheck
 
 Gives the stopped agent of this host back to the old cluster, with the data that
 its volumes hold now. It refuses if the old Marathon would destroy one of them.
 Quorate's directories are renamed to *.quorate. Run it as root, before removing
 Quorate's package; it can be repeated after any interruption.
 
-  --work_dir=PATH   the agent's
-  --runtime_dir=PATH
+  --work-dir=PATH   the agent's
+  --runtime-dir=PATH
                     the same, by default /var/run/mesos; Quorate's files are
                     removed from it, because Mesos would not start
-  --from_marathon=WHERE
+  --from-marathon=WHERE
                     the old Marathon; needed if there are resident instances
-  --from_credential=FILE
+  --from-credential=FILE
                     for the old Marathon
-  --accept_changes  go on although volumes were created or destroyed under
+  --accept-changes  go on although volumes were created or destroyed under
                     Quorate; no cluster will use the created ones
   --dry-run         make all checks, and change nothing
   --precheck        the same while the agent and its tasks still run

@@ -14,6 +14,7 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kCheckUsage[] = R"(usage: mesos migrate check FILE
+example: mesos migrate check old.jsonl
 
 Lists what in an export would not work in Quorate (blockers), and what to expect
 of the move (warnings), each with its remedy. It reads only the file. The exit

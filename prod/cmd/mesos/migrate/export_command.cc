@@ -26,25 +26,26 @@ namespace quorate::prod {
 namespace {
 
 constexpr char kExportUsage[] = R"(usage: mesos export FILE [flags]
+example: mesos export cluster.jsonl
 
-Writes the agents, tasks, roles, apps and jobs of a cluster to FILE, for 'mesos
-migrate' and 'mesos simulate'. The cluster may be Quorate, or Mesos 1.4 to 1.11
-with Marathon 1.4 to 1.11 and Chronos 2.5 or 3. The command only reads.
+Writes the hosts, instances, roles, services and jobs of a cluster to FILE, for
+'mesos simulate' and 'mesos migrate'. The cluster may be Quorate, or Mesos 1.4
+to 1.11 with Marathon 1.4 to 1.11 and Chronos 2.5 or 3. The command only reads.
 
 The file has one JSON record on each line. Only its owner may read it, because
 definitions may hold passwords. A part that cannot be read is recorded in the
 file, and the exit status is then 3.
 
-Your credential also goes to Marathon and Chronos. If the masters authenticate
-frameworks, name them with --marathon and --chronos unless their principals are
-'marathon' and 'chronos'. Agents get it only if the masters cannot read their
-flags for you, as Mesos' cannot.
-
 flags
   --force                     replaces FILE if it exists
-  --no-agent_flags            does not ask each agent for its flags
-  --marathon_credential=FILE  for a Marathon that does not take --credential
-  --chronos_credential=FILE   the same for Chronos
+  --no-agent-flags            does not ask each host for its flags
+  --marathon-credential=FILE  for a Marathon that does not take --credential
+  --chronos-credential=FILE   the same for Chronos
+
+For operators of Mesos: your credential also goes to Marathon and Chronos. If
+the masters authenticate frameworks, name them with --marathon and --chronos
+unless their principals are 'marathon' and 'chronos'. Agents get it only if the
+masters cannot read their flags for you, as Mesos' cannot.
 )";
 
 constexpr size_t kMaxOmissionsShown = 10;

@@ -19,6 +19,7 @@ namespace {
 using migration::ImportStep;
 
 constexpr char kImportUsage[] = R"(usage: mesos migrate import FILE [flags]
+example: mesos migrate import old.jsonl --dry-run
 
 Creates the weights, groups, apps, pods and jobs of an export in this cluster.
 Nothing is launched: apps and pods get no instances, and jobs are disabled.

@@ -36,6 +36,7 @@ const std::vector<MigrationStep> kSteps = {
 
 std::string MigrateUsage() {
   std::string text = R"(usage: mesos migrate STEP [arguments] [flags]
+example: mesos migrate check old.jsonl
 
 Moves a Mesos, Marathon and Chronos installation to this cluster, one agent at a
 time. Begin with 'mesos export FILE' against the old cluster.

@@ -24,6 +24,7 @@ using migration::JobSwitch;
 
 constexpr char kMigrateStatusUsage[] =
     R"(usage: mesos migrate status [flags] FILE
+example: mesos migrate status old.jsonl --agent=node7
 
 Reads both clusters, shows what has moved and what differs from the export FILE,
 and prints the commands of the next step. It changes nothing. Run them in bash,
@@ -32,17 +33,18 @@ and ask again. curl takes the passwords of the servers from ~/.netrc.
   --agent=HOST      moves only this agent
   --back            prints the steps of the way back
   --skip=APP        leaves the count of an app to you; may be repeated
-  --from_master=URLS, --from_marathon=URLS, --from_chronos=URLS
+  --from-master=URLS, --from-marathon=URLS, --from-chronos=URLS
                     the old cluster, if it is not where FILE says
-  --from_credential=FILE
+  --from-credential=FILE
                     your credential for the old cluster, which otherwise gets
                     none
-  --from_marathon_credential=FILE, --from_chronos_credential=FILE
+  --from-marathon-credential=FILE, --from-chronos-credential=FILE
                     for a service there that has another login
 )";
 
 constexpr char kMigrateJobsUsage[] =
     R"(usage: mesos migrate jobs [flags] FILE [JOB...]
+example: mesos migrate jobs old.jsonl report
 
 Disables jobs in the old Chronos and enables them in the new one, with their
 present definition and schedule. Jobs that dependencies connect switch together,
@@ -59,9 +61,9 @@ passed, the job has a 'cron', or you undo the switch.
                     period (1mins); it must exceed the skew of the clocks
   --force           also switches jobs that run, wait for some of their parents
                     or have a run pending in Chronos 2; a run may then be missed
-  --from_chronos=URLS
+  --from-chronos=URLS
                     the old Chronos, if it is not where FILE says
-  --from_credential=FILE
+  --from-credential=FILE
                     your credential for the old cluster
 )";
 
