@@ -153,8 +153,11 @@ class Benchmark final : public Replica {
     const double seconds =
         std::chrono::duration<double>(environment_.clock().Now() - started_)
             .count();
+    // On a slow disk, the measurement lasts until an append ends or fails.
     if (latencies_.empty()) {
-      Finish(absl::UnavailableError("no append was acknowledged"));
+      end_ = environment_.clock().RunAfter(std::chrono::milliseconds(100),
+                                           [this] { End(); });
+      return;
     }
     std::sort(latencies_.begin(), latencies_.end());
     const auto at = [this](double quantile) -> uint64_t {
