@@ -40,13 +40,15 @@ constexpr Rejections Only(Rejection reason) {
   return Rejections(1ULL << static_cast<size_t>(reason));
 }
 
-// The current and the outdated instances that constraints count.
-std::pair<int, int> Placed(const Workload& workload) {
+// The current and the outdated instances that constraints count, and the
+// inactive ones, which keep their replacements off their hosts.
+std::array<int, 3> Placed(const Workload& workload) {
   const auto count = [&](Config config) {
     return workload.instances.Live(config) +
            workload.instances.Count(config, Availability::kStopping);
   };
-  return {count(Config::kCurrent), count(Config::kOutdated)};
+  return {count(Config::kCurrent), count(Config::kOutdated),
+          workload.instances.Count(Availability::kInactive)};
 }
 
 bool Has(const Rejections& reasons, Rejection reason) {

@@ -6,6 +6,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_LAUNCHER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_PLACEMENT_LAUNCHER_H_
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -71,9 +72,9 @@ class Launcher {
     Workload* workload = nullptr;
     Matcher matcher;
     uint64_t turn = 0;  // The entry's key in line_.
-    // The numbers of current and outdated instances when a constraint or a
-    // missing reservation first refused an offer.
-    std::optional<std::pair<int, int>> refused_at;
+    // The numbers of current, outdated and inactive instances when a constraint
+    // or a missing reservation first refused an offer.
+    std::optional<std::array<int, 3>> refused_at;
     // An offer of this event was unfit only as a second choice.
     bool could_share = false;
     io::Timer revive_to_share;
