@@ -177,6 +177,14 @@ struct LogStatus {
   std::string explanation;
   // What an operator can do about `explanation`. May be empty.
   std::string remedy;
+  // What a remedy achieves, for applications that have their own way to do it.
+  enum class Need {
+    kOther,
+    kOneHistory,
+    kMajority,
+    kNewGeneration,
+    kNewMember
+  };
 
   struct Peer {
     std::string id;
@@ -200,11 +208,13 @@ struct LogStatus {
     std::string address;
     std::string reason;
     std::string remedy = {};  // May be empty.
+    Need need = Need::kOther;
   };
   std::vector<Refusal> refusals;
   int declared_quorum = 0;  // by this replica
   // The keys are the published names, which begin with "log/".
   std::map<std::string, double> metrics;
+  Need need = Need::kOther;  // That of `remedy`.
 };
 const char* ToString(LogStatus::State state);
 

@@ -419,6 +419,7 @@ std::vector<LogStatus::Refusal> Rivals::Report() const {
           "another history of this log; " +
           DescribeOwnChanges(standing, OwnStanding());
       refusal.remedy = SupersededRemedy(directory);
+      refusal.need = LogStatus::Need::kOneHistory;
     } else if (replica_.superseded() || !gate_.obstacle().why.empty()) {
       continue;  // This replica's own explanation names the one to empty.
     } else if (rival.relation == Relation::kOtherCluster) {

@@ -340,9 +340,17 @@ LogStatus StatusReporter::status() const {
   Explanation explanation = Explain();
   status.explanation = std::move(explanation.why);
   status.remedy = std::move(explanation.remedy);
+  if (replica_.outdated()) {
+    status.need = LogStatus::Need::kNewGeneration;
+  } else if (status.remedy == SupersededRemedy(options_.directory)) {
+    status.need = LogStatus::Need::kOneHistory;
+  } else if (!status.remedy.empty() && replica_.opened() && replica_.active() &&
+             status.remedy == MajorityRemedy()) {
+    status.need = LogStatus::Need::kMajority;
+  }
   status.declared_quorum = options_.quorum;
   status.refusals = Refusals();
-  for (const auto& [address, reason, remedy] : status.refusals) {
+  for (const auto& [address, reason, remedy, need] : status.refusals) {
     absl::StrAppend(&status.explanation, status.explanation.empty() ? "" : "; ",
                     "no link to ", address, ": ", reason,
                     remedy.empty() ? "" : " (" + remedy + ")");

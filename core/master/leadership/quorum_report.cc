@@ -20,6 +20,7 @@ using Health = QuorumReport::Health;
 using Member = QuorumReport::Member;
 using Problem = QuorumReport::Problem;
 using Severity = QuorumReport::Severity;
+using Need = LogStatus::Need;
 
 constexpr char kWait[] = "wait some seconds";
 constexpr char kReplace[] =
@@ -34,6 +35,7 @@ struct Meaning {
   Severity severity;
   const char* what;
   std::string remedy;
+  Need need = Need::kOther;
 };
 
 const std::vector<Meaning>& Meanings() {
@@ -43,7 +45,8 @@ const std::vector<Meaning>& Meanings() {
                     "machine is lost, ",
                     kReplace,
                     "; to do without it, restart the others with a smaller "
-                    "--quorum, or run 'mesos-log members remove ID'")},
+                    "--quorum, or run 'mesos-log members remove ID'"),
+       Need::kNewMember},
       {"behind", Severity::kWarning, "has not caught up with the log",
        "wait for it to catch up; if it does not, check its disk and network"},
       {"not voting", Severity::kWarning, "answers, but does not vote",
@@ -55,14 +58,16 @@ const std::vector<Meaning>& Meanings() {
       {"quarantined", Severity::kWarning,
        "must not vote any more: its disk is not the one that it promised with, "
        "as after restoring a backup or copying a disk",
-       absl::StrCat("stop it and move its --work_dir away; ", kReplace)},
+       absl::StrCat("stop it and move its --work_dir away; ", kReplace),
+       Need::kNewMember},
       {"cloned", Severity::kWarning,
        "was cloned, or restored from a backup: its disk is not the one that it "
        "promised with, and no copy of it votes",
        absl::StrCat(
            "stop it, and any other that runs with a copy of that disk; "
            "move their --work_dir away; ",
-           kReplace)},
+           kReplace),
+       Need::kNewMember},
       {"foreign", Severity::kWarning, "belongs to another log",
        "stop it, or give it its own --masters, or its own path in --zk"},
       {"misconfigured", Severity::kWarning, "declares another --quorum", ""},
@@ -257,7 +262,8 @@ class Reporter {
                     .kind = meaning->state,
                     .master = NameOf(member),
                     .what = meaning->what,
-                    .remedy = meaning->remedy};
+                    .remedy = meaning->remedy,
+                    .need = meaning->need};
     Detail(member, &problem);
     if (member.self && !log_.explanation.empty()) ExplainSelf(&problem);
     OverrideRemedy(&problem);
@@ -277,7 +283,10 @@ class Reporter {
                 state == "misconfigured") &&
                IsChanging()) {
       problem->remedy = "wait: " + log_.explanation;
+    } else {
+      return;
     }
+    problem->need = Need::kOther;
   }
 
   bool IsChanging() const { return Metric("log/members_changing") > 0; }
@@ -291,6 +300,7 @@ class Reporter {
     problem->what = log_.explanation;
     if (!log_.remedy.empty()) {
       problem->remedy = log_.remedy;
+      problem->need = log_.need;
     } else if (waits) {
       problem->remedy =
           absl::StrCat(kWait, "; then start those that it waits for");
@@ -330,6 +340,7 @@ class Reporter {
                state == "foreign" && refusal != nullptr) {
       problem->what = refusal->reason;
       if (!refusal->remedy.empty()) problem->remedy = refusal->remedy;
+      problem->need = refusal->need;
     }
   }
 
@@ -390,12 +401,12 @@ class Reporter {
   void JudgeRecovery() {
     const bool has_log = log_.state == LogStatus::State::kLeading;
     if (has_log && !leadership_state_.election_problem.empty()) return;
+    const bool can_wait = has_log || report_.voters == 0 || MajorityIsHere();
     Add(Severity::kCritical, "recovering",
         absl::StrCat("is elected, and does not lead yet",
                      Because(log_.explanation)),
-        has_log || report_.voters == 0 || MajorityIsHere()
-            ? kWait
-            : absl::StrCat(kWait, "; then ", StartMajority()));
+        can_wait ? kWait : absl::StrCat(kWait, "; then ", StartMajority()),
+        can_wait ? Need::kOther : Need::kMajority);
   }
 
   bool Votes() const { return log_.voting && report_.members.front().votes; }
@@ -464,7 +475,15 @@ class Reporter {
     }
     Add(Severity::kCritical, "no leader",
         absl::StrCat("knows no leader", Because(log_.explanation)),
-        NoLeaderRemedy());
+        NoLeaderRemedy(), NoLeaderNeed());
+  }
+
+  Need NoLeaderNeed() const {
+    if (log_.state == LogStatus::State::kOpening ||
+        log_.state == LogStatus::State::kQuarantined)
+      return Need::kOther;
+    if (!MajorityIsHere()) return Need::kMajority;
+    return log_.voting ? Need::kOther : log_.need;
   }
 
   std::string NoLeaderRemedy() const {
@@ -516,10 +535,10 @@ class Reporter {
 
   // Adds a problem that concerns this master.
   void Add(Severity severity, absl::string_view kind, absl::string_view what,
-           absl::string_view remedy) {
+           absl::string_view remedy, Need need = Need::kOther) {
     report_.problems.push_back({severity, std::string(kind),
                                 NameOf(report_.members.front()),
-                                std::string(what), std::string(remedy)});
+                                std::string(what), std::string(remedy), need});
   }
 
   static std::string Because(const std::string& explanation) {
@@ -609,28 +628,28 @@ void AddStaleGeneration(uint32_t accepted, QuorumReport& report) {
        .what = absl::StrCat(
            "is refused by agents that have accepted generation ", accepted,
            "; its log has generation ", report.generation),
-       .remedy = wire::StaleGenerationRemedy(accepted)});
+       .remedy = wire::StaleGenerationRemedy(accepted),
+       .need = Need::kMajority});
 }
 
 void AdviseJoinedHosts(QuorumReport& report) {
   for (Problem& problem : report.problems) {
     std::string& remedy = problem.remedy;
-    if (absl::StrContains(remedy, "unless its history is the one to keep")) {
+    if (problem.need == Need::kOneHistory) {
       remedy =
           "if that host is a copy of another, switch it off; if its history is "
           "the one to keep, switch the other off and run 'mesos recover' on "
           "it; if it was reverted to a snapshot, run 'mesos recover' there "
           "while the other masters run";
-    } else if (problem.kind == "no quorum" ||
-               absl::StrContains(remedy, "mesos-log force")) {
+    } else if (problem.kind == "no quorum" || problem.need == Need::kMajority) {
       remedy =
           "start the master hosts that are down; if they are lost, run 'mesos "
           "recover' on one that is left";
-    } else if (absl::StrContains(remedy, "move its directory away, start")) {
+    } else if (problem.need == Need::kNewGeneration) {
       remedy =
           "the cluster was recovered without this host; run 'mesos recover' "
           "here once it reaches the new masters";
-    } else if (absl::StrContains(remedy, kReplace)) {
+    } else if (problem.need == Need::kNewMember) {
       remedy = absl::StrCat(
           problem.kind == "missing" ? "start it; if its host is lost, " : "",
           "run 'mesos leave HOST --dead', and 'mesos join' on a new host");

@@ -56,6 +56,7 @@ struct QuorumReport {
     std::string master;
     std::string what;
     std::string remedy;
+    log::LogStatus::Need need = {};  // That of `remedy`.
   };
 
   Health health = Health::kUnavailable;
