@@ -335,8 +335,8 @@ Commands::Context Agent::Core::CommandsContext() {
       .drain = drain_,
       .shut_down = [this](const std::string& reason) {
         // Its supervisor would otherwise bring it back under a new id.
-        // Masters of all releases use these words.
-        if (reason.ends_with("marked gone by an operator")) {
+        // The released protocol has only this fixed text for that cause.
+        if (reason == "The agent has been marked gone by an operator") {
           store_.Write([](Checkpoints& files) { return files.WriteRetired(); },
                        [] {});
         }

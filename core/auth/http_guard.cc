@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/cross_site.h"
 #include "core/auth/password_checks.h"
+#include "core/client/codes.h"
 #include "core/flags/text.h"
 #include "core/wire/followers.h"
 
@@ -196,10 +197,13 @@ Refusal HttpGuard::Authenticate(Realm realm, Request& request) {
       request.principal = *std::move(principal);
       if (!token_watch_) WatchTokens();
     } else if (Requires(realm)) {
-      return Refuse(request, std::nullopt,
-                    absl::IsUnavailable(principal.status())
-                        ? Response::Text(503, reason)
-                        : Unauthorized("Bearer", reason));
+      if (!absl::IsUnavailable(principal.status()))
+        return Refuse(request, std::nullopt, Unauthorized("Bearer", reason));
+      Response response = Response::Text(503, reason);
+      client::SendCodes(client::WithCodes(principal.status(),
+                                          {client::kTokensUnavailableCode}),
+                        response);
+      return Refuse(request, std::nullopt, std::move(response));
     }
   } else if (credential) {
     const bool is_replica = realm == Realm::kBackup &&

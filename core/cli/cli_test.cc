@@ -109,13 +109,14 @@ class SurveyTest : public ::testing::Test {
                         R"(","what":"is odd","remedy":"fix it"})");
   }
 
-  void Serve(int number, int status, const std::string& body) {
+  void Serve(int number, int status, const std::string& body,
+             const http::Headers& headers = {}) {
     servers_.push_back(std::make_unique<http::Server>(
         clock_, http::ServerOptions{},
-        [status, body](const http::Request& request,
-                       http::Responder responder) {
+        [status, body, headers](const http::Request& request,
+                                http::Responder responder) {
           EXPECT_EQ(request.path, "/quorum");
-          responder.Send({.status = status, .body = body});
+          responder.Send({.status = status, .headers = headers, .body = body});
         }));
     http::Server& server = *servers_.back();
     acceptors_.push_back(*network_.Listen(
@@ -333,6 +334,17 @@ TEST_F(SurveyTest, PassesOnThatAMasterRequiresTls) {
   Serve(1, 400, "this port requires TLS\n");
   EXPECT_EQ(Ask({At(1)}).at(0).status.message(),
             "refuses the request: this port requires TLS");
+}
+
+TEST_F(SurveyTest, KnowsARefusalByItsCodeOrByItsOlderWords) {
+  http::Headers headers;
+  headers.Set("Quorate-Codes", "tokens-unavailable");
+  Serve(1, 503, "any words", headers);
+  Serve(2, 503, "This master cannot check tokens");
+  for (const int master : {1, 2}) {
+    EXPECT_EQ(Ask({At(master)}).at(0).status.message(),
+              "cannot check the login without a leader");
+  }
 }
 
 TEST_F(SurveyTest, ReportsAServerThatIsNotAMaster) {

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/table.h"
+#include "core/client/codes.h"
 #include "core/client/refusal.h"
 
 namespace quorate::cli {
@@ -30,6 +31,15 @@ absl::Status Unreached(const absl::Status& status) {
                       absl::StrCat("cannot be reached: ", status.message()));
 }
 
+// Masters up to 3.3 send no codes, and then `older_words` decide.
+bool RefusesWith(const http::Response& response, const char* code,
+                 const char* older_words) {
+  const auto codes =
+      client::CodesOf(client::WithCause(absl::UnknownError(""), response));
+  return codes.empty() ? absl::StrContains(response.body, older_words)
+                       : codes.contains(code);
+}
+
 absl::StatusOr<json::Value> ParseAnswer(
     const absl::StatusOr<http::Response>& response) {
   if (!response.ok()) return Unreached(response.status());
@@ -38,7 +48,8 @@ absl::StatusOr<json::Value> ParseAnswer(
         "refuses the request: ", Printable(response->body),
         "; set MESOS_CREDENTIAL or --credential to a file with a valid one"));
   }
-  if (response->status == 400 && absl::StrContains(response->body, "TLS")) {
+  if (response->status == 400 &&
+      RefusesWith(*response, client::kTlsRequiredCode, "TLS")) {
     return absl::FailedPreconditionError(absl::StrCat(
         "refuses the request: ",
         Printable(absl::StripAsciiWhitespace(response->body).substr(0, 300))));
@@ -47,7 +58,8 @@ absl::StatusOr<json::Value> ParseAnswer(
     return NotAMaster(absl::StrCat(kPath, " gives ", response->status));
   }
   if (response->status == 503 &&
-      absl::StrContains(response->body, "cannot check tokens"))
+      RefusesWith(*response, client::kTokensUnavailableCode,
+                  "cannot check tokens"))
     return absl::UnavailableError("cannot check the login without a leader");
   auto quorum = json::Parse(response->body);
   client::Quorum decoded;

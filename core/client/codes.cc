@@ -1,5 +1,7 @@
 #include "core/client/codes.h"
 
+#include <utility>
+
 #include "absl/strings/cord.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -9,6 +11,19 @@ namespace {
 
 // The name of the header and of the payload; WithCause copies one to the other.
 constexpr char kCodesName[] = "Quorate-Codes";
+
+const char* GeneralCodeOf(const absl::Status& error) {
+  using enum absl::StatusCode;
+  constexpr std::pair<absl::StatusCode, const char*> kGeneralCodes[] = {
+      {kInvalidArgument, "invalid"}, {kNotFound, "not-found"},
+      {kAlreadyExists, "exists"},    {kFailedPrecondition, "conflict"},
+      {kAborted, "conflict"},        {kPermissionDenied, "forbidden"},
+      {kResourceExhausted, "limit"}, {kUnavailable, "unavailable"}};
+  for (const auto& [each, code] : kGeneralCodes) {
+    if (each == error.code()) return code;
+  }
+  return "other";
+}
 
 }  // namespace
 
@@ -25,8 +40,9 @@ std::set<std::string> CodesOf(const absl::Status& error) {
 }
 
 void SendCodes(const absl::Status& error, http::Response& response) {
-  if (const auto codes = error.GetPayload(kCodesName))
-    response.headers.Set(kCodesName, std::string(*codes));
+  const auto codes = error.GetPayload(kCodesName);
+  response.headers.Set(kCodesName,
+                       codes ? std::string(*codes) : GeneralCodeOf(error));
 }
 
 }  // namespace quorate::client

@@ -1,8 +1,7 @@
 // The causes of a refusal, for programs. Its message is for people.
 //
-//   return WithCodes(absl::NotFoundError("..."), {kUnknownJobCode});  //
-//   Server. if (CodesOf(answer.status()).contains(kUnknownJobCode)) ... //
-//   Client.
+//   server: return WithCodes(absl::NotFoundError("..."), {kUnknownJobCode});
+//   client: if (CodesOf(answer.status()).contains(kUnknownJobCode)) ...
 
 #ifndef QUORATE_CORE_CLIENT_CODES_H_
 #define QUORATE_CORE_CLIENT_CODES_H_
@@ -20,6 +19,9 @@ inline constexpr char kMarathonPortCode[] = "marathon-port";
 inline constexpr char kSharedAliasCode[] = "forbidden-alias";
 inline constexpr char kUdpPrivilegeCode[] = "forbidden-udp-port";
 inline constexpr char kUnknownJobCode[] = "unknown-job";
+inline constexpr char kTlsRequiredCode[] = "tls-required";
+inline constexpr char kTokensUnavailableCode[] = "tokens-unavailable";
+inline constexpr char kUnresolvedMasterCode[] = "unresolved-master";
 
 // Adds to the codes of `error`. OK stays as it is.
 absl::Status WithCodes(absl::Status error, std::set<std::string> codes);
@@ -27,7 +29,8 @@ absl::Status WithCodes(absl::Status error, std::set<std::string> codes);
 // Empty for a refusal of 3.3 or earlier.
 std::set<std::string> CodesOf(const absl::Status& error);
 
-// They travel in a header, because strict clients reject unknown keys.
+// They travel in a header, because strict clients reject unknown keys. An error
+// without any gets a general one, such as "not-found".
 void SendCodes(const absl::Status& error, http::Response& response);
 
 }  // namespace quorate::client

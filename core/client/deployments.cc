@@ -21,6 +21,8 @@ void Canary::Read(const Field& in) {
 void ServiceVerdict::Read(const Field& in) {
   in.Required("state", state);
   in.Optional("cause", cause);
+  in.Optional("port", port);
+  in.Optional("secondsLeft", seconds_left);
 }
 
 void AppSummary::Read(const Field& in) {
@@ -44,6 +46,8 @@ void AppSummary::Read(const Field& in) {
   in.Optional("warnings", warnings);
   in.Optional("canary", canary);
   in.Optional("verdict", verdict);
+  in.Optional("codes", codes);
+  in.Optional("queueCause", queue_cause);
   in.Optional("suspectedTaskIds", suspected_task_ids);
   in.Optional("lastTaskFailure", last_failure);
 }

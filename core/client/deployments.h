@@ -36,7 +36,11 @@ struct Canary {
 struct ServiceVerdict {
   std::string state;  // "starting", "serving", "failed" or "unknown".
   std::string cause;
+  int64_t port = 0;
+  std::optional<int64_t> seconds_left = {};
 
+  // True if further waiting is of no use.
+  bool has_expired() const { return state == "failed" || seconds_left == 0; }
   void Read(const Field& in);
 };
 
@@ -66,7 +70,10 @@ struct AppSummary {
   std::vector<std::string> answers_at = {};
   // The instances that count as healthy only because their image has no check.
   int64_t unchecked = 0;
-  std::optional<ServiceVerdict> verdict = {};  // Releases up to 3.3 have none.
+  // Releases up to 3.3 have none of the remaining fields.
+  std::optional<ServiceVerdict> verdict = {};
+  std::vector<std::string> codes = {};  // One for each of `warnings`.
+  std::string queue_cause = {};
 
   void Read(const Field& in);
 };

@@ -4,10 +4,12 @@
 #define QUORATE_CORE_CLIENT_PROJECTS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/client/decode.h"
+#include "core/client/deployments.h"
 
 namespace quorate::client {
 
@@ -28,12 +30,14 @@ struct ProjectJob {
   std::string time_zone;
   bool stopped = false;
   std::string obstacle;  // Why Chronos is not known to have it.
+  std::optional<ServiceVerdict> verdict = {};  // 3.3 has none.
 
   void Read(const Field& in) {
     in.Required("service", service);
     in.Required("name", name);
     in.Required("cron", cron);
     in.Optional("timeZone", time_zone);
+    in.Optional("verdict", verdict);
     in.Required("stopped", stopped);
     in.Optional("obstacle", obstacle);
   }

@@ -9,12 +9,17 @@
 
 namespace quorate::launch_spec {
 
-// Returns "<context>: <message>" with the code of `status`. OK stays OK.
+// Returns "<context>: <message>" with the code and the payloads of `status`. OK
+// stays OK.
 inline absl::Status Annotate(absl::string_view context,
                              const absl::Status& status) {
   if (status.ok()) return status;
-  return absl::Status(status.code(),
-                      absl::StrCat(context, ": ", status.message()));
+  absl::Status annotated(status.code(),
+                         absl::StrCat(context, ": ", status.message()));
+  status.ForEachPayload([&](absl::string_view name, const absl::Cord& payload) {
+    annotated.SetPayload(name, payload);
+  });
+  return annotated;
 }
 
 }  // namespace quorate::launch_spec

@@ -11,12 +11,19 @@
 namespace quorate::launch_spec {
 
 inline constexpr char kUnfitHost[] = "this host cannot run it, because ";
+// A status with REASON_CONTAINER_LAUNCH_FAILED has this label, with the value
+// "true" or "false". Within the agent, an error has a payload of this name.
+inline constexpr char kUnfitHostLabel[] = "QUORATE_UNFIT_HOST";
 
 inline absl::Status UnfitHostError(absl::string_view cause) {
-  return absl::FailedPreconditionError(absl::StrCat(kUnfitHost, cause));
+  absl::Status error =
+      absl::FailedPreconditionError(absl::StrCat(kUnfitHost, cause));
+  error.SetPayload(kUnfitHostLabel, absl::Cord());
+  return error;
 }
 
-// Takes the message of a task that has failed before its start.
+// For the message of a task whose agent is of 3.3 or earlier, and sets no
+// label.
 inline bool BlamesHost(absl::string_view message) {
   return absl::StrContains(message, kUnfitHost);
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/codes.h"
 
 namespace quorate::prod {
 namespace {
@@ -198,7 +199,8 @@ void TlsConnection::OnFirstByte(char byte) {
       return Open(State::kPlain);
     }
     plain_->Write(absl::StrCat(
-        io::kTlsRequiredStatusLine,
+        io::kTlsRequiredStatusLine, "Quorate-Codes: ", client::kTlsRequiredCode,
+        "\r\n",
         "Connection: close\r\nContent-Type: text/plain\r\nContent-Length: ",
         kNeedsTls.size() + 1, "\r\n\r\n", kNeedsTls, "\n"));
     return Fail(kNeedsTls);

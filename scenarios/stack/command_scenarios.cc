@@ -398,6 +398,79 @@ SCENARIO(Commands, RefusalsAndWarningsHaveCodes) {
     EXPECT_NOW(client::CodesOf(s.answer).contains(code));
   const auto job = s.stack.mesos.Chronos({.target = "/v1/scheduler/job/none"});
   EXPECT_NOW(client::CodesOf(job.status()).contains(client::kUnknownJobCode));
+  const auto app = s.stack.mesos.Marathon({.target = "/v2/apps/none"});
+  EXPECT_NOW(client::CodesOf(app.status()).contains("not-found"));
+  REQUIRE_NOW(s.Deploys("labels: [QUORATE_NONE=1]"));
+  EXPECT_NOW(s.kiosk.Says("apps --json", R"("codes":["unknown-label"])"));
+}
+
+SCENARIO(Commands, ANoToTwoWritersStoresNoSecret) {
+  CommandSite s(world, 1);
+  s.stack.mesos.files["/kiosk/key"] = "horse";
+  const std::string keys = "secrets: [key], volumes: ['db:/data']";
+  s.kiosk.Deploy(s.kiosk.Service("a", "true", keys) +
+                     s.kiosk.Service("b", "true", keys) +
+                     "\nvolumes: {db: {}}\nsecrets: {key: {file: key}}",
+                 "--dry-run");
+  for (const bool answer : {false, true}) {
+    const auto exit = s.stack.mesos.Run("deploy /kiosk --detach",
+                                        {.user = "admin", .answer = answer});
+    EXPECT_NOW(exit.status.ok() == answer);
+    EXPECT_NOW(s.kiosk.Says("secret list", "kiosk/key") == answer);
+  }
+}
+
+SCENARIO(Commands, TheDryRunOfAJobHasItsWarnings) {
+  CommandSite s(world, 1);
+  s.stack.mesos.files["/job.json"] = R"({"name": "kiosk-bill",
+      "command": "true", "schedule": "R//P1D", "gpus": 1,
+      "environmentVariables": [{"name": "KEY", "secret": "kiosk/key"}]})";
+  const std::string line = "deploy /job.json --dry-run";
+  EXPECT_NOW(s.kiosk.Says(line, "no GPU of its own"));
+  EXPECT_NOW(s.kiosk.Says(line, "mesos secret set kiosk/key"));
+  s.stack.mesos.Run("secret set kiosk/key", {.user = "admin", .input = "1"});
+  EXPECT_NOW(!s.kiosk.Says(line, "mesos secret set"));
+}
+
+SCENARIO(Commands, AStoppedServiceFollowsItsTagWhenItStarts) {
+  CommandSite s(world, 1);
+  REQUIRE_NOW(s.Deploys("pull_policy: always"));
+  const auto image = [&] {
+    const std::string shown = s.kiosk.Run("show kiosk/web --json").output;
+    return shown.substr(shown.find("digest=") + 1, 40);
+  };
+  for (const std::string start : {"start kiosk", "scale kiosk/web 1"}) {
+    const std::string before = image();
+    s.stack.product.remote.images["registry.test/kiosk:latest"].command += "0";
+    REQUIRE_NOW(s.Does("stop kiosk"));
+    EXPECT_NOW(s.kiosk.Says(start, "start it with --pull"));
+    EXPECT_NOW(image() == before);
+    REQUIRE_NOW(s.Does("stop kiosk"));
+    EXPECT_NOW(s.Does(start + " --pull"));
+    EXPECT_NOW(image() != before);
+    EXPECT_NOW(s.kiosk.Only("web") != nullptr);
+  }
+}
+
+SCENARIO(Commands, ARestoreDoesNotEndWhileItsHostIsSilent) {
+  BackupSite s(world);
+  REQUIRE_NOW(s.kiosk
+                  .Deploy(s.kiosk.Service("web", s.kiosk.kForever,
+                                          "volumes: ['rows:/data'], deploy: "
+                                          "{update_config: {monitor: 2s}}") +
+                          "\nvolumes: {rows: {}}")
+                  .status.ok());
+  REQUIRE_NOW(s.BacksUp(""));
+  io::Instant silent_until = io::Instant::max();
+  s.stack.instances.on_started = [&](const sim::stack::Instance& instance) {
+    if (instance.app != "/kiosk/web") return;
+    silent_until = world.now() + 7s;
+    world.After(1s, "its agent stalls", [&instance] {
+      sim::stack::Kiosk::AgentOf(instance).PauseFor(6s);
+    });
+  };
+  EXPECT_NOW(s.Does("volume restore /kiosk/rows --backup=latest"));
+  EXPECT_NOW(world.now() >= silent_until);
 }
 
 }  // namespace

@@ -486,6 +486,20 @@ SCENARIO(Readiness, APullThatAdvancesIsNotKilled) {
             "the service runs");
 }
 
+SCENARIO(Readiness, ALatePortOfARangeIsStillRequiredAfterACrash) {
+  Stall s(world);
+  const std::string keys =
+      "ports: ['8000-8003:8000-8003', '21:21'], restart: always, labels: "
+      "[QUORATE_DEPLOY_DEADLINE_SECONDS=40], environment: ";
+  s.Expect(s.Run(keys + "[A=1]", {21, 8000}), true, "succeeded");
+  s.Run(keys + "[A=1]", {21}, " --dry-run");
+  sim::stack::Kiosk::Crash(s.stack.instances.history().back());
+  world.RunFor(20s);
+  Stall::Sockets(s.stack.instances.history().back()).listening = {21, 8000};
+  world.RunFor(1min);
+  s.Expect(s.Run(keys + "[A=2]", {21}), false, "the rollback succeeded");
+}
+
 SCENARIO(Readiness, APortOnDemandIsNotAwaited) {
   Stall s(world);
   const std::string keys =

@@ -16,6 +16,7 @@
 #include "core/agent/containerizer/persistent_volumes.h"
 #include "core/agent/containerizer/requirements.h"
 #include "core/base/mutation.h"
+#include "core/launch_spec/unfit_host.h"
 #include "core/metrics/metrics.h"
 #include "io/status_macros.h"
 
@@ -309,6 +310,10 @@ void Containerizer::OnStarted(Container& container,
   done(absl::OkStatus());
 }
 
+bool Containerizer::WasUnfitFor(const std::string& id) const {
+  return std::ranges::count(unfit_, id) > 0;
+}
+
 bool Containerizer::Fail(Container& container, const absl::Status& status) {
   if (status.ok() && !container.destroyed) return false;
   if (container.destroyed) {
@@ -317,6 +322,11 @@ bool Containerizer::Fail(Container& container, const absl::Status& status) {
     container.termination.wait_status = SIGKILL;
   } else {
     container.launch_error = status;
+    if (status.GetPayload(launch_spec::kUnfitHostLabel)) {
+      constexpr size_t kMaxRemembered = 1000;
+      if (unfit_.size() >= kMaxRemembered) unfit_.erase(unfit_.begin());
+      unfit_.push_back(container.id().substr(0, container.id().find('.')));
+    }
     container.termination.reason = TaskStatus::REASON_CONTAINER_LAUNCH_FAILED;
   }
   container.termination.message = std::string(container.launch_error.message());

@@ -126,6 +126,10 @@ class Containerizer {
   absl::StatusOr<mesos::v1::ResourceStatistics> Statistics(
       const std::string& id) const;
 
+  // True if the launch of this top-level container, or of one within it, has
+  // recently failed with launch_spec::UnfitHostError.
+  bool WasUnfitFor(const std::string& id) const;
+
  private:
   enum class Phase {
     kQueued,     // Waits for the end of recovery.
@@ -188,6 +192,7 @@ class Containerizer {
   const std::string work_dir_;
   std::map<std::string, std::unique_ptr<Container>> containers_;
   OnProgress on_progress_;
+  std::vector<std::string> unfit_;
   bool recovering_ = true;
   uint64_t ends_ = 0;  // Orders the ended containers.
   std::unique_ptr<Orphans> orphans_;

@@ -13,6 +13,7 @@
 #include "core/api/local_message.h"
 #include "core/api/task_state.h"
 #include "core/base/logging.h"
+#include "core/launch_spec/unfit_host.h"
 
 namespace quorate::agent {
 
@@ -98,6 +99,9 @@ void TaskReporter::AddContainerStatus(const Executor& executor,
     add_label("QUORATE_IMAGE_DIGEST", launch->image_digest);
     add_label("QUORATE_UNMOUNTED_VOLUMES", launch->unmounted_volumes);
   }
+  if (status->reason() == TaskStatus::REASON_CONTAINER_LAUNCH_FAILED)
+    add_label(launch_spec::kUnfitHostLabel,
+              context_.containerizer.WasUnfitFor(own_id) ? "true" : "false");
   if (executor.pid > 0) {
     container.set_executor_pid(static_cast<uint32_t>(executor.pid));
   }

@@ -97,9 +97,20 @@ struct ApiCall {
 
 http::Response NoContent() { return {.status = 204}; }
 
-http::Response StoredWithWarnings(const std::string& name,
-                                  std::vector<std::string> warnings) {
-  http::Response response = NoContent();
+http::Response ResponseOf(Result result) {
+  if (result.ok()) return *std::move(result);
+  http::Response response =
+      ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
+                    result.status().message());
+  client::SendCodes(result.status(), response);
+  return response;
+}
+
+http::Response WithWarnings(http::Response response, const std::string& heading,
+                            std::vector<std::string> warnings) {
+  if (!warnings.empty() && response.status < 400)
+    client::SendCodes(
+        client::WithCodes(absl::UnknownError(""), {"job-problem"}), response);
   if (warnings.size() > kMaxWarnings) {
     const size_t more = warnings.size() - kMaxWarnings;
     warnings.resize(kMaxWarnings);
@@ -107,7 +118,7 @@ http::Response StoredWithWarnings(const std::string& name,
   }
   for (const std::string& warning : warnings) {
     const std::string text =
-        absl::StrCat("job ", name, " is stored with a problem: ",
+        absl::StrCat(heading, ": ",
                      absl::StrReplaceAll(
                          absl::CHexEscape(warning.substr(0, kMaxWarningBytes)),
                          {{"\\'", "'"}}));
@@ -152,7 +163,8 @@ Result PutJob(const ApiCall& call, bool dependent) {
         stored.disabled() ? "new definition, disabled" : "new definition");
   }
   LOG_IF(INFO, LogsInfo()) << "stored job " << name;
-  return StoredWithWarnings(name, std::move(warnings));
+  return WithWarnings(NoContent(), "job " + name + " is stored with a problem",
+                      std::move(warnings));
 }
 
 // Requiring JSON keeps web pages from posting jobs with a plain form.
@@ -179,9 +191,14 @@ Result CompareJob(const ApiCall& call) {
   RETURN_IF_ERROR(call.caller.Check(rights::kReadId, posted.name()));
   RETURN_IF_ERROR(CheckShares(call.caller, call.engine.table(), posted));
   const Job* job = call.engine.table().Find(posted.name());
-  if (job == nullptr) return NoSuchJobError(posted.name());
-  ASSIGN_OR_RETURN(std::string text, JobChangeJson(*job, posted));
-  return http::Response::Json(std::move(text));
+  http::Response response = ResponseOf(NoSuchJobError(posted.name()));
+  if (job != nullptr) {
+    ASSIGN_OR_RETURN(std::string text, JobChangeJson(*job, posted));
+    response = http::Response::Json(std::move(text));
+  }
+  return WithWarnings(std::move(response),
+                      "job " + posted.name() + " has a problem",
+                      LintJob(posted));
 }
 
 Result ListJobs(const ApiCall& call) {
@@ -264,10 +281,12 @@ Result DeleteJob(const ApiCall& call) {
       AuthorizeDeletion(call.caller, call.engine.table(), call.segment));
   const auto& children = call.engine.table().ChildrenOf(call.segment);
   if (!force && !children.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "job '", call.segment, "' is a parent of ",
-        absl::StrJoin(children, ", "),
-        "; change or delete those jobs first, or pass force=true (--force)"));
+    return client::WithCodes(absl::InvalidArgumentError(absl::StrCat(
+                                 "job '", call.segment, "' is a parent of ",
+                                 absl::StrJoin(children, ", "),
+                                 "; change or delete those jobs first, or pass "
+                                 "force=true (--force)")),
+                             {"needs-force"});
   }
   call.affected.insert(children.begin(), children.end());
   call.Record(call.segment, history::kind::kDeleted,
@@ -392,15 +411,6 @@ std::optional<absl::string_view> Match(absl::string_view pattern,
     return std::nullopt;
   }
   return path;
-}
-
-http::Response ResponseOf(Result result) {
-  if (result.ok()) return *std::move(result);
-  http::Response response =
-      ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
-                    result.status().message());
-  client::SendCodes(result.status(), response);
-  return response;
 }
 
 http::Response Dispatch(absl::string_view path, ApiCall call) {

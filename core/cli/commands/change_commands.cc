@@ -35,6 +35,8 @@ example: mesos scale shop/web 3
 Sets the number of instances of a service. If a new instance fails, the earlier
 number is restored, and the command exits with 3.
 
+  --pull            then upgrades a service with 'pull_policy: always' whose tag
+                    has moved, which drops its files outside volumes
 )";
 
 constexpr char kRestartUsage[] = R"(usage: mesos restart [flags] [NAME]
@@ -249,8 +251,38 @@ deployed image, unless you give --build or --registry.
   --no-deps         runs it although a service that it depends on is not up
 )";
 
+// The new image comes second, so that its failure has a version to return to.
+void StartServices(Session& session, const DefinitionFile& request, bool pull,
+                   const DeployOptions& options) {
+  DeployOptions first = options;
+  first.detach &= !pull;
+  const DeployResult result = RunDeployment(session, request, first);
+  if (result.kind != DeployResult::Kind::kSucceeded) ExitWith(session, result);
+  std::vector<std::string> started;
+  for (const json::Value& change : result.dry_run["changes"].items())
+    started.emplace_back(change["id"].AsString());
+  if (pull) {
+    UpgradeMovedTags(session, started, options);
+    ExitWith(session, result);
+  }
+  for (const std::string& id : started) {
+    const auto stored =
+        session.Marathon({.target = "/v2/apps" + client::IdPath(id)});
+    if (!stored.ok())
+      break;  // The start has succeeded, and only a hint is lost.
+    if ((*stored)["app"]["labels"][marathon::kPullLabel].is_null()) continue;
+    session.Progress(Printable(absl::StrCat(
+        "warning: ", id,
+        " keeps its image, and so its files, although it has 'pull_policy: "
+        "always'; start it with --pull, or restart it")));
+  }
+  ExitWith(session, result);
+}
+
 void Scale(Session& session) {
   ChangeFlags flags(session);
+  bool pull = false;
+  session.AddFlag(&pull, "pull");
   const auto words =
       session.Parse({ChangeFlags::Usage(kScaleUsage).c_str(), 2, 2});
   int64_t instances = 0;
@@ -260,7 +292,16 @@ void Scale(Session& session) {
     session.FailUsage(absl::StrCat(
         "'", Printable(words[1]), "' is not a number of instances, such as 3"));
   }
-  SetInstances(session, FindApp(session, words[0]), instances, flags.options());
+  const Workload app = FindApp(session, words[0]);
+  if (pull && app.is_pod()) session.FailUsage("--pull is only for a service");
+  if (!app.is_pod() && (pull || (instances > 0 && app.app().instances == 0)))
+    StartServices(session,
+                  {app.Path() + "?",
+                   absl::StrCat("{\"instances\":", instances, "}"),
+                   {app.id},
+                   "PATCH"},
+                  pull, flags.options());
+  SetInstances(session, app, instances, flags.options());
 }
 
 void Restart(Session& session) {

@@ -4,6 +4,7 @@
 #define QUORATE_CORE_CLI_COMMANDS_CHANGE_COMMANDS_H_
 
 #include "core/cli/commands/session.h"
+#include "core/cli/deploy/deployer.h"
 
 namespace quorate::cli::commands {
 
@@ -15,6 +16,11 @@ void Rollback(Session& session);
 
 extern const char kRunUsage[];
 void RunJob(Session& session);
+
+// Sends `request`, which starts services. With `pull`, it then upgrades those
+// that follow a tag which has moved.
+[[noreturn]] void StartServices(Session& session, const DefinitionFile& request,
+                                bool pull, const DeployOptions& options);
 
 }  // namespace quorate::cli::commands
 

@@ -96,9 +96,8 @@ std::string QueryOfOrigins(const compose::Translation& translation) {
 }  // namespace
 
 const char ComposeDeploy::kUsage[] = R"(
-Compose files are merged in their order. A directory with a compose.yaml stands
-for that and its compose.override.yaml. The service web of the project shop
-becomes the app /shop/web. No volume is ever deleted.
+The service web of the project shop is named /shop/web. No volume is ever
+deleted.
 
   --project=NAME          by default the file's 'name', or its directory's
   --env-file=PATH         replaces .env; may be repeated
@@ -117,7 +116,18 @@ becomes the app /shop/web. No volume is ever deleted.
   --registry=HOST[/PATH]  builds, and pushes there instead of to the masters
   --builder=PROGRAM       buildah or docker; by default the first that exists
   --commit=TEXT           the commit of these files, which the version shows
-  --print                 prints the apps as JSON, without asking the cluster
+  --print                 prints the services as JSON, and asks no server
+
+For operators of Mesos: a FILE may instead hold apps, pods, groups and Chronos
+jobs in JSON or YAML, which are created or replaced. Any other directory stands
+for the .json, .yaml and .yml files below it, and '-' for standard input. Fields
+that a definition leaves out return to their defaults, and a group loses the
+apps that it does not list. The `files` of an app are uploaded if they have
+changed.
+
+  --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
+  --replace-root    lets the group "/" delete the apps that it does not list,
+                    without asking, and even if its id comes from a variable
 )";
 
 ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
@@ -471,6 +481,11 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
     return {};
   const DeployResult trial = PreviewSilently(session_, request, options);
   if (trial.kind == DeployResult::Kind::kError) session_.Fail(trial.message);
+  has_consent_ = HasTwoWriters(trial.dry_run);
+  if (has_consent_ && session_.shell().Confirm(
+                          absl::StrCat(absl::StrJoin(trial.warnings, "\n"),
+                                       "\n", kTwoWritersQuestion)) == false)
+    session_.Fail("nothing was changed");
   std::vector<std::string> warnings;
   if (moves_marathon_) warnings.push_back(MoveMarathon(session_));
   for (const auto& [name, value] : translation_.secrets) {

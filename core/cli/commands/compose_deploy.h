@@ -52,6 +52,8 @@ class ComposeDeploy {
   std::vector<std::string> Prepare(const DefinitionFile& request,
                                    const DeployOptions& options,
                                    const ImportDirectory& import = nullptr);
+  // Prepare has asked the question that the deployment would ask.
+  bool has_consent() const { return has_consent_; }
   bool has_imports() const { return !translation_.imports.empty(); }
   bool has_jobs() const;
 
@@ -76,6 +78,7 @@ class ComposeDeploy {
   bool dry_run_ = false;
   bool has_asked_for_imports_ = false;
   bool moves_marathon_ = false;
+  bool has_consent_ = false;
 
   compose::Report report_;
   compose::Project project_;

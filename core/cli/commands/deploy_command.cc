@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "core/cli/commands/compose_deploy.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
@@ -24,31 +26,29 @@
 #include "core/cli/setup/encoding.h"
 #include "core/cli/table.h"
 #include "core/client/codes.h"
+#include "core/client/credentials.h"
 #include "core/client/jobs.h"
 #include "core/client/refusal.h"
 #include "core/json/copy.h"
+#include "core/problems/remedies.h"
 
 namespace quorate::cli::commands {
 namespace {
 
 constexpr char kDeployUsage[] = R"(usage: mesos deploy [flags] [[-f] FILE...]
+example: mesos deploy .
+         mesos deploy -f compose.yaml -f production.yaml --dry-run
 
-Creates or replaces the apps, pods, groups and Chronos jobs in each FILE, which
-holds JSON or YAML. A directory stands for the .json, .yaml and .yml files below
-it, and '-' for standard input. Fields that a definition leaves out return to
-their defaults, and a group loses the apps that it does not list. The `files` of
-an app are uploaded if they have changed. The default is the Compose project of
-this directory.
+Creates or updates the services of a Compose project, by default that of this
+directory. Several Compose files are merged in their order. A directory with a
+compose.yaml stands for that and its compose.override.yaml.
 
 The command succeeds once the new instances have stayed up. If one fails, it
 returns to the old version and exits with 3. A service that stops first, such as
 one that writes to a volume, is down until one of the two versions runs.
 
-  --var=NAME=VALUE  the value of ${var.NAME}; may be repeated
   --strict          refuses a file with a key or value that would be ignored
-  --keep-instances  existing apps and pods keep their numbers of instances
-  --replace-root    lets the group "/" delete the apps that it does not list,
-                    without asking, and even if its id comes from a variable
+  --keep-instances  existing services keep their numbers of instances
 )";
 
 absl::StatusOr<std::string> ReadDefinitionBytes(Session& session,
@@ -194,6 +194,32 @@ std::string PreviewJob(Session& session, const Definition& job, bool exists) {
   return text;
 }
 
+// Adds the warnings of Chronos' last answer. Only the masters know the secrets,
+// and a job's user need not have access to them.
+void WarnOfJob(Session& session, const Definition& job, DeployResult& result) {
+  std::vector<std::string> warnings = session.chronos().warnings();
+  std::set<std::string> missing;
+  for (const json::Value& each : job.value["environmentVariables"].items())
+    missing.emplace(absl::StripPrefix(each["secret"].AsString(), "/"));
+  missing.erase("");
+  if (!missing.empty() && session.HasMaster()) {
+    const auto list =
+        session.AskMaster<client::SecretList>({.target = "/secrets"});
+    for (const std::string& name : missing) {
+      if (list.ok() &&
+          std::ranges::count(list->secrets, name, &client::Secret::name) == 0)
+        warnings.push_back(Printable(absl::StrCat(
+            "job ", job.name, " cannot start without the secret ", name,
+            "; run ",
+            problems::Advice(problems::Remedy::kSetMissingSecret, name))));
+    }
+  }
+  for (const std::string& warning : warnings) {
+    result.warnings.push_back("warning: " + warning);
+    session.Progress(result.warnings.back());
+  }
+}
+
 DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   const std::string path = "/v1/scheduler/job/" + http::PercentEncode(job.name);
   const auto before = session.AskChronos<client::Job>({.target = path});
@@ -204,6 +230,7 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
   DeployResult result;
   if (dry_run) {
     result.message = PreviewJob(session, job, before.ok());
+    WarnOfJob(session, job, result);
     absl::StrAppend(&result.message, "\ndry run: nothing was changed");
     return result;
   }
@@ -215,10 +242,7 @@ DeployResult DeployJob(Session& session, const Definition& job, bool dry_run) {
     session.Fail(absl::StrCat(job.file, ": job ", job.name, ": ",
                               stored.status().message()));
   }
-  for (const std::string& warning : session.chronos().warnings()) {
-    result.warnings.push_back("warning: " + warning);
-    session.Progress(result.warnings.back());
-  }
+  WarnOfJob(session, job, result);
   const auto times =
       session.AskChronos<client::DueTimes>({.target = path + "/next?limit=1"});
   if (!times.ok()) {
@@ -270,29 +294,34 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
   }
 }
 
-// The load balancers of all releases end this warning with the same words.
-bool NamesTakenPort(const std::string& warning) {
-  return absl::StrContains(warning, "; free that port");
-}
-
-// Returns the warning about a published port that another program still holds,
-// or "". A load balancer needs some seconds to take a port that was just freed.
-std::string AwaitPublishedPorts(Session& session,
-                                const DefinitionFile& project) {
-  const io::Instant deadline = session.clock().Now() + std::chrono::seconds(15);
-  for (;; session.Sleep(std::chrono::seconds(1))) {
-    std::string taken;
-    for (const client::AppSummary& app :
-         session
-             .Check(session.AskMarathon<client::AppList>(
-                 {.target = "/v2/quorate/apps"}))
-             .apps) {
-      const auto warning = std::ranges::find_if(app.warnings, NamesTakenPort);
-      if (warning != app.warnings.end() &&
-          std::ranges::count(project.ids, app.id) > 0)
-        taken = Printable(app.id + ": " + *warning);
+// A deployment ends without a published port that another program holds. This
+// follows the verdicts on `apps`, and returns the warning of one that fails.
+std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
+                                std::vector<client::AppSummary> apps) {
+  // The user may have freed the port just before this command.
+  constexpr io::Duration kTimeToNoticeRepair = std::chrono::seconds(15);
+  const io::Instant earliest = session.clock().Now() + kTimeToNoticeRepair;
+  while (true) {
+    bool waits = false;
+    for (client::AppSummary& app : apps) {
+      DeriveTakenPort(app);
+      const size_t warning =
+          std::ranges::find(app.codes, "port-taken") - app.codes.begin();
+      if (warning >= app.warnings.size() ||
+          std::ranges::count(project.ids, app.id) == 0)
+        continue;
+      const bool has_time = app.verdict && app.verdict->cause == "port_taken" &&
+                            !app.verdict->has_expired();
+      if (!has_time && session.clock().Now() > earliest)
+        return Printable(app.id + ": " + app.warnings[warning]);
+      waits = true;
     }
-    if (taken.empty() || session.clock().Now() > deadline) return taken;
+    if (!waits) return "";
+    session.Sleep(std::chrono::seconds(1));
+    apps = session
+               .Check(session.AskMarathon<client::AppList>(
+                   {.target = "/v2/quorate/apps"}))
+               .apps;
   }
 }
 
@@ -338,8 +367,9 @@ bool AwaitsItsPromotion(Session& session, const std::string& deployment_id) {
     }
   }
   if (result.kind == DeployResult::Kind::kSucceeded && !options.dry_run &&
-      !options.detach && std::ranges::any_of(result.warnings, NamesTakenPort)) {
-    if (const std::string taken = AwaitPublishedPorts(session, project);
+      !options.detach) {
+    if (const std::string taken =
+            AwaitPublishedPorts(session, project, result.apps);
         !taken.empty()) {
       result.kind = DeployResult::Kind::kFailed;
       result.message =
@@ -436,6 +466,7 @@ void DeployImporting(Session& session, const ImportDirectory& import) {
     if (!options.dry_run)
       std::ranges::move(compose.Prepare(project, options, import),
                         std::back_inserter(warnings));
+    if (compose.has_consent()) options.confirm = [](auto) { return true; };
     DeployProject(session, project, options, warnings, compose.has_jobs());
   }
   DeployAll(session, session.Check(PlanDeploy(std::move(definitions))), options,

@@ -111,7 +111,7 @@ std::string ChangeFlags::Usage(const char* usage) {
   return absl::StrCat(
       usage,
       R"(  --dry-run         shows what would change, and changes nothing
-  --force           cancels a running deployment of the same apps
+  --force           cancels a running deployment of the same services
   --no-verify       counts a new instance as soon as it runs and is healthy, and
                     does not roll back when it fails
   --detach          returns as soon as the deployment has started
@@ -123,9 +123,11 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
                            const DeployOptions& options) {
   Session::Client& client = session.marathon();
   DeployOptions asking = options;
-  asking.confirm = [&](absl::string_view question) {
-    return session.shell().Confirm(question).value_or(true);
-  };
+  if (!asking.confirm) {
+    asking.confirm = [&](absl::string_view question) {
+      return session.shell().Confirm(question).value_or(true);
+    };
+  }
   std::deque<client::TaskFailure> crashes;
   asking.on_crash = [&](const auto& crash) { crashes.push_back(crash); };
   std::optional<DeployResult> result;

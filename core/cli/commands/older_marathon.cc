@@ -123,6 +123,14 @@ bool IsRefusedFor(const absl::Status& error, const std::string& code) {
          absl::EndsWith(text, " not found");
 }
 
+void DeriveTakenPort(client::AppSummary& app) {
+  if (!app.codes.empty()) return;
+  for (const std::string& warning : app.warnings) {
+    const bool is_taken = absl::StrContains(warning, "; free that port");
+    app.codes.emplace_back(is_taken ? "port-taken" : "other");
+  }
+}
+
 DefinitionFile ProjectAsApps(Session& session, const std::string& group,
                              const compose::Translation& translation,
                              const compose::TranslateOptions& options,

@@ -17,6 +17,10 @@ namespace quorate::cli::commands {
 // words that 3.3 and earlier use for it.
 bool IsRefusedFor(const absl::Status& error, const std::string& code);
 
+// Gives a summary of 3.3 or earlier the code of a published port that
+// another program holds.
+void DeriveTakenPort(client::AppSummary& app);
+
 // The request that deploys `translation` as the apps of `group`. Fails if a
 // service would leave its data or write beside its former self, which such a
 // Marathon does not check.

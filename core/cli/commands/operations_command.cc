@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/host_names.h"
 #include "core/cli/table.h"
@@ -216,8 +215,7 @@ client::Operation RunOnMaster(Session& session, json::Value::Object body,
 }
 
 void RequireNoneLeftDown(Session& session, const client::Operation& operation) {
-  for (const std::string& note : operation.notes) {
-    if (!absl::StrContains(note, client::kLeftDown)) continue;
+  if (!operation.left_down.empty()) {
     session.Fail(Printable(absl::StrCat(
                      operation.subject,
                      " is drained, but a service is down for lack of room; add "

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cli/commands/change_commands.h"
 #include "core/cli/commands/deployments.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/compose/names.h"
@@ -19,20 +20,25 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kProjectsUsage[] = R"(usage: mesos projects [flags]
+example: mesos projects
 
-Lists the Compose projects. 'mesos apps', 'history', 'events', 'stop', 'start'
-and 'rollback' take the name of one.
+Lists the Compose projects. 'mesos ps', 'history', 'events', 'stop', 'start' and
+'rollback' take the name of one.
 )";
 
 constexpr char kStartUsage[] = R"(usage: mesos start [flags] [PROJECT]
+example: mesos start shop
 
 Starts the services that 'mesos stop PROJECT' has stopped, in the order of their
 dependencies and with their former numbers of instances. The default is the
 project of this directory.
 
+  --pull            then upgrades a service with 'pull_policy: always' whose tag
+                    has moved, which drops its files outside volumes
 )";
 
 constexpr char kFilesUsage[] = R"(usage: mesos files [flags] [PROJECT [VERSION]]
+example: mesos files shop
 
 Prints the Compose files from which a project was deployed, as they were before
 variables were replaced. The defaults are the project of this directory and its
@@ -42,6 +48,7 @@ each is a YAML document that begins with its path.
   --path=PATH       prints only this file
 )";
 
+// The least wait, since the user may just have removed the cause of a failure.
 constexpr io::Duration kTimeToScheduleJobs = std::chrono::seconds(30);
 
 std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
@@ -52,6 +59,13 @@ std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
                     file.content.ends_with('\n') ? "" : "\n");
   }
   return text;
+}
+
+DefinitionFile RequestToSwitch(const client::Project& project, const char* verb,
+                               const DeployOptions& options) {
+  return {absl::StrCat(client::ProjectList::kPath, client::IdPath(project.id),
+                       "::", verb, QueryOfVerifiedRoute(options)),
+          "", project.services, "POST"};
 }
 
 }  // namespace
@@ -99,16 +113,20 @@ void ShowProjectFiles(Session& session) {
 std::string AwaitProjectJobs(Session& session,
                              const std::vector<std::string>& services) {
   const std::string id(marathon::ParentId(services.front()));
-  const io::Instant deadline = session.clock().Now() + kTimeToScheduleJobs;
+  const io::Instant began = session.clock().Now();
   for (;; session.Sleep(std::chrono::milliseconds(200))) {
     const auto project = FindProject(session, id);
     std::string obstacle(project.status().message());
     std::vector<std::string> lines;
+    const io::Duration waited = session.clock().Now() - began;
+    bool has_expired = waited > kTimeToScheduleJobs;
     for (const client::ProjectJob& job :
          project.value_or(client::Project()).jobs) {
       if (std::ranges::count(services, job.service) == 0) continue;
       if (!job.obstacle.empty())
         obstacle = absl::StrCat(job.service, ": ", job.obstacle);
+      if (!job.obstacle.empty() && job.verdict)
+        has_expired &= job.verdict->has_expired();
       if (!job.stopped)
         lines.push_back(
             absl::StrCat("job ", job.name, " runs at '", job.cron, "' in ",
@@ -117,8 +135,7 @@ std::string AwaitProjectJobs(Session& session,
     if (obstacle.empty()) {
       for (const std::string& line : lines) session.Progress(Printable(line));
     }
-    if (obstacle.empty() || session.clock().Now() > deadline)
-      return Printable(obstacle);
+    if (obstacle.empty() || has_expired) return Printable(obstacle);
   }
 }
 
@@ -147,11 +164,14 @@ void ShowProjects(Session& session) {
 
 void StartProject(Session& session) {
   ChangeFlags flags(session);
+  bool pull = false;
+  session.AddFlag(&pull, "pull");
   const std::string word = NameOrLocalProject(
       session, session.Parse({ChangeFlags::Usage(kStartUsage).c_str(),
                               RequiredNames(session), 1}));
-  SwitchProject(session, session.Check(FindProject(session, word)), "start",
-                flags.options());
+  const client::Project project = session.Check(FindProject(session, word));
+  StartServices(session, RequestToSwitch(project, "start", flags.options()),
+                pull, flags.options());
 }
 
 absl::StatusOr<client::Project> FindProject(Session& session,
@@ -209,12 +229,9 @@ void ShowProjectHistory(Session& session, const client::Project& project) {
 
 void SwitchProject(Session& session, const client::Project& project,
                    const char* verb, const DeployOptions& options) {
-  const std::string target =
-      absl::StrCat(client::ProjectList::kPath, client::IdPath(project.id),
-                   "::", verb, QueryOfVerifiedRoute(options));
   ExitWith(
       session,
-      RunDeployment(session, {target, "", project.services, "POST"}, options));
+      RunDeployment(session, RequestToSwitch(project, verb, options), options));
 }
 
 }  // namespace quorate::cli::commands

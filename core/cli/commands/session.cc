@@ -17,6 +17,7 @@
 #include "core/cli/zookeeper_masters.h"
 #include "core/client/channel.h"
 #include "core/client/cluster.h"
+#include "core/client/codes.h"
 #include "core/client/principals.h"
 #include "core/client/refusal.h"
 #include "core/hosts/endpoints.h"
@@ -202,7 +203,8 @@ absl::StatusOr<election::MasterLocation> Session::ResolveMasters() {
   const std::string text =
       absl::StrCat("--master: ", location.status().message());
   if (!absl::IsNotFound(location.status())) FailUsage(text);
-  return absl::UnavailableError(text);
+  return client::WithCodes(absl::UnavailableError(text),
+                           {client::kUnresolvedMasterCode});
 }
 
 // A load balancer may choose another master for each connection, so an entry

@@ -107,9 +107,12 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
     if (!builder.empty() && deployed != nullptr) image = deployed->image;
     context.result.built_images.insert(image);
     if (image.empty())
-      service.Refuse(builder.empty()
-                         ? "needs an 'image' or a 'build'"
-                         : "has no image yet; leave out --no-build");
+      service.Refuse(
+          builder.empty()
+              ? "needs an 'image' or a 'build'"
+              : "has no image yet; leave out --no-build. To build a followed "
+                "repository, run 'mesos team set TEAM privileges+=builds', and "
+                "then 'mesos follow' again");
   } else if (image.ends_with(':') || image.starts_with('/') ||
              !std::ranges::all_of(image, absl::ascii_isgraph)) {
     service["image"].Refuse(

@@ -176,16 +176,11 @@ bool WarnsOfTwoWriters(const Value& app) {
   });
 }
 
-// Marathon cannot tell a second database from a second worker, so it only
-// warns.
-bool Accepts(const DeployOptions& options, const Value& dry_run) {
-  const bool has_two_writers =
-      std::ranges::any_of(dry_run["warnings"].items(), WarnsOfTwoWriters);
-  return !has_two_writers || !options.confirm ||
-         options.confirm("May both write to that volume at once?");
-}
-
 }  // namespace
+
+bool HasTwoWriters(const Value& dry_run) {
+  return std::ranges::any_of(dry_run["warnings"].items(), WarnsOfTwoWriters);
+}
 
 struct Deployer::Uploaded {
   static constexpr char kSubject[] = "Marathon's answer to the upload";
@@ -300,7 +295,8 @@ void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
     return Conclude(changes.empty() ? "nothing to change"
                                     : "dry run: nothing was changed");
   }
-  if (!submitted_ && !Accepts(options_, dry_run.source))
+  if (!submitted_ && HasTwoWriters(dry_run.source) && options_.confirm &&
+      !options_.confirm(kTwoWritersQuestion))
     return Finish(Kind::kError, "nothing was changed");
   changes.empty() ? Inspect() : Submit();
 }
@@ -344,6 +340,7 @@ void Deployer::Inspect() {
 }
 
 void Deployer::OnInspected(const client::Answer<client::AppList>& answer) {
+  result_.apps = answer.apps;
   for (const client::AppSummary& app : answer.apps) {
     if (IsInFile(app)) Warn(WarningLines(app));
   }
@@ -431,7 +428,8 @@ void Deployer::OnProgress(
                                  "promote' replaces it with theirs"));
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
-    Report(Printable(app.id), Gist(line), line);
+    Report(Printable(app.id),
+           absl::StrCat(Gist(line), app.verdict ? app.verdict->port : 0), line);
     ReportCrash(app, progress.source["version"].AsString());
     // An app with a warning may lack one of its routes.
     if (app.answers_at.empty() || !app.warnings.empty()) continue;
@@ -503,6 +501,7 @@ void Deployer::Conclude(std::string message) {
       }
     }
     if (answer.ok()) {
+      result_.apps = answer->apps;
       for (const client::AppSummary& app : answer->apps) {
         if (IsInFile(app) && !replaced.contains(app.id))
           Warn(WarningLines(app));

@@ -71,7 +71,14 @@ struct DeployResult {
   std::string agent_id = {};
   // The older deployments that go on now that this one has ended.
   std::vector<std::string> awaited_by = {};
+  std::vector<client::AppSummary> apps = {};  // As Marathon showed them last.
 };
+
+// Marathon cannot tell a second database from a second worker, so it only
+// warns, and the user is asked this.
+inline constexpr char kTwoWritersQuestion[] =
+    "May both write to that volume at once?";
+bool HasTwoWriters(const json::Value& dry_run);
 
 class Deployer {
  public:

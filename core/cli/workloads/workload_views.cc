@@ -46,6 +46,14 @@ std::string RunText(const client::Run& run) {
                       reason);
 }
 
+// Marathon 3.3 and earlier have it only in their text.
+std::string QueueCauseOf(const client::AppSummary& app) {
+  if (!app.queue_cause.empty()) return app.queue_cause;
+  if (absl::StrContains(app.reason, "none has arrived")) return "no_offers";
+  return absl::StrContains(app.reason + ";", "waiting for a host;") ? "no_host"
+                                                                    : "";
+}
+
 }  // namespace
 
 std::vector<std::string> WhyAppLines(const Workload& app) {
@@ -54,10 +62,11 @@ std::vector<std::string> WhyAppLines(const Workload& app) {
   std::vector<std::string> lines = {
       absl::StrCat(SummaryLine(summary), " (", Printable(summary.status), ")")};
   if (!reason.empty()) lines.push_back("  " + reason);
-  if (absl::StrContains(reason, "none has arrived")) {
+  const std::string cause = QueueCauseOf(app.app());
+  if (cause == "no_offers") {
     lines.emplace_back(
         "  'mesos why marathon' tells why Marathon gets no offers");
-  } else if (absl::StrContains(reason + ";", "waiting for a host;")) {
+  } else if (cause == "no_host") {
     lines.emplace_back(
         "  if this lasts, 'mesos why marathon' tells why no host is available");
   }

@@ -19,6 +19,7 @@
 namespace quorate::marathon {
 
 class Recorder;
+class RunWitness;
 class ServiceWatch;
 
 struct Context {
@@ -48,6 +49,7 @@ struct Context {
   // The touched workloads whose running instances have adopted new settings.
   std::set<std::string> reconfigured = {};
   ServiceWatch* services = nullptr;  // Null outside an Engine.
+  RunWitness* witness = nullptr;     // Null outside an Engine.
 };
 
 }  // namespace quorate::marathon

@@ -23,6 +23,7 @@
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/killer.h"
 #include "core/marathon/engine/instances/reconciler.h"
+#include "core/marathon/engine/instances/run_witness.h"
 #include "core/marathon/engine/instances/socket_watch.h"
 #include "core/marathon/engine/instances/tracker.h"
 #include "core/marathon/engine/modes/agent_coverage.h"
@@ -126,6 +127,7 @@ class Engine::Core final : public scheduler::Scheduler,
   void Start() {
     RouteMessages();
     context.services = &services;
+    context.witness = &witness;
     launcher.set_named_volumes(&named_volumes);
     launcher.set_transfers(&transfers);
     supervisor.PublishTo(network);
@@ -232,6 +234,7 @@ class Engine::Core final : public scheduler::Scheduler,
   ServiceWatch services{
       context, calls,    tracker,
       routes,  projects, std::bind_front(&Deployer::OnExpired, &deployer)};
+  RunWitness witness{context, calls};
   OneOffLeases leases{context, deployer};
   Sources sources{context, deployer, environment_.random()};
   KeptImages kept_images{context, calls, files};
@@ -289,6 +292,7 @@ void Engine::Core::RouteMessages() {
         written_files.OnAnswer(agent_id, answer);
         sockets.OnAnswer(agent_id, answer);
         services.OnAnswer(agent_id, answer);
+        witness.OnAnswer(agent_id, answer);
         transfers.OnAnswer(agent_id, answer);
       });
 }

@@ -287,8 +287,7 @@ std::string WaitReason(const State& state, const Workload& workload,
   }
   const auto& failure = workload.last_failure;
   // The removal of a host explains no wait.
-  if (!parts.empty() && failure && workload.active &&
-      !failure->message.ends_with("gone by operator") &&
+  if (!parts.empty() && failure && workload.active && !failure->host_removed &&
       failure->version >= workload.active->version) {
     parts.push_back(StrCat("last failure: ", TaskStateName(failure->condition),
                            ": ", failure->message));

@@ -60,10 +60,9 @@ class HealthMonitor::Checks {
     if (!instance_.awaits_readiness || uptime_ || !instance_.PassesChecks())
       return;
     uptime_ = monitor_.clock_.RunAfter(MinUptimeOf(*instance_.spec), [this] {
-      ReadinessResult result =
-          instance_.readiness.value_or(ReadinessResult{.ready = true});
-      result.awaits_uptime = false;
-      monitor_.listener_.OnReadiness(instance_, std::move(result));
+      confirmation_ =
+          monitor_.listener_.ConfirmRunning(instance_, [this] { EndUptime(); });
+      if (confirmation_ == nullptr) EndUptime();
     });
   }
 
@@ -76,6 +75,13 @@ class HealthMonitor::Checks {
     std::optional<HostProbe> host;
     bool has_run = false;
   };
+
+  void EndUptime() {
+    ReadinessResult result =
+        instance_.readiness.value_or(ReadinessResult{.ready = true});
+    result.awaits_uptime = false;
+    monitor_.listener_.OnReadiness(instance_, std::move(result));
+  }
 
   void Run(Loop& loop, absl::StatusOr<ProbeTarget> target, bool read_body,
            Prober::Done done) {
@@ -182,6 +188,7 @@ class HealthMonitor::Checks {
   Instance& instance_;
   std::map<int, Loop> health_;  // By index in App::health_checks.
   Loop readiness_;
+  std::shared_ptr<void> confirmation_;
   io::Timer after_result_;
   std::optional<io::Timer> uptime_;
 };

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_MARATHON_HEALTH_MONITOR_H_
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -44,6 +45,12 @@ class HealthMonitor {
     // A probe has had no response. If its host is silent too, the verdict
     // follows after kHostPatience.
     virtual void OnNoResponse() {}
+    // The minimum uptime has passed. Unless this returns null, it lasts until
+    // `done` is called. Releasing the result cancels that call.
+    virtual std::shared_ptr<void> ConfirmRunning(
+        const Instance&, const std::function<void()>& /*done*/) {
+      return nullptr;
+    }
   };
 
   // All arguments outlive the monitor.

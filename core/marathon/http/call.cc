@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "core/haproxy/problems.h"
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/deployments/takeover.h"
@@ -100,11 +101,14 @@ void NoteClosedPort(const Call& call, const std::string& id,
     if (each.closed_port == 0 || each.awaits_ports || each.decommissioned ||
         call.clock.WallNow() - each.staged_at > std::chrono::hours(1))
       continue;
-    return warnings[id].notes.push_back(absl::StrCat(
-        "A new instance counted as ready without listening on port ",
-        each.closed_port,
-        ", as its predecessor did. If callers need that port, roll back and "
-        "add a healthcheck."));
+    return warnings[id].Add(
+        "port-given-up",
+        absl::StrCat(
+            "A new instance counted as ready without listening on port ",
+            each.closed_port,
+            ", as its predecessor did. If callers need that port, roll back "
+            "and "
+            "add a healthcheck."));
   }
 }
 
@@ -115,7 +119,8 @@ void NoteUnusedPorts(const Call& call, const std::string& id,
   if (!workload.deployment_id.empty()) return;
   const std::set<int> ports = call.engine.routes().UnusedPortsOf(workload);
   if (ports.empty()) return;
-  warnings[id].notes.push_back(
+  warnings[id].Add(
+      "unused-port",
       absl::StrCat("It does not listen on the published port",
                    ports.size() == 1 ? " " : "s ", absl::StrJoin(ports, ", "),
                    "; if that stays so, correct 'ports' or 'expose'."));
@@ -125,18 +130,25 @@ void NoteCutOffBalancers(const Call& call, const std::string& id,
                          WarningsById& warnings) {
   const Workload& workload = *call.state().FindWorkload(id);
   for (const std::string& name : call.engine.routes().CutOffBalancers(workload))
-    warnings[id].notes.push_back(
+    warnings[id].Add(
+        "balancer-cut-off",
         absl::StrCat("The load balancer ", name,
                      " cannot connect to it, so its clients there get no "
                      "answer; check the network between the hosts."));
 }
 
 // The warnings of admission come first, because only this answer has them.
-WarningsById Joined(const SentencesById& of_admission, WarningsById lasting) {
+WarningsById Joined(const SentencesById& of_admission, WarningsById lasting,
+                    const SentencesById& codes = {}) {
   for (const auto& [id, sentences] : of_admission) {
-    std::vector<std::string>& notes = lasting[id].notes;
-    for (const std::string& each : sentences) std::erase(notes, each);
-    notes.insert(notes.begin(), sentences.begin(), sentences.end());
+    Warnings& own = lasting[id];
+    const Warnings later = own;
+    own.notes = sentences;
+    own.codes = codes.contains(id) ? codes.at(id) : std::vector<std::string>();
+    for (size_t i = 0; i < later.notes.size(); ++i) {
+      if (std::ranges::count(sentences, later.notes[i]) == 0)
+        own.Add(later.codes.at(i), later.notes[i]);
+    }
   }
   return lasting;
 }
@@ -288,10 +300,12 @@ http::Response DryRunResponse(const Call& call, const Admitted& admitted) {
   const Change& change = admitted.change;
   WarningsById warnings = Joined(
       admitted.warnings,
-      ForCaller(call, FindWarnings(state, change, IdsSentBy(call, change))));
+      ForCaller(call, FindWarnings(state, change, IdsSentBy(call, change))),
+      admitted.warning_codes);
   const Takeover takeover = PlanTakeover(state, change, /*verify=*/false);
   for (const auto& [id, entry] : takeover.abandoned.specs) {
-    warnings[id].notes.emplace_back(
+    warnings[id].Add(
+        "abandoned-upgrade",
         "Stopping it gives up the upgrade that was not promoted, and restores "
         "the earlier definition.");
   }
@@ -342,10 +356,14 @@ WarningsById WarningsOf(const Call& call, const std::vector<std::string>& ids) {
     NoteClosedPort(call, id, warnings);
     NoteUnusedPorts(call, id, warnings);
     NoteCutOffBalancers(call, id, warnings);
-    if (!call.balancers.empty())
-      call.balancers.AddNotes(id, warnings[id].notes);
+    if (!call.balancers.empty()) {
+      for (const auto& note : call.balancers.NotesOf(id, warnings[id].notes))
+        warnings[id].Add(CodeOf(haproxy::ReportedCause(note.code, note.text)),
+                         note.text);
+    }
     if (call.issuer != nullptr && !CertifiedNamesOf(*spec).empty()) {
       call.issuer->AddNotes(*spec, warnings[id].notes);
+      warnings[id].Classify("certificate");
     }
   }
   return ForCaller(call, std::move(warnings));

@@ -62,6 +62,7 @@ void WriteImageFacts(const std::string& name, const volumes::ImageFacts& facts,
     return std::vector<std::string>(items.begin(), items.end());
   };
   out.Put("name", name).PutIfSet("message", facts.message());
+  out.PutIfSet("summary", facts.summary());
   out.Put("state",
           absl::AsciiStrToLower(ImageFacts::State_Name(facts.state())));
   if (facts.state() != ImageFacts::FOUND &&

@@ -17,6 +17,7 @@
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/holds.h"
+#include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
@@ -73,7 +74,8 @@ ServingCensus TakeServingCensus(const Workload& workload, io::WallTime now) {
     const TaskProcess& process = instance.tasks.front().process;
     census.serving +=
         instance.condition() == Condition::kRunning && Serves(instance);
-    census.failing |= process.is_failing() || instance.healthy() == false;
+    census.failing |=
+        VerdictOnProcess(instance).state == ServiceVerdict::kFailed;
     if (process.failures >= kRepeatedFailures && process.restarted_at &&
         is_recent(*process.restarted_at))
       census.crash = process.message;

@@ -24,6 +24,7 @@
 #include "core/marathon/spec/resolved_image.h"
 #include "core/marathon/spec/service_policies.h"
 #include "core/marathon/views/apps.h"
+#include "core/marathon/views/progress.h"
 #include "core/problems/remedies.h"
 #include "core/wire/project_jobs/names.h"
 #include "io/status_macros.h"
@@ -263,15 +264,9 @@ void WriteProjectJob(const ProjectJobs& jobs, const RunSpec& spec,
   out.Put("cron", schedule.cron).Put("timeZone", schedule.time_zone);
   out.Put("stopped", job == nullptr || job->stopped);
   if (job != nullptr) out.Put("version", job->version);
-  if (spec.instances > 0 &&
-      (job == nullptr || ConfigDiffers(*job->spec, spec))) {
-    out.Put(
-        "obstacle",
-        "its new definition waits until all deployments of the project have "
-        "ended, and all its services have worked");
-  } else if (job != nullptr) {
-    out.PutIfSet("obstacle", jobs.ObstacleOf(spec.id));
-  }
+  const ServiceVerdict verdict = jobs.VerdictOn(spec);
+  out.PutIfSet("obstacle", verdict.text);
+  PutVerdict(verdict, out);
 }
 
 void WriteProjectJobs(const ProjectJobs& jobs, Catalog::Specs services,

@@ -40,6 +40,15 @@ http::Response MessageResponse(int status, absl::string_view message) {
   http::Response response =
       ObjectResponse([&](ObjectWriter& out) { out.Put("message", message); });
   response.status = status;
+  using enum absl::StatusCode;
+  static const auto* const kCauses = new std::map<int, absl::StatusCode>{
+      {400, kInvalidArgument}, {403, kPermissionDenied},
+      {404, kNotFound},        {409, kFailedPrecondition},
+      {422, kInvalidArgument}, {503, kUnavailable}};
+  if (status >= 400)
+    client::SendCodes(
+        {kCauses->contains(status) ? kCauses->at(status) : kUnknown, ""},
+        response);
   return response;
 }
 

@@ -43,11 +43,11 @@ struct ServicePolicies {
   // Admission checks that its constraints leave it an agent.
   bool needs_eligible_agent = false;
   // It may crash at its first start, since it may be waiting for a database. A
-  // deployment bears with that for a limited time; see first_starts.h.
+  // deployment bears with that for a limited time; see verdict.h.
   bool has_time_to_settle = false;
   // Its sockets tell when an instance is ready, and when one may be stopped.
   bool is_judged_by_sockets = false;
-  // A verified deployment fails unless clients can reach it; see route_watch.h.
+  // A verified deployment fails unless clients can reach it; see verdict.h.
   bool must_answer = false;
 
   // ---- Containers ----

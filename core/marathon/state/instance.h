@@ -145,6 +145,8 @@ struct Task {
   // When a primary check last began to pass.
   std::optional<io::WallTime> promoted_at;
   TaskProcess process;
+  bool host_removed = false;  // Reconciliation has said so. Is not stored.
+  bool host_unfit = false;    // Its launch has failed for that. Is not stored.
 };
 
 // What an instance contributes to the capacity of its app or pod. The first

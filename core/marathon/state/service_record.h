@@ -34,7 +34,10 @@ enum class ServiceCause : uint8_t {
   kBalancersProbing = 15,
   kHookRunning = 16,
   kPortTaken = 17,  // Another program holds a port on a load balancer's host.
-  kLast = kPortTaken,
+  kJobUnverified = 18,  // Its project has yet to work.
+  kJobUnconfirmed = 19,
+  kJobRefused = 20,
+  kLast = kJobRefused,
 };
 
 // The TCP ports on which all instances of one configuration last listened.

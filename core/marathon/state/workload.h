@@ -28,6 +28,7 @@ struct TaskFailure {
   std::string message;
   io::WallTime time;
   Version version;
+  bool host_removed = false;  // As in Task.
 };
 
 // An entry of the launch queue.

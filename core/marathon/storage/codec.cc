@@ -249,6 +249,7 @@ std::string EncodeWorkload(const Workload& workload, const RunSpec* current) {
     out.set_message(failure->message);
     out.set_time(Nanos(failure->time));
     out.set_version(Nanos(failure->version));
+    out.set_host_removed(failure->host_removed);
   }
   WriteServiceRecord(workload.service_record, record);
   record.set_failures(workload.failures);
@@ -302,7 +303,11 @@ absl::StatusOr<RunSpecPtr> DecodeWorkload(const std::string& bytes,
         .condition = static_cast<Condition>(in.condition()),
         .message = in.message(),
         .time = Time(in.time()),
-        .version = Time(in.version())};
+        .version = Time(in.version()),
+        // Releases up to 3.3 stored only the words.
+        .host_removed = in.has_host_removed()
+                            ? in.host_removed()
+                            : in.message().ends_with("gone by operator")};
   }
   workload.service_record = ReadServiceRecord(record);
   workload.failures = record.failures();

@@ -44,7 +44,8 @@ class StorageTest : public testing::Test {
     const Workload workload{
         .id = spec->id,
         .active = spec,
-        .last_failure = TaskFailure{.message = "not UTF-8: \xff"},
+        .last_failure =
+            TaskFailure{.message = "not UTF-8: \xff", .host_removed = true},
         .suspended = true};
     const Instance instance{
         .id = "i",
@@ -108,6 +109,7 @@ TEST_F(StorageTest, LoadsWhatWasWritten) {
   EXPECT_EQ(state.catalog.version(), written.spec->version);
   const Workload& workload = *state.FindWorkload("/a/b");
   EXPECT_TRUE(workload.suspended);
+  EXPECT_TRUE(workload.last_failure->host_removed);
   EXPECT_EQ(workload.last_failure->message, "not UTF-8: \xff");
   EXPECT_EQ(
       workload.instances.Count(Config::kCurrent, Availability::kUnconfirmed),

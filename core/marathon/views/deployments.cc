@@ -157,6 +157,7 @@ void WriteDryRun(const State& state, const Change& change,
                 if (found == warnings.end()) return;
                 item.PutIfSet("warning", found->second.obstacle);
                 item.Put("warnings", found->second.Sentences());
+                item.Put("codes", found->second.Codes());
               });
   std::vector<std::pair<absl::string_view, absl::string_view>> groups;
   for (const auto& [id, entry] : change.groups) {

@@ -81,36 +81,38 @@ std::string UnmountedVolumesOf(const Workload& workload) {
 
 // The warnings of the definition and of its image, and one about a spread that
 // has decayed.
-std::vector<std::string> WarningSentences(const Workload& workload,
-                                          const Warnings& warnings) {
-  std::vector<std::string> sentences = warnings.Sentences();
+Warnings WithLiveWarnings(const Workload& workload, Warnings warnings) {
   if (const std::string paths = UnmountedVolumesOf(workload); !paths.empty()) {
-    sentences.push_back(absl::StrCat(
-        "The data in the image's VOLUME ", paths,
-        " is lost with each instance; mount a volume there, or set the label ",
-        kImageVolumesLabel, "=discard."));
+    warnings.Add("image-volume",
+                 absl::StrCat("The data in the image's VOLUME ", paths,
+                              " is lost with each instance; mount a volume "
+                              "there, or set the label ",
+                              kImageVolumesLabel, "=discard."));
   }
   // The deployment of an app for every agent ends without the full ones.
   if (workload.agents && !workload.agents->open.empty() &&
       workload.deployment_id.empty()) {
     if (const std::string gap = CoverageReason(workload); !gap.empty())
-      sentences.push_back(absl::StrCat(
-          "It has ", gap, "; see ",
-          problems::Advice(problems::Remedy::kExplainApp, workload.id), "."));
+      warnings.Add("uncovered-hosts",
+                   absl::StrCat("It has ", gap, "; see ",
+                                problems::Advice(problems::Remedy::kExplainApp,
+                                                 workload.id),
+                                "."));
   }
   const RunSpecPtr& spec = workload.active;
   if (!spec || !workload.deployment_id.empty() || HasLocalData(*spec) ||
       !HasConverged(workload.instances, *spec, Mode::kMaintain)) {
-    return sentences;
+    return warnings;
   }
   const std::string imbalance = DescribeImbalance(workload.instances, *spec);
   if (!imbalance.empty()) {
-    sentences.push_back(absl::StrCat(
-        imbalance, "; ",
-        problems::Advice(problems::Remedy::kRebalance, workload.id),
-        " spreads them if other agents have room."));
+    warnings.Add("imbalance",
+                 absl::StrCat(imbalance, "; ",
+                              problems::Advice(problems::Remedy::kRebalance,
+                                               workload.id),
+                              " spreads them if other agents have room."));
   }
-  return sentences;
+  return warnings;
 }
 
 // What the agent last said about the instance that has been starting for the
@@ -166,16 +168,24 @@ int64_t CountUnsettled(const Engine& engine, const Workload& workload,
   });
 }
 
-void PutVerdict(const Engine& engine, const Workload& workload,
-                ObjectWriter& out) {
-  const std::optional<ServiceVerdict> verdict =
-      engine.services().VerdictOn(workload);
+void PutVerdictOn(const Engine& engine, const Workload& workload,
+                  ObjectWriter& out) {
+  std::optional<ServiceVerdict> verdict = engine.services().VerdictOn(workload);
   if (!verdict || workload.Wanted() == 0) return;
-  ObjectWriter item = out.Object("verdict");
-  item.Put("state", CodeOf(verdict->state));
-  item.PutIfSet("cause", std::string(CodeOf(verdict->cause)));
-  if (verdict->time_left && !workload.deployment_id.empty())
-    item.Put("secondsLeft", *verdict->time_left / std::chrono::seconds(1));
+  if (workload.deployment_id.empty()) verdict->time_left.reset();
+  PutVerdict(*verdict, out);
+}
+
+// Why queued instances wait, as far as commands give different advice.
+const char* QueueCauseOf(const Workload& workload, const Warnings& warnings,
+                         io::Instant now) {
+  const QueueEntry& queue = *workload.queue;
+  if (workload.suspended || !warnings.obstacle.empty() ||
+      workload.backoff.TimeLeft(now) > io::Duration::zero() ||
+      !queue.offers.last_unused.empty())
+    return "other";
+  if (!PoliciesOf(*queue.spec).uses_compose_terms) return "no_offers";
+  return queue.lack_of_room.empty() ? "no_host" : "other";
 }
 
 // Where clients reach `route`, or "". A route with TLS also takes plain HTTP,
@@ -246,7 +256,8 @@ void WriteSummary(const Engine& engine, const Workload& workload,
   if (spec && PoliciesOf(*spec).has_time_to_settle) {
     out.Put("unsettled", CountUnsettled(engine, workload, instances));
   }
-  PutVerdict(engine, workload, out);
+  PutVerdictOn(engine, workload, out);
+  if (workload.queue) out.Put("queueCause", QueueCauseOf(workload, own, now));
   PutCanary(workload, out);
   if (spec && own.obstacle.empty()) PutAddresses(engine, workload, *spec, out);
   if (const auto moving =
@@ -261,8 +272,9 @@ void WriteSummary(const Engine& engine, const Workload& workload,
     absl::StrAppend(&reason, reason.empty() ? "" : "; ",
                     "latest status: ", message);
   }
-  out.PutIfSet("reason", reason)
-      .PutIfSet("warnings", WarningSentences(workload, own));
+  const Warnings all = WithLiveWarnings(workload, own);
+  out.PutIfSet("reason", reason).PutIfSet("warnings", all.Sentences());
+  out.PutIfSet("codes", all.Codes());
   if (spec && spec->instances > 0) out.PutIfSet("obstacle", own.obstacle);
   PutLastTaskFailure(workload, out);
 }
@@ -292,6 +304,15 @@ void WriteProgress(const Engine& engine, const Deployment& deployment,
     item.Put("action", action.first->Name());
     WriteSummary(engine, *action.second, now, item, warnings);
   });
+}
+
+void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out) {
+  ObjectWriter item = out.Object("verdict");
+  item.Put("state", CodeOf(verdict.state));
+  item.PutIfSet("cause", std::string(CodeOf(verdict.cause)));
+  if (verdict.port != 0) item.Put("port", verdict.port);
+  if (verdict.time_left)
+    item.Put("secondsLeft", *verdict.time_left / std::chrono::seconds(1));
 }
 
 void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {

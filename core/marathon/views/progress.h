@@ -21,6 +21,9 @@ void WriteProgress(const Engine& engine, const Deployment& deployment,
 
 void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out);
 
+struct ServiceVerdict;
+void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out);
+
 }  // namespace quorate::marathon
 
 #endif  // QUORATE_CORE_MARATHON_VIEWS_PROGRESS_H_

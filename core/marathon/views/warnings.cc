@@ -162,20 +162,23 @@ WarningsById LintDefinitions(const Catalog& catalog, const Change& pending,
                              const std::vector<std::string>& ids) {
   std::set<std::string> unserved;
   auto notes = haproxy::Lint(WithRivals(catalog, pending, ids), unserved);
-  for (auto& [id, sentence] : LostNames(catalog, pending, ids)) {
-    notes[id].push_back(std::move(sentence));
-  }
+  const auto lost_names = LostNames(catalog, pending, ids);
   WarningsById found;
   for (const std::string& id : ids) {
-    if (const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id)) {
-      for (std::string& each : UnknownLabels(spec->labels))
-        notes[id].push_back(std::move(each));
-      NoteMissedVolumes(*spec, notes[id]);
-      NoteSharedGpus(*spec, notes[id]);
-      found.emplace(id, Warnings{.obstacle = ObstacleOf(*spec),
-                                 .notes = std::move(notes[id]),
-                                 .leaves_unserved = unserved.contains(id)});
-    }
+    const RunSpecPtr spec = Overlay(catalog, pending).FindSpec(id);
+    if (!spec) continue;
+    Warnings& own = found[id];
+    own = {.obstacle = ObstacleOf(*spec),
+           .notes = notes[id],
+           .leaves_unserved = unserved.contains(id)};
+    own.Classify("balancer-label");
+    if (lost_names.contains(id)) own.Add("taken-name", lost_names.at(id));
+    for (std::string& each : UnknownLabels(spec->labels))
+      own.Add("unknown-label", std::move(each));
+    NoteMissedVolumes(*spec, own.notes);
+    own.Classify("missed-volume");
+    NoteSharedGpus(*spec, own.notes);
+    own.Classify("shared-gpu");
   }
   return found;
 }
@@ -222,7 +225,9 @@ WarningsById Completed(const State& state, const Change& pending,
     Warnings warnings = linted.at(id);
     NoteMissingSecrets(state, *spec, pending.specs.contains(id),
                        warnings.notes);
+    warnings.Classify("missing-secret");
     NoteKeptVolumes(state, *spec, warnings.notes);
+    warnings.Classify("kept-volume");
     if (warnings.obstacle.empty()) {
       warnings.obstacle = RoleObstacle(state, spec->role);
       warnings.awaits_role = !warnings.obstacle.empty();
@@ -234,6 +239,18 @@ WarningsById Completed(const State& state, const Change& pending,
 }
 
 }  // namespace
+
+void Warnings::Add(const std::string& code, std::string note) {
+  notes.push_back(std::move(note));
+  Classify(code);
+}
+
+std::vector<std::string> Warnings::Codes() const {
+  std::vector<std::string> all = codes;
+  all.resize(notes.size(), "other");
+  if (!obstacle.empty()) all.insert(all.begin(), "cannot-start");
+  return all;
+}
 
 std::vector<std::string> Warnings::Sentences() const {
   std::vector<std::string> sentences;

@@ -23,9 +23,15 @@ struct Warnings {
   std::vector<std::string> notes;
   // One of its ports or routes gets no requests at any load balancer.
   bool leaves_unserved = false;
+  std::vector<std::string> codes = {};  // One for each of `notes`.
 
+  void Add(const std::string& code, std::string note);
+  // Gives `code` to the notes that have been appended without one.
+  void Classify(const std::string& code) { codes.resize(notes.size(), code); }
   // The obstacle as a sentence, followed by the notes.
   std::vector<std::string> Sentences() const;
+  // One for each sentence. Clients act on them, so they never change.
+  std::vector<std::string> Codes() const;
 };
 
 using WarningsById = std::map<std::string, Warnings>;

@@ -262,10 +262,6 @@ class Follower {
     ToolResult result = RunTool(call, kDeployTimeLimit);
     if (result.output.empty() && !result.status.ok())
       result.output = std::string(result.status.message());
-    if (!builds && absl::StrContains(result.output, "--no-build"))
-      result.output +=
-          "building on the cluster needs 'mesos team set TEAM "
-          "privileges+=builds', and then 'mesos follow' again\n";
     return result;
   }
 

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/version.h"
 #include "core/build/git_sha.h"
@@ -19,6 +18,7 @@
 #include "core/cli/survey.h"
 #include "core/cli/table.h"
 #include "core/client/cluster.h"
+#include "core/client/codes.h"
 #include "core/client/quorum.h"
 #include "core/client/refusal.h"
 #include "core/http/client.h"
@@ -70,7 +70,9 @@ std::vector<cli::StatusReport> AskMastersForVersions(Session& session) {
   if (!masters.ok()) {
     // A name that does not resolve is an error, and a silent ZooKeeper is not.
     const absl::string_view message = masters.status().message();
-    if (absl::StartsWith(message, "--master: ")) session.Fail(message);
+    if (client::CodesOf(masters.status())
+            .contains(client::kUnresolvedMasterCode))
+      session.Fail(message);
     session.Note(message);
     return {};
   }

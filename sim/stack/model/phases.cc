@@ -166,6 +166,11 @@ void CorrectProject(Model& m, Project& project) {
       Renew(m, project, file, name).has_canary = false;
   }
   if (file == project.state) return;
+  // Any file replaces these, and would then wait at their canaries.
+  for (const std::string& name : project.labelled_pods) {
+    if (file.contains(name) && project.ReleaseOf(file.at(name)).has_canary)
+      Renew(m, project, file, name).has_canary = false;
+  }
   CompleteFile(m, project, file);
   const bool may_be_refused = (FactsOf(m, project) & kApart) != 0;
   const bool has_succeeded = Deploy(m, project, file);

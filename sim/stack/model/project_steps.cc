@@ -24,12 +24,9 @@ void Spoil(Model& m, Project& project, const State& file,
            const std::string& name) {
   Release& release = project.releases.at(file.at(name).release);
   const Defect defect = DrawDefect(m, release);
-  // Marathon takes an app's upgrade on a silent host for a success.
-  const bool is_open = m.Knob("steps-open-silence") == 0 && release.is_app &&
-                       !m.checks.is_calm();
-  if (m.Chance(20) || is_open)
+  if (m.Chance(20))
     return BeginEpisode(m, {defect, project.IdOf(name), nullptr, m.now(),
-                            m.now() + (is_open ? 3 : 1) * m.AnyOutage()});
+                            m.now() + m.AnyOutage()});
   if (m.is_short()) release.deadline_seconds = 12 + release.uptime_seconds;
   GiveDefect(m, release, defect);
   release.may_have_worked = IsOfPort(defect) && !release.needs_main_port();

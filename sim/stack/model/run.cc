@@ -132,10 +132,9 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-expiry", Kind::kOption, random.Split("expiry")->Below(4) / 3, 0,
        1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
-  // These inputs show faults that the product still has; see open_seeds.txt in
+  // This input shows a fault that the product still has; see open_seeds.txt in
   // scenarios/stack.
-  for (const char* knob : {"steps-open-silence", "steps-open-full-disk"})
-    add({knob, Kind::kOption, 0, 0, 1});
+  add({"steps-open-full-disk", Kind::kOption, 0, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
   add({"steps-overlap", Kind::kOption, 25 * random.Below(4), 0, 100});

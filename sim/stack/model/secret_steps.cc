@@ -66,11 +66,10 @@ bool DeleteSecret(Model& m) {
   const std::string name = project + "/key";
   const Project& users = m.ProjectOf(project);
   const bool forces = m.Chance(60);
-  const bool is_used =
-      users.open_commands == 0 &&
-      users.MayHave([&](const std::string&, const Service& each) {
-        return users.ReleaseOf(each).has_secret;
-      });
+  const bool is_used = users.open_commands == 0 &&
+                       std::ranges::any_of(users.state, [&](const auto& each) {
+                         return users.ReleaseOf(each.second).has_secret;
+                       });
   const bool was_used = std::ranges::any_of(
       users.releases, [](const auto& each) { return each.second.has_secret; });
   const Exit exit = SetValue(

@@ -183,10 +183,11 @@ class Terminal::Invocation final : public commands::Shell {
       attended_since_ += world.now() - paused;
     }
     while (!done()) {
-      const io::Instant deadline = std::min(
-          attended_since_ + options_.interrupt_after,
-          std::max(attended_since_, terminal_.options_.last_progress()) +
-              kPatience);
+      const io::Instant deadline =
+          std::min(attended_since_ + options_.interrupt_after,
+                   std::max({attended_since_, uptime_began_,
+                             terminal_.options_.last_progress()}) +
+                       kPatience);
       if (world.failure() || world.now() >= deadline) Exit(kInterrupted);
       world.RunUntil(done, deadline - world.now());
     }
@@ -199,8 +200,14 @@ class Terminal::Invocation final : public commands::Shell {
     LOG(INFO) << "terminal: " << exit_.message;
     options_.on_output(bytes);
     has_printed_ = true;
+    // An instance that has opened its ports has made progress too.
+    if (absl::StrContains(bytes, "not yet up for"))
+      uptime_began_ = terminal_.world_.now();
     terminal_.on_step();
     return absl::OkStatus();
+  }
+  std::optional<bool> Confirm(absl::string_view) override {
+    return options_.answer;
   }
   std::optional<std::string> PromptForSecret() override { return std::nullopt; }
   const commands::UserFiles& files() override { return files_; }
@@ -269,6 +276,7 @@ class Terminal::Invocation final : public commands::Shell {
   stack::Exit exit_;
   // The command's start, plus the time for which it has stood still.
   io::Instant attended_since_ = exit_.began;
+  io::Instant uptime_began_ = {};
   bool has_printed_ = false;
 };
 

@@ -47,6 +47,7 @@ struct RunOptions {
   io::Duration interrupt_after = std::chrono::minutes(6);
   // Must not run the world.
   std::function<void(absl::string_view)> on_output = [](absl::string_view) {};
+  std::optional<bool> answer = {};  // To every question. A script has none.
 };
 
 class Terminal {

@@ -12,16 +12,19 @@ namespace quorate::whatif {
 
 const char kUsage[] = R"(usage: mesos simulate FILE [events] [flags]
 
+example: mesos simulate cluster.jsonl --lose=host2
+         mesos simulate cluster.jsonl --each=hostname
+
 Rehearses events on a copy of the cluster in FILE, which 'mesos export' writes.
 The real master, Marathon and Chronos run in virtual time; no server is asked.
 
 events, which happen in the given order and may be repeated
-  --lose=AGENTS       AGENTS is a list such as node7,rack:3,@zone:eu-1
-  --drain=AGENTS      as 'mesos drain' does
-  --lose_masters=N    the leader first
-  --add=AGENT=N       N empty copies of an agent; node7=2,rack:9 changes rack
+  --lose=HOSTS        HOSTS is a list such as node7,rack:3,@zone:eu-1
+  --drain=HOSTS       as 'mesos drain' does
+  --lose-masters=N    the leader first
+  --add=HOST=N        N empty copies of a host; node7=2,rack:9 changes rack
   --deploy=FILES      as 'mesos deploy' does, with any --var=NAME=VALUE
-  --scale=APP=N
+  --scale=SERVICE=N
   --quota=ROLE=LIMITS such as dev=cpus:10,mem:4096 or dev=none
   --wait=TIME         lets time pass, such as 10mins, or 1days for jobs
   --events=FILE       a YAML or JSON list of the above: "- lose: rack:3"
@@ -31,9 +34,10 @@ flags
                       attribute, of hostname or of @zone; a last --wait follows
                       each loss
   --minimum=RULES     the healthy instances to keep: 50%,/shop/db=2 (1)
-  --start_time=TIME   for a task to start (as in the export, or 5secs)
-  --health_time=TIME  from then until it is healthy (as in the export, or 10secs)
-  --run_time=TIME     for a run of a job (as in the export, or 1mins)
+  --start-time=TIME   for an instance to start (as in the export, or 5secs)
+  --health-time=TIME  from then until it is healthy (as in the export, or
+                      10secs)
+  --run-time=TIME     for a run of a job (as in the export, or 1mins)
   --limit=TIME        for the cluster to come to rest after the events (2hrs)
   --seeds=N           runs that give the ranges (3, or 1 with --each); status 0
                       takes up to 20
@@ -43,11 +47,11 @@ flags
   --html=FILE         also writes a page with timelines
 
 exit status
-  0  every app keeps its minimum, and everything recovers
+  0  every service keeps its minimum, and everything recovers
   1  a file or an event cannot be used
   2  a wrong command line
-  3  an app falls below its minimum
-  4  every app keeps its minimum, but something does not recover
+  3  a service falls below its minimum
+  4  every service keeps its minimum, but something does not recover
   5  unknown: a part was not simulated, or the result depends on a guess
 )";
 

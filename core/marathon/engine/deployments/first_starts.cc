@@ -60,9 +60,12 @@ bool IsInFirstStart(const State& state, const Workload& workload) {
 
 bool MayBeLaunchedAgain(const State& state, const Workload& workload,
                         io::WallTime now) {
-  return workload.deploying && IsInFirstStart(state, workload) &&
-         (UpgradePolicyOf(*workload.active).deadline_seconds ||
-          now - workload.active->version < kTimeToSettle);
+  if (!workload.deploying || !IsInFirstStart(state, workload)) return false;
+  // The Deployer enforces a deadline of the definition's own.
+  if (UpgradePolicyOf(*workload.active).deadline_seconds) return true;
+  InstanceObservation ended{.process = InstanceObservation::kDown};
+  ended.waited.Add(ServiceCause::kCrashing, now - workload.active->version);
+  return !JudgeProcess({}, ended).HasExpired();
 }
 
 std::vector<std::string> ServicesToSpare(const State& state,

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
-#include "core/launch_spec/unfit_host.h"
 #include "core/marathon/engine/deployments/definitions.h"
 #include "core/marathon/engine/deployments/first_starts.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
@@ -109,8 +108,8 @@ bool FailsVerification(const Workload& workload, const Instance& instance,
 // The agent has said that another host may do better. Launches return to it
 // again and again only if none does.
 bool IsFaultOfHost(const Context& context, const Instance& instance,
-                   const Task& task, const std::string& message) {
-  return !task.started_at && launch_spec::BlamesHost(message) &&
+                   const Task& task) {
+  return !task.started_at && task.host_unfit &&
          !context.launch_failures.KeepsFailing(
              {instance.agent->id, instance.spec->id,
               instance.spec->last_config_change_at},
@@ -167,7 +166,8 @@ TaskFailure FailureOfTask(const Instance& instance, const Task& task,
           .condition = condition,
           .message = message,
           .time = now,
-          .version = instance.spec->version};
+          .version = instance.spec->version,
+          .host_removed = task.host_removed};
 }
 
 void RecordSuccess(Context& context, Workload& workload) {
@@ -184,7 +184,7 @@ void RecordFailedRun(Context& context, Workload& workload, const Instance& run,
   TaskFailure& failure = *workload.last_failure;
   const int attempts = RestartPolicyOf(*run.spec).max_failures.value_or(1);
   if (failure.condition == Condition::kDropped ||
-      IsFaultOfHost(context, run, run.tasks.front(), failure.message) ||
+      IsFaultOfHost(context, run, run.tasks.front()) ||
       (ending == Ending::kCrashed && ++workload.failures < attempts)) {
     return Delay(context, workload, run);
   }
@@ -218,7 +218,7 @@ void RecordEnding(Context& context, const Instance& instance, const Task& task,
   if (ending == Ending::kFinished && MayEndForGood(workload, instance))
     return RecordSuccess(context, workload);
   const io::WallTime now = context.clock.WallNow();
-  const bool is_unfit = IsFaultOfHost(context, instance, task, message);
+  const bool is_unfit = IsFaultOfHost(context, instance, task);
   const bool rejects =
       workload.instances.IsCurrent(instance) &&
       FailsVerification(workload, instance, ending) &&

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/launch_spec/unfit_host.h"
 #include "core/marathon/engine/deployments/pinned_images.h"
 #include "core/marathon/engine/instances/restarts.h"
 #include "core/marathon/health/checks.h"
@@ -37,6 +38,14 @@ bool UpdateUnmountedVolumes(const TaskStatus& status, Task& task) {
       task.unmounted_volumes = label.value().substr(0, kMaxMessageBytes);
   }
   return !task.unmounted_volumes.empty();
+}
+
+bool IsHostUnfit(const TaskStatus& status) {
+  for (const mesos::v1::Label& label : status.labels().labels()) {
+    if (label.key() == launch_spec::kUnfitHostLabel)
+      return label.value() == "true";
+  }
+  return launch_spec::BlamesHost(status.message());
 }
 
 bool UpdateAddresses(const TaskStatus& status, Task& task) {
@@ -117,6 +126,10 @@ StatusEffect ApplyStatus(const TaskStatus& status, Instance& instance,
                            status.has_uuid() && status.has_message();
   if (effect.task_changed || is_progress) {
     task.message = status.message().substr(0, kMaxMessageBytes);
+    task.host_unfit = IsHostUnfit(status);
+    task.host_removed =
+        status.state() == mesos::v1::TASK_GONE_BY_OPERATOR &&
+        status.reason() == mesos::v1::TaskStatus::REASON_RECONCILIATION;
   }
   effect.task_changed |= ApplyProcessReport(status, instance, now);
   effect.task_changed |= UpdateAddresses(status, task);

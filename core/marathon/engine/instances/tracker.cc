@@ -12,6 +12,7 @@
 #include "core/marathon/engine/agents/network_publisher.h"
 #include "core/marathon/engine/instances/failures.h"
 #include "core/marathon/engine/instances/restarts.h"
+#include "core/marathon/engine/instances/run_witness.h"
 #include "core/marathon/engine/instances/socket_watch.h"
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/modes/one_shots.h"
@@ -150,6 +151,7 @@ const Instance& Tracker::Add(Instance instance) {
   context_.Touch(context_.state.WorkloadOf(added));
   context_.Emit({.type = Type::kInstanceChanged}, added);
   ArmTimeout(added);
+  if (context_.witness) context_.witness->OnLaunch(added);
   return added;
 }
 
@@ -280,6 +282,8 @@ void Tracker::OnTaskStatus(const TaskStatus& status, Instance& instance,
       ReconsiderStop(context_.state.WorkloadOf(instance), instance);
   });
   suspicions_.OnReported(instance);
+  if (context_.witness && before < Condition::kRunning)
+    context_.witness->OnLaunch(instance);
   if (context_.recorder)
     context_.recorder->OnStatus(status, instance, task, before);
   if (!instance.decommissioned) OnProcessReport(status, instance, process);
@@ -437,6 +441,11 @@ bool Tracker::NoteSilence(Instance& instance, int limit,
   if (verdict.host_silent != was_silent)
     context_.Emit({.type = Type::kInstanceChanged}, instance);
   return spared;
+}
+
+std::shared_ptr<void> Tracker::ConfirmRunning(
+    const Instance& instance, const std::function<void()>& done) {
+  return context_.witness ? context_.witness->Confirm(instance, done) : nullptr;
 }
 
 void Tracker::OnReadiness(Instance& instance, ReadinessResult result) {

@@ -7,6 +7,7 @@
 #ifndef QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
 #define QUORATE_CORE_MARATHON_ENGINE_INSTANCES_TRACKER_H_
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -66,6 +67,8 @@ class Tracker final : private HealthMonitor::Listener {
                 const std::optional<Verdict>& verdict,
                 bool all_probed) override;
   void OnReadiness(Instance& instance, ReadinessResult result) override;
+  std::shared_ptr<void> ConfirmRunning(
+      const Instance& instance, const std::function<void()>& done) override;
   void OnNoResponse() override { survey_.Refresh(); }
   // Returns true if the verdict must not lead to a kill.
   bool NoteSilence(Instance& instance, int limit, const Verdict& verdict);

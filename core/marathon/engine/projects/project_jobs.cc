@@ -118,6 +118,7 @@ bool IsJobStarted(const State& state, const std::string& id) {
 
 void ProjectJobs::Update(const std::string& id, const Project& project) {
   std::map<std::string, std::string> before, after;
+  std::map<std::string, io::Instant> since;  // By digest.
   for (auto it = jobs_.lower_bound(id + "/");
        it != jobs_.end() && it->first.starts_with(id + "/");) {
     if (ParentId(it->first) != id) {
@@ -125,6 +126,7 @@ void ProjectJobs::Update(const std::string& id, const Project& project) {
       continue;
     }
     before[it->first] = it->second.digest;
+    since[it->second.digest] = it->second.since;
     it = jobs_.erase(it);
   }
   const int64_t number = project.Verified();
@@ -133,7 +135,9 @@ void ProjectJobs::Update(const std::string& id, const Project& project) {
       if (!IsScheduled(*spec)) continue;
       const bool stopped = !IsJobStarted(context_.state, service);
       after[service] = auth::Sha256(absl::StrCat(stopped, EncodeSpec(*spec)));
-      jobs_[service] = {spec, number, stopped, after[service]};
+      since.try_emplace(after[service], context_.clock.Now());
+      jobs_[service] = {spec, number, stopped, after[service],
+                        since[after[service]]};
     }
   }
   if (before != after) SendChanges(/*begins=*/true);
@@ -149,11 +153,23 @@ void ProjectJobs::OnMessage(const wire::ProjectJobsMessage& message) {
 }
 
 std::string ProjectJobs::ObstacleOf(const std::string& service) const {
-  if (IsHeld(service)) return "";
-  return IsRefused(service)
-             ? "Chronos refuses it: " + refusals_.at(service).error
-             : "Chronos has not confirmed it; see that Chronos runs, and that "
-               "it and the masters are of release 3.3 or later";
+  return VerdictOn(*jobs_.at(service).spec).text;
+}
+
+ServiceVerdict ProjectJobs::VerdictOn(const RunSpec& spec) const {
+  JobObservation seen;
+  const auto job = jobs_.find(spec.id);
+  if (spec.instances > 0 &&
+      (job == jobs_.end() || ConfigDiffers(*job->second.spec, spec))) {
+    seen = {.state = JobObservation::kUnverified,
+            .age = std::chrono::abs(context_.clock.WallNow() - spec.version)};
+  } else if (job != jobs_.end() && !IsHeld(spec.id)) {
+    seen = {.state = JobObservation::kUnconfirmed,
+            .age = context_.clock.Now() - job->second.since};
+    if (IsRefused(spec.id))
+      seen = {JobObservation::kRefused, refusals_.at(spec.id).error};
+  }
+  return JudgeService({.is_wanted = false, .job = std::move(seen)});
 }
 
 bool ProjectJobs::IsHeld(const std::string& service) const {

@@ -13,6 +13,7 @@
 
 #include "core/marathon/engine/context.h"
 #include "core/marathon/engine/projects/project.h"
+#include "core/marathon/engine/verdict/verdict.h"
 #include "io/clock.h"
 
 namespace quorate::wire {
@@ -33,6 +34,7 @@ class ProjectJobs {
     int64_t version = 0;  // Of its project.
     bool stopped = false;
     std::string digest;
+    io::Instant since = {};  // When this leader gave it that digest.
   };
 
   // All arguments outlive this object.
@@ -46,6 +48,8 @@ class ProjectJobs {
 
   // By the service's id.
   const std::map<std::string, Job>& all() const { return jobs_; }
+  // Whether Chronos runs the job as `spec` defines it.
+  ServiceVerdict VerdictOn(const RunSpec& spec) const;
   // Why Chronos is not known to have the job as it is here, or else empty.
   std::string ObstacleOf(const std::string& service) const;
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/instances/run_witness.h"
 #include "core/marathon/engine/verdict/service_watch.h"
 #include "core/marathon/spec/encoding.h"
 #include "core/marathon/spec/image_check.h"
@@ -14,6 +15,12 @@ namespace quorate::marathon {
 namespace {
 
 constexpr io::Duration kDefaultUserDeadline = std::chrono::minutes(10);
+constexpr io::Duration kTimeForWitness = std::chrono::minutes(1);
+
+// MovableVolume::IsServing counts these.
+bool IsAvailableUser(const Instance& instance) {
+  return instance.availability() == Availability::kAvailable;
+}
 
 io::Duration RequiredUptime(const RunSpec& spec) {
   return HasHealthChecks(spec) && !HasImageCheck(spec) &&
@@ -52,19 +59,31 @@ absl::StatusOr<bool> UserWatch::Poll() {
     for (const Task& task : user->tasks)
       tasks.emplace_back(task.id, task.updated_at);
   }
-  // A silent host reports no exit, so its instances only seem to be available.
   const bool serves =
       volume_.IsServing() &&
-      std::ranges::none_of(volume_.Workloads(), [this](const Workload* each) {
-        const auto verdict = context_.engine.services->VerdictOn(*each);
-        return verdict && verdict->cause == ServiceCause::kHostSilent &&
-               !volume_.Users().empty();
+      std::ranges::all_of(volume_.Users(), [this](const Instance* each) {
+        return !IsAvailableUser(*each) ||
+               context_.engine.services->VerdictOn(*each).state ==
+                   ServiceVerdict::kServing;
       });
   if (std::exchange(tasks_, tasks) != tasks || !serves) steady_since_ = now;
-  if (serves && now - steady_since_ >= uptime) return true;
-  if (steady_since_ - began_ <= deadline) return false;
+  if (steady_since_ == now) confirmations_.clear();
+  if (serves && now - steady_since_ >= uptime && AreConfirmed()) return true;
+  if (std::max(steady_since_, now - uptime - kTimeForWitness) - began_ <=
+      deadline)
+    return false;
   return absl::DeadlineExceededError(
       "its users have not become available; see 'mesos why'");
+}
+
+bool UserWatch::AreConfirmed() {
+  for (const Instance* user : volume_.Users()) {
+    if (!IsAvailableUser(*user) || confirmations_.contains(user->id)) continue;
+    confirmations_[user->id] = context_.engine.witness->Confirm(
+        *user, [this, id = user->id] { confirmations_[id] = nullptr; });
+  }
+  return std::ranges::all_of(confirmations_,
+                             [](const auto& each) { return !each.second; });
 }
 
 absl::Status UserWatch::CheckFailures(const Workload& workload) {

@@ -5,6 +5,7 @@
 #define QUORATE_CORE_MARATHON_ENGINE_TRANSFERS_USER_WATCH_H_
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,6 +36,8 @@ class UserWatch {
     int failures = 0;
   };
 
+  // Whether each user's agent has seen it run after its uptime.
+  bool AreConfirmed();
   absl::Status CheckFailures(const Workload& workload);
 
   const TransferContext& context_;
@@ -45,6 +48,8 @@ class UserWatch {
   // The id and the last change of each task, as they are since `steady_since_`.
   std::vector<std::pair<std::string, io::WallTime>> tasks_;
   io::Instant steady_since_;
+  // By instance id. An entry is null once the agent has confirmed the instance.
+  std::map<std::string, std::shared_ptr<void>> confirmations_;
 };
 
 }  // namespace quorate::marathon

@@ -257,6 +257,7 @@ absl::StatusOr<bool> VolumeTask::Poll() {
   return ended_ && output_->answer() != nullptr;
 }
 
+// The API of Mesos has an exit status only in this fixed text.
 absl::Status VolumeTask::Failure() const {
   absl::Status cause = absl::AbortedError(Said("error").value_or(
       end_.message().ends_with("exited with status 28")

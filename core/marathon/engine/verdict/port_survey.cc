@@ -101,16 +101,23 @@ void PortSurvey::OnAnswer(Instance& instance, const volumes::Answer& answer) {
                                          : InstanceObservation::kHidden;
   if (!answer.has_sockets()) return;
   const PortSet& open = instance.open_ports.emplace(ports.begin(), ports.end());
-  std::erase_if(process.steady_from,
-                [&](const auto& each) { return !open.contains(each.first); });
   const PortRecord* known =
       FindPortRecord(context_.state.WorkloadOf(instance),
                      instance.spec->last_config_change_at);
   const bool is_starting =
       known == nullptr || instance.awaits_readiness || instance.awaits_ports;
+  if (known != nullptr) {
+    if (ever_.config != known->config) ever_ = *known;
+    ever_.steady.insert(known->steady.begin(), known->steady.end());
+  }
+  std::erase_if(process.steady_from, [&](const auto& each) {
+    if (open.contains(each.first)) return false;
+    ever_.steady.erase(each.first);
+    return true;
+  });
   for (const int port : open)
     process.steady_from.try_emplace(
-        port, is_starting || known->steady.contains(port)
+        port, is_starting || ever_.steady.contains(port)
                   ? kSteadyFromStart
                   : context_.clock.Now() + kTimeToBeSteady);
 }

@@ -34,8 +34,7 @@ class PortSurvey {
     int restarts = 0;
     InstanceObservation::Sockets sockets = InstanceObservation::kUnanswered;
     bool image_has_check = false;
-    // The agent has answered after the minimum uptime. Only that shows that the
-    // process has lasted, since a silent host reports no exit.
+    // The agent has listed the ports after the minimum uptime.
     bool has_lasted = false;
     std::map<int, io::Instant> steady_from;  // By open port.
     std::optional<io::Instant> asked_at;
@@ -60,6 +59,9 @@ class PortSurvey {
   Context& context_;
   CallQueue& calls_;
   std::map<std::string, Process> processes_;  // By task id.
+  // The record lacks a port while a restarted process has yet to open it. This
+  // keeps each steady port until a process closes it.
+  PortRecord ever_;
 };
 
 }  // namespace quorate::marathon

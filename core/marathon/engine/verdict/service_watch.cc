@@ -101,6 +101,16 @@ InstanceObservation::Health HealthStateOf(const Instance& instance,
 
 }  // namespace
 
+ServiceVerdict VerdictOnProcess(const Instance& instance) {
+  InstanceObservation seen{
+      .process = ProcessStateOf(instance),
+      .health = HealthStateOf(instance, /*image_has_check=*/true)};
+  // Without clocks, a restart says nothing, and must not hide a failed check.
+  if (seen.process == InstanceObservation::kRestarted)
+    seen.process = InstanceObservation::kYoung;
+  return JudgeProcess({.is_deploying = false}, seen);
+}
+
 ServiceWatch::Watched& ServiceWatch::EntryOf(const Workload& workload) {
   if (!watched_.contains(workload.id))
     watched_.emplace(workload.id, Watched{PortSurvey(context_, calls_)});
@@ -217,6 +227,24 @@ std::optional<ServiceVerdict> ServiceWatch::VerdictOn(
   if (entry == watched_.end() || entry->second.spec != workload.active)
     return std::nullopt;
   return JudgeService(Observe(workload, entry->second));
+}
+
+ServiceVerdict ServiceWatch::VerdictOn(const Instance& instance) const {
+  const Workload& workload = context_.state.WorkloadOf(instance);
+  const auto entry = watched_.find(workload.id);
+  ServiceVerdict process = VerdictOnProcess(instance);
+  if (process.state != ServiceVerdict::kServing || entry == watched_.end() ||
+      entry->second.spec != workload.active ||
+      workload.service_record.unproven ||
+      !workload.instances.IsCurrent(instance))
+    return process;
+  PortDemand demand = DemandOf(workload, entry->second);
+  // The record soon shows the ports of this instance, even if it has none.
+  if (instance.closed_port != 0 && instance.open_ports == PortSet() &&
+      entry->second.asked.declared.contains(instance.closed_port))
+    demand.required.insert(instance.closed_port);
+  return JudgePorts({.ports = std::move(demand)},
+                    Observe(workload, entry->second, instance));
 }
 
 std::string ServiceWatch::FaultOf(const Workload& workload) const {

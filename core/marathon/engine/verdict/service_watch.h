@@ -25,6 +25,9 @@ class Projects;
 class RouteWatch;
 class Tracker;
 
+// Whether the process and the checks of any instance work, also of an app's.
+ServiceVerdict VerdictOnProcess(const Instance& instance);
+
 class ServiceWatch {
  public:
   using OnExpired = std::function<void(Workload&, const ServiceVerdict&)>;
@@ -41,6 +44,8 @@ class ServiceWatch {
 
   // No value for an app, a pod or a one-shot service.
   std::optional<ServiceVerdict> VerdictOn(const Workload& workload) const;
+  // The same as VerdictOnProcess, but a service must also have its ports.
+  ServiceVerdict VerdictOn(const Instance& instance) const;
   // The text of the verdict if it is a failure or explains a wait, or else "".
   std::string FaultOf(const Workload& workload) const;
   // See Engine::AnsweringPorts.

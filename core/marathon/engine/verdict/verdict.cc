@@ -261,6 +261,27 @@ ServiceVerdict JudgeTakenPort(const ServiceObservations& service) {
   return verdict;
 }
 
+ServiceVerdict JudgeJob(const JobObservation& job) {
+  const io::Duration left =
+      kTimeToFollow - std::clamp(job.age, io::Duration::zero(), kTimeToFollow);
+  switch (job.state) {
+    case JobObservation::kHeld:
+      break;
+    case JobObservation::kUnverified:
+      return {ServiceVerdict::kStarting, ServiceCause::kJobUnverified, left,
+              "its new definition waits until all deployments of the project "
+              "have ended, and all its services have worked"};
+    case JobObservation::kUnconfirmed:
+      return {ServiceVerdict::kUnknown, ServiceCause::kJobUnconfirmed, left,
+              "Chronos has not confirmed it; see that Chronos runs, and that "
+              "it and the masters are of release 3.3 or later"};
+    case JobObservation::kRefused:
+      return {ServiceVerdict::kFailed, ServiceCause::kJobRefused, std::nullopt,
+              "Chronos refuses it: " + job.refusal};
+  }
+  return {};
+}
+
 }  // namespace
 
 ServiceVerdict JudgeProcess(const ServiceObservations& service,
@@ -310,7 +331,7 @@ ServiceVerdict JudgePorts(const ServiceObservations& service,
 }
 
 ServiceVerdict JudgeService(const ServiceObservations& service) {
-  if (!service.is_wanted) return {};
+  if (!service.is_wanted) return JudgeJob(service.job);
   for (const auto judge : {JudgeRefusals, JudgeInstances, JudgePublishedPorts,
                            JudgeBalancers, JudgeTakenPort}) {
     ServiceVerdict verdict = judge(service);
@@ -356,7 +377,10 @@ absl::string_view CodeOf(ServiceCause cause) {
                                     "balancers_loading",
                                     "balancers_probing",
                                     "hook_running",
-                                    "port_taken"};
+                                    "port_taken",
+                                    "job_unverified",
+                                    "job_unconfirmed",
+                                    "job_refused"};
   static_assert(std::size(kCodes) ==
                 static_cast<size_t>(ServiceCause::kLast) + 1);
   return kCodes[static_cast<size_t>(cause)];

@@ -83,6 +83,15 @@ struct BalancerObservation {
   std::string refusal = {};  // A sentence about a route that it cannot serve.
 };
 
+// What Chronos has of a scheduled service.
+struct JobObservation {
+  enum State { kHeld, kUnverified, kUnconfirmed, kRefused };
+
+  State state = kHeld;
+  std::string refusal = {};
+  io::Duration age = {};  // Of its definition.
+};
+
 struct ServiceObservations {
   std::vector<InstanceObservation> instances;
   // Empty unless the service needs the confirmation of a load balancer.
@@ -104,6 +113,7 @@ struct ServiceObservations {
   std::string taken_port = {};  // A load balancer's sentence about one.
   ServiceCause stored_failure = ServiceCause::kNone;
   std::string stored_text = {};
+  JobObservation job = {};
 };
 
 struct ServiceVerdict {

@@ -153,6 +153,17 @@ TEST(Verdict, LoadBalancers) {
   });
 }
 
+TEST(Verdict, Jobs) {
+  using Job = JobObservation;
+  ExpectVerdicts({
+      {"starting job_unverified 30",
+       {.is_wanted = false, .job = {Job::kUnverified}}},
+      {"unknown job_unconfirmed 0",
+       {.is_wanted = false, .job = {Job::kUnconfirmed, "", 999s}}},
+      {"failed job_refused", {.is_wanted = false, .job = {Job::kRefused}}},
+  });
+}
+
 TEST(PortDemand, FollowsARouteThatHasAnswered) {
   const PortRecord before{.open = {80, 81, 9100},
                           .steady = {80, 9100},

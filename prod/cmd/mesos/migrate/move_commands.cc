@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/client/cluster.h"
 #include "core/migration/file/records.h"
@@ -96,7 +95,7 @@ void RequireComplete(Session& session, const migration::Export& file,
   for (const auto& omission :
        client::AllAs<migration::Omission>(cluster.omissions)) {
     const absl::string_view object = omission.object;
-    if (absl::StartsWith(object, "the flags of")) continue;
+    if (!omission.flags_of.empty()) continue;
     session.Fail(
         text::Escaped(absl::StrCat("cannot read ", object, " in the ", side,
                                    " cluster: ", omission.error)));

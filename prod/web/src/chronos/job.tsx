@@ -42,12 +42,10 @@ function askToDelete(name: string): void {
     verb: "Delete",
     danger: true,
     done: `Deleted ${name}`,
-    forcible: ({ message }) => {
-      const children = /is a parent of (.*?);/.exec(message)?.[1];
-      return (
-        children && `These jobs depend on it and would inherit its schedule or parents: ${children}`
-      );
-    },
+    forcible: (error) =>
+      error.hasCode("needs-force", /is a parent of/)
+        ? `Other jobs depend on it and would inherit its schedule or parents: ${error.message}`
+        : undefined,
     run: async (_, force) => {
       await send("DELETE", `${jobUrl(name)}?force=${force}`);
       navigate(href(["jobs"]));
