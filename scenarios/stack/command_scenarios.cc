@@ -450,6 +450,11 @@ SCENARIO(Commands, AStoppedServiceFollowsItsTagWhenItStarts) {
     EXPECT_NOW(image() != before);
     EXPECT_NOW(s.kiosk.Only("web") != nullptr);
   }
+  const std::string before = image();
+  s.stack.product.remote.images["registry.test/kiosk:latest"].command += "0";
+  REQUIRE_NOW(s.Does("stop kiosk/web"));
+  EXPECT_NOW(s.Does("restart kiosk/web"));
+  EXPECT_NOW(image() != before);
 }
 
 SCENARIO(Commands, ARestoreDoesNotEndWhileItsHostIsSilent) {

@@ -325,8 +325,12 @@ QUORATE_RESTARTED_AT.
     // Only a service follows its tag, and its user may read its whole project.
     const json::Value stored =
         session.Check(session.Marathon({.target = app.Path()}));
-    if (pull && !stored["app"]["labels"][marathon::kPullLabel].is_null())
+    if (pull && !stored["app"]["labels"][marathon::kPullLabel].is_null()) {
+      if (stored["app"]["instances"].AsInt() == 0)
+        StartServices(session, {app.Path() + "/restart?", "", {app.id}, "POST"},
+                      pull, flags.options());
       UpgradeMovedTags(session, {app.id}, flags.options());
+    }
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());
   }
   ReplacePod(session, app,
