@@ -164,6 +164,14 @@ int UnverifiedJob(Model& m, const Project& project, const State& file) {
              : 0;
 }
 
+bool HasMigrated(Model& m, const Project& project, const Service& migration) {
+  return std::ranges::any_of(
+      m.stack.instances.history(), [&](const Instance& each) {
+        return each.app == project.IdOf(kMigration) && each.wait_status == 0 &&
+               each.revision == project.ReleaseOf(migration).container;
+      });
+}
+
 std::string DrawFlags(Model& m, const Project& project, const Change& change) {
   std::string flags = m.overlaps() ? " --detach" : "";
   if (m.Chance(project.open_commands > 0 ? 50 : 15 * m.Knob("force")) ||
@@ -283,6 +291,12 @@ bool Deploy(Model& m, Project& project, State file, bool forces) {
         project.file.at(name).release == service.release)
       project.reused.insert(service.release);
   }
+  // A migration that was stopped before it had succeeded is still due.
+  if (file.contains(kMigration) && before.contains(kMigration) &&
+      std::ranges::any_of(
+          before, [](const auto& each) { return each.second.replicas == 0; }) &&
+      !HasMigrated(m, project, before.at(kMigration)))
+    change.services.insert(kMigration);
   change.forces = forces;
   change.unverified_job = UnverifiedJob(m, project, file);
   change.services.insert(project.labelled_pods.begin(),

@@ -147,10 +147,15 @@ bool Restart(Model& m) {
       project.steady.contains(name) && !project.is_group &&
       project.state.contains(name) &&
       !RestartsStartFirst(project.ReleaseOf(project.state.at(name)));
+  // A stopped service may still have a process on a host that is cut off.
+  const Effect starts_stopped = [&](State& state) {
+    if (!project.is_group && state.contains(name) && state[name].replicas == 0)
+      state[name].replicas = Service::kAnyCount;
+  };
   if (!Apply(m, project,
              {(may_pull ? "restart --no-pull " : "restart ") +
                   (name.empty() ? project.name : project.IdOf(name)),
-              [](State&) {}, names, UnlessDeployed(project, name),
+              starts_stopped, names, UnlessDeployed(project, name),
               /*restarts=*/true}))
     return true;
   const Instances::List after = m.programs.Live(before[0]->app);
