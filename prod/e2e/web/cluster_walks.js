@@ -330,6 +330,11 @@ export const clusterWalks = {
     await page.goto("about:blank");
   },
 
+  async stateOfService({ state }) {
+    await visit("projects/shop");
+    await see(state, row(/^web/));
+  },
+
   async scheduledService() {
     await visit("projects/pasted");
     await see("Scheduled", row(/^report/));
