@@ -32,6 +32,7 @@ constexpr off_t kMaxOutputBytes = 1 << 20;
 constexpr size_t kMaxMessageBytes = 2000;
 constexpr int kCannotExecute = 127;
 constexpr io::Duration kWrittenInterval = std::chrono::milliseconds(500);
+constexpr io::Duration kOutputInterval = std::chrono::milliseconds(100);
 constexpr const char* kInheritedVariables[] = {
     "HOME",       "SSL_CERT_FILE", "SSL_CERT_DIR", "http_proxy",
     "HTTP_PROXY", "https_proxy",   "HTTPS_PROXY",  "ftp_proxy",
@@ -188,6 +189,8 @@ class ToolRunner::ToolJob final : public io::Job {
                                        [this](uint32_t) { OnExit(); });
     if (call.on_written != nullptr) ReportWrittenLater(call.on_written);
     if (call.check_errors != nullptr) CheckErrorsLater(call.check_errors);
+    on_output_ = call.on_output;
+    if (on_output_ != nullptr) PassOutputLater();
     return absl::OkStatus();
   }
 
@@ -225,7 +228,35 @@ class ToolRunner::ToolJob final : public io::Job {
     });
   }
 
+  void PassOutputLater() {
+    passing_ = runner_.loop_->RunAfter(kOutputInterval, [this] {
+      PassOutput();
+      PassOutputLater();
+    });
+  }
+
+  void PassOutput() {
+    for (const int stream : {1, 2}) {
+      const int fd = streams_[stream].get();
+      const off_t end = lseek(fd, 0, SEEK_CUR);
+      for (off_t& from = passed_[stream]; from < end;) {
+        std::string text(std::min(end - from, kMaxOutputBytes), '\0');
+        const ssize_t size = pread(fd, text.data(), text.size(), from);
+        if (size <= 0) break;
+        from += size;
+        on_output_(absl::string_view(text.data(), size));
+      }
+      // The result needs only the end, so the memory of the rest is freed.
+      if (end > kMaxOutputBytes) {
+        fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+                  end - kMaxOutputBytes);
+      }
+    }
+  }
+
   void OnExit() {
+    passing_.Cancel();
+    if (on_output_ != nullptr) PassOutput();
     written_.Cancel();
     checked_.Cancel();
     watch_.reset();
@@ -252,6 +283,9 @@ class ToolRunner::ToolJob final : public io::Job {
   io::Timer failure_;
   io::Timer written_;
   io::Timer checked_;
+  io::Timer passing_;
+  decltype(ToolCall::on_output) on_output_;
+  std::array<off_t, 3> passed_ = {};  // The bytes that on_output_ has got.
   absl::Status verdict_;  // Of ToolCall::check_errors.
 };
 

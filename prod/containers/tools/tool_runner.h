@@ -36,6 +36,10 @@ struct ToolCall {
   // Called as often with the end of standard error. If it returns an error, the
   // tool is killed, and that is the result's status. May be null.
   std::function<absl::Status(absl::string_view)> check_errors = {};
+  // Gets both streams as they are written, and the rest before the job is done.
+  // Their order is kept only within a stream. It must not destroy the job. May
+  // be null.
+  std::function<void(absl::string_view)> on_output = {};
 };
 
 struct ToolResult {
