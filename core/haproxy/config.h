@@ -52,6 +52,7 @@ struct ClientSettings {
   // Render records this for WasUpgraded.
   bool upgraded = false;
   bool answers_health = false;  // See health.h.
+  uint16_t hook_port = 0;       // See hook_port.h. With 0, no hook is served.
 
   bool has_proxies() const { return !trusted_proxies.empty(); }
 };

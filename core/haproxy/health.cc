@@ -54,6 +54,10 @@ bool AwaitsFirstCheck(const std::vector<absl::string_view>& server) {
          (state & kEnabled) != 0;
 }
 
+bool IsBackendOfApp(absl::string_view name) {
+  return name != "successor" && name != kHooksBackend;
+}
+
 struct ServerCount {
   int listed = 0;
   int up = 0;
@@ -74,7 +78,7 @@ ServerCount CountServers(absl::string_view servers, bool was_fit) {
   for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
     const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
     int admin = 0;
-    if (words.size() <= kAdminState || words[kBackend] == "successor" ||
+    if (words.size() <= kAdminState || !IsBackendOfApp(words[kBackend]) ||
         absl::EndsWith(words[kName], kFallbackSuffix) ||
         !absl::SimpleAtoi(words[kAdminState], &admin) ||
         (admin & kInMaintenance) != 0)
@@ -118,7 +122,7 @@ bool HasServers(absl::string_view servers) {
     int id = 0;
     if (words.size() > kAdminState &&
         absl::SimpleAtoi(words[kBackendId], &id) &&
-        words[kBackend] != "successor")
+        IsBackendOfApp(words[kBackend]))
       return true;
   }
   return false;

@@ -13,7 +13,7 @@ namespace {
 
 // Each letter is a server that is up, down or in maintenance.
 std::string ServerStates(const char* backend, const std::string& letters) {
-  std::string text = "1\n9 successor 1 http - 2 0 0\n";
+  std::string text = "1\n9 successor 1 http - 2 0 0\n10 hooks 1 port - 2 0 0\n";
   for (const char each : letters) {
     absl::StrAppend(&text, "3 ", backend, " 1 name 10.0.0.1 ",
                     each == 'u' ? 2 : 0, each == 'm' ? " 1" : " 0", " 1\n");

@@ -219,6 +219,19 @@ void RenderHealth(std::string& text) {
   Line(text, kAnswer, "status 200 string ok if health");
 }
 
+// The path holds a secret, so it is not logged. The body is never unpacked.
+void RenderHookRules(std::string& text) {
+  Line(text, "acl hook path_beg ", kPublicHooksPath);
+  Line(text, "http-request set-log-level silent if hook");
+  Line(text, "http-request del-header Content-Encoding if hook");
+}
+
+void RenderHooksBackend(uint16_t port, std::string& text) {
+  absl::StrAppend(&text, "\nbackend ", kHooksBackend, "\n");
+  Line(text, "mode http");
+  Line(text, "server port 127.0.0.1:", port, " maxconn 256");
+}
+
 void RenderBind(const io::Endpoint& address, absl::string_view options,
                 const ClientSettings& clients, std::string& text) {
   Line(text, "bind ", address.ToString(), options);
@@ -243,6 +256,7 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
   if (clients.answers_health) RenderHealth(text);
   RenderChallenges(settings.public_certificates, text);
   RenderPathRules(config, text);
+  if (clients.hook_port != 0) RenderHookRules(text);
   if (settings.hands_over) {
     Line(text, HandOverBind("http"));
     if (settings.serves_https()) {
@@ -250,6 +264,8 @@ void RenderVirtualHosts(const Config& config, const Settings& settings,
     }
     RenderHandOver(" if { stopping }", text);
   }
+  if (clients.hook_port != 0)
+    Line(text, "use_backend ", kHooksBackend, " if hook");
   RenderRoutes(config, text);
   // An app with one of these ports and no host name gets all other requests.
   for (const auto& [name, proxy] : config) {
@@ -542,6 +558,7 @@ std::string Render(const Config& config, const Settings& settings,
     RenderProxy(name, proxy, settings, clients, text);
   }
   if (settings.hands_over) RenderSuccession(config, settings, text);
+  if (clients.hook_port != 0) RenderHooksBackend(clients.hook_port, text);
   return text;
 }
 

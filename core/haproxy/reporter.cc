@@ -97,6 +97,22 @@ void Reporter::SetFloating(const std::string& address,
   if (body_) SendSoon();
 }
 
+bool Reporter::AddHookCall(const std::string& call) {
+  if (hook_calls_.size() >= kMaxHookCalls && !hook_calls_.contains(call))
+    return false;
+  // Further calls wait for the answer, so that they cannot flood Marathon.
+  if (hook_calls_.empty() && body_) SendSoon();
+  hook_calls_[call] = ++last_hook_call_;
+  return true;
+}
+
+void Reporter::OnAccepted(uint64_t last_hook_call) {
+  std::erase_if(hook_calls_, [&](const auto& each) {
+    return each.second <= last_hook_call;
+  });
+  if (!hook_calls_.empty()) SendSoon();
+}
+
 void Reporter::SendSoon(io::Duration delay) {
   if (std::exchange(changed_, true)) return;
   next_ = clock_.RunAfter(delay, [this] { Send(); });
@@ -119,11 +135,18 @@ void Reporter::Send() {
   out.Key("https").Bool(has_https_).Key("loaded").StartObject();
   for (const auto& [id, version] : loaded_) out.Key(id).String(version);
   out.EndObject();
+  if (!hook_calls_.empty()) {
+    out.Key("hookCalls").StartArray();
+    for (const auto& [call, number] : hook_calls_) out.String(call);
+    out.EndArray();
+  }
   if (!probes_.empty()) out.Key("probes").Raw(probes_);
   if (!address_.empty())
     out.Key("address").String(address_).Key("floating").String(floating_);
   out.EndObject();
-  watcher_.Put(target_, std::move(report), [this](int status) {
+  const uint64_t last = last_hook_call_;
+  watcher_.Put(target_, std::move(report), [this, last](int status) {
+    if (status < 300) OnAccepted(last);
     if (std::exchange(last_status_, status) == status || status < 300) return;
     LOG(WARNING) << "Marathon answered " << status << " to PUT " << target_
                  << ", so this load balancer's problems are only in this log";

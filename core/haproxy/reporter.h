@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,6 +29,7 @@ class Reporter {
   static constexpr io::Duration kDelay = std::chrono::milliseconds(200);
   static constexpr size_t kMaxProblems = 1000;
   static constexpr size_t kMaxDropped = 1000;
+  static constexpr size_t kMaxHookCalls = 1000;
 
   // `watcher` outlives the reporter. Nothing is sent until the first Update.
   Reporter(io::Clock& clock, Watcher& watcher, const std::string& name);
@@ -56,9 +58,14 @@ class Reporter {
   // Says in each report that this balancer serves nothing.
   void SetDown() { down_ = true; }
 
+  // Repeats "PROJECT/SECRET" in each report until Marathon has accepted one.
+  // Returns false if kMaxHookCalls others are waiting.
+  bool AddHookCall(const std::string& call);
+
  private:
   void SendSoon(io::Duration delay = kDelay);
   void Send();
+  void OnAccepted(uint64_t last_hook_call);
 
   io::Clock& clock_;
   Watcher& watcher_;
@@ -75,6 +82,9 @@ class Reporter {
   bool has_https_ = true;
   std::string probes_;
   bool holds_deployment_ = false;
+  // The calls are numbered, since one may recur while its report is under way.
+  std::map<std::string, uint64_t> hook_calls_;
+  uint64_t last_hook_call_ = 0;
 };
 
 }  // namespace quorate::haproxy

@@ -11,6 +11,8 @@
 namespace quorate::haproxy {
 
 inline constexpr char kChallengePath[] = "/.well-known/acme-challenge/";
+// Followed by "PROJECT/SECRET"; see hook_port.h.
+inline constexpr char kPublicHooksPath[] = "/_quorate/hooks/";
 
 // The certificates that Marathon obtains for the label ACME.
 struct PublicCertificates {

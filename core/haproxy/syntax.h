@@ -15,6 +15,8 @@ namespace quorate::haproxy {
 
 // The sections of all apps precede this one.
 inline constexpr char kSuccessorSection[] = "\nbackend successor\n";
+// No app has this name, which lacks an underscore.
+inline constexpr char kHooksBackend[] = "hooks";
 
 template <typename... Words>
 void Line(std::string& text, const Words&... words) {

@@ -101,6 +101,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
         reporter_(clock_, watcher_, node.name()),
         probed_(node, clock_),
         prober_(clock_, probed_, reporter_) {
+    node.bridge_ = self_;
     updater_.RestoreHolders(node.saved_);
     updater_.on_problems = [this](const auto&, const auto& problems) {
       reporter_.Update(watcher_.services(), problems, updater_.causes());
@@ -126,6 +127,8 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
                            Update(ClusterUnion::kOld, all);
                          });
   }
+
+  haproxy::Reporter& reporter() { return reporter_; }
 
  private:
   void Update(ClusterUnion::Cluster cluster, const haproxy::Services& all) {
@@ -187,6 +190,7 @@ class HaproxyNode::Bridge final : public Program, private haproxy::Haproxy {
 
   bool Fails() { return random_.Fraction() < node_.failure_chance; }
 
+  const std::shared_ptr<Bridge*> self_ = std::make_shared<Bridge*>(this);
   HaproxyNode& node_;
   io::Environment& environment_;
   io::Clock& clock_;
@@ -218,6 +222,11 @@ ProgramFactory HaproxyNode::MakeFactory() {
     }
     return std::make_unique<Bridge>(*this, environment);
   };
+}
+
+bool HaproxyNode::CallHook(const std::string& call) {
+  const std::shared_ptr<Bridge*> bridge = bridge_.lock();
+  return up() && bridge && (*bridge)->reporter().AddHookCall(call);
 }
 
 std::map<int, std::set<io::Endpoint>> HaproxyNode::Servers() const {

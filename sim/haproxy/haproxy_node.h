@@ -33,6 +33,8 @@ class HaproxyNode final : public Node {
   // The servers that get a request to port 80 for "/" of this virtual host.
   std::set<io::Endpoint> ServersOfHost(const std::string& host) const;
   int reloads() const { return reloads_; }
+  // Calls the public hook "PROJECT/SECRET". Returns whether that is accepted.
+  bool CallHook(const std::string& call);
 
   // The value of --old_marathon from the next start on. It may be empty.
   std::vector<io::Endpoint> old_marathons;
@@ -68,6 +70,7 @@ class HaproxyNode final : public Node {
   std::string saved_;
   std::string boot_id_;  // In which the model was started.
   int reloads_ = 0;
+  std::weak_ptr<Bridge*> bridge_;  // Expires with the program.
 };
 
 }  // namespace quorate::sim

@@ -20,6 +20,7 @@
 #include "core/haproxy/certificate_copy.h"
 #include "core/haproxy/cluster_union.h"
 #include "core/haproxy/config.h"
+#include "core/haproxy/hook_port.h"
 #include "core/haproxy/prober.h"
 #include "core/haproxy/reporter.h"
 #include "core/haproxy/updater.h"
@@ -206,6 +207,14 @@ struct Lifecycle {
     health->Withdraw([this] { process->Stop(); });
   }
 
+  uint16_t ListenForHooks(Environment& environment) {
+    hooks.emplace(environment.clock(), [this](const std::string& call) {
+      return reporter && reporter->AddHookCall(call);
+    });
+    return bridge::ValueOrFail(kName, hooks->Listen(environment.network()),
+                               "hooks need a free port of 127.0.0.1");
+  }
+
   // Offers this load balancer to clients, and reports on it.
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
@@ -259,6 +268,7 @@ struct Lifecycle {
   std::optional<SystemdNotifier> systemd;
   std::optional<ManagedHaproxy> process;
   std::optional<haproxy::Reporter> reporter;
+  std::optional<haproxy::HookPort> hooks;
   std::optional<ProbeNetwork> probe_network;
   std::optional<haproxy::Prober> prober;
   std::optional<HealthFlag> health;
@@ -305,6 +315,7 @@ std::string FindHaproxy(const HaproxyFlags& values) {
   haproxy::Updater updater(loop, *parts.process, values.settings());
   updater.RestoreHolders(saved);
   updater.clients = values.clients(saved);
+  updater.clients.hook_port = parts.ListenForHooks(environment);
   LOG_IF(WARNING, updater.clients.passes_headers)
       << "any client can forge X-Forwarded-For; set --trusted_proxies";
   haproxy::ClusterUnion clusters(saved);
