@@ -14,6 +14,7 @@
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/hooks.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/text.h"
 #include "core/marathon/requests/authorization.h"
@@ -286,6 +287,7 @@ http::Response PutBalancer(const Call& call) {
   if (!absl::IsInvalidArgument(status)) {
     call.engine.OnBalancerReport(call.name, DroppedTasksIn(call));
     NoteLoadedRoutes(call);
+    NoteHookCalls(call);
   }
   if (absl::IsResourceExhausted(status))
     return MessageResponse(429, status.message());
