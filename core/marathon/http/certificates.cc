@@ -113,12 +113,22 @@ absl::StatusOr<AcmeSettings> ReadAcmeSettings(const json::Value& body) {
   return settings;
 }
 
+void KeepWildcards(const AcmeSettings& stored, AcmeSettings& settings) {
+  settings.wildcards = stored.wildcards;
+  settings.dns_provider = stored.dns_provider;
+  settings.dns_variables = stored.dns_variables;
+  settings.dns_resolver = stored.dns_resolver;
+  settings.dns_unchecked = stored.dns_unchecked;
+}
+
 http::Response NoAcmeClient() {
   return MessageResponse(501, "This Marathon was built without an ACME client");
 }
 
 http::Response ConfigureAcme(const Call& call, AcmeSettings settings) {
   if (call.issuer == nullptr) return NoAcmeClient();
+  if (call.body["keepWildcards"].AsBool() && settings.wildcards.empty())
+    KeepWildcards(call.issuer->stored().settings(), settings);
   const absl::Status status = call.issuer->Configure(
       std::move(settings), call.query.Flag("discardUnreadable"));
   return status.ok() ? ListCertificates(call)

@@ -29,7 +29,7 @@ example: mesos https enable --email=ops@example.com \
            --server=https://acme-v02.api.letsencrypt.org/directory
 
 Chooses the ACME server, and accepts its terms of service. Repeating it retries
-all failed names at once.
+all failed names at once, and keeps the wildcards unless --wildcards is given.
 
   --server=URL          the server's directory; the example has Let's Encrypt's
   --email=ADDRESS       the contact of the cluster's account
@@ -37,7 +37,8 @@ all failed names at once.
   --check-address=HOST  a load balancer's host[:port], at which Marathon tests
                         challenges if it cannot reach the public addresses
   --wildcards=NAMES     such as '*.example.com', separated by commas; all host
-                        names directly below one share its certificate
+                        names directly below one share its certificate; none
+                        removes them
   --dns=PROVIDER        the wildcards' DNS provider; see 'lego dnshelp'
   --dns-env=FILE        the provider's credentials, as lines of NAME=VALUE
   --dns-resolver=HOST   a name server's host[:port], in place of the system's
@@ -62,6 +63,7 @@ struct AcmeFlags {
 
 void WriteWildcards(Session& session, const AcmeFlags& flags,
                     json::JsonWriter& out) {
+  if (!flags.wildcards) out.Key("keepWildcards").Bool(true);
   out.Key("wildcards").StartArray();
   for (const absl::string_view name :
        absl::StrSplit(flags.wildcards.value_or(""), ',', absl::SkipEmpty()))
@@ -144,6 +146,7 @@ void RunHttpsCommand(Session& session) {
   session.AddFlag(&flags.dns_unchecked, "dns_unchecked");
   session.AddFlag(&flags.discard_unreadable, "discard_unreadable");
   const std::vector<std::string> words = session.Parse({kHttpsUsage, 0, 1});
+  if (flags.wildcards == "none") flags.wildcards = "";
   http::Request request{.method = "DELETE", .target = "/v2/quorate/acme"};
   if (!words.empty() && words[0] == "enable") {
     request.method = "PUT";
