@@ -19,11 +19,15 @@
 namespace quorate::haproxy {
 namespace {
 
+// The pause before a retransmission starts at 200 ms, and doubles each time.
+constexpr uint32_t kRetransmissionsToWatch = 3;
+constexpr uint32_t kRetransmissionsToGiveUp = 6;
+
 // A peer that only reads slowly causes window probes, but no retransmissions.
-std::set<std::string> SilentServerNames(absl::string_view sockets) {
+std::set<std::string> SilentServerNames(absl::string_view sockets,
+                                        uint32_t retransmissions) {
   enum Column { kAddress = 3, kPort = 4, kState = 5, kRetransmissions = 10 };
   constexpr char kEstablished[] = "01";
-  constexpr uint32_t kRetransmissionsToGiveUp = 7;
   std::set<std::string> names;
   for (const absl::string_view line : absl::StrSplit(sockets, '\n')) {
     const std::vector<absl::string_view> words =
@@ -33,7 +37,7 @@ std::set<std::string> SilentServerNames(absl::string_view sockets) {
     uint32_t port = 0;
     if (words.size() <= kRetransmissions || words[kState] != kEstablished ||
         !absl::SimpleHexAtoi(words[kRetransmissions], &count) ||
-        count < kRetransmissionsToGiveUp ||
+        count < retransmissions ||
         !absl::SimpleHexAtoi(words[kAddress], &address) ||
         !absl::SimpleHexAtoi(words[kPort], &port))
       continue;
@@ -98,7 +102,8 @@ ServerCount CountServers(absl::string_view servers, bool was_fit) {
 std::vector<std::string> DeadServers(absl::string_view servers,
                                      absl::string_view sockets) {
   enum Column { kBackend = 1, kName = 3, kOperationalState = 5 };
-  const std::set<std::string> silent = SilentServerNames(sockets);
+  const std::set<std::string> silent =
+      SilentServerNames(sockets, kRetransmissionsToGiveUp);
   std::vector<std::string> dead;
   for (const absl::string_view line : absl::StrSplit(servers, '\n')) {
     const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
@@ -113,6 +118,14 @@ std::vector<std::string> DeadServers(absl::string_view servers,
       dead.push_back(absl::StrCat(words[kBackend], "/", words[kName]));
   }
   return dead;
+}
+
+bool HasSilentServer(absl::string_view servers, absl::string_view sockets) {
+  const std::set<std::string> silent =
+      SilentServerNames(sockets, kRetransmissionsToWatch);
+  return std::ranges::any_of(silent, [&](const std::string& name) {
+    return absl::StrContains(servers, absl::StrCat(" ", name, " "));
+  });
 }
 
 bool HasServers(absl::string_view servers) {

@@ -51,13 +51,17 @@ class Fitness {
 bool HasServers(absl::string_view servers);
 
 // Returns BACKEND/SERVER for each server that is down or retired, and whose
-// host has acknowledged nothing on a connection for about 25 s. `sockets` is
+// host has acknowledged nothing on a connection for about 13 s. `sockets` is
 // the text of /proc/net/tcp.
 //
 // Keep-alives do not cover a connection with unacknowledged data, and
 // HAProxy 2.6 refuses `tcp-ut` for a server that is added at run time.
 std::vector<std::string> DeadServers(absl::string_view servers,
                                      absl::string_view sockets);
+
+// Whether a listed server has acknowledged nothing on a connection for more
+// than a second, so that DeadServers may soon return it.
+bool HasSilentServer(absl::string_view servers, absl::string_view sockets);
 
 }  // namespace quorate::haproxy
 

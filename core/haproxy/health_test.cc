@@ -66,10 +66,17 @@ TEST(BalancerHealth, AServerIsDeadOnlyIfItIsDownAndAcknowledgesNothing) {
                      socket_state, " 00000001:00000000 01:00000A00 0000000",
                      retransmissions, "  0\n"));
   };
-  EXPECT_EQ(dead(0, "01", 7), std::vector<std::string>{"web/10.0.0.200_80"});
+  EXPECT_EQ(dead(0, "01", 6), std::vector<std::string>{"web/10.0.0.200_80"});
   EXPECT_TRUE(dead(2, "01", 7).empty());
-  EXPECT_TRUE(dead(0, "01", 6).empty());
+  EXPECT_TRUE(dead(0, "01", 5).empty());
   EXPECT_TRUE(dead(0, "04", 7).empty());
+}
+
+TEST(BalancerHealth, ASilentServerIsWatchedButASilentClientIsNot) {
+  constexpr char kUp[] = "3 db 1 10.0.0.1_80 10.0.0.1 2 0\n";
+  EXPECT_TRUE(HasSilentServer(kUp, "0: 0:1 0100000A:0050 01 1:0 01:0 3 0"));
+  EXPECT_FALSE(HasSilentServer(kUp, "0: 0:1 0100000A:0050 01 1:0 01:0 2 0"));
+  EXPECT_FALSE(HasSilentServer(kUp, "0: 0:1 0200000A:0050 01 1:0 01:0 3 0"));
 }
 
 TEST(Primary, ItsSuccessorEndsItsSessions) {

@@ -20,6 +20,7 @@ constexpr io::Duration kEmptyHealthPause = std::chrono::seconds(5);
 constexpr io::Duration kHealthPausePerByte = std::chrono::microseconds(5);
 constexpr io::Duration kTimeToNotice = std::chrono::seconds(10);
 constexpr io::Duration kSweepPause = std::chrono::seconds(10);
+constexpr io::Duration kSweepPauseInSilence = std::chrono::seconds(1);
 // Further servers wait for the next sweep.
 constexpr size_t kSweepCommandBytes = 8 << 10;
 
@@ -81,6 +82,8 @@ void HealthFlag::EndDeadSessions(const std::string& servers) {
   sockets << std::ifstream("/proc/self/net/tcp").rdbuf();
   LOG_IF(WARNING, !sockets) << "cannot read /proc/self/net/tcp, so requests to "
                                "dead hosts wait for their timeout";
+  if (haproxy::HasSilentServer(servers, sockets.str()))
+    next_sweep_ = loop_->Now() + kSweepPauseInSilence;
   std::string commands;
   for (const auto& server : haproxy::DeadServers(servers, sockets.str())) {
     if (commands.size() > kSweepCommandBytes) break;
