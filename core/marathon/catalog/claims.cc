@@ -155,6 +155,20 @@ void ClaimIndex::Replace(const RunSpecPtr& before, const RunSpecPtr& after) {
   }
 }
 
+std::set<std::string> ClaimIndex::ReceiversOf(std::string claim) const {
+  // Only a route has no space. Each of its prefixes in the index is also a
+  // prefix of its predecessor there.
+  if (absl::StrContains(claim, ' ')) return {};
+  while (absl::StrContains(claim, '/')) {
+    auto before = claimants_.upper_bound(claim);
+    if (before == claimants_.begin()) break;
+    --before;
+    if (claim.starts_with(before->first)) return before->second;
+    claim.erase(std::ranges::mismatch(claim, before->first).in1, claim.end());
+  }
+  return {};
+}
+
 const std::set<std::string>& ClaimIndex::Claimants(
     const std::string& claim) const {
   static const auto* const kNone = new std::set<std::string>;

@@ -56,6 +56,10 @@ class ClaimIndex {
   // The ids of the definitions that have `claim`.
   const std::set<std::string>& Claimants(const std::string& claim) const;
 
+  // The ids of the definitions that now get the requests for the route `claim`,
+  // because they have its longest prefix. Empty for any other kind of claim.
+  std::set<std::string> ReceiversOf(std::string claim) const;
+
   // True if `spec` adds a claim that another definition has.
   [[deprecated("use DateClaims")]] bool WouldContest(const RunSpec& spec) const;
 

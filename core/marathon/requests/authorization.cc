@@ -220,6 +220,19 @@ absl::Status CheckNewName(const Caller& caller, const Catalog& catalog,
   return absl::OkStatus();
 }
 
+// The longest path wins, so a new route takes requests from a shorter one.
+absl::Status CheckNewRoute(const Caller& caller, const Catalog& catalog,
+                           const std::string& id, const std::string& claim) {
+  for (const std::string& rival : catalog.claims().ReceiversOf(claim)) {
+    if (caller.May(Right::kDeploy, rival)) continue;
+    return rights::NotAuthorized(absl::StrCat(
+        "'", id, "' would take the requests for ", rights::QuotedText(claim),
+        " from another team; choose another host name, or have an "
+        "administrator or a member of both teams deploy this route once"));
+  }
+  return absl::OkStatus();
+}
+
 // Joining another team's HAPROXY_DEPLOYMENT_GROUP would take a share of its
 // traffic, and asking for its port would take the port once it is let go. Apps
 // without labels may name the same service port, and the first one may use it.
@@ -244,6 +257,7 @@ absl::Status CheckNewClaims(const Caller& caller, const Catalog& catalog,
                        rights::QuotedText(claim),
                        ", which another team uses; choose another one"));
     }
+    RETURN_IF_ERROR(CheckNewRoute(caller, catalog, entry.after->id, claim));
   }
   return absl::OkStatus();
 }

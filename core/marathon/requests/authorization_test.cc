@@ -334,6 +334,25 @@ TEST_F(AuthorizationTest, AnotherTeamsClaimsCannotBeJoined) {
   EXPECT_EQ(OfApp("'ports': [10001]"), "ok");
 }
 
+TEST_F(AuthorizationTest, AnotherTeamsPathsCannotBeTaken) {
+  const auto route = [](const char* id, const char* path) {
+    return absl::StrCat("'id': '", id, "', 'ports': [0], 'labels': {",
+                        "'HAPROXY_0_VHOST': 'shop.test', 'HAPROXY_0_PATH': '",
+                        path, "'}");
+  };
+  ASSERT_EQ(c_.PostApp(AppWith(route("/pay", "/pay"))), "ok");
+  ASSERT_EQ(c_.PostApp(AppWith(route("/prod/shop/cart", "/pay/cart"))), "ok");
+  for (const char* path : {"/pay/a", "/pay/login", "/payment"}) {
+    EXPECT_TRUE(
+        Mentions(OfApp(route("/prod/shop/web", path)), "from another team"));
+  }
+  for (const char* path : {"/", "/pa", "/shop", "/pay/cart/new"})
+    EXPECT_EQ(OfApp(route("/prod/shop/web", path)), "ok");
+  EXPECT_EQ(Verdict(UpdateApp(c_.context(), "/prod/shop/cart",
+                              Json("{'cmd': 'id'}"), UpdateMode::kMerge)),
+            "ok");
+}
+
 TEST_F(AuthorizationTest, LowPortsCertificatesAndBalancerGroupsAreBounded) {
   const std::pair<const char*, const char*> kCases[] = {
       {"'HAPROXY_0_PORT': '25'", "'25' in \"low_ports\""},
