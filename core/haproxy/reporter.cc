@@ -106,7 +106,14 @@ bool Reporter::AddHookCall(const std::string& call) {
   return true;
 }
 
+void Reporter::SetFormerName(std::string name, std::function<void()> on_told) {
+  former_name_ = std::move(name);
+  on_name_told_ = std::move(on_told);
+}
+
 void Reporter::OnAccepted(uint64_t last_hook_call) {
+  former_name_.clear();
+  if (on_name_told_) std::exchange(on_name_told_, nullptr)();
   std::erase_if(hook_calls_, [&](const auto& each) {
     return each.second <= last_hook_call;
   });
@@ -126,6 +133,7 @@ void Reporter::Send() {
   std::string report;
   json::JsonWriter out(&report);
   out.StartObject().Key("problems").Raw(*body_);
+  if (!former_name_.empty()) out.Key("formerName").String(former_name_);
   if (down_) out.Key("down").Bool(true);
   if (!dropped_.empty()) {
     out.Key("dropped").StartArray();

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -62,6 +63,10 @@ class Reporter {
   // Returns false if kMaxHookCalls others are waiting.
   bool AddHookCall(const std::string& call);
 
+  // Tells Marathon not to miss the name that this balancer had before, if any.
+  // Calls `on_told` when the first report has been accepted.
+  void SetFormerName(std::string name, std::function<void()> on_told);
+
  private:
   void SendSoon(io::Duration delay = kDelay);
   void Send();
@@ -85,6 +90,8 @@ class Reporter {
   // The calls are numbered, since one may recur while its report is under way.
   std::map<std::string, uint64_t> hook_calls_;
   uint64_t last_hook_call_ = 0;
+  std::string former_name_;
+  std::function<void()> on_name_told_;
 };
 
 }  // namespace quorate::haproxy

@@ -110,7 +110,12 @@ absl::Status BalancerReports::Put(const std::string& name,
   seen.floating = Abbreviate(seen.floating, kMaxMessageBytes);
   if (!seen.address.empty() && !http::IsIpv4Address(seen.address))
     return InvalidField("/address", "must be an IPv4 address");
+  std::string former;
+  Field(body, malformed)["formerName"].Read(former);
   RETURN_IF_ERROR(malformed.ToStatus("Invalid JSON"));
+  // The name is not retired, since this host may be a clone of one that has it.
+  if (last_report_.erase(former) > 0) Save(former, std::nullopt);
+  reports_.erase(former);
   if (!retired_.contains(name)) Remember(name, std::move(seen));
   if (report.messages.empty()) {
     reports_.erase(name);

@@ -129,6 +129,16 @@ TEST_F(BalancerReportsTest, TheNextLeaderRetiresABalancerByItsAddress) {
   EXPECT_EQ(next.Awaited(), std::vector<std::string>{"on-10.0.0.2"});
 }
 
+TEST_F(BalancerReportsTest, AFormerNameIsNotMissed) {
+  ASSERT_TRUE(Put("old", "Busy.").ok());
+  ASSERT_TRUE(PutText("new", R"({"problems":[],"formerName":"old"})").ok());
+  ASSERT_EQ(reports_.List().size(), 1);
+  EXPECT_EQ(reports_.List()[0].name, "new");
+  EXPECT_EQ(Notes(), "");
+  ASSERT_TRUE(Put("old", "Busy.").ok());
+  EXPECT_EQ(reports_.List().size(), 2);
+}
+
 TEST_F(BalancerReportsTest, LimitsTheBytes) {
   const std::string message(BalancerReports::kMaxMessageBytes + 10, 'x');
   ASSERT_TRUE(Put("one", message, 9000).ok());

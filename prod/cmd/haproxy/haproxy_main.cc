@@ -198,6 +198,22 @@ absl::Status CheckReserved(io::Network& network,
   return absl::OkStatus();
 }
 
+// The default name changes with the host's, so a file has the last one that
+// Marathon was told.
+void ReportRenaming(io::Disk& disk, const HaproxyFlags& values,
+                    haproxy::Reporter& reporter) {
+  const std::string path = values.work_dir() + "/name";
+  const std::string name = values.name();
+  const absl::StatusOr<std::string> former = disk.ReadFile(path);
+  if (former.ok() && *former == name) return;
+  LOG_IF(WARNING, !former.ok() && !absl::IsNotFound(former.status()))
+      << "cannot read the former name: " << former.status().message();
+  reporter.SetFormerName(former.value_or(""), [&disk, path, name] {
+    const absl::Status saved = disk.WriteFileDurably(path, name);
+    LOG_IF(WARNING, !saved.ok()) << "cannot save the name: " << saved.message();
+  });
+}
+
 // The parts that a signal may find at any stage of the start.
 struct Lifecycle {
   void Stop() {
@@ -219,6 +235,7 @@ struct Lifecycle {
   void Announce(EventLoop& loop, Environment& environment,
                 const HaproxyFlags& values, haproxy::Watcher& watcher) {
     reporter.emplace(loop, watcher, values.name());
+    ReportRenaming(environment.disk(), values, *reporter);
     prober.emplace(loop, probe_network.emplace(&loop), *reporter);
     // Before the first services are loaded, an empty HAProxy is not fit.
     health.emplace(&loop, *process, [this, &watcher] {
