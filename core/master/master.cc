@@ -18,6 +18,7 @@
 #include "core/election/announcement.pb.h"
 #include "core/election/announcer.h"
 #include "core/files/files.h"
+#include "core/http/body_discarder.h"
 #include "core/http/server.h"
 #include "core/http/tunnel.h"
 #include "core/log/hosts/host_arbiter.h"
@@ -364,6 +365,9 @@ class Master::Core final : public Leadership::Listener {
       if (auto answer = passwords_.CheckHead(head)) return answer;
       return components_->gate.CheckHead(components_->endpoints.router(), head);
     });
+    server_.StreamBodies(
+        HasHookBody,
+        std::bind_front(&http::BodyDiscarder::Take, &hook_bodies_));
     if (!options_.log_file.empty()) {
       files_.Attach("/master/log", options_.log_file);
     }
@@ -673,6 +677,8 @@ class Master::Core final : public Leadership::Listener {
   auth::PasswordChecks passwords_{environment_, security_.settings()};
   const http::Handler serve_ =
       passwords_.Before(std::bind_front(&Core::Serve, this));
+  http::BodyDiscarder hook_bodies_{environment_.clock(),
+                                   std::bind_front(&Core::Receive, this)};
   http::Server server_;
   TunnelAudit tunnel_audit_{environment_.clock(), security_.audit()};
   http::TunnelServer tunnels_{

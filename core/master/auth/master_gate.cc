@@ -127,12 +127,9 @@ Intent LimitAgents(const Context& context, const Request& request,
 }
 
 Gate::Refusal RequireSmallBody(const Request& head) {
-  // A renewal may report the flags of all of a host's daemons, and a Git server
-  // describes a whole push.
+  // A renewal may report the flags of all of a host's daemons.
   const uint64_t max_bytes =
-      head.target == "/join/renew" || absl::StartsWith(head.target, "/hooks/")
-          ? 512 << 10
-          : 16 << 10;
+      head.target == "/join/renew" ? 512 << 10 : 16 << 10;
   uint64_t bytes = 0;
   if (!head.headers.Has("Transfer-Encoding") &&
       !head.headers.Has("Content-Encoding") &&
@@ -206,13 +203,20 @@ auth::RequestShares& MasterGate::SharesFor(absl::string_view path) {
                                                                 : others_;
 }
 
+bool HasHookBody(const Request& head) {
+  return head.method == "POST" && head.target.starts_with("/hooks/") &&
+         !head.headers.Has("Content-Encoding") &&
+         (head.headers.Has("Transfer-Encoding") ||
+          head.headers.Get("Content-Length").value_or("0") != "0");
+}
+
 Gate::Refusal MasterGate::CheckHead(const http::Router& router, Request head) {
   const std::optional<std::string> path = router.Match(head.path);
   const RouteRule* rule =
       path ? FindRouteRule(head.method, path->empty() ? "/" : *path) : nullptr;
   if (rule != nullptr && rule->realm == Realm::kPublic &&
       rule->method == "POST") {
-    return RequireSmallBody(head);
+    return HasHookBody(head) ? std::nullopt : RequireSmallBody(head);
   }
   // No other public route reads a body, so sending one needs a login.
   const bool is_public = rule == nullptr || rule->realm == Realm::kPublic;

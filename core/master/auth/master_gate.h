@@ -50,6 +50,9 @@ class MasterGate final : public Gate {
   auth::RequestShares others_;
 };
 
+// Whether this calls a source's hook with a body, which is to be discarded.
+bool HasHookBody(const http::Request& head);
+
 }  // namespace quorate::master
 
 #endif  // QUORATE_CORE_MASTER_AUTH_MASTER_GATE_H_
