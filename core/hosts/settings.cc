@@ -2,16 +2,26 @@
 
 namespace quorate::hosts {
 
+std::vector<std::string> TimerFlags(absl::string_view program) {
+  if (program == "marathon" || program == "chronos")
+    return {"--failover_timeout=314496000"};  // 520 weeks.
+  if (program == "master") return {"--registry_max_agent_age=520weeks"};
+  if (program == "agent") return {"--recovery_timeout=52weeks"};
+  return {};
+}
+
 std::vector<std::string> PolicyFlags(absl::string_view program,
                                      const std::string& cluster_network) {
+  std::vector<std::string> flags;
   if (program == "marathon")
-    return {"--replace_on_suspicion", "--gpu_scheduling_behavior=unrestricted"};
+    flags = {"--replace_on_suspicion",
+             "--gpu_scheduling_behavior=unrestricted"};
   if (program == "agent")
-    return {"--isolation=auto", "--reconfiguration_policy=additive",
-            "--recovery_timeout=52weeks"};
+    flags = {"--isolation=auto", "--reconfiguration_policy=additive"};
   if (program == "master" && !cluster_network.empty())
-    return {"--cluster_network=" + cluster_network};
-  return {};
+    flags = {"--cluster_network=" + cluster_network};
+  for (const std::string& flag : TimerFlags(program)) flags.push_back(flag);
+  return flags;
 }
 
 std::vector<std::string> SecurityFlags(absl::string_view program) {

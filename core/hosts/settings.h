@@ -12,7 +12,11 @@
 
 namespace quorate::hosts {
 
-// `cluster_network` is empty if there is none.
+// Lengthens the timers that would end a service or hide a problem. Earlier
+// releases did not write these, so they are also a joined host's defaults.
+std::vector<std::string> TimerFlags(absl::string_view program);
+
+// Includes TimerFlags. `cluster_network` is empty if there is none.
 std::vector<std::string> PolicyFlags(absl::string_view program,
                                      const std::string& cluster_network);
 

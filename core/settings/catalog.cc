@@ -56,7 +56,9 @@ constexpr struct {
     {"agent.fetcher_stall_timeout", "10secs", "1days"},
     {"agent.image_pull_timeout", "1mins", "1days"},
     {"agent.recovery_timeout", "15mins", "520weeks"},
+    {"chronos.failover_timeout", "3600", "1000000000"},
     {"haproxy.max_connections", "100", "30000"},
+    {"marathon.failover_timeout", "3600", "1000000000"},
     // Service ports and the ports of tasks are above.
     {kMarathonPortName, "1024", "9999"},
     {"marathon.max_definition_bytes", "16777216", "4294967296"},
@@ -71,6 +73,7 @@ constexpr struct {
     {"master.image_retention", "10mins", "52weeks"},
     {"master.max_agent_ping_timeouts", "3", "1000"},
     {"master.offer_timeout", "10secs", "1weeks"},
+    {"master.registry_max_agent_age", "1days", "520weeks"},
 };
 
 template <typename T>

@@ -101,6 +101,19 @@ void AddClusterValues(const settings::Program& program, const std::string& path,
   }
 }
 
+// Only a host of `mesos init` or `join` has a list of the masters beside the
+// file of `mesos settings`.
+void AddJoinedDefaults(const settings::Program& program,
+                       const std::filesystem::path& settings_file,
+                       flags::Sources& sources) {
+  if (access((settings_file.parent_path() / "masters").c_str(), F_OK) != 0)
+    return;
+  for (const std::string& flag : hosts::TimerFlags(program.name)) {
+    const size_t equals = flag.find('=');
+    sources.defaults[flag.substr(2, equals - 2)] = flag.substr(equals + 1);
+  }
+}
+
 // Writes what settings::Daemons::RunningFlags returns.
 void PublishFlags(const flags::FlagSet& flags, const std::string& directory) {
   const std::string path = directory + "/flags";
@@ -155,8 +168,11 @@ void LoadFlags(int argc, char** argv, flags::FlagSet* flags) {
       environment.contains(settings::kFileVariable)
           ? settings::FindProgram(program)
           : nullptr;
-  if (daemon != nullptr)
-    AddClusterValues(*daemon, environment.at(settings::kFileVariable), sources);
+  if (daemon != nullptr) {
+    const std::string& file = environment.at(settings::kFileVariable);
+    AddClusterValues(*daemon, file, sources);
+    AddJoinedDefaults(*daemon, file, sources);
+  }
   absl::Status status = flags->Load(sources);
   if (!status.ok()) FailUsage(program, status.message());
   if (flags->help_requested() || flags->version_requested()) {

@@ -55,6 +55,9 @@ struct Settings {
   std::string reconfiguration_policy;
   std::string cluster_network;
   flags::Duration recovery_timeout = agent::AgentOptions().recovery_timeout;
+  flags::Duration max_agent_age =
+      master::MasterOptions().registry_max_agent_age;
+  int64_t failover_seconds = std::chrono::weeks(1) / std::chrono::seconds(1);
 };
 
 // A flag that is new in `mesos init` stops the swarm until it is listed here.
@@ -74,6 +77,8 @@ Settings SettingsOf(const std::string& program, const Plan& plan) {
   known.Add(&settings.isolation, "isolation", "");
   known.Add(&settings.reconfiguration_policy, "reconfiguration_policy", "");
   known.Add(&settings.recovery_timeout, "recovery_timeout", "");
+  known.Add(&settings.max_agent_age, "registry_max_agent_age", "");
+  known.Add(&settings.failover_seconds, "failover_timeout", "");
   known.Add(&settings.cluster_network, "cluster_network", "");
 
   const std::string network = cli::ChooseClusterNetwork({}, "").value();
@@ -108,6 +113,7 @@ void ConfigureFramework(framework_host::FrameworkHostOptions& flags) {
 
 void ConfigureMaster(const Settings& settings, master::MasterOptions& flags) {
   const auto security = SecurityOf("", settings.security);
+  flags.registry_max_agent_age = settings.max_agent_age;
   flags.network.range = settings.cluster_network;
   flags.network.blocks_metadata = true;
   security->secrets_key = auth::Source{std::string(64, '1')};
@@ -153,8 +159,17 @@ marathon::MarathonOptions MarathonOptionsOf(const Plan& plan,
     options.engine.port_beside_balancers = 8080;
   if (plan.at("steps-expiry") != 0)
     options.engine.volume_retention = kShortRetention;
+  options.engine.failover_timeout =
+      std::chrono::seconds(settings.failover_seconds);
   options.engine.principal = "marathon";
   options.engine.replace_on_suspicion = settings.replace_on_suspicion;
+  return options;
+}
+
+chronos::ChronosOptions ChronosOptionsOf(const Plan& plan) {
+  chronos::ChronosOptions options;
+  options.mesos.failover_timeout =
+      std::chrono::seconds(SettingsOf("chronos", plan).failover_seconds);
   return options;
 }
 
@@ -247,7 +262,7 @@ Product::Product(World& world, const Plan& plan)
                .instances = ServersOf(plan),
                .port = 4400,
                .configure = ConfigureFramework},
-              chronos::NewFactory({})),
+              chronos::NewFactory(ChronosOptionsOf(plan))),
       balancers(AddBridges<HaproxyNode>(*this, plan, "haproxy")),
       name_servers(AddBridges<DnsNode>(*this, plan, "dns")),
       nodes(AllNodesOf(cluster)),

@@ -44,6 +44,21 @@ class CheckConfigTest(DaemonTest):
         self.assertIn("MESOS_WORK_DIR is ignored", done.stderr)
         self.assertFalse((self.directory / "lib").exists())
 
+    def test_a_joined_host_has_long_timers_unless_it_has_its_own(self):
+        def expect(value, **variables):
+            done = self.check(
+                "mesos-master", *LOCAL, "--registry=in_memory", **variables,
+                QUORATE_SETTINGS=str(self.directory / "keys/settings"))
+            self.assertIn(f"--registry_max_agent_age={value} ", done.stdout)
+            self.assertNotIn("takes precedence", done.stderr)
+
+        expect("2weeks")
+        self.write("keys/masters", b"127.0.0.1:5050\n")
+        expect("520weeks")
+        expect("3weeks", MESOS_REGISTRY_MAX_AGENT_AGE="3weeks")
+        self.write("keys/settings", b"master.registry_max_agent_age=4weeks\n")
+        expect("4weeks")
+
     def test_the_agent_of_the_tutorial_under_its_old_name(self):
         self.write("etc/mesos/zk", ZK.replace(b"//", b"//user:hunter2@"))
         for name, content in {
