@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/master/problems/checks.h"
 #include "core/master/testing/harness.h"
 
 namespace quorate::master {
@@ -256,6 +257,56 @@ TEST(Unreachable, TasksAreForgottenWithTheirAgent) {
   master.Run(minutes(10));
   EXPECT_TRUE(master.registry().state().unreachable().empty());
   EXPECT_TRUE(tasks.empty());
+}
+
+class DeadJoinedHostTest : public ::testing::Test {
+ protected:
+  DeadJoinedHostTest() {
+    host_.set_name("host2");
+    host_.set_ip("10.0.0.2");
+    host_.mutable_joined()->set_nanoseconds(
+        (master_.context().clock().WallNow() - std::chrono::weeks(3))
+            .time_since_epoch()
+            .count());
+    EXPECT_TRUE(state_.Apply(put_).ok());
+  }
+
+  std::string Problems() {
+    ProblemList problems;
+    AddHostProblems(master_.context(), {}, problems);
+    std::string ids;
+    for (const auto& each : problems) ids += each.id();
+    return ids;
+  }
+
+  Harness master_{MasterOptions{.registry_gc_interval = minutes(1),
+                                .registry_max_agent_age = minutes(2)}};
+  registry::RegistryState& state_ = master_.registry().mutable_state();
+  registry::Operation put_;
+  registry::Registry::Host& host_ = *put_.mutable_put_host();
+};
+
+TEST_F(DeadJoinedHostTest, KeepsItsAgentUntilItLeaves) {
+  registry::Operation operation;
+  operation.mutable_admit_agent()->mutable_info()->mutable_id()->set_value("a");
+  operation.mutable_admit_agent()->set_principal("agent/host2");
+  ASSERT_TRUE(state_.Apply(operation).ok());
+  auto& mark = *operation.mutable_mark_agent_unreachable();
+  mark.mutable_id()->set_value("a");
+  *mark.mutable_timestamp() = host_.joined();
+  ASSERT_TRUE(state_.Apply(operation).ok());
+  master_.Run(minutes(5));
+  EXPECT_TRUE(state_.unreachable().contains("a"));
+  EXPECT_EQ(Problems(), "host_down:host:host2");
+
+  *host_.mutable_removed() = host_.joined();
+  ASSERT_TRUE(state_.Apply(put_).ok());
+  master_.Run(minutes(5));
+  EXPECT_EQ(Problems(), "");
+}
+
+TEST_F(DeadJoinedHostTest, IsListedAlthoughItsAgentWasPruned) {
+  EXPECT_EQ(Problems(), "host_down:host:host2");
 }
 
 class RejectedWriteTest : public GoneTest {

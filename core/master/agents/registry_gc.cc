@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
 
 namespace quorate::master {
@@ -35,6 +36,22 @@ std::vector<std::string> StaleIds(
   return stale;
 }
 
+// Omits the agents of joined hosts that have neither returned nor left.
+std::map<std::string, mesos::v1::TimeInfo> PrunableUnreachable(
+    const registry::RegistryState& state) {
+  auto agents = state.unreachable();
+  const auto is_admitted = [&](const std::string& id) {
+    return state.admitted().contains(id);
+  };
+  for (const auto& [name, ids] : AgentsByHost(state)) {
+    if (state.hosts().at(name).has_removed() ||
+        std::ranges::any_of(ids, is_admitted))
+      continue;
+    for (const std::string& id : ids) agents.erase(id);
+  }
+  return agents;
+}
+
 }  // namespace
 
 void RegistryGc::ScheduleNext() {
@@ -53,7 +70,7 @@ void RegistryGc::Collect() {
   registry::Operation operation;
   registry::Prune& prune = *operation.mutable_prune();
   for (const std::string& id :
-       StaleIds(registry.unreachable(), oldest_allowed, max_count)) {
+       StaleIds(PrunableUnreachable(registry), oldest_allowed, max_count)) {
     if (prune.unreachable_size() == kMaxPrunedAtOnce) break;
     prune.add_unreachable()->set_value(id);
   }

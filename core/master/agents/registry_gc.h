@@ -1,7 +1,8 @@
 // Prunes the registry's lists of unreachable and gone agents. An entry is
 // pruned when it is older than --registry_max_agent_age, or when its list holds
 // more than --registry_max_agent_count entries, oldest first. The unreachable
-// tasks of a pruned agent are forgotten too.
+// tasks of a pruned agent are forgotten too. The agent of a joined host stays
+// until that host returns or leaves.
 
 #ifndef QUORATE_CORE_MASTER_AGENTS_REGISTRY_GC_H_
 #define QUORATE_CORE_MASTER_AGENTS_REGISTRY_GC_H_

@@ -110,6 +110,24 @@ void AddDeadHosts(Context& context, const std::vector<problems::Entry>& known,
   for (const auto& [id, agent] : state.unreachable()) add(id, names[id], {});
 }
 
+// Releases up to 3.3 pruned the agent of a host that was dead for two weeks. A
+// younger host may still be joining, and the logs miss a master's host.
+void AddHostsWithoutAgent(Context& context, ProblemList& out) {
+  const registry::RegistryState& state = context.registry->state();
+  const auto agents = AgentsByHost(state);
+  std::set<std::string> in_maintenance;
+  for (const auto& machine : state.maintenance().down())
+    in_maintenance.insert({machine.ip(), machine.hostname()});
+  for (const auto& [name, host] : state.hosts()) {
+    const io::WallTime joined(io::Duration(host.joined().nanoseconds()));
+    if (host.has_removed() || host.master() || agents.contains(name) ||
+        in_maintenance.contains(host.ip()) ||
+        context.clock().WallNow() < joined + std::chrono::weeks(2))
+      continue;
+    out.push_back(HostDown("", name, true, std::chrono::minutes(1)));
+  }
+}
+
 void AddConditions(Context& context, const Agent& agent, ProblemList& out) {
   if (agent.full_disk) {
     const std::string name = NameOfAgent(context, agent);
@@ -218,6 +236,7 @@ void AddHostProblems(Context& context,
                      const std::vector<problems::Entry>& known,
                      ProblemList& out) {
   AddDeadHosts(context, known, out);
+  AddHostsWithoutAgent(context, out);
   KeepReportsOfDeadHosts(known, out);
   for (const auto& [id, agent] : context.cluster.agents())
     AddConditions(context, *agent, out);
