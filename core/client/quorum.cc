@@ -34,6 +34,7 @@ void Quorum::Read(const Field& in) {
   in.Optional("cluster_id", cluster_id);
   in.Required("masters", members);
   in.Required("problems", problems);
+  in.Optional("token_expires", token_expires);
 }
 
 void Replica::Read(const Field& in) {

@@ -51,6 +51,7 @@ struct Quorum {
   std::string cluster_id;
   std::vector<QuorumMember> members;
   std::vector<QuorumProblem> problems;
+  std::string token_expires = {};  // Empty unless the caller's token ends soon.
 
   void Read(const Field& in);
 };

@@ -52,6 +52,15 @@ absl::Status UpdateProfileMasters(Shell& shell, const std::string& path,
   return shell.StoreMasters(path, text);
 }
 
+void NoteEndOfToken(Session& session, const StatusReport* leader) {
+  const std::string end =
+      leader == nullptr ? "" : leader->Decoded().token_expires;
+  if (end.empty()) return;
+  session.Note(absl::StrCat(
+      "the token of this login expires at ", Printable(end),
+      "; get a new one with 'mesos login', and add --print for a script"));
+}
+
 http::Request FrameworksRequest() {
   return {.method = "POST",
           .target = "/api/v1",
@@ -273,6 +282,7 @@ absl::StatusOr<std::string> Session::Master(const http::Request& request) {
   absl::StatusOr<std::string> body = Await<absl::StatusOr<std::string>>(
       [&](auto done) { leader().Send(request, done); });
   if (is_first) {
+    NoteEndOfToken(*this, LeaderOf(leader_->reports()));
     const absl::Status stored = UpdateProfileMasters(
         shell_, servers_.master, LeaderOf(leader_->reports()));
     if (!stored.ok())

@@ -4,12 +4,16 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/auth/access_token.h"
+#include "core/auth/secret.h"
 #include "core/master/http/confirmed_read.h"
 #include "core/master/http/framework_metrics.h"
 #include "core/master/http/operator_routes.h"
 #include "core/master/http/process_routes.h"
 #include "core/master/http/state_routes.h"
+#include "core/master/state/events.h"
 #include "core/monitoring/monitoring.h"
+#include "core/wire/followers.h"
 
 namespace quorate::master {
 namespace {
@@ -20,6 +24,22 @@ using http::Responder;
 using http::Response;
 
 constexpr char kDelegate[] = "/master";
+
+// Returns "" unless the request has a token in the last fifth of its life. A
+// follower gets a new token by itself.
+std::string NearEndOfToken(Context& context, const Request& request) {
+  const std::optional<std::string> text = auth::AccessTokenOf(request);
+  if (!text) return "";
+  const auto& tokens = context.registry->state().tokens();
+  const auto found = tokens.find(auth::TokenIdOf(auth::Sha256(*text)));
+  if (found == tokens.end()) return "";
+  const registry::Registry::Token& token = found->second;
+  if (token.principal().starts_with(wire::kFollowerPrefix)) return "";
+  const io::WallTime end = ToWallTime(token.expires());
+  const io::Duration life = end - ToWallTime(token.created());
+  return context.clock().WallNow() < end - life / 5 ? ""
+                                                    : TimeText(token.expires());
+}
 
 Response Redirection(const mesos::v1::MasterInfo& leader,
                      absl::string_view target) {
@@ -141,7 +161,9 @@ void Endpoints::AddLeadership() {
   AddRoute({"*", "/quorum", Scope::kLocal,
             "This master's view of the replicated log and its members, with "
             "advice. Answers 503 without a quorum."},
-           [this](Request, Responder responder) { responder.Send(Quorum()); });
+           [this](const Request& request, Responder responder) {
+             responder.Send(Quorum(request));
+           });
   AddRoute({"*", "/redirect", Scope::kLocal,
             "Redirects to the leader with 307. Answers 503 without a leader."},
            [this](Request, Responder responder) {
@@ -239,8 +261,9 @@ Response Endpoints::RedirectToRoot() const {
 }
 
 // Every master answers for itself: the client may reach no other.
-Response Endpoints::Quorum() const {
-  const QuorumReport report = quorum_();
+Response Endpoints::Quorum(const Request& request) const {
+  QuorumReport report = quorum_();
+  report.token_expires = NearEndOfToken(context_, request);
   Response response = Response::Json(QuorumJson(report));
   if (report.health == QuorumReport::Health::kUnavailable) {
     response.status = 503;

@@ -65,7 +65,7 @@ class Endpoints final : public Dispatch {
   void Elsewhere(http::Request request, http::Responder responder) const;
   http::Response Redirect(const http::Request& request) const;
   http::Response RedirectToRoot() const;
-  http::Response Quorum() const;
+  http::Response Quorum(const http::Request& request) const;
   http::Response Help(const http::Request& request) const;
 
   Context& context_;

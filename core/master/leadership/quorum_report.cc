@@ -725,6 +725,8 @@ std::string QuorumJson(const QuorumReport& report) {
   if (report.tolerates) w.Key("tolerates").Uint(*report.tolerates);
   WriteMembers(w, report.members);
   WriteProblems(w, report.problems);
+  if (!report.token_expires.empty())
+    w.Key("token_expires").String(report.token_expires);
   w.EndObject();
   return text;
 }

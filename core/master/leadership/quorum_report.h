@@ -76,6 +76,7 @@ struct QuorumReport {
   std::vector<Member> members;
   std::vector<Problem> problems;  // The most severe comes first.
   const char* url_prefix = "http://";
+  std::string token_expires = {};  // Empty unless the caller's token ends soon.
 };
 
 QuorumReport MakeQuorumReport(const log::LogStatus& log,
