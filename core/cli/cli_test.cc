@@ -273,6 +273,17 @@ TEST_F(SurveyTest, AnOutageShowsEachCauseOnceAndNoNotes) {
       "\n\ncritical: 10.0.0.1:5050, 10.0.0.2:5050 is odd\n  -> fix it"));
 }
 
+TEST_F(SurveyTest, ASharedRemedyIsShownOnce) {
+  Serve(1, 200,
+        Quorum(1, 1, 7, Problem(2, "warning") + "," + Problem(3, "note")));
+  Serve(2, 200, Quorum(2, 1, 7));
+  Serve(3, 200, Quorum(3, 1, 7));
+  const std::string text = Joined(QuorumLines(Ask({At(1)}, false)));
+  EXPECT_EQ(text.substr(text.find("warning")),
+            "warning: 10.0.0.2:5050 is odd\nnote: 10.0.0.3:5050 is odd\n"
+            "  -> fix it");
+}
+
 TEST_F(SurveyTest, AFollowersProblemIsNotCriticalWhileAMasterLeads) {
   Serve(1, 200, Quorum(1, 1, 7));
   Serve(2, 200, Quorum(2, 1, 7));

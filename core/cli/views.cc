@@ -201,11 +201,16 @@ std::string MemberIdOf(const client::Quorum& quorum) {
   return "";
 }
 
+// Problems that have the same remedy are listed together, above it.
 void AppendProblems(const Problems& problems, Lines* lines) {
   if (!problems.all().empty()) lines->push_back("");
-  for (const Problem& problem : problems.all()) {
-    for (std::string& line : LinesOf(problem))
-      lines->push_back(std::move(line));
+  std::set<std::string> remedies;
+  for (const Problem& first : problems.all()) {
+    if (!remedies.insert(first.remedy).second) continue;
+    for (const Problem& each : problems.all()) {
+      if (each.remedy == first.remedy) lines->push_back(LinesOf(each).front());
+    }
+    lines->push_back(LinesOf(first).back());
   }
 }
 
