@@ -129,6 +129,7 @@ absl::StatusOr<Cron> Cron::Parse(absl::string_view text,
   }
   if (HasBit(cron.weekdays_, kLastSunday)) cron.weekdays_ |= 1;
   cron.either_day_field_ = words[2][0] != '*' && words[4][0] != '*';
+  cron.has_wildcard_time_ = words[0][0] == '*' || words[1][0] == '*';
   if (!cron.MatchesSomeDay()) {
     return absl::InvalidArgumentError(absl::StrCat(
         Quoted(text), " never matches: none of its months has such a day"));
@@ -188,6 +189,7 @@ bool Cron::OffsetIsStable(Millis time) const {
 bool Cron::MatchesNearOffsetChange(Millis time) const {
   const absl::TimeZone::CivilInfo local = LocalAt(zone_, time);
   if (hours_ == kAllHours) return Matches(absl::CivilMinute(local.cs));
+  if (has_wildcard_time_ && Matches(absl::CivilMinute(local.cs))) return true;
   // The second candidate is a skipped local time that moves forward to `time`.
   const int gap = local.offset - LocalAt(zone_, time - kDay).offset;
   for (const absl::CivilSecond candidate : {local.cs, local.cs - gap}) {

@@ -15,7 +15,8 @@ namespace quorate::chronos {
 
 // When the zone's offset changes, an expression that matches all 24 hours
 // follows elapsed time: it matches in both passes of a repeated hour. Any other
-// expression matches once per local time, as FromLocal resolves it.
+// expression matches once per local time, as FromLocal resolves it. If its
+// minute or hour starts with '*', it also matches in the second pass.
 class Cron final : public Recurrence {
  public:
   // Supports lists, ranges, steps, names of months and days, and the macros
@@ -49,6 +50,7 @@ class Cron final : public Recurrence {
   uint64_t months_ = 0;
   uint64_t weekdays_ = 0;
   bool either_day_field_ = false;
+  bool has_wildcard_time_ = false;
   absl::TimeZone zone_;
 };
 

@@ -68,6 +68,7 @@ TEST_P(SchedulePropertyTest, CronMatchesAScanOfEveryLocalMinute) {
   std::string text;
   const std::set<int> minutes = AddField(0, 59, text);
   const std::set<int> hours = AddField(0, 23, text);
+  const bool has_wildcard = text.find('*') != text.npos;
   const std::set<int> days = AddField(1, 31, text);
   text += "* *";
   const char* const zone_name = AnyZone();
@@ -88,7 +89,8 @@ TEST_P(SchedulePropertyTest, CronMatchesAScanOfEveryLocalMinute) {
     const bool every_hour = hours.size() == 24;
     if (every_hour && info.kind == info.SKIPPED) continue;
     expected.insert(absl::ToUnixMillis(info.pre));
-    if (every_hour) expected.insert(absl::ToUnixMillis(info.post));
+    if (has_wildcard && info.kind == info.REPEATED)
+      expected.insert(absl::ToUnixMillis(info.post));
   }
   const std::vector<Millis> times(expected.upper_bound(from),
                                   expected.upper_bound(until));

@@ -138,6 +138,8 @@ TEST(CronTest, DaylightSavingTime) {
             "10-30T00:30 10-31T00:30 11-01T01:30");
   EXPECT_EQ(First(3, CronFrom("2027-10-31", "30 * * * *", "Europe/Berlin")),
             "10-31T00:30 10-31T01:30 10-31T02:30");
+  EXPECT_EQ(First(4, CronFrom("2027-10-31", "*/30 1-3 * * *", "Europe/Berlin")),
+            "10-31T00:30 10-31T01:00 10-31T01:30 10-31T02:00");
 }
 
 TEST(CronTest, RefusesBadInput) {
