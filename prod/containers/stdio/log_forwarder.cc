@@ -17,6 +17,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kReconnectInterval{500};
 constexpr std::chrono::minutes kReportInterval{1};
+// rsyslog takes what follows 8,096 bytes for a new message with its own header.
+// This leaves room for the host name and the tag.
+constexpr size_t kMaxSyslogLineBytes = 7000;
 
 // Connects first if `socket` is closed, and closes it after an error.
 absl::Status SendMessage(const LogDaemon& daemon, UniqueFd& socket,
@@ -90,8 +93,10 @@ void LogForwarder::SendAll(const std::shared_ptr<Queue>& queue) {
 
 void LogForwarder::Add(bool error_stream, absl::string_view bytes) {
   std::string& line = lines_[error_stream];
+  const size_t limit =
+      queue_->daemon.journal ? kMaxLineBytes : kMaxSyslogLineBytes;
   for (const char byte : bytes) {
-    if (byte == '\n' || line.size() == kMaxLineBytes) EndLine(error_stream);
+    if (byte == '\n' || line.size() == limit) EndLine(error_stream);
     if (byte != '\n') line.push_back(byte);
   }
 }

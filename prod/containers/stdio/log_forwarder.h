@@ -21,7 +21,8 @@ namespace quorate::prod {
 class LogForwarder {
  public:
   static constexpr size_t kMaxQueuedBytes = 4 << 20;
-  // A longer line becomes several messages, as in Docker.
+  // A longer line becomes several messages, as in Docker. Syslog has a lower
+  // limit.
   static constexpr size_t kMaxLineBytes = 16 << 10;
   static constexpr std::chrono::seconds kFlushTimeout{2};
 

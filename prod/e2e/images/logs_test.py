@@ -285,6 +285,14 @@ class Drivers(unittest.TestCase):
             ).format(origin))
             self.assertEqual(result.read("stdout"), "out\n")
 
+    def test_a_long_line_is_split_below_the_limit_of_rsyslog(self):
+        server = self.bind(socket.AF_INET, socket.SOCK_STREAM, (HOST, 0))
+        AGENT.run("printf %09000d 0", container=self.syslog(
+            "tcp://%s:%d" % server.getsockname()))
+        with server.accept()[0] as peer, peer.makefile("rb") as stream:
+            self.assertEqual([len(line.split()[-1]) for line in stream],
+                             [7000, 2000])
+
     def test_a_named_socket_is_reached_as_the_tasks_user(self):
         nobody = pwd.getpwnam("nobody")
         path = AGENT.folder / "guarded"
