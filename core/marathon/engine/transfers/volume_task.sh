@@ -135,6 +135,16 @@ tunnel() {
 
 action_connect() { tunnel 'client = yes' "connect = $VOLUME_SOURCE"; }
 
+# An agent behind NAT lacks the address that it announces, and listens on all.
+listen_address() {
+  local own="-- ${VOLUME_SOURCE%:*}[[:space:]]+/32 host LOCAL"
+  if [[ $VOLUME_SOURCE == 127.* || $(cat /proc/net/fib_trie) =~ $own ]]; then
+    echo "$VOLUME_SOURCE"
+  else
+    echo "${VOLUME_SOURCE##*:}"
+  fi
+}
+
 # The chroot keeps an app from leading rsync out of its volume with a link.
 action_serve() {
   need rsync "$STUNNEL"
@@ -157,7 +167,7 @@ action_serve() {
     done
   } >rsyncd.conf
   mkdir survey
-  tunnel '[volume]' "accept = ${VOLUME_SOURCE##*:}" \
+  tunnel '[volume]' "accept = $(listen_address)" \
     "exec = $(command -v rsync)" 'execArgs = rsync --daemon --config=rsyncd.conf'
 }
 
