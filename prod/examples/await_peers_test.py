@@ -62,5 +62,23 @@ class AwaitPeersTest(unittest.TestCase):
         self.assertEqual(self.start(0).wait(60), 0)
 
 
+class ParameterTest(unittest.TestCase):
+    def check(self, line):
+        """Runs the service's command up to where it reads the password."""
+        example = pathlib.Path("prod/examples/postgres")
+        script = (example / "compose.yaml").read_text().split("- |\n")[1]
+        script = script.split("password=")[0].replace("$$", "$")
+        return subprocess.run(
+            ["sh", "-ec", script.replace("/etc/patroni.yaml", "-")],
+            input=(example / "patroni.yaml").read_text() + f"    {line}\n",
+            capture_output=True, text=True, check=False)
+
+    def test_only_a_parameter_that_patroni_ignores_is_refused(self):
+        self.assertEqual(self.check("hot_standby_feedback: on").returncode, 0)
+        refused = self.check("wal_level: logical")
+        self.assertEqual(refused.returncode, 1)
+        self.assertRegex(refused.stderr, "wal_level.*\n.*edit-config")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -13,6 +13,15 @@ services:
       - sh
       - -ec
       - |
+        shared='wal_(level|keep_size|log_hints)|hot_standby|track_commit_timestamp'
+        shared="$$shared|max_(connections|locks_per_transaction|worker_processes"
+        shared="$$shared|prepared_transactions|replication_slots|wal_senders)"
+        if sed -n '/^postgresql:/,/^[a-z]/p' /etc/patroni.yaml |
+          grep -E "^ +($$shared):" >&2; then
+          echo "Patroni ignores that in postgresql.parameters; remove it there," \
+            "and run 'patronictl edit-config --pg NAME=VALUE' in a replica" >&2
+          exit 1
+        fi
         password=$$(cat /run/secrets/postgres_password)
         export PATRONI_SUPERUSER_PASSWORD="$$password"
         export PATRONI_REPLICATION_PASSWORD="$$password"
