@@ -37,7 +37,7 @@ io::WallTime HostClock::WallNow() const {
   if (wall_frozen_) return frozen_at_;
   const io::Duration error =
       plain_ ? wall_offset_ : wall_offset_ + (Running() - world_.now());
-  return world_.wall_now() + error;
+  return world_.wall_now() + skipped_ + error;
 }
 
 io::Instant HostClock::WhenItIs(io::Instant local) const {

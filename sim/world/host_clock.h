@@ -49,6 +49,9 @@ class HostClock {
   // time that it has gained or lost.
   void Correct();
 
+  // Advances the wall clock. This is no fault, so Correct does not undo it.
+  void SkipWall(io::Duration time) { skipped_ += time; }
+
   void Sleep();
   void Wake();
 
@@ -78,6 +81,7 @@ class HostClock {
   bool asleep_ = false;
   io::Instant fell_asleep_;  // by the monotonic clock
   io::Duration slept_{};
+  io::Duration skipped_{};
   io::Duration wall_offset_{};  // in addition to the drift
   bool wall_frozen_ = false;
   io::WallTime frozen_at_;

@@ -161,6 +161,15 @@ class Process::VirtualClock final : public io::Clock {
     const std::function<void()> callback = Take(*timer);
     callback();
   }
+  void AgeLongTimers(io::Duration time) {
+    for (const uint64_t id : timers_.ids()) {
+      Pending& timer = *timers_.Find(id);
+      if (!timer.is_long) continue;
+      process_.world().Cancel(timer.event);
+      timer.due = std::max(Now(), timer.due - time);
+      Arm(timer);
+    }
+  }
   // Destroying the callbacks' captures may cancel other timers.
   void Clear() {
     for (const uint64_t id : timers_.ids()) {
@@ -173,6 +182,7 @@ class Process::VirtualClock final : public io::Clock {
                     std::function<void()> callback) override {
     Pending& timer = timers_.Take();
     timer.callback = std::move(callback);
+    timer.is_long = delay >= std::chrono::minutes(15);
     timer.due = Now() + std::max(delay, io::Duration::zero());
     Arm(timer);
     return timer.id;
@@ -191,6 +201,7 @@ class Process::VirtualClock final : public io::Clock {
     std::function<void()> callback;
     io::Instant due;     // by this clock
     uint64_t event = 0;  // of the world
+    bool is_long = false;
   };
 
   HostClock& host_clock() const { return process_.host().clock(); }
@@ -211,6 +222,13 @@ class Process::VirtualClock final : public io::Clock {
   Process& process_;
   Pool<Pending> timers_;
 };
+
+void Host::SkipTime(io::Duration time) {
+  clock_.SkipWall(time);
+  for (const auto& process : processes_) {
+    if (process->alive()) process->clock_->AgeLongTimers(time);
+  }
+}
 
 // The blocking disk; each call has a cost in virtual time.
 class Process::VirtualDisk final : public ProcessDisk {

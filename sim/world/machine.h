@@ -107,6 +107,11 @@ class Host {
   void Suspend();
   void Wake();
 
+  // Lets `time` pass at once for the wall clock, and for the timers that were
+  // set for 15 minutes or more. The monotonic clock and shorter timers stay as
+  // they are, as if every heartbeat had arrived.
+  void SkipTime(io::Duration time);
+
  private:
   friend class Process;
 

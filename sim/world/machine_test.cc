@@ -126,6 +126,20 @@ TEST_F(MachineTest, AWallClockIsOffAndCountedOnceItIsRead) {
   EXPECT_EQ(Count(Fault::kClockOffset), 1);
 }
 
+TEST_F(MachineTest, SkippedTimePassesOnlyForLongTimers) {
+  std::string fired;
+  const io::Timer beat = clock().RunAfter(1min, [&] { fired += "beat "; });
+  const io::Timer day = clock().RunAfter(24h, [&] { fired += "day "; });
+  const io::Timer days = clock().RunAfter(48h, [&] { fired += "days "; });
+  host_.SkipTime(47h);
+  host_.clock().Correct();
+  EXPECT_EQ(WallError(), 47h);
+  world_.RunFor(59min);
+  EXPECT_EQ(fired, "day beat ");
+  world_.RunFor(2min);
+  EXPECT_EQ(fired, "day beat days ");
+}
+
 TEST_F(MachineTest, AnUnobservedFreezeIsNotCounted) {
   host_.clock().FreezeWall(true);
   world_.RunFor(10s);
