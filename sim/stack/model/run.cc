@@ -131,6 +131,11 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-short", Kind::kOption, is_short, 0, 1});
   add({"steps-expiry", Kind::kOption, random.Split("expiry")->Below(4) / 3, 0,
        1});
+  constexpr uint64_t kSkippedDays[] = {2, 20, 100, 330};
+  const auto skip = random.Split("skipped days");
+  add({"steps-skip-days", Kind::kOption,
+       skip->Below(3) == 0 ? kSkippedDays[skip->Below(4)] : 0, 0, 360});
+  add({"steps-skip-away", Kind::kOption, skip->Below(5), 0, 4});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   // This input shows a fault that the product still has; see open_seeds.txt in
   // scenarios/stack.
@@ -183,6 +188,7 @@ void RunSteps(World& world, const Plan& knobs) {
   Pairs pairs;
   for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps)
     RunRound(model, first, pairs);
+  SkipDays(model);
 }
 
 }  // namespace quorate::sim::stack::model

@@ -40,6 +40,9 @@ std::vector<Step> UserSteps();
 std::vector<Step> AdminSteps();
 std::vector<Step> MistakeSteps();
 
+// Lets steps-skip-days pass after the last audit.
+void SkipDays(Model& m);
+
 // The phases use these parts of the steps.
 bool PromoteCanaries(Model& m, Project& project);
 // If `is_agent_sound`, the process must return although the cluster is not
