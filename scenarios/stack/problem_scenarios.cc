@@ -114,6 +114,9 @@ SCENARIO(Problems, ASilentMarathonResolvesNothing) {
   world.RunFor(2min);
   EXPECT_NOW(site.webhook.Fires("app_down") &&
              site.webhook.Fires("framework_down"));
+  EXPECT_NOW(absl::StrContains(
+      site.stack.mesos.Master({.target = "/ui/problems"}).value_or(""),
+      "killed after 520weeks"));
 }
 
 SCENARIO(Problems, TheHeartbeatEndsWithTheMajority) {

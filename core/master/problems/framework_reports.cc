@@ -6,8 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/flags/values.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
+#include "core/master/tasks/validation.h"
 #include "core/problems/report.h"
 #include "core/problems/tracker.h"
 #include "core/text/text.h"
@@ -23,14 +25,21 @@ bool Reports(const Framework& framework) {
                             problems::kChannel, &mesos::v1::Label::key) > 0;
 }
 
-problems::Entry FrameworkDown(const std::string& id, const std::string& name) {
+problems::Entry FrameworkDown(const Framework& framework,
+                              const std::string& name) {
+  const std::string& id = framework.id;
   return problems::EntryOf(
       {.kind = "framework_down",
        .subject = "log:" + name,
        .severity = problems::Severity::kCritical,
        .summary = name + " does not answer the leading master, so it starts "
                          "and replaces nothing",
-       .remedy = "start a majority of its instances, and read their logs",
+       .remedy = absl::StrCat(
+           "start a majority of its instances, and read their logs; its tasks "
+           "are killed after ",
+           flags::ValueToText(flags::Duration(FailoverTimeout(framework.info))),
+           " without it, or when you retire it by posting frameworkId=", id,
+           " to a master's /teardown"),
        .part = id,
        .grace = kFailoverGrace});
 }
@@ -104,7 +113,7 @@ FrameworkReports::Survey FrameworkReports::Collect() const {
                now - source->second.awaited_since.value_or(now) >
                    kReportTimeout) {
       gap = " has not reported its problems";
-      survey.found.push_back(FrameworkDown(id, name));
+      survey.found.push_back(FrameworkDown(*framework, name));
     } else {
       const problems::Report& report = source->second.report;
       survey.found.insert(survey.found.end(), report.entries().begin(),
