@@ -244,6 +244,13 @@ TEST_P(VolumeTaskContract, AMoveEndsWithEqualFilesAndNeedsItsKey) {
 
   EXPECT_EQ(Outcome(Do("copy", {"target"}, with_key('a'))), kDone);
   EXPECT_EQ(FilesOf("target"), kRows);
+  // The server leaves its port free at every other address.
+  EXPECT_TRUE(world()
+                  .environment(1)
+                  .network()
+                  .Listen({world().ip(1), io::ParseEndpoint(address)->port},
+                          [](auto) {})
+                  .ok());
   Fill("source", kLaterRows);
   EXPECT_FALSE(Do("finish", {"target"}, with_key('b')).ok());
   EXPECT_EQ(FilesOf("target"), kRows);
