@@ -58,7 +58,7 @@ std::string ReplicasJson(const std::string& address, const log::LogNode* log) {
       write(replica);
     }
   }
-  for (const auto& [at, reason, remedy, need] : status.refusals) {
+  for (const auto& [at, reason, remedy] : status.refusals) {
     if (!remedy.empty())
       write({.address = at, .state = "foreign"}, reason, remedy);
   }

@@ -208,13 +208,14 @@ struct LogStatus {
     std::string address;
     std::string reason;
     std::string remedy = {};  // May be empty.
-    Need need = Need::kOther;
   };
   std::vector<Refusal> refusals;
   int declared_quorum = 0;  // by this replica
   // The keys are the published names, which begin with "log/".
   std::map<std::string, double> metrics;
   Need need = Need::kOther;  // That of `remedy`.
+  // That of each refusal's remedy, by its address, unless it is kOther.
+  std::map<std::string, Need> needs_of_refusals;
 };
 const char* ToString(LogStatus::State state);
 

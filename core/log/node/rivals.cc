@@ -406,6 +406,15 @@ std::string Rivals::ForkRemedy(const Standing& rival) const {
       " away and start it empty; ", rival.has_leader() ? here : there);
 }
 
+std::map<std::string, LogStatus::Need> Rivals::Needs() const {
+  std::map<std::string, LogStatus::Need> needs;
+  for (const auto& [address, rival] : rivals_) {
+    if (rival.claim.standing && rival.claim.standing->superseded())
+      needs[address] = LogStatus::Need::kOneHistory;
+  }
+  return needs;
+}
+
 std::vector<LogStatus::Refusal> Rivals::Report() const {
   std::vector<LogStatus::Refusal> report;
   for (const auto& [address, rival] : rivals_) {
@@ -419,7 +428,6 @@ std::vector<LogStatus::Refusal> Rivals::Report() const {
           "another history of this log; " +
           DescribeOwnChanges(standing, OwnStanding());
       refusal.remedy = SupersededRemedy(directory);
-      refusal.need = LogStatus::Need::kOneHistory;
     } else if (replica_.superseded() || !gate_.obstacle().why.empty()) {
       continue;  // This replica's own explanation names the one to empty.
     } else if (rival.relation == Relation::kOtherCluster) {

@@ -59,6 +59,8 @@ class Rivals {
   std::string DescribeOutdatedChanges() const;
   // Describes each rival to operators.
   std::vector<LogStatus::Refusal> Report() const;
+  // See LogStatus::needs_of_refusals.
+  std::map<std::string, LogStatus::Need> Needs() const;
 
  private:
   struct Rival {

@@ -350,7 +350,8 @@ LogStatus StatusReporter::status() const {
   }
   status.declared_quorum = options_.quorum;
   status.refusals = Refusals();
-  for (const auto& [address, reason, remedy, need] : status.refusals) {
+  status.needs_of_refusals = rivals_.Needs();
+  for (const auto& [address, reason, remedy] : status.refusals) {
     absl::StrAppend(&status.explanation, status.explanation.empty() ? "" : "; ",
                     "no link to ", address, ": ", reason,
                     remedy.empty() ? "" : " (" + remedy + ")");

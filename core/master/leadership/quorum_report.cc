@@ -340,7 +340,10 @@ class Reporter {
                state == "foreign" && refusal != nullptr) {
       problem->what = refusal->reason;
       if (!refusal->remedy.empty()) problem->remedy = refusal->remedy;
-      problem->need = refusal->need;
+      const auto& needs = log_.needs_of_refusals;
+      problem->need = needs.contains(refusal->address)
+                          ? needs.at(refusal->address)
+                          : Need::kOther;
     }
   }
 
