@@ -118,6 +118,10 @@ SCENARIO(ProjectJobs, CatchUpWithWhatChronosHasMissed) {
   world.RunFor(4min);
   s.Shows("status", "is not scheduled as its project says");
   s.Shows("files kiosk", "note 2");
+  // The same files renew the deadline, which has long passed.
+  const io::Instant repeated = world.now();
+  s.Check(s.kiosk.Deploy(s.Release(2)), false);
+  EXPECT_NOW(world.now() - repeated > 25s);
   for (sim::Node* node : s.stack.product.chronos.instances()) node->Restart();
   world.RunFor(1min);
   s.Runs("2");

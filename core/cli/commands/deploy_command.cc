@@ -294,14 +294,22 @@ void CheckAllParts(Session& session, const DeployPlan& plan,
   }
 }
 
+// Marathon has no verdict on a taken port if it is of release 3.3 or earlier,
+// or while the service is stopped, held at its canaries or has a worse problem.
+bool HasLostPort(const client::AppSummary& app, io::Duration waited) {
+  constexpr io::Duration kMaxWaitWithoutVerdict = std::chrono::seconds(15);
+  return app.verdict && app.verdict->cause == "port_taken"
+             ? app.verdict->has_expired()
+             : waited > kMaxWaitWithoutVerdict;
+}
+
 // A deployment ends without a published port that another program holds. This
 // follows the verdicts on `apps`, and returns the warning of one that fails.
 std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
                                 std::vector<client::AppSummary> apps) {
-  // The user may have freed the port just before this command.
-  constexpr io::Duration kTimeToNoticeRepair = std::chrono::seconds(15);
-  const io::Instant earliest = session.clock().Now() + kTimeToNoticeRepair;
-  while (true) {
+  const io::Instant began = session.clock().Now();
+  // The first summaries may be from before Marathon has renewed its deadline.
+  for (bool is_first = true;; is_first = false) {
     bool waits = false;
     for (client::AppSummary& app : apps) {
       DeriveTakenPort(app);
@@ -310,9 +318,7 @@ std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
       if (warning >= app.warnings.size() ||
           std::ranges::count(project.ids, app.id) == 0)
         continue;
-      const bool has_time = app.verdict && app.verdict->cause == "port_taken" &&
-                            !app.verdict->has_expired();
-      if (!has_time && session.clock().Now() > earliest)
+      if (!is_first && HasLostPort(app, session.clock().Now() - began))
         return Printable(app.id + ": " + app.warnings[warning]);
       waits = true;
     }
@@ -326,7 +332,8 @@ std::string AwaitPublishedPorts(Session& session, const DefinitionFile& project,
 }
 
 // A deployment that changes no service submits nothing, but its files and its
-// commit may be new. The body has no files if Marathon keeps none.
+// commit may be new. This request also renews the deadlines of the verdicts.
+// The body has no files if Marathon keeps none.
 void StoreUnchangedProject(Session& session, const DefinitionFile& project) {
   if (!session.Check(json::Parse(project.body))["files"].is_array()) return;
   const auto stored =

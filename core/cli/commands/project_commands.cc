@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -48,8 +49,8 @@ each is a YAML document that begins with its path.
   --path=PATH       prints only this file
 )";
 
-// The least wait, since the user may just have removed the cause of a failure.
-constexpr io::Duration kTimeToScheduleJobs = std::chrono::seconds(30);
+// Marathon gives no verdict while it is away, or if it is of release 3.3.
+constexpr io::Duration kMaxWaitWithoutJobVerdict = std::chrono::seconds(30);
 
 std::string TextOfFiles(const std::vector<client::ProjectFile>& files) {
   if (files.size() == 1) return files.front().content;
@@ -113,20 +114,19 @@ void ShowProjectFiles(Session& session) {
 std::string AwaitProjectJobs(Session& session,
                              const std::vector<std::string>& services) {
   const std::string id(marathon::ParentId(services.front()));
-  const io::Instant began = session.clock().Now();
+  io::Instant last_verdict = session.clock().Now();
   for (;; session.Sleep(std::chrono::milliseconds(200))) {
     const auto project = FindProject(session, id);
     std::string obstacle(project.status().message());
     std::vector<std::string> lines;
-    const io::Duration waited = session.clock().Now() - began;
-    bool has_expired = waited > kTimeToScheduleJobs;
+    std::optional<bool> has_expired;
     for (const client::ProjectJob& job :
          project.value_or(client::Project()).jobs) {
       if (std::ranges::count(services, job.service) == 0) continue;
       if (!job.obstacle.empty())
         obstacle = absl::StrCat(job.service, ": ", job.obstacle);
       if (!job.obstacle.empty() && job.verdict)
-        has_expired &= job.verdict->has_expired();
+        has_expired = has_expired != false && job.verdict->has_expired();
       if (!job.stopped)
         lines.push_back(
             absl::StrCat("job ", job.name, " runs at '", job.cron, "' in ",
@@ -135,7 +135,11 @@ std::string AwaitProjectJobs(Session& session,
     if (obstacle.empty()) {
       for (const std::string& line : lines) session.Progress(Printable(line));
     }
-    if (obstacle.empty() || has_expired) return Printable(obstacle);
+    const io::Instant now = session.clock().Now();
+    if (has_expired.has_value()) last_verdict = now;
+    if (obstacle.empty() ||
+        has_expired.value_or(now - last_verdict > kMaxWaitWithoutJobVerdict))
+      return Printable(obstacle);
   }
 }
 

@@ -605,6 +605,14 @@ Projects& Engine::projects() { return core_->projects; }
 
 const ProjectJobs& Engine::project_jobs() const { return core_->project_jobs; }
 
+void Engine::RenewDeadlines(const std::string& project) {
+  core_->project_jobs.RenewDeadline(project);
+  for (const auto& [id, spec] : ServicesOf(state().catalog, project)) {
+    if (const Workload* workload = state().FindWorkload(id))
+      core_->services.RenewDeadline(*workload);
+  }
+}
+
 void Engine::AnswerMaster(
     const char* channel,
     std::function<std::string(const std::string&)> answer) {

@@ -198,6 +198,9 @@ class Engine {
   Projects& projects();
   Sources& sources();
   const ProjectJobs& project_jobs() const;
+  // Call this when a user deploys the project, even without a change. That user
+  // may just have freed a port, or repaired Chronos.
+  void RenewDeadlines(const std::string& project);
 
   // Answers each of the master's messages on `channel` with the result of
   // `answer`. It may be called once for each channel.

@@ -376,6 +376,7 @@ http::Response PutProject(const Call& call) {
     if (!admitted.ok()) return ErrorResponse(admitted.status());
     if (!admitted->change.specs.empty())
       return MessageResponse(409, "These files change services; deploy them");
+    call.engine.RenewDeadlines(call.id);
     call.engine.projects().OnSameFiles(call.id, request.source,
                                        OriginsAfter(request, admitted->change));
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
@@ -383,6 +384,7 @@ http::Response PutProject(const Call& call) {
   return Deploy(
       call, edit,
       [&](const Submitted& submitted) {
+        call.engine.RenewDeadlines(call.id);
         call.engine.projects().OnDeploy(
             call.id, *submitted.change, call.request.principal.value_or(""),
             request.source, OriginsAfter(request, *submitted.change));

@@ -312,7 +312,9 @@ void PutVerdict(const ServiceVerdict& verdict, ObjectWriter& out) {
   item.PutIfSet("cause", std::string(CodeOf(verdict.cause)));
   if (verdict.port != 0) item.Put("port", verdict.port);
   if (verdict.time_left)
-    item.Put("secondsLeft", *verdict.time_left / std::chrono::seconds(1));
+    item.Put(
+        "secondsLeft",
+        std::chrono::ceil<std::chrono::seconds>(*verdict.time_left).count());
 }
 
 void WriteOutcome(const DeploymentOutcome& outcome, ObjectWriter& out) {

@@ -118,7 +118,6 @@ bool IsJobStarted(const State& state, const std::string& id) {
 
 void ProjectJobs::Update(const std::string& id, const Project& project) {
   std::map<std::string, std::string> before, after;
-  std::map<std::string, io::Instant> since;  // By digest.
   for (auto it = jobs_.lower_bound(id + "/");
        it != jobs_.end() && it->first.starts_with(id + "/");) {
     if (ParentId(it->first) != id) {
@@ -126,7 +125,6 @@ void ProjectJobs::Update(const std::string& id, const Project& project) {
       continue;
     }
     before[it->first] = it->second.digest;
-    since[it->second.digest] = it->second.since;
     it = jobs_.erase(it);
   }
   const int64_t number = project.Verified();
@@ -135,12 +133,16 @@ void ProjectJobs::Update(const std::string& id, const Project& project) {
       if (!IsScheduled(*spec)) continue;
       const bool stopped = !IsJobStarted(context_.state, service);
       after[service] = auth::Sha256(absl::StrCat(stopped, EncodeSpec(*spec)));
-      since.try_emplace(after[service], context_.clock.Now());
-      jobs_[service] = {spec, number, stopped, after[service],
-                        since[after[service]]};
+      jobs_[service] = {spec, number, stopped, after[service]};
     }
   }
+  RenewDeadline(id);
   if (before != after) SendChanges(/*begins=*/true);
+}
+
+void ProjectJobs::RenewDeadline(const std::string& id) {
+  renewed_at_[id] = context_.clock.Now();
+  if (ServicesOf(context_.state.catalog, id).empty()) renewed_at_.erase(id);
 }
 
 void ProjectJobs::OnSubscribed() {
@@ -161,14 +163,16 @@ ServiceVerdict ProjectJobs::VerdictOn(const RunSpec& spec) const {
   const auto job = jobs_.find(spec.id);
   if (spec.instances > 0 &&
       (job == jobs_.end() || ConfigDiffers(*job->second.spec, spec))) {
-    seen = {.state = JobObservation::kUnverified,
-            .age = std::chrono::abs(context_.clock.WallNow() - spec.version)};
+    seen.state = JobObservation::kUnverified;
   } else if (job != jobs_.end() && !IsHeld(spec.id)) {
-    seen = {.state = JobObservation::kUnconfirmed,
-            .age = context_.clock.Now() - job->second.since};
+    seen.state = JobObservation::kUnconfirmed;
     if (IsRefused(spec.id))
       seen = {JobObservation::kRefused, refusals_.at(spec.id).error};
   }
+  const auto renewed = renewed_at_.find(std::string(ParentId(spec.id)));
+  seen.age = renewed == renewed_at_.end()
+                 ? io::Duration::max()
+                 : context_.clock.Now() - renewed->second;
   return JudgeService({.is_wanted = false, .job = std::move(seen)});
 }
 

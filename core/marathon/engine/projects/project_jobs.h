@@ -34,7 +34,6 @@ class ProjectJobs {
     int64_t version = 0;  // Of its project.
     bool stopped = false;
     std::string digest;
-    io::Instant since = {};  // When this leader gave it that digest.
   };
 
   // All arguments outlive this object.
@@ -43,6 +42,8 @@ class ProjectJobs {
 
   // Call this when the project's versions or services may have changed.
   void Update(const std::string& id, const Project& project);
+  // Gives the project's jobs their whole time again, as Update does.
+  void RenewDeadline(const std::string& id);
   void OnSubscribed();
   void OnMessage(const wire::ProjectJobsMessage& message);
 
@@ -72,6 +73,7 @@ class ProjectJobs {
   CallQueue& calls_;
   FileSender& files_;
   std::map<std::string, Job> jobs_;
+  std::map<std::string, io::Instant> renewed_at_;  // By the project's id.
   // What Chronos has last reported, by the service's id.
   std::map<std::string, std::string> held_digests_;
   std::map<std::string, Refusal> refusals_;

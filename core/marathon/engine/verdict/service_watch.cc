@@ -198,6 +198,7 @@ ServiceObservations ServiceWatch::Observe(const Workload& workload,
       .may_copy_data = workload.verifying && HasReplicaVolumes(spec),
       .awaits_predecessor = record.ports.empty() && MayHaveServing(workload),
       .taken_port = routes_.TakenPortOf(workload.id),
+      .retries_port = entry.retries_port,
       .stored_failure = record.failure,
       .stored_text = record.failure_text};
   service.may_convert_data = service.has_data && workload.verifying;
@@ -338,6 +339,17 @@ void ServiceWatch::OnActivated(Workload& workload, const RunSpecPtr& old) {
   record.failure_text.clear();
 }
 
+void ServiceWatch::RenewDeadline(const Workload& workload) {
+  if (!IsWatched(workload.active) || routes_.TakenPortOf(workload.id).empty())
+    return;
+  Watched& entry = EntryOf(workload);
+  AdvanceClocks(entry);
+  CauseClocks& waited = entry.clocks[""].waited;
+  waited.Add(ServiceCause::kPortTaken, -waited[ServiceCause::kPortTaken]);
+  entry.retries_port = true;
+  Wake(workload);
+}
+
 void ServiceWatch::Wake(const Workload& workload) {
   if (!IsWatched(workload.active)) {
     watched_.erase(workload.id);
@@ -408,6 +420,7 @@ void ServiceWatch::Judge(const std::string& id) {
               verdict.cause == ServiceCause::kBalancersProbing)) {
     entry.clocks[""].running[0] = verdict.cause;
   }
+  entry.retries_port &= !verdict.HasExpired();
   Store(*workload, verdict);
   if (context_.reconfigured.contains(id) ||
       (entry.keeps_old_instances && !KeepsOldInstances(*workload)))

@@ -62,6 +62,9 @@ class ServiceWatch {
 
   // `old`, which may be null, was the active definition until now.
   void OnActivated(Workload& workload, const RunSpecPtr& old);
+  // Gives a port that another program holds its whole time again. A stored
+  // failure stays a problem meanwhile.
+  void RenewDeadline(const Workload& workload);
   // Judges the workload soon, in another turn.
   void Wake(const Workload& workload);
   void OnAnswer(const std::string& agent_id, const volumes::Answer& answer);
@@ -82,6 +85,7 @@ class ServiceWatch {
         {};  // By task id; "" is the service.
     io::Instant judged_at = {};
     bool keeps_old_instances = false;
+    bool retries_port = false;
     bool is_woken = false;
     io::Timer wake = {};
     io::Timer poll = {};

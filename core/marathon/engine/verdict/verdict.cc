@@ -275,9 +275,13 @@ ServiceVerdict JudgeJob(const JobObservation& job) {
       return {ServiceVerdict::kUnknown, ServiceCause::kJobUnconfirmed, left,
               "Chronos has not confirmed it; see that Chronos runs, and that "
               "it and the masters are of release 3.3 or later"};
-    case JobObservation::kRefused:
-      return {ServiceVerdict::kFailed, ServiceCause::kJobRefused, std::nullopt,
-              "Chronos refuses it: " + job.refusal};
+    case JobObservation::kRefused: {
+      // Marathon keeps sending it, and the user may have removed the cause.
+      ServiceVerdict verdict =
+          FailsAfter(kTimeToFollow, job.age, ServiceCause::kJobRefused);
+      verdict.text = "Chronos refuses it: " + job.refusal;
+      return verdict;
+    }
   }
   return {};
 }
@@ -338,7 +342,8 @@ ServiceVerdict JudgeService(const ServiceObservations& service) {
     if (verdict.state == ServiceVerdict::kServing) continue;
     // Only an observation ends a failure. A deployment is a new attempt.
     if (verdict.state == ServiceVerdict::kFailed || service.is_deploying ||
-        service.stored_failure == ServiceCause::kNone)
+        service.stored_failure == ServiceCause::kNone ||
+        (service.retries_port && verdict.cause == ServiceCause::kPortTaken))
       return verdict;
     return {.state = ServiceVerdict::kFailed,
             .cause = service.stored_failure,

@@ -89,7 +89,7 @@ struct JobObservation {
 
   State state = kHeld;
   std::string refusal = {};
-  io::Duration age = {};  // Of its definition.
+  io::Duration age = {};  // Since its project was last deployed.
 };
 
 struct ServiceObservations {
@@ -111,6 +111,7 @@ struct ServiceObservations {
   // Instances serve, but none has yet told its ports.
   bool awaits_predecessor = false;
   std::string taken_port = {};  // A load balancer's sentence about one.
+  bool retries_port = false;    // The project was deployed again since.
   ServiceCause stored_failure = ServiceCause::kNone;
   std::string stored_text = {};
   JobObservation job = {};

@@ -160,8 +160,22 @@ TEST(Verdict, Jobs) {
        {.is_wanted = false, .job = {Job::kUnverified}}},
       {"unknown job_unconfirmed 0",
        {.is_wanted = false, .job = {Job::kUnconfirmed, "", 999s}}},
-      {"failed job_refused", {.is_wanted = false, .job = {Job::kRefused}}},
+      {"starting job_refused 30", {.is_wanted = false, .job = {Job::kRefused}}},
+      {"failed job_refused",
+       {.is_wanted = false, .job = {Job::kRefused, "", 30s}}},
   });
+}
+
+TEST(Verdict, ARepeatedDeploymentWaitsForATakenPortAgain) {
+  ServiceObservations service{.instances = {Seen()},
+                              .is_deploying = false,
+                              .taken_port = "80",
+                              .stored_failure = kPortTaken};
+  ExpectVerdicts({{"failed port_taken", service}});
+  service.retries_port = true;
+  ExpectVerdicts({{"starting port_taken 15", service}});
+  service.waited = After(15s, kPortTaken);
+  ExpectVerdicts({{"failed port_taken", service}});
 }
 
 TEST(PortDemand, FollowsARouteThatHasAnswered) {
