@@ -446,15 +446,22 @@ SCENARIO(Commands, AStoppedServiceFollowsItsTagWhenItStarts) {
     EXPECT_NOW(s.kiosk.Says(start, "start it with --pull"));
     EXPECT_NOW(image() == before);
     REQUIRE_NOW(s.Does("stop kiosk"));
+    EXPECT_NOW(s.kiosk.Says(start + " --pull --dry-run", "Its tag has moved"));
+    EXPECT_NOW(image() == before);
     EXPECT_NOW(s.Does(start + " --pull"));
+    EXPECT_NOW(s.kiosk.Says(start + " --pull", "no service starts"));
     EXPECT_NOW(image() != before);
     EXPECT_NOW(s.kiosk.Only("web") != nullptr);
   }
   const std::string before = image();
   s.stack.product.remote.images["registry.test/kiosk:latest"].command += "0";
   REQUIRE_NOW(s.Does("stop kiosk/web"));
+  EXPECT_NOW(s.kiosk.Says("restart kiosk/web", "keeps its image"));
+  EXPECT_NOW(image() == before);
   EXPECT_NOW(s.Does("restart kiosk/web"));
   EXPECT_NOW(image() != before);
+  EXPECT_NOW(s.kiosk.Says("scale kiosk/web 2 --pull", "upgrades nothing"));
+  EXPECT_NOW(!s.Does("scale kiosk/web 0 --pull"));
 }
 
 SCENARIO(Commands, ARestoreDoesNotEndWhileItsHostIsSilent) {

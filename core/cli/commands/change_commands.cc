@@ -128,10 +128,11 @@ json::Value StoredPod(Session& session, const Workload& pod) {
 // that fails, or if nothing is left to restart.
 std::vector<std::string> UpgradeMovedTags(Session& session,
                                           const std::vector<std::string>& ids,
-                                          DeployOptions options) {
+                                          DeployOptions options,
+                                          bool with_stopped = false) {
   if (ids.empty()) return {};
-  const MovedTags moved =
-      FindMovedTags(session, std::string(marathon::ParentId(ids.front())), ids);
+  const MovedTags moved = FindMovedTags(
+      session, std::string(marathon::ParentId(ids.front())), ids, with_stopped);
   if (moved.apps.empty()) return {};
   for (const std::string& id : moved.losing_files) {
     session.Progress(Printable(absl::StrCat(
@@ -262,7 +263,15 @@ void StartServices(Session& session, const DefinitionFile& request, bool pull,
   for (const json::Value& change : result.dry_run["changes"].items())
     started.emplace_back(change["id"].AsString());
   if (pull) {
-    UpgradeMovedTags(session, started, options);
+    if (UpgradeMovedTags(session, started, options,
+                         /*with_stopped=*/options.dry_run)
+            .empty())
+      session.Progress(absl::StrCat(
+          "note: --pull upgrades nothing, because ",
+          started.empty() ? "no service starts"
+                          : "no service that starts has both 'pull_policy: "
+                            "always' and a newer image that it can use",
+          "; 'mesos deploy --pull' looks up all tags"));
     ExitWith(session, result);
   }
   for (const std::string& id : started) {
@@ -274,7 +283,7 @@ void StartServices(Session& session, const DefinitionFile& request, bool pull,
     session.Progress(Printable(absl::StrCat(
         "warning: ", id,
         " keeps its image, and so its files, although it has 'pull_policy: "
-        "always'; start it with --pull, or restart it")));
+        "always'; start it with --pull, or restart it while it runs")));
   }
   ExitWith(session, result);
 }
@@ -294,6 +303,8 @@ void Scale(Session& session) {
   }
   const Workload app = FindApp(session, words[0]);
   if (pull && app.is_pod()) session.FailUsage("--pull is only for a service");
+  if (pull && instances == 0)
+    session.FailUsage("0 instances need no image; leave out --pull");
   if (!app.is_pod() && (pull || (instances > 0 && app.app().instances == 0)))
     StartServices(session,
                   {app.Path() + "?",
@@ -326,9 +337,10 @@ QUORATE_RESTARTED_AT.
     const json::Value stored =
         session.Check(session.Marathon({.target = app.Path()}));
     if (pull && !stored["app"]["labels"][marathon::kPullLabel].is_null()) {
+      // This restart is a start, which keeps the image and the files.
       if (stored["app"]["instances"].AsInt() == 0)
         StartServices(session, {app.Path() + "/restart?", "", {app.id}, "POST"},
-                      pull, flags.options());
+                      /*pull=*/false, flags.options());
       UpgradeMovedTags(session, {app.id}, flags.options());
     }
     SubmitChange(session, app, "POST", "/restart?", "", flags.options());

@@ -248,6 +248,12 @@ void LookUpHostPaths(Session& session, const std::string& group,
 
 MovedTags FindMovedTags(Session& session, const std::string& group,
                         const std::vector<std::string>& ids) {
+  return FindMovedTags(session, group, ids, /*with_stopped=*/false);
+}
+
+MovedTags FindMovedTags(Session& session, const std::string& group,
+                        const std::vector<std::string>& ids,
+                        bool with_stopped) {
   const json::Value stored = session.Check(
       session.Marathon({.target = "/v2/groups" + client::IdPath(group)}));
   std::vector<std::pair<marathon::RunSpec, json::Value>> services;
@@ -257,7 +263,8 @@ MovedTags FindMovedTags(Session& session, const std::string& group,
     marathon::RunSpec spec = marathon::ReadApp(marathon::Field(app, problems));
     if (marathon::RunsOnce(spec)) {
       migration_images.emplace(app["container"]["docker"]["image"].AsString());
-    } else if (spec.instances > 0 && std::ranges::count(ids, spec.id) > 0) {
+    } else if ((with_stopped || spec.instances > 0) &&
+               std::ranges::count(ids, spec.id) > 0) {
       services.emplace_back(std::move(spec), app);
     }
   }

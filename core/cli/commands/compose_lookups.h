@@ -39,6 +39,9 @@ struct MovedTags {
 // or whose registry does not answer, gets a warning instead.
 MovedTags FindMovedTags(Session& session, const std::string& group,
                         const std::vector<std::string>& ids);
+// A dry run starts nothing, so its preview of a start needs `with_stopped`.
+MovedTags FindMovedTags(Session& session, const std::string& group,
+                        const std::vector<std::string>& ids, bool with_stopped);
 
 // The ids of the apps in `draft` whose team may not give them their services'
 // names on the network of another project.
