@@ -25,8 +25,8 @@ bool DescriptorsRunLow(int open_fd);
 // The cause and the remedy, for a message about EMFILE or ENFILE.
 std::string DescribeDescriptorShortage(int error);
 
-// Whether a message contains such a description. Statuses lose everything but
-// their text on the way through LevelDB.
+// Whether a message contains such a description. It remains only for programs
+// that were written against release 3.3; use io::IsDescriptorShortage.
 bool MentionsDescriptorShortage(absl::string_view message);
 
 }  // namespace quorate::prod

@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "prod/runtime/descriptors.h"
 #include "prod/tls/flags.h"
 #include "prod/tls/network.h"
 
@@ -54,10 +53,6 @@ Environment::Environment(EventLoop* loop, const EnvironmentOptions& options)
 
 void Environment::Exit(int code, absl::string_view message) {
   if (exit_code_.has_value()) return;
-  // The operator answers kExitDiskFailure by replacing the disk.
-  if (code == io::kExitDiskFailure && MentionsDescriptorShortage(message)) {
-    code = io::kExitFailure;
-  }
   exit_code_ = code;
   if (code == io::kExitOk) {
     LOG(INFO) << message;

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "io/descriptor_shortage.h"
 #include "prod/runtime/descriptors.h"
 
 namespace quorate::prod {
@@ -65,6 +66,7 @@ absl::Status ErrnoStatus(int error, absl::string_view what) {
   std::string message = absl::StrCat(what, ": ", strerror(error));
   if (error == EMFILE || error == ENFILE) {
     absl::StrAppend(&message, ": ", DescribeDescriptorShortage(error));
+    return io::DescriptorShortageError(message);
   }
   return absl::Status(CodeOf(error), message);
 }

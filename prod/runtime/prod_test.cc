@@ -23,7 +23,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "io/descriptor_shortage.h"
 #include "prod/environment.h"
+#include "prod/runtime/posix.h"
 
 namespace quorate::prod {
 namespace {
@@ -206,6 +208,11 @@ TEST_F(EventLoopTest, SigpipeIsIgnored) {
   EXPECT_EQ(write(ends[1], "x", 1), -1);
   EXPECT_EQ(errno, EPIPE);
   close(ends[1]);
+}
+
+TEST(ErrnoStatusTest, TellsAShortageOfDescriptorsFromAFullDisk) {
+  EXPECT_TRUE(io::IsDescriptorShortage(ErrnoStatus(EMFILE, "open")));
+  EXPECT_FALSE(io::IsDescriptorShortage(ErrnoStatus(ENOSPC, "open")));
 }
 
 TEST(EnvironmentDeathTest, ExitEndsTheProcessAfterTheRunningCallback) {

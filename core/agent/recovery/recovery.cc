@@ -11,6 +11,7 @@
 #include "core/auth/config.h"
 #include "core/hosts/files.h"
 #include "core/resources/resources.h"
+#include "io/descriptor_shortage.h"
 
 namespace quorate::agent {
 namespace {
@@ -143,7 +144,7 @@ void Recovery::OnUnreadable(const absl::Status& why) {
                                        std::string(why.message()));
   }
   listener_->OnRecoveryFailed(
-      io::kExitDiskFailure,
+      io::IsDescriptorShortage(why) ? io::kExitFailure : io::kExitDiskFailure,
       absl::StrCat("cannot recover from ", store_.paths().Meta(), ": ",
                    why.message()));
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutation.h"
 #include "core/log/paxos/messages.h"
+#include "io/descriptor_shortage.h"
 
 namespace quorate::log {
 namespace {
@@ -213,7 +214,9 @@ void LocalReplica::OnDurable(const DurableWrite& write) {
 }
 
 void LocalReplica::OnDiskFailed(const absl::Status& status) {
-  Fail(io::kExitDiskFailure, status);
+  Fail(io::IsDescriptorShortage(status) ? io::kExitFailure
+                                        : io::kExitDiskFailure,
+       status);
 }
 
 void LocalReplica::OnDiskFull(bool full) {

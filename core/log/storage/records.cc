@@ -216,9 +216,14 @@ void Records::CloseDb() {
 }
 
 absl::Status Records::Closed() const {
-  return absl::Status(
+  absl::Status closed(
       unopened_.code(),
       absl::StrCat(path_, " could not be opened again: ", unopened_.message()));
+  unopened_.ForEachPayload(
+      [&](absl::string_view name, const absl::Cord& value) {
+        closed.SetPayload(name, value);
+      });
+  return closed;
 }
 
 bool Records::WaitsForSpace() const {
