@@ -11,6 +11,7 @@
 #include "core/api/task_validation.h"
 #include "core/base/logging.h"
 #include "core/http/timeout.h"
+#include "core/launch_spec/exit_status.h"
 #include "io/status_macros.h"
 
 namespace quorate::executor {
@@ -232,6 +233,10 @@ void TaskRunner::OnExited(const TaskExit& exit) {
     if (exit.limitation) *status.mutable_limitation() = *exit.limitation;
   } else if (exit.wait_status == 0) {
     status.set_state(mesos::v1::TASK_FINISHED);
+  } else if (exit.wait_status && WIFEXITED(*exit.wait_status)) {
+    mesos::v1::Label& label = *status.mutable_labels()->add_labels();
+    label.set_key(launch_spec::kExitStatusLabel);
+    label.set_value(absl::StrCat(WEXITSTATUS(*exit.wait_status)));
   }
   End(std::move(status));
 }

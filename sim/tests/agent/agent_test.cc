@@ -119,6 +119,8 @@ TEST(AgentTest, ReportsHowACommandFailed) {
   w.Launch("fails", "exit 7");
   ASSERT_TRUE(w.AwaitState("fails", mesos::v1::TASK_FAILED));
   EXPECT_EQ(w.Last("fails").message(), "Command exited with status 7");
+  EXPECT_EQ(w.Last("fails").labels().ShortDebugString(),
+            R"(labels { key: "QUORATE_EXIT_STATUS" value: "7" })");
 }
 
 TEST(AgentTest, RepeatsAnUpdateUntilItIsAcknowledged) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
+#include "core/launch_spec/exit_status.h"
 #include "core/marathon/engine/instances/status.h"
 #include "core/marathon/engine/transfers/backup_plans.h"
 #include "core/marathon/engine/transfers/repository.h"
@@ -257,10 +258,10 @@ absl::StatusOr<bool> VolumeTask::Poll() {
   return ended_ && output_->answer() != nullptr;
 }
 
-// The API of Mesos has an exit status only in this fixed text.
 absl::Status VolumeTask::Failure() const {
+  constexpr int kFullDisk = 28;  // As in volume_task.sh.
   absl::Status cause = absl::AbortedError(Said("error").value_or(
-      end_.message().ends_with("exited with status 28")
+      launch_spec::HasExitedWith(end_, kFullDisk)
           ? "the target disk is full; free some space, or choose another agent"
           : absl::StrCat("the task ", id_, " is ", TaskState_Name(end_.state()),
                          ": ", end_.message())));
