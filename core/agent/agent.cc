@@ -329,21 +329,23 @@ Operations::Context Agent::Core::OperationsContext() {
 }
 
 Commands::Context Agent::Core::CommandsContext() {
-  return {
-      .executors = executors_,
-      .operations = operations_,
-      .drain = drain_,
-      .shut_down = [this](const std::string& reason) {
-        // Its supervisor would otherwise bring it back under a new id.
-        // The released protocol has only this fixed text for that cause.
-        if (reason == "The agent has been marked gone by an operator") {
-          store_.Write([](Checkpoints& files) { return files.WriteRetired(); },
-                       [] {});
-        }
-        // The master removes a running agent only on this confirmation.
-        Unregister();
-        Retire(io::kExitFailure, "the master refuses this agent: " + reason);
-      }};
+  return {.executors = executors_,
+          .operations = operations_,
+          .drain = drain_,
+          .shut_down =
+              [this](const std::string& reason) {
+                // The master removes a running agent only on this confirmation.
+                Unregister();
+                Retire(io::kExitFailure,
+                       "the master refuses this agent: " + reason);
+              },
+          .on_marked_gone =
+              [this] {
+                // Its supervisor would otherwise bring it back under a new id.
+                store_.Write(
+                    [](Checkpoints& files) { return files.WriteRetired(); },
+                    [] {});
+              }};
 }
 
 Endpoints::Context Agent::Core::EndpointsContext() {

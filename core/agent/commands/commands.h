@@ -27,6 +27,8 @@ class Commands {
     Drain& drain;
     // Called when the master orders this agent to shut down.
     std::function<void(const std::string& reason)> shut_down;
+    // Precedes that call if an operator has marked the agent gone.
+    std::function<void()> on_marked_gone = [] {};
   };
 
   explicit Commands(Context context) : context_(std::move(context)) {}

@@ -61,12 +61,18 @@ void AgentConnection::Transmit(absl::string_view payload) {
 }
 
 void AgentConnection::SendShutdown(absl::string_view reason, bool temporary) {
+  SendShutdown(reason, temporary, /*marked_gone=*/false);
+}
+
+void AgentConnection::SendShutdown(absl::string_view reason, bool temporary,
+                                   bool marked_gone) {
   LOG(WARNING) << "refusing the agent at " << address().ToString() << ": "
                << reason;
   wire::AgentMessage message;
   *message.mutable_shutdown_agent()->mutable_term() = context_.term;
   message.mutable_shutdown_agent()->set_message(std::string(reason));
   if (temporary) message.mutable_shutdown_agent()->set_temporary(true);
+  message.mutable_shutdown_agent()->set_marked_gone(marked_gone);
   Send(message);
 }
 

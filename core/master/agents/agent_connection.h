@@ -76,6 +76,7 @@ class AgentConnection final : public AgentPeer, public wire::Link::Listener {
   RegistryWriter::OnApplied Hold();
   // Orders the agent to kill its tasks and shut down.
   void SendShutdown(absl::string_view reason, bool temporary = false);
+  void SendShutdown(absl::string_view reason, bool temporary, bool marked_gone);
 
   // Stops all traffic. The handler is notified in the next turn of the event
   // loop, because the caller may be using state that a disconnection changes.

@@ -188,7 +188,9 @@ void AgentRemoval::OnMarkedGone(const std::string& id) {
       .message = "Agent was marked gone by an operator",
       .state = mesos::v1::TASK_GONE_BY_OPERATOR};
   if (Agent* agent = context_.cluster.FindAgent(id)) {
-    if (agent->connected()) ConnectionOf(*agent)->SendShutdown(kMarkedGone);
+    if (agent->connected())
+      ConnectionOf(*agent)->SendShutdown(kMarkedGone, /*temporary=*/false,
+                                         /*marked_gone=*/true);
     return Remove(*agent, loss);
   }
   tasks_.GiveUpUnreachable(id, loss);

@@ -24,7 +24,8 @@
 
 namespace quorate::master {
 
-// The shutdown message for an agent that was marked gone.
+// The shutdown message for an agent that was marked gone. Agents up to 3.3
+// compare it, so it must not change.
 inline constexpr char kMarkedGone[] =
     "The agent has been marked gone by an operator";
 

@@ -155,6 +155,7 @@ TEST_F(GoneTest, TheAgentIsShutDown) {
   ASSERT_TRUE(shutdown);
   EXPECT_TRUE(absl::StrContains(shutdown->shutdown_agent().message(),
                                 "marked gone by an operator"));
+  EXPECT_TRUE(shutdown->shutdown_agent().marked_gone());
 }
 
 TEST_F(GoneTest, TheAgentIsRejectedForever) {

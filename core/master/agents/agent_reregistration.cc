@@ -164,7 +164,8 @@ bool AgentReregistration::Reject(AgentConnection& connection,
   }
   if (context_.registry->state().gone().count(id) > 0 &&
       !Mutated(Bug::kGoneReadmitted)) {
-    connection.SendShutdown(kMarkedGone);
+    connection.SendShutdown(kMarkedGone, /*temporary=*/false,
+                            /*marked_gone=*/true);
     return true;
   }
   if (!IsSupportedAgentVersion(message.version())) {
