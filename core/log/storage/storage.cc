@@ -361,6 +361,9 @@ absl::Status DiskStorage::SetIdentity(const SuperblockProto& identity) {
   content.set_generation(identity.generation());
   *content.mutable_members() = identity.members();
   content.set_reason(identity.reason());
+  content.clear_unfinished();
+  if (identity.status() == QUARANTINED && identity.has_unfinished())
+    *content.mutable_unfinished() = identity.unfinished();
   content.clear_superseded();
   content.clear_rival_address();
   content.clear_rival_changes();

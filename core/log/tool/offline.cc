@@ -160,16 +160,30 @@ constexpr absl::string_view kForcing =
 constexpr absl::string_view kRestoring =
     "mesos-log restore was interrupted: remove the directory and repeat it";
 
-// Returns Forced::vouched of an interrupted force, if there was one.
-std::optional<uint64_t> InterruptedForce(const log::SuperblockProto& identity) {
+using UnfinishedWork = log::SuperblockProto::Unfinished;
+
+UnfinishedWork& QuarantineDuringWork(log::SuperblockProto& identity,
+                                     absl::string_view reason) {
+  identity.set_status(log::QUARANTINED);
+  identity.set_reason(std::string(reason));
+  identity.clear_unfinished();
+  identity.mutable_unfinished()->set_reason_checksum(Crc32c(reason));
+  return *identity.mutable_unfinished();
+}
+
+// Empty unless a force or a restore was interrupted.
+UnfinishedWork UnfinishedWorkOf(const log::SuperblockProto& identity) {
+  if (identity.status() != log::QUARANTINED) return {};
   absl::string_view reason = identity.reason();
-  uint64_t vouched = 0;
-  if (identity.status() != log::QUARANTINED ||
-      !absl::ConsumePrefix(&reason, kForcing) ||
-      !absl::SimpleAtoi(reason, &vouched)) {
-    return std::nullopt;
-  }
-  return vouched;
+  if (identity.unfinished().reason_checksum() == Crc32c(reason))
+    return identity.unfinished();
+  // Releases up to 3.3 stored only the words.
+  UnfinishedWork work;
+  work.set_restores(reason == kRestoring);
+  if (uint64_t vouched = 0; absl::ConsumePrefix(&reason, kForcing) &&
+                            absl::SimpleAtoi(reason, &vouched))
+    work.set_vouched(vouched);
+  return work;
 }
 
 // Whether the last of the positions below `end` begins the new generation.
@@ -331,8 +345,7 @@ absl::StatusOr<Forced> WriteReplica(
   *identity.mutable_members() = header.genesis();
   // The replica is not ACTIVE until all is stored, so that an interrupted
   // restore cannot be used.
-  identity.set_status(log::QUARANTINED);
-  identity.set_reason(std::string(kRestoring));
+  QuarantineDuringWork(identity, kRestoring).set_restores(true);
   absl::Status status = storage->SetIdentity(identity);
   if (status.ok() && header.has_base()) {
     status = storage->SetBase(header.base());
@@ -546,7 +559,8 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
   if (identity.cluster_id().empty()) {
     return absl::FailedPreconditionError("the replica belongs to no log yet");
   }
-  if (identity.reason() == kRestoring) {
+  const UnfinishedWork unfinished = UnfinishedWorkOf(identity);
+  if (unfinished.restores()) {
     return absl::FailedPreconditionError(kRestoring);
   }
   const log::ReplicaState state = storage->TakeState();
@@ -555,7 +569,7 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
         absl::StrCat("the record of position ", state.holes.begin()->first,
                      " is damaged: use another survivor, or restore a backup"));
   }
-  const std::optional<uint64_t> interrupted = InterruptedForce(identity);
+  const bool interrupted = unfinished.has_vouched();
   Forced forced;
   forced.member_id = identity.member_id();
   forced.cluster_id = identity.cluster_id();
@@ -565,10 +579,10 @@ absl::StatusOr<Forced> Force(io::Disk& disk, const std::string& directory,
           ? identity.generation()
           : NextGeneration(identity.generation(), floor, forced.member_id);
   forced.end = WholeUpto(state);
-  forced.vouched = interrupted.value_or(forced.end);
+  forced.vouched = interrupted ? unfinished.vouched() : forced.end;
   identity.set_generation(forced.generation);
-  identity.set_status(log::QUARANTINED);
-  identity.set_reason(absl::StrCat(kForcing, forced.vouched));
+  QuarantineDuringWork(identity, absl::StrCat(kForcing, forced.vouched))
+      .set_vouched(forced.vouched);
   identity.set_blind_below(0);
   identity.clear_superseded();
   // This must precede the entry that makes it the only member, which in the old
