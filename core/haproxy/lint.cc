@@ -101,7 +101,24 @@ std::map<std::string, std::vector<std::string>> Lint(
     NoteUnserved(members, GrantClaims(members, Settings{}, holders, problems),
                  unserved);
   }
-  return AsSentences(problems, kMaxProblemsPerApp);
+  return WorstProblems(services, problems);
+}
+
+std::map<std::string, std::vector<std::string>> WorstProblems(
+    const Services& services, const Problems& problems) {
+  std::map<std::string, std::vector<std::string>> sentences;
+  for (const auto& [id, of_app] : problems) {
+    std::set<std::string> ignored;
+    if (of_app.size() > 1 && services.contains(id))
+      ReadLabels(id, services.at(id), ignored);
+    std::vector<std::string> lines(of_app.begin(), of_app.end());
+    std::ranges::stable_partition(
+        lines, [&](const auto& line) { return !ignored.contains(line); });
+    lines.resize(std::min(lines.size(), kMaxProblemsPerApp));
+    for (const std::string& line : lines)
+      sentences[id].push_back(AsSentence(line));
+  }
+  return sentences;
 }
 
 std::set<std::string> ClaimsOf(const Service& service) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/haproxy/problems.h"
 #include "core/haproxy/service.h"
 
 namespace quorate::haproxy {
@@ -26,6 +27,11 @@ std::map<std::string, std::vector<std::string>> Lint(const Services& services);
 // requests, whatever the flags of the load balancers are.
 std::map<std::string, std::vector<std::string>> Lint(
     const Services& services, std::set<std::string>& unserved);
+
+// At most kMaxProblemsPerApp sentences for each app. Those about ignored labels
+// come last.
+std::map<std::string, std::vector<std::string>> WorstProblems(
+    const Services& services, const Problems& problems);
 
 // The ports ("port 10000") and routes ("shop.example.com/api") that the app
 // asks for. Service::since should advance only with a change that adds one, or

@@ -132,11 +132,13 @@ class PortLabels {
     const std::string reason =
         absl::StrCat("the label HAPROXY_", port_.index, "_", key, " ", problem);
     port_.refused |= effect == IfInvalid::kRefusePort;
-    port_.problems.insert(
+    const std::string line =
         effect == IfInvalid::kRefusePort
             ? NotServing(port_.id, port_.index, reason)
             : absl::StrCat("ignoring a value for ",
-                           DescribePort(port_.id, port_.index), ": ", reason));
+                           DescribePort(port_.id, port_.index), ": ", reason);
+    port_.problems.insert(line);
+    if (effect != IfInvalid::kRefusePort) port_.ignored.insert(line);
   }
 
  private:
@@ -341,9 +343,11 @@ void ReadMode(PortLabels& labels, const ServicePort& declared,
       !port.needs_tcp && (mode == "http" || needs_http || checked_by_http ||
                           !labels.Text("VHOST").empty());
   if (port.needs_tcp && needs_http && exposure.hosts.empty()) {
-    port.problems.insert(absl::StrCat(
+    const std::string line = absl::StrCat(
         "ignoring the labels for HTTP of ", DescribePort(port.id, port.index),
-        ": set HAPROXY_", port.index, "_MODE to http, or remove them"));
+        ": set HAPROXY_", port.index, "_MODE to http, or remove them");
+    port.problems.insert(line);
+    port.ignored.insert(line);
   }
 }
 
@@ -474,12 +478,19 @@ DeploymentLabels ReadDeployment(const std::string& id, SortedLabels& sorted) {
 }  // namespace
 
 AppRequest ReadLabels(const std::string& id, const Service& service) {
+  std::set<std::string> ignored;
+  return ReadLabels(id, service, ignored);
+}
+
+AppRequest ReadLabels(const std::string& id, const Service& service,
+                      std::set<std::string>& ignored) {
   SortedLabels sorted;
   for (const auto& [name, value] : service.labels) {
     SortLabel(id, service.ports.size(), name, value, sorted);
   }
   const DeploymentLabels deployment = ReadDeployment(id, sorted);
   const std::set<std::string> groups = ReadGroups(id, sorted);
+  ignored.insert(sorted.problems.begin(), sorted.problems.end());
   AppRequest app{.problems = std::move(sorted.problems)};
   bool has_tcp = false;
   for (size_t index = 0; index < service.ports.size(); ++index) {
@@ -493,6 +504,7 @@ AppRequest ReadLabels(const std::string& id, const Service& service) {
       port.refused = true;
       port.problems.insert(NotServing(id, index, refusal->second));
     }
+    ignored.insert(port.ignored.begin(), port.ignored.end());
     app.ports.push_back(std::move(port));
   }
   if (!has_tcp && !groups.empty()) {

@@ -43,6 +43,8 @@ struct PortRequest {
   std::set<std::string> problems;  // See problems.h.
   // If set, it replaces the servers of `service`; see versions.h.
   std::optional<std::set<io::Endpoint>> servers = std::nullopt;
+  // Those of `problems` that only make it ignore a label.
+  std::set<std::string> ignored = {};
 };
 
 struct AppRequest {
@@ -52,6 +54,9 @@ struct AppRequest {
 
 // The result points to `service`.
 AppRequest ReadLabels(const std::string& id, const Service& service);
+// Also adds to `ignored` the problems that only make it ignore a label.
+AppRequest ReadLabels(const std::string& id, const Service& service,
+                      std::set<std::string>& ignored);
 
 // Whether a certificate can be ordered for `host`, which is in lower case.
 bool IsCertifiable(const std::string& host);

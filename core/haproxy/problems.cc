@@ -69,6 +69,7 @@ std::string AsSentence(absl::string_view line) {
   return absl::StrCat("The load balancer is ", line, ".");
 }
 
+// These three remain only for programs that were written against release 3.3.
 std::map<std::string, std::vector<std::string>> AsSentences(
     const Problems& problems, size_t limit) {
   std::map<std::string, std::vector<std::string>> sentences;
@@ -85,7 +86,6 @@ std::map<std::string, std::vector<std::string>> AsSentences(
   return sentences;
 }
 
-// These two remain only for programs that were written against release 3.3.
 bool LeavesUnserved(absl::string_view sentence) {
   return absl::StartsWith(sentence, "The load balancer is not serving ") &&
          !absl::StrContains(sentence, " unless it runs with ") &&
