@@ -202,6 +202,7 @@ std::string Leader::ReportProblems(const std::string& question) {
   AddJobProblems(engine_.table(), WallNow(), findings.problems);
   findings.secret_users = problems::SecretsInQuestion(question);
   AddSecretUsers(engine_.table(), findings.secret_users);
+  AddSecretNeeds(engine_.table(), findings);
   return problems::EncodeReport(question, std::move(findings));
 }
 

@@ -1,9 +1,13 @@
 #include "core/chronos/problems.h"
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "core/api/mesos.pb.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::chronos {
@@ -68,6 +72,22 @@ void AddSecretUsers(const JobTable& table, problems::UsersBySecret& users) {
   for (const auto& [name, job] : table.jobs()) {
     for (const KeyValue& variable : job.definition.environment())
       problems::AddUserOfSecret(variable.secret(), "job:" + name, users);
+  }
+}
+
+void AddSecretNeeds(const JobTable& table, problems::Findings& findings) {
+  if (findings.secret_users.empty()) return;
+  const auto add = [&](const mesos::v1::Secret& secret) {
+    const std::string name(absl::StripPrefix(secret.reference().name(), "/"));
+    findings.secret_needs[name] = problems::SecretNeed::kNeeded;
+  };
+  for (const auto& [name, job] : table.jobs()) {
+    mesos::v1::TaskInfo task;
+    CHECK(task.ParsePartialFromString(job.definition.service_task())) << name;
+    for (const auto& volume : task.container().volumes())
+      add(volume.source().secret());
+    for (const auto& variable : task.command().environment().variables())
+      add(variable.secret());
   }
 }
 

@@ -14,6 +14,8 @@ namespace quorate::chronos {
 void AddJobProblems(const JobTable& table, Millis now,
                     std::vector<problems::Problem>& out);
 void AddSecretUsers(const JobTable& table, problems::UsersBySecret& users);
+// Sets `secret_needs` from the jobs of projects, which may lag behind Marathon.
+void AddSecretNeeds(const JobTable& table, problems::Findings& findings);
 
 }  // namespace quorate::chronos
 

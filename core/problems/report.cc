@@ -99,6 +99,7 @@ std::string EncodeReport(const std::string& question, Findings findings) {
   for (const auto& [name, users] : findings.secret_users) {
     SecretUse& use = *report.add_secrets();
     use.set_name(name);
+    use.set_need(static_cast<uint32_t>(findings.secret_needs[name]));
     for (const std::string& user : users) use.add_users(user);
   }
   for (const Problem& each : findings.problems) {

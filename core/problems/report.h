@@ -24,11 +24,21 @@ inline constexpr size_t kMaxTextBytes = 1000;
 // What needs each secret: "/shop/web", "job:report", "version 2 of /shop".
 using UsersBySecret = std::map<std::string, std::set<std::string>>;
 
+// How much a secret is needed apart from its listed users. Reports contain
+// these numbers.
+enum class SecretNeed {
+  kNone = 0,
+  kOldVersion =
+      1,  // Only by a version of an app that no plain rollback reaches.
+  kNeeded = 2,
+};
+
 // What the frameworks have said of one secret.
 struct SecretSearch {
   std::set<std::string> users;
   std::set<std::string> programs;  // Those that have answered.
   std::set<std::string> silent;    // Those that may have users, but have not.
+  SecretNeed need = SecretNeed::kNone;
 };
 
 struct Findings {
@@ -38,6 +48,7 @@ struct Findings {
   // The reporters that cannot say at present whether their problems have ended.
   std::set<std::string> silent = {};
   UsersBySecret secret_users = {};
+  std::map<std::string, SecretNeed> secret_needs = {};
 };
 
 // Has an empty entry for each secret that `question` names.

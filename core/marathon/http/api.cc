@@ -302,6 +302,7 @@ std::string Api::ReportProblems(const std::string& question) {
       problems::FindingsOfLog("marathon", host_.DescribeReplicas());
   findings.secret_users = problems::SecretsInQuestion(question);
   AddSecretUsers(engine_, findings.secret_users);
+  AddSecretNeeds(engine_, findings);
   const http::Request request{.target = "/v2/quorate/volumes?deleted=true"};
   std::set<std::string> affected;
   AddProblems({.engine = engine_,

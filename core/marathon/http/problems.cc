@@ -18,6 +18,7 @@
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/engine/verdict/holds.h"
 #include "core/marathon/engine/verdict/service_watch.h"
+#include "core/marathon/engine/volumes/file_store.h"
 #include "core/marathon/engine/volumes/written_files.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/handlers.h"
@@ -456,6 +457,22 @@ void AddSecretUsers(Engine& engine, problems::UsersBySecret& users) {
         problems::AddUserOfSecret(pair.substr(pair.find('=') + 1), user, users);
     }
   }
+}
+
+void AddSecretNeeds(Engine& engine, problems::Findings& findings) {
+  using problems::SecretNeed;
+  if (findings.secret_users.empty()) return;
+  engine.files().ForEachKeptDefinition([&](const RunSpecPtr& spec,
+                                           bool in_use) {
+    if (!spec || (!in_use && !engine.state().catalog.FindSpec(spec->id)))
+      return;
+    for (const auto& [key, source] : spec->secrets) {
+      SecretNeed& need =
+          findings.secret_needs[std::string(absl::StripPrefix(source, "/"))];
+      need = std::max(need,
+                      in_use ? SecretNeed::kNeeded : SecretNeed::kOldVersion);
+    }
+  });
 }
 
 void AddProblems(const Call& call, io::Duration tenure,

@@ -142,6 +142,14 @@ problems::SecretSearch FrameworkReports::UsersOf(
     }
     for (const problems::SecretUse& use : source.report.secrets()) {
       if (use.name() != secret) continue;
+      // A framework of 3.3 does not search everywhere, so it may need any
+      // secret.
+      constexpr auto kMost =
+          static_cast<uint32_t>(problems::SecretNeed::kNeeded);
+      const uint32_t need =
+          use.has_need() ? std::min(use.need(), kMost) : kMost;
+      search.need =
+          std::max(search.need, static_cast<problems::SecretNeed>(need));
       search.programs.insert(text::Escaped(source.report.program()));
       for (const std::string& user : use.users())
         search.users.insert(text::Escaped(user));

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/auth/security.h"
 #include "core/json/writer.h"
@@ -84,7 +85,14 @@ absl::Status CheckWithin(SecretRoutes::Amount used, SecretRoutes::Amount limit,
 }  // namespace
 
 SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
-    : context_(context) {
+    : context_(context),
+      collector_(context,
+                 {.find_users =
+                      [this](const std::string& name, auto done) {
+                        find_users(name, std::move(done));
+                      },
+                  .is_crowded = std::bind_front(&SecretRoutes::IsCrowded, this),
+                  .collect = std::bind_front(&SecretRoutes::Collect, this)}) {
   const auto add = [&](const char* method, const char* path, const char* help,
                        auto handle) {
     dispatch.AddRoute({method, path, Scope::kLeader, help},
@@ -106,7 +114,8 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
       &SecretRoutes::Rekey);
   add("PUT", "/secrets/*",
       "Stores the body as the secret of this name. With `restore=true` and no "
-      "body, undoes its deletion, or returns to the kept value `version`.",
+      "body, undoes its deletion, or returns to the kept value `version`. "
+      "With `automatic=true`, a new secret is deleted once nothing names it.",
       &SecretRoutes::Set);
   add("DELETE", "/secrets/*",
       "Deletes the secret of this name. It can be restored for a week, unless "
@@ -121,6 +130,7 @@ SecretRoutes::SecretRoutes(Context& context, Dispatch& dispatch)
 }
 
 void SecretRoutes::Start() {
+  collector_.Wake();
   prune_ = context_.clock().RunAfter(kPruneInterval, [this] {
     Prune();
     Start();
@@ -196,9 +206,13 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
   const Keyring::Secret* old =
       secrets.contains(name) ? &secrets.at(name) : nullptr;
   if (latest_pending_.contains(name)) old = &latest_pending_.at(name);
+  if (HasTrueParameter(request, "automatic") &&
+      (old == nullptr || IsAutomaticSecret(*old)))
+    secret.mutable_updater()->append(kAutomaticMark);
   if (old != nullptr && context_.keyring->Open(*old).value_or("") != value) {
     // The registry writes in order, and nothing after a write that has failed.
-    const auto kept = Keep(*old, request, [](const absl::Status&) {});
+    const auto kept =
+        Keep(*old, *request.principal, [](const absl::Status&) {});
     if (!kept.ok()) return responder.Send(ErrorResponse(kept.status()));
     answer = absl::StrCat("{\"replaced\":", *kept, "}");
   }
@@ -209,6 +223,7 @@ void SecretRoutes::Store(const std::string& name, const std::string& value,
                     watchers_.OnChanged(name);
                     pending_.erase(pending);
                     if (!IsPending(name)) latest_pending_.erase(name);
+                    collector_.Wake();
                     return outcome.ok() ? Response::Json(answer)
                                         : ErrorResponse(outcome);
                   });
@@ -267,20 +282,61 @@ void SecretRoutes::DeleteNow(const Request& request, Responder responder) {
   const int64_t updated = secrets.at(name).updated().nanoseconds();
   const auto shared = std::make_shared<Responder>(std::move(responder));
   const auto kept =
-      Keep(secrets.at(name), request,
+      Keep(secrets.at(name), *request.principal,
            [this, name, updated, shared](const absl::Status& outcome) {
              if (!outcome.ok()) return shared->Send(ErrorResponse(outcome));
              // A value that was stored meanwhile has no copy, and counts as
              // later.
-             const auto& stored = context_.registry->state().secrets();
              std::list<std::string> copied;
-             if (!IsPending(name) && stored.contains(name) &&
-                 stored.at(name).updated().nanoseconds() == updated) {
-               copied.push_back(name);
-             }
+             if (IsUnchanged(name, updated)) copied.push_back(name);
              Destroy(std::move(copied), std::move(*shared));
            });
   if (!kept.ok()) shared->Send(ErrorResponse(kept.status()));
+}
+
+bool SecretRoutes::IsUnchanged(const std::string& name, int64_t updated) const {
+  const auto& stored = context_.registry->state().secrets();
+  return !IsPending(name) && stored.contains(name) &&
+         stored.at(name).updated().nanoseconds() == updated;
+}
+
+bool SecretRoutes::IsCrowded(const std::string& name) const {
+  const std::string team = name.substr(0, name.find('/'));
+  Amount all, own;
+  for (const auto& [other, secret] : context_.registry->state().secrets()) {
+    if (IsDeletedSecret(other) || collecting_.contains(other)) continue;
+    all = {all.secrets + 1, all.bytes + ValueBytes(secret)};
+    if (auth::ScopeIncludes(team, other))
+      own = {own.secrets + 1, own.bytes + ValueBytes(secret)};
+  }
+  const auto exceeds_half = [](Amount used, Amount limit) {
+    return used.secrets > limit.secrets / 2 || used.bytes > limit.bytes / 2;
+  };
+  return exceeds_half(own, kTeamLimit) || exceeds_half(all, kClusterLimit);
+}
+
+void SecretRoutes::Collect(const std::string& name) {
+  if (IsPending(name) || !collecting_.insert(name).second) return;
+  const auto end = [this, name](const absl::Status& outcome) {
+    collecting_.erase(name);
+    LOG_IF(WARNING, !RegistryWriter::IsDurable(outcome))
+        << "cannot delete the unused secret " << name << " yet: " << outcome;
+    if (!outcome.ok()) return;
+    watchers_.OnChanged(name);
+    collector_.Wake();
+  };
+  const Keyring::Secret& secret = context_.registry->state().secrets().at(name);
+  const int64_t updated = secret.updated().nanoseconds();
+  const auto kept =
+      Keep(secret, secret.updater(),
+           [this, name, updated, end](const absl::Status& outcome) {
+             if (!outcome.ok() || !IsUnchanged(name, updated))
+               return end(outcome);
+             registry::Operation operation;
+             operation.set_delete_secret(name);
+             context_.registry->Apply(std::move(operation), end);
+           });
+  if (!kept.ok()) end(kept.status());
 }
 
 void SecretRoutes::Restore(const Request& request, Responder responder) {
@@ -337,13 +393,13 @@ std::map<int64_t, std::string> SecretRoutes::KeptValuesOf(
 }
 
 absl::StatusOr<int64_t> SecretRoutes::Keep(
-    Keyring::Secret secret, const Request& request,
+    Keyring::Secret secret, const std::string& updater,
     std::function<void(const absl::Status&)> done) {
   const auto earlier = KeptValuesOf(secret.name());
   const int64_t version = earlier.empty() ? 1 : earlier.rbegin()->first + 1;
   const absl::StatusOr<std::string> value = context_.keyring->Open(secret);
   secret.set_name(KeptName(secret.name(), version));
-  secret.set_updater(*request.principal);
+  secret.set_updater(updater);
   *secret.mutable_updated() = MakeTime(context_.clock().WallNow());
   if (value.ok()) {
     RETURN_IF_ERROR(
@@ -384,8 +440,10 @@ void SecretRoutes::Prune() {
   std::multimap<int64_t, std::pair<std::string, size_t>, std::greater<>>
       by_expiry;
   std::map<std::string, int64_t> latest;  // The highest version of each name.
+  std::set<std::string> automatic;
   for (const auto& [name, secret] : context_.registry->state().secrets()) {
     if (!IsDeletedSecret(name)) continue;
+    if (IsAutomaticSecret(secret)) automatic.insert(name);
     int64_t& version = latest[NameBeforeDeletion(name)];
     version = std::max(version, VersionOfKept(name));
     by_expiry.insert(
@@ -398,12 +456,16 @@ void SecretRoutes::Prune() {
   };
   Amount all;
   std::map<std::string, Amount> teams;
+  std::map<std::string, int> collected;  // By stem.
   int pruned = 0;
   for (const auto& [expiry, entry] : by_expiry) {
     const auto& [name, bytes] = entry;
-    const bool is_due =
-        expiry <= now || VersionOfKept(name) + kKeptValuesOfOneSecret <=
-                             latest[NameBeforeDeletion(name)];
+    const bool is_surplus =
+        automatic.contains(name) &&
+        ++collected[StemOfSecret(name)] > kKeptValuesOfOneSecret;
+    const bool is_due = is_surplus || expiry <= now ||
+                        VersionOfKept(name) + kKeptValuesOfOneSecret <=
+                            latest[NameBeforeDeletion(name)];
     if (!is_due &&
         fits(teams[name.substr(0, name.find('/'))], bytes, kTeamLimit) &&
         fits(all, bytes, kClusterLimit)) {
@@ -460,13 +522,15 @@ void SecretRoutes::List(const Request& request, Responder responder) {
     }
     writer.StartObject().Key("name").String(NameBeforeDeletion(name));
     writer.Key("updated").String(TimeText(secret.updated()));
-    writer.Key("updater").String(secret.updater());
+    writer.Key("updater").String(
+        absl::StripSuffix(secret.updater(), kAutomaticMark));
     writer.Key("key").String(secret.key_id());
     writer.Key("readable").Bool(context_.keyring->Has(secret.key_id()));
     if (deleted) {
       writer.Key("version").Int(VersionOfKept(name));
       writer.Key("expires").String(TimeText(ExpiryOf(secret)));
     }
+    if (IsAutomaticSecret(secret)) writer.Key("automatic").Bool(true);
     writer.EndObject();
   }
   writer.EndArray().EndObject();

@@ -9,11 +9,13 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "core/master/http/dispatch.h"
+#include "core/master/secrets/collector.h"
 #include "core/master/secrets/watchers.h"
 #include "core/master/state/context.h"
 #include "core/problems/report.h"
@@ -36,7 +38,8 @@ class SecretRoutes {
   // Both outlive this object.
   SecretRoutes(Context& context, Dispatch& dispatch);
 
-  // Begins to destroy the deleted secrets that expire. This master leads.
+  // Begins to collect unused secrets, and to destroy the deleted ones that
+  // expire. This master leads.
   void Start();
 
   // The number of stored secrets whose key this master lacks.
@@ -68,10 +71,17 @@ class SecretRoutes {
   // Begins to store a copy of `secret` as a kept value, and returns its
   // version.
   absl::StatusOr<int64_t> Keep(registry::Registry::Secret secret,
-                               const http::Request& request,
+                               const std::string& updater,
                                std::function<void(const absl::Status&)> done);
   // Removes the stored names in order, and stops at an error.
   void Destroy(std::list<std::string> names, http::Responder responder);
+  // Whether `name` still has the value that was stored at `updated`.
+  bool IsUnchanged(const std::string& name, int64_t updated) const;
+  // Whether half of a limit that applies to `name` is used.
+  bool IsCrowded(const std::string& name) const;
+  // Deletes an automatic secret restorably, unless it is stored again
+  // meanwhile.
+  void Collect(const std::string& name);
   // Destroys the deleted secrets that have expired or exceed a limit.
   void Prune();
 
@@ -82,6 +92,8 @@ class SecretRoutes {
   // The last pending value for each name, unless it is a kept one.
   std::map<std::string, registry::Registry::Secret> latest_pending_;
   io::Timer prune_;
+  std::set<std::string> collecting_;
+  SecretCollector collector_;
 };
 
 }  // namespace quorate::master
