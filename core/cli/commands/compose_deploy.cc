@@ -472,13 +472,33 @@ void ComposeDeploy::PlacePins() {
 std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
                                                 const DeployOptions& options,
                                                 const ImportDirectory& import) {
-  std::erase_if(translation_.secrets, [this](const auto& each) {
-    return options_.cluster.secrets &&
-           options_.cluster.secrets->contains(each.first);
-  });
-  if (!moves_marathon_ && translation_.secrets.empty() &&
-      translation_.placed_volumes.empty() && !has_imports())
+  std::set<std::string> missing;
+  for (const auto& [name, value] : translation_.secrets) missing.insert(name);
+  if (!missing.empty() && options_.cluster.secrets) {
+    const json::Value list =
+        session_.Check(session_.MasterJson({.target = "/secrets"}));
+    for (const json::Value& secret : list["secrets"].items()) {
+      const std::string name(secret["name"].AsString());
+      missing.erase(name);
+      if (!secret["automatic"].AsBool()) translation_.secrets.erase(name);
+    }
+  }
+  // Storing a value again keeps the master from collecting it before Marathon
+  // has the request.
+  const auto store_secrets = [&] {
+    for (const auto& [name, value] : translation_.secrets) {
+      if (missing.erase(name) > 0) session_.Progress("store secret " + name);
+      session_.Check(
+          session_.MasterJson({.method = "PUT",
+                               .target = "/secrets/" + name + "?automatic=true",
+                               .body = value}));
+    }
+  };
+  if (!moves_marathon_ && missing.empty() &&
+      translation_.placed_volumes.empty() && !has_imports()) {
+    store_secrets();
     return {};
+  }
   const DeployResult trial = PreviewSilently(session_, request, options);
   if (trial.kind == DeployResult::Kind::kError) session_.Fail(trial.message);
   has_consent_ = HasTwoWriters(trial.dry_run);
@@ -488,17 +508,14 @@ std::vector<std::string> ComposeDeploy::Prepare(const DefinitionFile& request,
     session_.Fail("nothing was changed");
   std::vector<std::string> warnings;
   if (moves_marathon_) warnings.push_back(MoveMarathon(session_));
-  for (const auto& [name, value] : translation_.secrets) {
-    session_.Progress("store secret " + name);
-    session_.Check(session_.MasterJson(
-        {.method = "PUT", .target = "/secrets/" + name, .body = value}));
-  }
+  store_secrets();
   PlacePins();
   for (const auto& [volume, source] : translation_.imports) {
     if (!import)
       session_.Fail("this program cannot import " + source.directory);
     import({.volume = volume, .to = source.host}, source.directory);
   }
+  if (has_imports()) store_secrets();
   return warnings;
 }
 
