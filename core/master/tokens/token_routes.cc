@@ -22,6 +22,10 @@ using http::Responder;
 using http::Response;
 using registry::Registry;
 
+// The description with which every release of the command asks for a profile's
+// token.
+constexpr char kPlainLogin[] = "mesos login";
+
 bool MayManage(const Request& request, const std::string& principal) {
   return request.principal == principal ||
          (request.approver != nullptr &&
@@ -184,15 +188,56 @@ absl::StatusOr<Registry::Token> TokenRoutes::Requested(
   return token;
 }
 
-absl::Status TokenRoutes::CheckRoom(const std::string& principal) const {
+TokenRoutes::Logins TokenRoutes::DispensableLogins(const Token& added) const {
+  const auto& tokens = context_.registry->state().tokens();
+  std::set<std::string> parents(added.ancestors().begin(),
+                                added.ancestors().end());
+  for (const auto& [id, token] : tokens) {
+    if (!HasExpired(token))
+      parents.insert(token.ancestors().begin(), token.ancestors().end());
+  }
+  Logins logins;
+  for (const auto& [id, token] : tokens) {
+    if (token.description() == kPlainLogin && !HasExpired(token) &&
+        !parents.contains(id) && !ending_.contains(id))
+      logins[token.principal()].emplace(token.created().nanoseconds(), id);
+  }
+  return logins;
+}
+
+void TokenRoutes::End(const std::string& id) {
+  if (!ending_.insert(id).second) return;
+  registry::Operation operation;
+  operation.set_revoke_token(id);
+  // The next login repeats an operation that fails.
+  context_.registry->Apply(
+      std::move(operation),
+      [this, id](const absl::Status&) { ending_.erase(id); });
+}
+
+absl::Status TokenRoutes::MakeRoom(const Token& added) {
+  const std::string& principal = added.principal();
   size_t all = pending_.size();
   size_t own = pending_.count(principal);
   for (const auto& [id, token] : context_.registry->state().tokens()) {
-    if (HasExpired(token)) continue;
+    if (HasExpired(token) || ending_.contains(id)) continue;
     ++all;
     if (token.principal() == principal) ++own;
   }
   if (all < kMaxTokens && own < kMaxTokensPerPrincipal) return absl::OkStatus();
+  Logins logins = DispensableLogins(added);
+  const auto* chosen = &logins[principal];
+  // At the cluster's limit, whoever has the most logins loses one, but not the
+  // only one.
+  for (const auto& [other, ids] : logins) {
+    if (own < kMaxTokensPerPrincipal &&
+        ids.size() > std::max<size_t>(chosen->size(), 1))
+      chosen = &ids;
+  }
+  if (!chosen->empty()) {
+    End(chosen->begin()->second);
+    return absl::OkStatus();
+  }
   return absl::FailedPreconditionError(absl::StrCat(
       "A principal may have ", kMaxTokensPerPrincipal, " tokens and a cluster ",
       kMaxTokens, "; revoke some with `mesos security token revoke`"));
@@ -209,7 +254,7 @@ void TokenRoutes::Create(const Request& request, Responder responder) {
     return responder.Send(*std::move(refusal));
   }
   absl::Status allowed = CheckMastersAreUpgraded(context_);
-  allowed.Update(CheckRoom(token->principal()));
+  if (allowed.ok()) allowed = MakeRoom(*token);
   if (!allowed.ok()) return responder.Send(ErrorResponse(allowed));
 
   std::string body;
@@ -243,12 +288,8 @@ void TokenRoutes::LogIn(const Request& request, Responder responder) {
         token.description() == auth::kSessionDescription)
       sessions.emplace(token.created().nanoseconds(), id);
   }
-  while (sessions.size() >= kMaxSessionsPerPrincipal) {
-    registry::Operation operation;
-    operation.set_revoke_token(sessions.extract(sessions.begin()).mapped());
-    // The next login repeats an operation that fails.
-    context_.registry->Apply(std::move(operation), [](const absl::Status&) {});
-  }
+  while (sessions.size() >= kMaxSessionsPerPrincipal)
+    End(sessions.extract(sessions.begin()).mapped());
   Request creation = request;
   creation.body =
       absl::StrCat(R"({"description": ")", auth::kSessionDescription,

@@ -6,6 +6,8 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -42,13 +44,20 @@ class TokenRoutes {
   void LogOut(const http::Request& request, http::Responder responder);
   // The token that the request asks for, without its id and hash.
   absl::StatusOr<Token> Requested(const http::Request& request) const;
-  absl::Status CheckRoom(const std::string& principal) const;
+  // At a limit, ends a login to make room for `added`, or else fails.
+  absl::Status MakeRoom(const Token& added);
+  // The ids of the plain logins on which no token depends, by principal and
+  // age.
+  using Logins = std::map<std::string, std::multimap<int64_t, std::string>>;
+  Logins DispensableLogins(const Token& added) const;
+  void End(const std::string& id);
   bool HasExpired(const Token& token) const;
 
   Context& context_;
   TokenPublisher& publisher_;
   // The principals of the tokens that wait for the registry.
   std::multiset<std::string> pending_;
+  std::set<std::string> ending_;  // The ids whose revocation waits likewise.
 };
 
 }  // namespace quorate::master
