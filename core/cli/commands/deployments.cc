@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -59,33 +60,30 @@ class StepDisplay {
   explicit StepDisplay(Session& session) : session_(session) {}
 
   void Print(const std::string& line) {
+    session_.Progress(line);
+    Redraw();
+  }
+
+  void Update(int64_t step, const std::string& id, const std::string& line) {
     constexpr size_t kMaxApps = 6;
     if (!session_.HasLiveProgress()) return session_.Progress(line);
-    // This label repeats the image.
-    if (line.starts_with("  /") && absl::StrContains(line, "/QUORATE_IMAGE: "))
-      return;
-    // "step 1/2 /shop/web: 2 of 3 running".
-    const std::vector<std::string> words =
-        absl::StrSplit(line, absl::MaxSplits(' ', 3));
-    if (words.size() == 4 && words[0] == "step" &&
-        absl::StrContains(words[1], '/')) {
-      if (std::exchange(step_, words[1]) != words[1]) apps_.clear();
-      std::erase_if(apps_,
-                    [&](const auto& app) { return app.first == words[2]; });
-      apps_.emplace_back(words[2], line);
-      if (apps_.size() > kMaxApps) apps_.erase(apps_.begin());
-    } else {
-      session_.Progress(line);
-    }
+    if (std::exchange(step_, step) != step) apps_.clear();
+    std::erase_if(apps_, [&](const auto& app) { return app.first == id; });
+    apps_.emplace_back(id, line);
+    if (apps_.size() > kMaxApps) apps_.erase(apps_.begin());
+    Redraw();
+  }
+
+ private:
+  void Redraw() {
     std::vector<std::string> lines;
     for (const auto& [id, latest] : apps_) lines.push_back(latest);
     std::ranges::sort(lines);
     if (!lines.empty()) session_.LiveProgress(absl::StrJoin(lines, "\n"));
   }
 
- private:
   Session& session_;
-  std::string step_;
+  int64_t step_ = 0;
   // The ids and their lines, in the order of their last changes.
   std::vector<std::pair<std::string, std::string>> apps_;
 };
@@ -132,6 +130,8 @@ DeployResult RunDeployment(Session& session, const DefinitionFile& change,
   asking.on_crash = [&](const auto& crash) { crashes.push_back(crash); };
   std::optional<DeployResult> result;
   StepDisplay progress(session);
+  asking.on_progress = std::bind_front(&StepDisplay::Update, &progress);
+  asking.hides_image_label = session.HasLiveProgress();
   Deployer deployer(
       session.clock(), client, change, asking,
       [&](const std::string& line) { progress.Print(line); },

@@ -254,6 +254,7 @@ void Rekey(Session& session) {
                session.clock().Now() < deadline) {
       session.Sleep(std::chrono::seconds(1));
     } else {
+      // Masters up to 3.3 give the same advice.
       session.Fail(
           absl::StrCat(absl::StripSuffix(error, absl::StrCat("; ", kAdvice)),
                        "\n", kAdvice));

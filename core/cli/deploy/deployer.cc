@@ -14,6 +14,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
+#include "core/marathon/spec/labels.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::cli {
@@ -249,7 +250,14 @@ void Deployer::Preview() {
 }
 
 void Deployer::OnPreview(const client::Answer<client::DryRun>& dry_run) {
-  const std::vector<std::string> changes = ChangeLines(dry_run);
+  std::vector<std::string> changes = ChangeLines(dry_run);
+  for (const client::Change& change : dry_run.changes) {
+    for (const client::FieldChange& field : change.fields) {
+      if (options_.hides_image_label &&
+          field.path.ends_with(absl::StrCat("/", marathon::kImageLabel)))
+        std::erase(changes, FieldChangeLine(field));
+    }
+  }
   if (!submitted_) {
     result_.dry_run = dry_run.source;
     preview_ = dry_run;
@@ -428,8 +436,11 @@ void Deployer::OnProgress(
                                  "promote' replaces it with theirs"));
     }
     const std::string line = absl::StrCat(step, SummaryLine(app));
-    Report(Printable(app.id),
-           absl::StrCat(Gist(line), app.verdict ? app.verdict->port : 0), line);
+    if (IsNews(Printable(app.id),
+               absl::StrCat(Gist(line), app.verdict ? app.verdict->port : 0)))
+      options_.on_progress
+          ? options_.on_progress(progress.current_step, app.id, line)
+          : print_(line);
     ReportCrash(app, progress.source["version"].AsString());
     // An app with a warning may lack one of its routes.
     if (app.answers_at.empty() || !app.warnings.empty()) continue;
@@ -569,10 +580,14 @@ void Deployer::Warn(const std::vector<std::string>& lines) {
   }
 }
 
+bool Deployer::IsNews(const std::string& subject, const std::string& gist) {
+  const auto [it, is_new] = reported_.try_emplace(subject, gist);
+  return is_new || std::exchange(it->second, gist) != gist;
+}
+
 void Deployer::Report(const std::string& subject, const std::string& gist,
                       const std::string& line) {
-  const auto [it, is_new] = reported_.try_emplace(subject, gist);
-  if (is_new || std::exchange(it->second, gist) != gist) print_(line);
+  if (IsNews(subject, gist)) print_(line);
 }
 
 void Deployer::Finish(Kind kind, std::string message) {

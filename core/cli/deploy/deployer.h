@@ -53,6 +53,11 @@ struct DeployOptions {
   // If set, it is told of the first crash of each app while the deployment goes
   // on.
   std::function<void(const client::TaskFailure&)> on_crash = nullptr;
+  // If set, it gets the lines about each app's progress, instead of `print`.
+  std::function<void(int64_t step, const std::string& id,
+                     const std::string& line)>
+      on_progress = nullptr;
+  bool hides_image_label = false;  // Its change repeats that of the image.
 };
 
 struct DeployResult {
@@ -130,7 +135,9 @@ class Deployer {
   template <typename T>
   client::FrameworkClient::Done Then(OnAnswer<T> on_answer, Step retry);
   void RunLater(Step step);
-  // Prints `line` unless the last line for `subject` had the same `gist`.
+  // Records `gist`, and returns whether the last one for `subject` differed.
+  bool IsNews(const std::string& subject, const std::string& gist);
+  // Prints `line` if it is news.
   void Report(const std::string& subject, const std::string& gist,
               const std::string& line);
   void Finish(DeployResult::Kind kind, std::string message);

@@ -29,6 +29,12 @@ std::string EventDetails(const client::PastEvent& event, absl::TimeZone zone) {
 
 absl::StatusOr<absl::Time> ParseSince(const std::string& text, absl::Time now,
                                       absl::TimeZone zone) {
+  return ParseTimeFlag("--since", text, now, zone);
+}
+
+absl::StatusOr<absl::Time> ParseTimeFlag(const char* flag,
+                                         const std::string& text,
+                                         absl::Time now, absl::TimeZone zone) {
   if (text.find_first_of("0123456789") == 0) {
     flags::Duration age;
     if (flags::ParseValue(text, &age).ok()) return now - absl::FromChrono(age);
@@ -39,10 +45,11 @@ absl::StatusOr<absl::Time> ParseSince(const std::string& text, absl::Time now,
         return time;
     }
   }
-  return absl::InvalidArgumentError(Printable(
-      absl::StrCat("--since takes an age such as 30m, 12h or 2d, or a time "
-                   "such as '2026-01-31 22:00', and not '",
-                   text, "'")));
+  return absl::InvalidArgumentError(
+      Printable(absl::StrCat(flag,
+                             " takes an age such as 30m, 12h or 2d, or a time "
+                             "such as '2026-01-31 22:00', and not '",
+                             text, "'")));
 }
 
 std::string ShortTaskName(const std::string& task_id) {

@@ -16,6 +16,10 @@ namespace quorate::cli {
 // `zone`, or RFC 3339. Otherwise InvalidArgument.
 absl::StatusOr<absl::Time> ParseSince(const std::string& text, absl::Time now,
                                       absl::TimeZone zone);
+// The same for another flag, such as "--until".
+absl::StatusOr<absl::Time> ParseTimeFlag(const char* flag,
+                                         const std::string& text,
+                                         absl::Time now, absl::TimeZone zone);
 
 // The name that the tasks of one launch share: "1a2b3c4d", "1a2b3c4d.2" for a
 // later launch on the same volumes, or "DUE:ATTEMPT" for a job.

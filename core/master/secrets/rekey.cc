@@ -105,6 +105,8 @@ class Rekeying : public std::enable_shared_from_this<Rekeying> {
 
   void Fail(const absl::Status& error) {
     answered_ = true;
+    // The command, which asks for steps, adds this advice to every failure.
+    if (one_step_) return responder_.Send(ErrorResponse(error));
     responder_.Send(ErrorResponse(absl::Status(
         error.code(),
         absl::StrCat(

@@ -237,10 +237,9 @@ TimeRange::TimeRange(Session& session) : session_(session) {
 void TimeRange::Resolve() {
   const auto parse = [this, now = absl::Now()](const char* flag,
                                                const std::string& text) {
-    const auto time = cli::ParseSince(text, now, absl::LocalTimeZone());
-    if (!time.ok())
-      session_.FailUsage(absl::StrCat(
-          flag, absl::StripPrefix(time.status().message(), "--since")));
+    const auto time =
+        cli::ParseTimeFlag(flag, text, now, absl::LocalTimeZone());
+    if (!time.ok()) session_.FailUsage(time.status().message());
     return std::max<int64_t>(absl::ToUnixMillis(*time), 0);
   };
   if (since_) since_ms = parse("--since", *since_);
