@@ -99,10 +99,12 @@ void LocalImages::Write(http::Request request,
 
 void LocalImages::PutManifest(const std::string& project,
                               const std::string& manifest, Done<Keys> done) {
-  const json::Value document =
-      manifest.size() > kMaxManifestBytes
-          ? json::Value()
-          : json::Parse(manifest).value_or(json::Value());
+  if (manifest.size() > kMaxManifestBytes) {
+    return done(
+        absl::InvalidArgumentError("an image's manifest may have 1 MiB; build "
+                                   "it with fewer layers or annotations"));
+  }
+  const json::Value document = json::Parse(manifest).value_or(json::Value());
   const std::string type(document["mediaType"].AsString(kOciManifest));
   if (!document["config"].is_object() ||
       (type != kOciManifest && type != kDockerManifest)) {
