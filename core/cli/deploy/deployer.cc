@@ -14,7 +14,7 @@
 #include "core/cli/table.h"
 #include "core/marathon/spec/file_mounts.h"
 #include "core/marathon/spec/id.h"
-#include "core/marathon/spec/labels.h"
+#include "core/marathon/spec/resolved_image.h"
 #include "core/problems/remedies.h"
 
 namespace quorate::cli {
