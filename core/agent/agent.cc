@@ -282,7 +282,12 @@ Agent::Core::Core(io::Environment& environment, AgentOptions options)
              .sandboxes = sandboxes_,
              .workload = executors_.workload(),
              .containerizer = containerizer_,
-             .on_change = [this] { registration_.SendPong(); }}),
+             .on_change =
+                 [this] {
+                   registration_.SendPong();
+                   if (disk_.full() && steps_.images != nullptr)
+                     steps_.images->OnDiskFull();
+                 }}),
       operations_(OperationsContext()),
       drain_(environment.clock(), store_, executors_),
       commands_(CommandsContext()),

@@ -369,6 +369,19 @@ SCENARIO(Provisioning, APullSurvivesTheCollectionOfASharedLayer) {
   EXPECT_SOON(site.Idle() && site.StoreIsEmpty(), 5min);
 }
 
+SCENARIO(Provisioning, AFullDiskLosesItsUnusedImagesAtOnce) {
+  Site site(world, {.images = {.gc_interval = 1h}});
+  site.framework.Launch(WithImage(ScriptTask("stays", kForever), kApp));
+  site.framework.Launch(WithImage(ScriptTask("ends", "true"), kOther));
+  REQUIRE_SOON(site.Runs("stays") && site.Finished("ends"), 60s);
+  world.RunFor(20s);
+  EXPECT_NOW(site.Stored("layers") == 3);
+  site.agent.files().capacity = site.agent.files().used() / 2;
+  EXPECT_SOON(site.Stored("layers") == 2, 30s);
+  EXPECT_SAFE(site.MountedLayersExist());
+  site.agent.files().capacity = 0;
+}
+
 // The collector removes an image only when no container uses it, even if the
 // container is older than the agent process or the image's tag has moved.
 SCENARIO(Provisioning, OnlyUnusedImagesAreCollected) {

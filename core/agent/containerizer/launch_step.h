@@ -175,6 +175,8 @@ class LaunchStep {
   // May be null.
   virtual OverlayMember* overlay_member() { return nullptr; }
   virtual ImageInspector* image_inspector() { return nullptr; }
+  // Tells the step that has the images to delete what it can spare.
+  virtual void OnDiskFull() {}
 
   // Starts or continues the pull `id` of the image for a container that will
   // be launched later. Returns a sentence on its progress, or "" when the image

@@ -45,6 +45,9 @@ class ImageStep final : public LaunchStep {
   absl::StatusOr<std::string> PullAhead(const std::string& id,
                                         const Launch& future) override;
   ImageInspector* image_inspector() override { return &inspector_; }
+  void OnDiskFull() override {
+    if (store_.is_open()) store_.CollectNow();
+  }
 
  private:
   struct Acquisition {

@@ -302,19 +302,19 @@ void ImageStore::OnPulled(const std::string& key,
 }
 
 void ImageStore::ScheduleCollection() {
-  collection_timer_ =
-      environment_.clock().RunAfter(options_.gc_interval, [this] {
-        queue_.Run(
-            [this](io::Disk& disk) {
-              return FreeFraction(disk, files_.root());
-            },
-            [this](const absl::StatusOr<double>& free) {
-              LOG_IF(WARNING, !free.ok())
-                  << "cannot measure the image store's disk: " << free.status();
-              due_collection_ = free.value_or(1) < options_.gc_disk_headroom;
-              ScheduleCollection();
-              CollectIfDue();
-            });
+  collection_timer_ = environment_.clock().RunAfter(options_.gc_interval,
+                                                    [this] { CollectNow(); });
+}
+
+void ImageStore::CollectNow() {
+  queue_.Run(
+      [this](io::Disk& disk) { return FreeFraction(disk, files_.root()); },
+      [this](const absl::StatusOr<double>& free) {
+        LOG_IF(WARNING, !free.ok())
+            << "cannot measure the image store's disk: " << free.status();
+        due_collection_ = free.value_or(1) < options_.gc_disk_headroom;
+        ScheduleCollection();
+        CollectIfDue();
       });
 }
 

@@ -64,6 +64,8 @@ class ImageStore {
   // Loads the store and starts collecting. Must succeed before Acquire.
   void Open(std::function<void(absl::Status)> done);
   bool is_open() const { return open_; }
+  // Collects without waiting for the interval. Requires an open store.
+  void CollectNow();
 
   // Provides an image, whose layers stay until Release. Concurrent requests
   // share a pull. `done` may run before Acquire returns.
