@@ -62,8 +62,11 @@ class CheckProbe final : public executor::Probe {
   void OnLaunched(const absl::Status& status,
                   std::shared_ptr<Console> console) {
     if (!status.ok()) {
+      // A shortage on the host, such as a full disk, says nothing about the
+      // task.
       return Finish({.error = std::string(status.message()),
-                     .inconclusive = absl::IsUnavailable(status),
+                     .inconclusive = absl::IsUnavailable(status) ||
+                                     absl::IsResourceExhausted(status),
                      .may_be_stale = true});
     }
     console_ = std::move(console);

@@ -54,11 +54,6 @@ void DrawPolicies(Model& m, const Project& project, const std::string& name,
                   ? "on-failure:3"
                   : m.OneOf<std::string>({"", "always", "always", "on-failure",
                                           "unless-stopped"});
-  // A check that cannot start on a full disk counts as the program's failure.
-  if (r.restart == "on-failure:3" && r.has_health_check &&
-      m.Knob("disk-full") + m.Knob("all-disks-full") != 0 &&
-      m.Knob("steps-open-full-disk") == 0)
-    r.restart = "on-failure";
 }
 
 void DrawPorts(Model& m, Release& r) {

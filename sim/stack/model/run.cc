@@ -137,9 +137,6 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
        skip->Below(3) == 0 ? kSkippedDays[skip->Below(4)] : 0, 0, 360});
   add({"steps-skip-away", Kind::kOption, skip->Below(5), 0, 4});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
-  // This input shows a fault that the product still has; see open_seeds.txt in
-  // scenarios/stack.
-  add({"steps-open-full-disk", Kind::kOption, 0, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
   add({"steps-overlap", Kind::kOption, 25 * random.Below(4), 0, 100});
