@@ -78,7 +78,9 @@ std::string WriteObstacle(const std::string& address, const log::LogNode* log) {
     any_full |= state == "disk full";
     unable.push_back(absl::StrCat(replica.address, ": ", state));
   }
-  if (!any_full || 2 * unable.size() < members) return "";
+  if (!any_full || 2 * unable.size() < members ||
+      log->status().appends_on_full_disk)
+    return "";
   return absl::StrCat(
       "Too few replicas can store changes (", absl::StrJoin(unable, "; "),
       "). Make space on the full disks, and start the replicas that are down.");

@@ -138,6 +138,9 @@ struct LogOptions {
     kAsHostDecides,
   };
   Rivalry rivalry = Rivalry::kByLength;
+  // On a full disk, an only member accepts entries while its journal has room,
+  // because one of them may be the change that frees the disk.
+  bool appends_on_full_disk = false;
 };
 
 // This is the size limit of an entry, which must also fit into half of a
@@ -214,6 +217,8 @@ struct LogStatus {
   // The keys are the published names, which begin with "log/".
   std::map<std::string, double> metrics;
   Need need = Need::kOther;  // That of `remedy`.
+  // The disk is full, but LogOptions::appends_on_full_disk still applies.
+  bool appends_on_full_disk = false;
   // That of each refusal's remedy, by its address, unless it is kOther.
   std::map<std::string, Need> needs_of_refusals;
 };

@@ -225,6 +225,12 @@ void LocalReplica::OnDiskFull(bool full) {
   listener_->OnDiskSpaceChanged();
 }
 
+void LocalReplica::JudgeFullDisk(bool is_alone) {
+  if (!options_.appends_on_full_disk || !persistence_.disk_full()) return;
+  acceptor_->set_disk_full(!is_alone || persistence_.free_bytes() <=
+                                            acceptor_->pending_bytes());
+}
+
 std::map<uint64_t, Slot> LocalReplica::Unsettled() {
   return acceptor_->Unsettled();
 }

@@ -98,6 +98,8 @@ class LocalReplica final : private Persistence::Listener {
   // `history`. One write runs at a time; what arrives meanwhile shares the
   // next.
   void Flush(PeerHistory& history);
+  // Applies LogOptions::appends_on_full_disk to the acceptor.
+  void JudgeFullDisk(bool is_alone);
 
   // These report a chosen entry to the acceptor, as Acceptor::OnLearned and
   // Acceptor::OnChosen do. A second value at one position ends the process.

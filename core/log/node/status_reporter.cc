@@ -372,6 +372,8 @@ LogStatus StatusReporter::status() const {
   status.leader_address = std::string(watch_.LeaderAddress());
   if (!status.leader_address.empty()) status.leader_id = watch_.leader();
   status.voting = gate_.Voting();
+  status.appends_on_full_disk =
+      replica_.disk().disk_full() && !replica_.acceptor().disk_full();
   std::map<MemberId, PeerFacts> peers = peer_table_.facts();
   for (const Member& member : applier_.config().members()) {
     if (member.id() == replica_.me()) continue;

@@ -57,6 +57,7 @@ class Persistence {
   // Returns whether a write may include peer history, because the journal has
   // room for more than truncations.
   bool CanNote() const { return room_.free_bytes > 0; }
+  uint64_t free_bytes() const { return room_.free_bytes; }  // Of the journal.
   // Requires CanWrite. OnDurable follows.
   void Write(DurableWrite write);
 

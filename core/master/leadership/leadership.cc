@@ -45,6 +45,7 @@ log::LogOptions LogOptionsOf(const MasterOptions& options) {
   }
   log.builtin_election = !options.masters.empty();
   log.observer = options.log_observer;
+  log.appends_on_full_disk = true;
   log.rivalry = log::LogOptions::Rivalry::kByUse;
   if (options.log_segment_bytes > 0) {
     log.segment_bytes = options.log_segment_bytes;

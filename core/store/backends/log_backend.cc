@@ -26,6 +26,7 @@ log::LogOptions LogOptionsFor(const StoreOptions& options,
   log.auto_initialize = options.log_auto_initialize;
   log.address = self.endpoint;
   log.builtin_election = true;
+  log.appends_on_full_disk = true;
   // A log that declares no quorum is one of the three on a master's host.
   log.rivalry = options.log_declares_quorum
                     ? log::LogOptions::Rivalry::kByUse
