@@ -42,7 +42,7 @@ void Reporter::Update(const Services& services, const Problems& problems,
   json::JsonWriter out(&body);
   out.StartArray();
   size_t count = 0;
-  for (const auto& [id, messages] : AsSentences(problems, kMaxProblemsPerApp)) {
+  for (const auto& [id, messages] : WorstProblems(services, problems)) {
     for (const std::string& message : messages) {
       if (std::ranges::count(known[id], message) > 0) continue;
       const Cause cause = by_sentence[message];
