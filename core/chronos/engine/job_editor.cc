@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/chronos/engine/parent_set.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/chronos/job/json_field.h"
 #include "io/status_macros.h"
 
 namespace quorate::chronos {
@@ -46,13 +47,14 @@ absl::Status JobEditor::CheckParents(const JobDefinition& definition) const {
   }
   for (const std::string& parent : definition.parents()) {
     if (descendants.contains(parent)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'parents': depending on '", parent, "' would make '",
-                       definition.name(), "' part of a cycle"));
+      return FieldError("parents",
+                        absl::StrCat("depending on '", parent, "' would make '",
+                                     definition.name(), "' part of a cycle"));
     }
     if (table_.Find(parent) == nullptr) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'parents': job '", parent, "' does not exist; create it first"));
+      return FieldError(
+          "parents",
+          absl::StrCat("job '", parent, "' does not exist; create it first"));
     }
   }
   return absl::OkStatus();

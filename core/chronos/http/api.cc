@@ -23,6 +23,7 @@
 #include "core/chronos/http/views.h"
 #include "core/chronos/job/job_lint.h"
 #include "core/chronos/job/job_reader.h"
+#include "core/chronos/job/json_field.h"
 #include "core/client/codes.h"
 #include "core/framework_host/request_audit.h"
 #include "core/json/writer.h"
@@ -102,15 +103,20 @@ http::Response ResponseOf(Result result) {
   http::Response response =
       ErrorResponse(absl::IsPermissionDenied(result.status()) ? 403 : 400,
                     result.status().message());
-  client::SendCodes(result.status(), response);
+  std::set<std::string> codes;
+  if (const auto field = result.status().GetPayload(kFieldPayload);
+      field && field->size() <= kMaxWarningBytes)
+    codes = {"invalid", "field=" + http::PercentEncode(std::string(*field))};
+  client::SendCodes(client::WithCodes(result.status(), codes), response);
   return response;
 }
 
 http::Response WithWarnings(http::Response response, const std::string& heading,
-                            std::vector<std::string> warnings) {
+                            std::vector<std::string> warnings,
+                            const std::set<std::string>& codes) {
   if (!warnings.empty() && response.status < 400)
-    client::SendCodes(
-        client::WithCodes(absl::UnknownError(""), {"job-problem"}), response);
+    client::SendCodes(client::WithCodes(absl::UnknownError(""), codes),
+                      response);
   if (warnings.size() > kMaxWarnings) {
     const size_t more = warnings.size() - kMaxWarnings;
     warnings.resize(kMaxWarnings);
@@ -134,20 +140,22 @@ Result PutJob(const ApiCall& call, bool dependent) {
   call.affected.insert(job.name());
   RETURN_IF_ERROR(call.Authorize(job));
   if (dependent == job.parents().empty()) {
-    return absl::InvalidArgumentError(
-        dependent ? "'parents': at least one job is required; post a job "
-                    "without parents to /v1/scheduler/iso8601"
-                  : "'parents': post a job with parents to "
-                    "/v1/scheduler/dependency");
+    return FieldError("parents",
+                      dependent ? "at least one job is required; post a job "
+                                  "without parents to /v1/scheduler/iso8601"
+                                : "post a job with parents to "
+                                  "/v1/scheduler/dependency");
   }
   RETURN_IF_ERROR(CheckShares(call.caller, call.engine.table(), job));
   const std::string name = job.name();
-  std::vector<std::string> warnings = LintJob(job);
+  std::set<std::string> codes;
+  std::vector<std::string> warnings = LintJob(job, codes);
   absl::StatusOr<PostedCounters> counters = PostedCounters();
   if (call.engine.table().Find(name) == nullptr) {
     counters = ReadCounters(call.request.body);
   }
   if (!counters.ok()) {
+    codes.insert("invalid-counters");
     warnings.push_back(
         absl::StrCat("its counters start at 0: ", counters.status().message()));
   }
@@ -164,7 +172,7 @@ Result PutJob(const ApiCall& call, bool dependent) {
   }
   LOG_IF(INFO, LogsInfo()) << "stored job " << name;
   return WithWarnings(NoContent(), "job " + name + " is stored with a problem",
-                      std::move(warnings));
+                      std::move(warnings), codes);
 }
 
 // Requiring JSON keeps web pages from posting jobs with a plain form.
@@ -196,9 +204,11 @@ Result CompareJob(const ApiCall& call) {
     ASSIGN_OR_RETURN(std::string text, JobChangeJson(*job, posted));
     response = http::Response::Json(std::move(text));
   }
+  std::set<std::string> codes;
+  std::vector<std::string> warnings = LintJob(posted, codes);
   return WithWarnings(std::move(response),
                       "job " + posted.name() + " has a problem",
-                      LintJob(posted));
+                      std::move(warnings), codes);
 }
 
 Result ListJobs(const ApiCall& call) {
@@ -321,19 +331,16 @@ Result Preview(const ApiCall& call) {
   if (interval.empty() == cron.empty()) {
     return absl::InvalidArgumentError("pass either 'schedule' or 'cron'");
   }
-  const auto invalid = [](absl::string_view key, const absl::Status& cause) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", key, "': ", cause.message()));
-  };
   const std::string zone = call.Query("scheduleTimeZone");
   if (const auto found = FindTimeZone(zone); !found.ok()) {
-    return invalid("scheduleTimeZone", found.status());
+    return FieldError("scheduleTimeZone", found.status().message());
   }
   const absl::StatusOr<Schedule> schedule =
       cron.empty() ? Schedule::FromIso8601(interval, zone, call.now)
                    : Schedule::FromCron(cron, zone, call.now);
   if (!schedule.ok()) {
-    return invalid(cron.empty() ? "schedule" : "cron", schedule.status());
+    return FieldError(cron.empty() ? "schedule" : "cron",
+                      schedule.status().message());
   }
   return http::Response::Json(PreviewJson(*schedule, limit));
 }

@@ -99,6 +99,19 @@ TEST(ApiTest, WhatCannotBeHonouredGivesAWarning) {
   }
 }
 
+TEST(ApiTest, EachWarningAndInvalidFieldHasACode) {
+  const auto codes = [](const std::string& fields) {
+    TestEngine e;
+    const std::string job = R"({"name":"a","command":"true",)" + fields + "}";
+    return e.Call("POST", "/iso8601", job)
+        .headers.Get("Quorate-Codes")
+        .value_or("");
+  };
+  EXPECT_EQ(codes(R"("mem":"x")"), "field=mem, invalid");
+  EXPECT_EQ(codes(R"("schedule":"R//PT0.001S","lastError":"x")"),
+            "invalid-counters, short-period");
+}
+
 TEST(ApiTest, DockerJobGetsNoDefaultUser) {
   TestEngine e;
   e.Post("{'name':'a','container':{'type':'DOCKER','image':'i'}}");

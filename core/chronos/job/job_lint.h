@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_CHRONOS_JOB_JOB_LINT_H_
 #define QUORATE_CORE_CHRONOS_JOB_JOB_LINT_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace quorate::chronos {
 // Returns a sentence for each problem. It may quote the user's text, including
 // control characters.
 std::vector<std::string> LintJob(const JobDefinition& job);
+// Also adds their codes, such as "short-period".
+std::vector<std::string> LintJob(const JobDefinition& job,
+                                 std::set<std::string>& codes);
 
 }  // namespace quorate::chronos
 

@@ -92,9 +92,16 @@ int64_t JsonField::Integer(int64_t max, int64_t fallback) const {
 }
 
 void JsonField::Fail(absl::string_view problem) const {
-  status_.Update(absl::InvalidArgumentError(
-      absl::StrCat(path_.empty() ? "the job" : absl::StrCat("'", path_, "'"),
-                   ": ", problem)));
+  status_.Update(path_.empty() ? absl::InvalidArgumentError(
+                                     absl::StrCat("the job: ", problem))
+                               : FieldError(path_, problem));
+}
+
+absl::Status FieldError(absl::string_view path, absl::string_view problem) {
+  absl::Status error =
+      absl::InvalidArgumentError(absl::StrCat("'", path, "': ", problem));
+  error.SetPayload(kFieldPayload, absl::Cord(path));
+  return error;
 }
 
 }  // namespace quorate::chronos

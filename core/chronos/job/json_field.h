@@ -17,6 +17,10 @@ class ReadTrace;
 
 namespace quorate::chronos {
 
+// InvalidArgument with "'PATH': PROBLEM". The path is also in this payload.
+inline constexpr char kFieldPayload[] = "field";
+absl::Status FieldError(absl::string_view path, absl::string_view problem);
+
 // A value in a JSON document, read with the coercions that Chronos clients rely
 // on: "0.5" is a number, "true" is a boolean, 7 is text, and null is absent.
 // A value that cannot be coerced yields the fallback and sets the document's

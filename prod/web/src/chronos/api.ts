@@ -113,10 +113,21 @@ export function saveJob(job: Job): Promise<void> {
   return send("POST", `${API}/${job.parents?.length ? "dependency" : "iso8601"}`, job);
 }
 
-/** Chronos reports one problem, as "'container.image': what is wrong". */
-export function problemsOf(error: HttpError): Problem[] {
-  const [, path, field, message] = /^'((\w+)[^']*)': (.*)$/s.exec(error.message) ?? [];
-  return path && field && message ? [{ field, path, message }] : [];
+const FIELD_CODE = "field=";
+
+/** A refusal in the form that Chronos gives it. */
+export function fieldError(path: string, problem: string, status = 400): HttpError {
+  return new HttpError(`'${path}': ${problem}`, status, undefined, [FIELD_CODE + path]);
+}
+
+/** Chronos reports one problem. Up to 3.3, only its message names the field. */
+export function problemsOf({ codes, message }: HttpError): Problem[] {
+  const code = codes?.find((each) => each.startsWith(FIELD_CODE)) ?? "";
+  const path = codes
+    ? decodeURIComponent(code.slice(FIELD_CODE.length))
+    : /^'([^']*)': /.exec(message)?.[1];
+  const field = path?.split(/\W/)[0];
+  return path && field ? [{ field, path, message: message.replace(`'${path}': `, "") }] : [];
 }
 
 /** What the job is doing, or else how its last run ended. */

@@ -1,10 +1,10 @@
-import { get, HttpError, toError } from "../lib/http";
+import { get, toError } from "../lib/http";
 import { useLive } from "../lib/live";
 import { href, navigate } from "../lib/route";
 import { toast } from "../ui/actions";
 import { Editor } from "../ui/editor";
 import { Page, When } from "../ui/parts";
-import { Job, jobLink, jobUrl, problemsOf, saveJob } from "./api";
+import { fieldError, Job, jobLink, jobUrl, problemsOf, saveJob } from "./api";
 import { fitsForm, FORM_FIELDS, JobForm } from "./form";
 
 const SHARED = { formFields: FORM_FIELDS, fitsForm, problemsOf };
@@ -14,7 +14,7 @@ const COUNTERS = /^(successCount|errorCount|errorsSinceLastSuccess|lastSuccess|l
 async function save(job: Job): Promise<void> {
   // Chronos would take a job without any trigger as one to run once, now.
   if (job.parents?.length === 0 && !job.schedule && !job.cron) {
-    throw new HttpError("'parents': name at least one job", 400);
+    throw fieldError("parents", "name at least one job");
   }
   await saveJob(job);
   toast(`Saved ${job.name}`);
@@ -30,14 +30,14 @@ async function create(job: Job): Promise<void> {
       return false;
     },
   );
-  if (exists) throw new HttpError("'name': a job with this name exists; choose another", 409);
+  if (exists) throw fieldError("name", "a job with this name exists; choose another", 409);
   await save(job);
 }
 
 /** Saves `edited`, which began as `opened`. */
 async function update(opened: Job, edited: Job): Promise<void> {
   if (edited.name !== opened.name) {
-    throw new HttpError("'name': a job cannot be renamed; create another and delete this one", 400);
+    throw fieldError("name", "a job cannot be renamed; create another and delete this one");
   }
   // The job may have been disabled or enabled since the page opened.
   const { disabled } =
