@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -19,6 +21,18 @@
 #include "core/wire/followers.h"
 
 namespace quorate::master {
+namespace {
+
+// A token's description is this, followed by the project's id.
+constexpr char kFollowerTokenPurpose[] = "follows the source of ";
+constexpr io::Duration kFollowerTokenInterval = std::chrono::seconds(10);
+
+bool IsFollowerToken(const registry::Registry::Token& token) {
+  return token.principal().starts_with(wire::kFollowerPrefix) &&
+         token.description().starts_with(kFollowerTokenPurpose);
+}
+
+}  // namespace
 
 Followers::Followers(Context& context, Dispatch& dispatch,
                      const HostAuthority& authority)
@@ -38,6 +52,47 @@ void Followers::AddListener(const std::string& framework_id) {
     return context_.cluster.FindFramework(id) == nullptr;
   });
   listeners_.insert(framework_id);
+  WatchTokens();
+}
+
+void Followers::WatchTokens() {
+  if (watches_tokens_) return;
+  watches_tokens_ = std::ranges::any_of(
+      context_.registry->state().tokens(),
+      [](const auto& each) { return IsFollowerToken(each.second); });
+  if (!watches_tokens_) return;
+  token_timer_ = context_.clock().RunAfter(kFollowerTokenInterval, [this] {
+    watches_tokens_ = false;
+    // A new leader knows all tasks only when the agents have returned.
+    if (context_.cluster.recovered_agents().empty()) RevokeUnusedTokens();
+    WatchTokens();
+  });
+}
+
+// An unreachable follower loses its token too. If it returns, it ends, and its
+// successor gets a new one.
+void Followers::RevokeUnusedTokens() {
+  std::set<std::string> used;
+  for (const auto& [id, framework] : context_.cluster.frameworks()) {
+    for (const auto& [task_id, task] : framework->tasks) {
+      const std::string app = auth::OwnerOfTask(task_id);
+      absl::string_view project = app;
+      if (absl::ConsumeSuffix(&project, wire::kFollowerSuffix))
+        used.insert(absl::StrCat(kFollowerTokenPurpose, project));
+    }
+  }
+  std::vector<registry::Operation> operations;
+  for (const auto& [id, token] : context_.registry->state().tokens()) {
+    if (IsFollowerToken(token) && !used.contains(token.description()))
+      operations.emplace_back().set_revoke_token(id);
+  }
+  // The next pass repeats an operation that fails.
+  for (registry::Operation& operation : operations) {
+    context_.registry->Apply(std::move(operation),
+                             [this](const absl::Status& outcome) {
+                               if (outcome.ok()) context_.tokens->Publish();
+                             });
+  }
 }
 
 // Only those who may run programs on the host itself can define such a task.
@@ -94,7 +149,7 @@ std::string Followers::IssueToken(const std::string& project,
   token.set_id(auth::TokenIdOf(token.hash()));
   token.set_principal(principal);
   token.set_creator(principal);
-  token.set_description("follows the source of " + project);
+  token.set_description(kFollowerTokenPurpose + project);
   *token.mutable_created() = MakeTime(now);
   *token.mutable_expires() = MakeTime(now + wire::kFollowerTokenLifetime);
   for (const auto& [id, other] : context_.registry->state().tokens()) {
@@ -106,6 +161,7 @@ std::string Followers::IssueToken(const std::string& project,
   for (registry::Operation& operation : operations) {
     context_.registry->Apply(
         std::move(operation), [this, project](const absl::Status& outcome) {
+          WatchTokens();
           if (RegistryWriter::IsDurable(outcome))
             return context_.tokens->Publish();
           LOG(WARNING) << "cannot store the token of the follower of "

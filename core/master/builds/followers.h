@@ -29,11 +29,16 @@ class Followers {
   // Replaces the token of the project's previous follower.
   std::string IssueToken(const std::string& project,
                          const std::string& principal);
+  // Revokes the tokens without a task soon, and repeats that while any remain.
+  void WatchTokens();
+  void RevokeUnusedTokens();
   http::Response OnHook(const http::Request& request);
 
   Context& context_;
   const HostAuthority& authority_;
   std::set<std::string> listeners_;
+  bool watches_tokens_ = false;
+  io::Timer token_timer_;
   io::Instant counted_since_;
   int hook_calls_ = 0;
 };
