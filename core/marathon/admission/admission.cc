@@ -123,6 +123,7 @@ constexpr AdmissionCheck kDefinitionChecks[] = {
     // gets that of a deleted app unawares, or returns to a deleted volume.
     {CheckReplacedVolumes, "replaced-volume"},
     {CheckRemovedMounts, "removed-mount"},
+    {CheckAbandonedVolumes, "abandoned-volume"},
     {CheckInheritedVolumes, "inherited-volume"},
     {CheckRestoredMounts, "deleted-volume"},
     // No volume gets a second writer: later, in the same change, or because a

@@ -16,6 +16,7 @@ void CheckFullDisks(Review& review);
 // mounts.cc
 void CheckReplacedVolumes(Review& review);
 void CheckRemovedMounts(Review& review);
+void CheckAbandonedVolumes(Review& review);
 void CheckInheritedVolumes(Review& review);
 void CheckRestoredMounts(Review& review);
 void CheckEarlierWriters(Review& review);

@@ -24,6 +24,8 @@ struct ProjectIntent {
   std::set<std::string> other_profiles;
   // The unchanged services that stay in another translation, with its name.
   std::map<std::string, std::string> kept_translations;
+  // The files come from a followed repository, so nobody reads a warning.
+  bool is_commit = false;
 };
 
 struct Intent {

@@ -232,6 +232,37 @@ void CheckRemovedMounts(Review& review) {
   }
 }
 
+// Finds a service that is renamed together with its volume.
+void CheckAbandonedVolumes(Review& review) {
+  if (review.intent.replace_volumes || !review.intent.project ||
+      !review.intent.project->is_commit)
+    return;
+  std::map<std::string, std::string> left;  // By the path in the container.
+  for (const auto& [id, entry] : review.change.specs) {
+    if (entry.after) continue;
+    for (const auto& [source, mount] : DataMountsOf(*entry.before)) {
+      const auto takes_over = [&data = source](const SpecChange& other) {
+        return DataMountsOf(*other.after).contains(data);
+      };
+      if (!mount->read_only && !review.state.CopiesOf(source.name).empty() &&
+          std::ranges::none_of(review.defined, takes_over))
+        left[mount->container_path] = source.name;
+    }
+  }
+  for (const auto& [before, after] : review.defined) {
+    for (const auto& [source, mount] : DataMountsOf(*after)) {
+      if (!source.is_named || !left.contains(mount->container_path) ||
+          !review.state.CopiesOf(source.name).empty())
+        continue;
+      review.Object(
+          after->id,
+          StrCat("It would start on the new, empty volume ", source.name,
+                 ", while the data stays in ", left.at(mount->container_path),
+                 "; keep the volume's name, or add --replace-volumes"));
+    }
+  }
+}
+
 void CheckInheritedVolumes(Review& review) {
   if (review.intent.restores_volumes) return;
   for (const auto& [id, entry] : review.change.specs) {

@@ -34,6 +34,7 @@
 #include "core/marathon/engine/placement/offer_demand.h"
 #include "core/marathon/engine/placement/room_requests.h"
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/kept_images.h"
 #include "core/marathon/engine/projects/one_off_leases.h"
 #include "core/marathon/engine/projects/project_jobs.h"
@@ -145,6 +146,7 @@ class Engine::Core final : public scheduler::Scheduler,
     deployer.Recover();
     projects.set_observer(std::bind_front(&ProjectJobs::Update, &project_jobs));
     projects.Recover();
+    commits.Recover();
     leases.Recover();
     transfers.Recover();
     for (const auto& [id, workload] : state->workloads) context.Touch(workload);
@@ -247,6 +249,7 @@ class Engine::Core final : public scheduler::Scheduler,
   PathLookups path_lookups{context, calls};
   FileSender file_sender{environment_.clock(), calls, files};
   ProjectJobs project_jobs{context, calls, file_sender};
+  Commits commits{context, sources, operations, projects, project_jobs};
   SecretWatch secret_watch{context, calls};
   RoomRequests room{context, calls, launcher};
 };
@@ -600,6 +603,8 @@ void Engine::SetFloatingAddress(const std::string& address) {
 }
 
 Sources& Engine::sources() { return core_->sources; }
+
+Commits& Engine::commits() { return core_->commits; }
 
 Projects& Engine::projects() { return core_->projects; }
 

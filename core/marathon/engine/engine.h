@@ -49,6 +49,7 @@ class PathLookups;
 class NameServers;
 class NamedVolumes;
 class Sources;
+class Commits;
 class StoredOperations;
 class ProjectJobs;
 class Projects;
@@ -197,6 +198,7 @@ class Engine {
   WrittenFiles& written_files();
   Projects& projects();
   Sources& sources();
+  Commits& commits();
   const ProjectJobs& project_jobs() const;
   // Call this when a user deploys the project, even without a change. That user
   // may just have freed a port, or repaired Chronos.

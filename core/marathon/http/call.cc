@@ -11,6 +11,7 @@
 #include "core/marathon/certificates/issuer.h"
 #include "core/marathon/engine/deployments/route_watch.h"
 #include "core/marathon/engine/deployments/takeover.h"
+#include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/balancer_reports.h"
 #include "core/marathon/http/event_stream.h"
@@ -336,6 +337,7 @@ http::Response Acknowledge(const Call& call,
   call.engine.projects().OnRequest(*submitted->change,
                                    call.request.principal.value_or(""));
   http::Response response = render(*submitted);
+  call.engine.commits().OnChange(*submitted->change);
   response.headers.Set("Marathon-Deployment-Id", submitted->deployment_id);
   const WarningsById warnings = Joined(
       of_admission,

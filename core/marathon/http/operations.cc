@@ -1,4 +1,5 @@
-// Lists and cancels rebalancings, rollbacks and the transfers of volumes.
+// Lists and cancels rebalancings, rollbacks, commits and the transfers of
+// volumes.
 
 #include "core/marathon/engine/operations/operations.h"
 
@@ -8,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/transfers/transfers.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/handlers.h"
@@ -48,12 +50,29 @@ absl::Status EndRollback(const Call& call, const std::string& deployment_id) {
   return call.engine.Cancel(deployment_id);
 }
 
+// A commit that is being deployed is rolled back, and its operation then ends.
+absl::Status CancelCommit(const Call& call, const records::Operation& commit) {
+  RETURN_IF_ERROR(Affect(call, commit.subject()));
+  if (!commit.has_deployment()) {
+    call.engine.commits().Overrule(commit.subject());
+    return absl::OkStatus();
+  }
+  const auto running = call.state().deployments.find(commit.deployment());
+  if (running == call.state().deployments.end())
+    return absl::FailedPreconditionError("The commit's deployment has ended");
+  RETURN_IF_ERROR(CheckChange(call, Inverse(*running->second.plan->change)));
+  RETURN_IF_ERROR(call.engine.RollBack(commit.deployment()).status());
+  call.engine.commits().OnRollback(commit.subject());
+  return absl::OkStatus();
+}
+
 absl::Status CancelById(const Call& call, const std::string& id) {
   for (const auto& [number, each] : call.engine.operations().all()) {
     if (IdOf(each) != id || !IsWithin(each.subject(), call.id)) continue;
     if (each.state() == each.CANCELLED) return absl::OkStatus();
     if (each.state() != each.RUNNING)
       return absl::FailedPreconditionError(id + " has ended");
+    if (each.has_commit()) return CancelCommit(call, each);
     if (each.has_deployment())
       RETURN_IF_ERROR(EndRollback(call, each.deployment()));
     call.engine.operations().Cancel(each);

@@ -11,11 +11,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/marathon/admission/translations.h"
+#include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/project_jobs.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/project_summaries.h"
 #include "core/marathon/http/responses.h"
+#include "core/marathon/http/sources.h"
 #include "core/marathon/json/read.h"
 #include "core/marathon/requests/admission.h"
 #include "core/marathon/spec/encoding.h"
@@ -360,6 +362,10 @@ http::Response PutProject(const Call& call) {
   Problems problems;
   ProjectRequest request = ReadProjectRequest(call, Field(call.body, problems));
   if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  const absl::StatusOr<bool> is_commit =
+      IsFromFollower(call, request.source.commit);
+  if (!is_commit.ok()) return ErrorResponse(is_commit.status());
+  request.intent.is_commit = *is_commit && !request.source.commit.empty();
   KeepUnchangedServices(call, request);
   Intent intent = IntentOf(call);
   intent.verify = call.query.Flag("verify", true);
@@ -377,6 +383,7 @@ http::Response PutProject(const Call& call) {
     if (!admitted->change.specs.empty())
       return MessageResponse(409, "These files change services; deploy them");
     call.engine.RenewDeadlines(call.id);
+    if (!*is_commit) call.engine.commits().Overrule(call.id);
     call.engine.projects().OnSameFiles(call.id, request.source,
                                        OriginsAfter(request, admitted->change));
     return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
@@ -385,6 +392,8 @@ http::Response PutProject(const Call& call) {
       call, edit,
       [&](const Submitted& submitted) {
         call.engine.RenewDeadlines(call.id);
+        if (*is_commit)
+          call.engine.commits().OnSubmitted(call.id, submitted.deployment_id);
         call.engine.projects().OnDeploy(
             call.id, *submitted.change, call.request.principal.value_or(""),
             request.source, OriginsAfter(request, *submitted.change));

@@ -1,5 +1,6 @@
 // Rolls an app, a pod or a project back: undoes its running deployment, or else
 // deploys an earlier version. Either way the result is a stored deployment.
+// While a commit of the project is being built, a rollback only cancels that.
 //
 // A request that names its deployment or version can safely be repeated. One
 // that names neither goes further back each time, so a client that retries
@@ -15,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/marathon/engine/deployments/rollback_target.h"
 #include "core/marathon/engine/operations/operations.h"
+#include "core/marathon/engine/projects/commits.h"
 #include "core/marathon/engine/projects/projects.h"
 #include "core/marathon/http/call.h"
 #include "core/marathon/http/projects.h"
@@ -28,11 +30,21 @@
 namespace quorate::marathon::handlers {
 namespace {
 
-// Exactly one of the two is set.
+// Exactly one of these is set.
 struct RollbackChoice {
   std::string deployment;
   std::string version;
+  std::string operation = {};  // Of a commit.
 };
+
+std::string ProjectToRollBack(const Call& call) {
+  const RunSpecPtr service = call.catalog().FindSpec(call.id);
+  return service ? ProjectOf(service) : call.id;
+}
+
+const records::Operation* CommitInBuild(const Call& call) {
+  return call.engine.commits().Building(ProjectToRollBack(call));
+}
 
 absl::Status NoVersionToRestore(const Call& call, const std::string& version) {
   return absl::NotFoundError(absl::StrCat(
@@ -140,6 +152,8 @@ absl::Status CheckLastRollbackEnded(const Call& call) {
 }
 
 absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
+  if (const auto operation = call.query.Last("operation"))
+    return RollbackChoice{.operation = *operation};
   const auto deployment = call.query.Last("deployment");
   const auto version = call.query.Last("version");
   if ((deployment && version) || deployment == "" || version == "")
@@ -155,6 +169,8 @@ absl::StatusOr<RollbackChoice> ChooseRollback(const Call& call) {
                      "one, or name a VERSION with --force"));
   }
   if (!running.empty()) return RollbackChoice{.deployment = *running.begin()};
+  if (const records::Operation* commit = CommitInBuild(call))
+    return RollbackChoice{.operation = IdOf(*commit)};
   RETURN_IF_ERROR(CheckLastRollbackEnded(call));
   const std::string previous = PreviousVersion(call);
   if (previous.empty()) return NoVersionToRestore(call, "");
@@ -210,9 +226,12 @@ http::Response UndoDeployment(const Call& call, const std::string& id) {
     response.headers.Set("Marathon-Deployment-Id", outcome->rollback_id);
     return response;
   }
+  const std::string project = ProjectToRollBack(call);
   const absl::StatusOr<Submitted> submitted = call.engine.RollBack(id);
-  if (submitted.ok())
+  if (submitted.ok()) {
     call.engine.operations().TrackRollback(call.id, submitted->deployment_id);
+    call.engine.commits().OnRollback(project);
+  }
   return Acknowledge(call, submitted);
 }
 
@@ -287,9 +306,25 @@ http::Response RestoreEarlierVersion(const Call& call,
           call.engine.projects().OnRollback(id, Project::kOneService);
         call.engine.operations().TrackRollback(call.id,
                                                submitted.deployment_id);
+        call.engine.commits().OnRollback(ProjectToRollBack(call));
         return DeploymentResult(submitted);
       },
       intent);
+}
+
+// If the build has just ended, the answer names the deployment to undo instead.
+http::Response CancelBuild(const Call& call, const std::string& id) {
+  const std::string project = ProjectToRollBack(call);
+  for (const auto& [number, each] : call.engine.operations().all()) {
+    if (IdOf(each) != id || !each.has_commit() || each.subject() != project)
+      continue;
+    if (!each.has_deployment() && !call.query.Flag("dryRun"))
+      call.engine.commits().Overrule(project);
+    return ObjectResponse([&, &commit = each](ObjectWriter& out) {
+      out.Put("operation", id).PutIfSet("deployment", commit.deployment());
+    });
+  }
+  return MessageResponse(404, "?operation= must name a commit of the project");
 }
 
 }  // namespace
@@ -301,12 +336,22 @@ http::Response GetRollback(const Call& call) {
     if (!choice.ok()) return;
     out.PutIfSet("deployment", choice->deployment);
     out.PutIfSet("version", choice->version);
+    const records::Operation* commit = CommitInBuild(call);
+    if (commit == nullptr) return;
+    out.Put("operation", IdOf(*commit)).Put("commit", commit->commit());
+    // The command of 3.3 shows this, and later ones cancel the commit.
+    if (!choice->operation.empty())
+      out.Put("obstacle",
+              absl::StrCat("a commit is being built; cancel it with 'mesos "
+                           "operations cancel ",
+                           IdOf(*commit), "', or name a VERSION"));
   });
 }
 
 http::Response PostRollback(const Call& call) {
   const absl::StatusOr<RollbackChoice> choice = ChooseRollback(call);
   if (!choice.ok()) return ErrorResponse(choice.status());
+  if (!choice->operation.empty()) return CancelBuild(call, choice->operation);
   return choice->version.empty() ? UndoDeployment(call, choice->deployment)
                                  : RestoreEarlierVersion(call, choice->version);
 }

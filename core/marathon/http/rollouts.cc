@@ -145,7 +145,7 @@ http::Response DeleteRebalance(const Call& call) {
   }
   StoredOperations& operations = call.engine.operations();
   for (const auto& [number, each] : operations.all()) {
-    if (each.state() == each.RUNNING && !each.has_deployment() &&
+    if (each.state() == each.RUNNING && each.kind() == "rebalance" &&
         IsWithin(each.subject(), call.id))
       operations.Cancel(each);
   }

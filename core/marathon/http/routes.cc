@@ -112,7 +112,7 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v2/quorate/sources{id}::report", h::ReportOnSource, kDeployId,
      kBody},
     {"GET", "/v2/quorate/sources{id}", h::GetSource, kReadId},
-    {"PUT", "/v2/quorate/sources{id}", h::PutSource, kDeployId, kBody},
+    {"PUT", "/v2/quorate/sources{id}", h::PutSource, kDeployId, kEdit},
     {"DELETE", "/v2/quorate/sources{id}", h::DeleteSource, kDeployId},
     {"POST", "/v2/quorate/leases{id}", h::RenewLease, kDeployId},
     {"GET", "/v2/quorate/rollback{id}", h::GetRollback, kReadId},

@@ -1,6 +1,7 @@
 #include "core/marathon/http/sources.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,8 +11,11 @@
 #include "absl/strings/strip.h"
 #include "core/auth/secret_name.h"
 #include "core/framework_host/framework_host.h"
-#include "core/marathon/engine/projects/sources.h"
+#include "core/marathon/engine/projects/commits.h"
+#include "core/marathon/engine/projects/projects.h"
+#include "core/marathon/http/follower_app.h"
 #include "core/marathon/http/handlers.h"
+#include "core/marathon/http/hooks.h"
 #include "core/marathon/http/responses.h"
 #include "core/marathon/json/field.h"
 #include "core/marathon/spec/id.h"
@@ -108,52 +112,6 @@ absl::StatusOr<SourceRecord> ReadSource(const Call& call) {
   return source;
 }
 
-// The task that deploys a source has the team's rights, not its creator's.
-absl::Status CheckTeamHas(const Call& call, const std::string& id,
-                          rights::Privilege privilege) {
-  rights::Demands demands;
-  demands.Add(privilege);
-  return call.caller.As(call.caller.FollowerOf(id)).CheckBounds(id, demands);
-}
-
-bool FollowerBuilds(const Call& call, const std::string& id) {
-  const RunSpecPtr app = call.catalog().FindSpec(id + wire::kFollowerSuffix);
-  return app && app->user == "root" &&
-         CheckTeamHas(call, id, rights::Privilege::kBuilds).ok();
-}
-
-// buildah needs root. The follower's network has no other member.
-json::Value FollowerApp(const Call& call, const SourceRecord& source) {
-  const EngineOptions& options = call.engine.options();
-  const std::string id = call.id + wire::kFollowerSuffix;
-  const bool builds =
-      source.has_repository() &&
-      CheckTeamHas(call, call.id, rights::Privilege::kBuilds).ok();
-  const std::string text = ObjectText([&](ObjectWriter& out) {
-    out.Put("id", id).Put("user", builds ? "root" : "nobody");
-    out.Put("cmd", "exec mesos follow --follower=" + call.id.substr(1));
-    out.Put("instances", 1).Put("cpus", 0.01).Put("mem", 32);
-    out.Object("resourceLimits")
-        .Put("cpus", options.build_cpus)
-        .Put("mem", options.build_mem);
-    out.Key("container").Raw(R"({"type": "MESOS"})");
-    out.PutEach("networks", std::vector{call.id + "/_follower"},
-                [](const std::string& name, ObjectWriter& network) {
-                  network.Put("name", name);
-                });
-    out.Object("upgradeStrategy")
-        .Put("minimumHealthCapacity", 0)
-        .Put("maximumOverCapacity", 0);
-    out.Object("unreachableStrategy")
-        .Put("inactiveAfterSeconds", 0)
-        .Put("expungeAfterSeconds", 0);
-    if (source.credentials().empty()) return;
-    out.Object("secrets").Object("git").Put("source", source.credentials());
-    out.Object("env").Object(wire::kFollowerCredentials).Put("secret", "git");
-  });
-  return json::Parse(text).value();
-}
-
 // The app is beyond the team's bounds, so that no member can edit or enter it.
 http::Response ChangeFollower(const Call& call,
                               http::Response (*handler)(const Call&),
@@ -166,22 +124,54 @@ http::Response ChangeFollower(const Call& call,
   return handler(inner);
 }
 
-// The follower's deployment ends at the canaries, before the upgrade does.
-std::vector<std::string> HeldServices(const Call& call, const std::string& id) {
-  std::vector<std::string> held;
-  const auto& all = call.state().workloads;
-  for (auto each = all.lower_bound(id + "/");
-       each != all.end() && each->first.starts_with(id + "/"); ++each) {
-    if (each->second.AwaitsPromotion()) held.push_back(each->first);
-  }
-  return held;
+// Returns "" if the state says all.
+std::string StatusOfSource(const Call& call, const std::string& id,
+                           const SourceRecord& record) {
+  const SourceRecord::Progress& progress = record.progress();
+  if (record.state() != record.DEPLOYED && !progress.is_cancelled()) return "";
+  if (call.engine.commits().IsRolledBack(id)) return "rolled back";
+  if (progress.is_cancelled()) return "cancelled";
+  return progress.version() != 0 &&
+                 progress.version() != call.engine.projects().Get(id).current
+             ? "replaced"
+             : "";
+}
+
+// The programs of 3.3 know six states, and take a held commit for deployed.
+void WriteProgress(const Call& call, const std::string& id,
+                   const SourceRecord& record, ObjectWriter& out) {
+  const Commits& commits = call.engine.commits();
+  const records::Operation* running = commits.Running(id);
+  const bool is_submitted = running != nullptr && running->has_deployment();
+  const std::vector<std::string> held =
+      is_submitted || record.state() == record.DEPLOYED
+          ? commits.HeldServices(id)
+          : std::vector<std::string>();
+  const std::string state =
+      held.empty() ? NameOfState(record.state()) : "deployed";
+  const std::string status =
+      held.empty() ? StatusOfSource(call, id, record) : "held";
+  out.Put("state", state).Put("status", status.empty() ? state : status);
+  out.PutIfSet("heldServices", held);
+  if (running != nullptr) out.Put("operation", IdOf(*running));
+  if (is_submitted) out.Put("deploymentId", running->deployment());
+  out.Put("busy", commits.IsBusy(id))
+      .Put("retries", Commits::WillRetry(record));
+  out.Put("replaceVolumes", record.progress().replaces_volumes());
+  out.PutIfSet("commit", record.commit()).Put("log", record.log());
+  out.Put("skippedLines", record.progress().skipped_lines());
+  out.PutIfSet("error", record.progress().error());
+  const Project& project = call.engine.projects().Get(id);
+  const ProjectVersion* version = project.Find(project.current);
+  if (version != nullptr && !version->interrupted && !version->source.differs)
+    out.PutIfSet("runningCommit", version->source.commit);
 }
 
 void WriteSource(const Call& call, const std::string& id,
                  const Sources::Source& source, ObjectWriter& out) {
   const SourceRecord& record = source.record;
   const EngineOptions& options = call.engine.options();
-  out.Put("id", id).Put("state", NameOfState(record.state()));
+  WriteProgress(call, id, record, out.Put("id", id));
   out.PutIfSet("repository", record.repository());
   out.PutIfSet("branch", record.branch()).PutIfSet("path", record.path());
   out.PutIfSet("credentials", record.credentials());
@@ -190,10 +180,8 @@ void WriteSource(const Call& call, const std::string& id,
   out.Put("cpus", options.build_cpus).Put("mem", options.build_mem);
   out.Put("principal", call.caller.FollowerOf(id));
   out.Put("request", record.request()).Put("hookCalls", source.hook_calls);
-  out.PutIfSet("commit", record.commit()).Put("log", record.log());
   out.PutIfSet("fetchError", record.fetch_error());
-  if (record.state() == record.DEPLOYED)
-    out.PutIfSet("heldServices", HeldServices(call, id));
+  out.PutIfSet("knownHosts", record.known_hosts());
   if (const RunSpecPtr app =
           call.catalog().FindSpec(id + wire::kFollowerSuffix)) {
     out.Put("followerVersion", app->last_config_change_at);
@@ -205,9 +193,10 @@ void WriteSource(const Call& call, const std::string& id,
   }
   if (!call.caller.May(rights::Right::kDeploy, id)) return;
   out.PutIfSet("variables", record.variables()).PutIfSet("file", record.file());
-  if (record.has_repository())
-    out.Put("hook", absl::StrCat(wire::kHooksPath, id.substr(1), "/",
-                                 record.hook_secret()));
+  if (!record.has_repository()) return;
+  out.PutIfSet("hookUrl", PublicHookUrl(call, id, record.hook_secret()));
+  out.Put("hook", absl::StrCat(wire::kHooksPath, id.substr(1), "/",
+                               record.hook_secret()));
 }
 
 http::Response NoSource(const Call& call) {
@@ -215,22 +204,65 @@ http::Response NoSource(const Call& call) {
       404, absl::StrCat(call.id, " follows no repository; see 'mesos follow'"));
 }
 
-// Has the follower begin anew.
-http::Response SaveRequest(const Call& call, SourceRecord source) {
-  const Sources::Source* earlier = call.engine.sources().Find(call.id);
-  // The number also exceeds those of a source that was deleted.
-  source.set_request(
-      std::max<int64_t>(earlier == nullptr ? 0 : earlier->record.request() + 1,
-                        io::ToUnixSeconds(call.clock.WallNow())));
-  source.clear_state();
-  source.clear_commit();
-  source.clear_log();
-  source.clear_fetch_error();
-  call.engine.sources().Save(call.id, source);
-  return handlers::GetSource(call);
+// Whether the `settings` leave the commit of `earlier` where it is.
+bool KeepsCommit(const Call& call, const SourceRecord& earlier,
+                 const SourceRecord& settings) {
+  if (!settings.has_repository() || settings.hold() || earlier.hold() ||
+      settings.repository() != earlier.repository() ||
+      settings.branch() != earlier.branch() ||
+      settings.path() != earlier.path())
+    return false;
+  const Commits& commits = call.engine.commits();
+  if (commits.IsRolledBack(call.id) || earlier.progress().is_cancelled())
+    return true;
+  if (settings.variables() != earlier.variables()) return false;
+  if (const records::Operation* running = commits.Running(call.id))
+    return running->has_deployment();
+  // New credentials may repair a fetch or a build.
+  return call.query.Flag("keep") && !earlier.commit().empty() &&
+         earlier.progress().failed_builds() == 0;
 }
 
-// The last line of a failed deployment says why.
+void SaveSettings(const Call& call, const SourceRecord& settings) {
+  const Sources::Source* earlier = call.engine.sources().Find(call.id);
+  SourceRecord record = earlier != nullptr ? earlier->record : SourceRecord();
+  if (earlier == nullptr)
+    record.set_hook_secret(call.engine.sources().NewHookSecret());
+  const bool keeps_commit = KeepsCommit(call, record, settings);
+  if (record.repository() != settings.repository()) record.clear_known_hosts();
+  // ReadSource sets all others.
+  record.clear_repository();
+  record.clear_interval_seconds();
+  record.clear_hold();
+  record.MergeFrom(settings);
+  keeps_commit ? call.engine.sources().Save(call.id, record)
+               : call.engine.commits().Request(call.id, record);
+}
+
+absl::StatusOr<Commits::Report> ReadReport(const Call& call) {
+  Problems problems;
+  const Field in(call.body, problems);
+  Commits::Report report;
+  in["request"].Required().Read(report.request);
+  in["skippedLines"].Read(report.skipped_lines);
+  if (std::string name; in["state"].Read(name) &&
+                        !SourceRecord::State_Parse(absl::AsciiStrToUpper(name),
+                                                   &report.state.emplace()))
+    in["state"].Fail("is not the state of a source");
+  const auto read = [&](const char* key, size_t limit, auto& out) {
+    if (in[key].present()) ReadSourceText(in[key], limit, out.emplace());
+  };
+  // A byte that is not UTF-8 has become three.
+  constexpr size_t kMaxBytes = 3 * wire::kSourceLogBytes;
+  read("commit", kMaxSourceWordBytes, report.commit);
+  read("after", kMaxSourceWordBytes, report.after);
+  read("log", kMaxBytes, report.log);
+  read("fetchError", kMaxBytes, report.fetch_error);
+  read("knownHosts", kMaxBytes, report.known_hosts);
+  RETURN_IF_ERROR(problems.ToStatus());
+  return report;
+}
+
 std::string LastLineOf(absl::string_view log) {
   log = absl::StripTrailingAsciiWhitespace(log);
   return std::string(log.substr(log.rfind('\n') + 1, 300));
@@ -238,11 +270,12 @@ std::string LastLineOf(absl::string_view log) {
 
 // A follower of 3.3 runs its own program to deploy, and cannot find it after an
 // upgrade of its host. The whole log is then the shell's complaint.
-bool HasLostItsProgram(const SourceRecord& report) {
-  const absl::string_view log =
-      absl::StripTrailingAsciiWhitespace(report.log());
-  return report.state() == report.FAILED && absl::StartsWith(log, "sh: ") &&
-         absl::StrContains(log, " exec: : ") && !absl::StrContains(log, '\n');
+bool HasLostItsProgram(const Commits::Report& report) {
+  if (!report.log) return false;
+  const absl::string_view log = absl::StripTrailingAsciiWhitespace(*report.log);
+  return report.state == SourceRecord::FAILED &&
+         absl::StartsWith(log, "sh: ") && absl::StrContains(log, " exec: : ") &&
+         !absl::StrContains(log, '\n');
 }
 
 }  // namespace
@@ -250,25 +283,49 @@ bool HasLostItsProgram(const SourceRecord& report) {
 void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out) {
   for (const auto& [id, source] : call.engine.sources().all()) {
     const SourceRecord& record = source.record;
-    const bool has_failed = record.state() == record.FAILED;
+    // The problem lasts while a failed build is repeated.
+    const bool has_failed = !record.progress().is_cancelled() &&
+                            (record.state() == record.FAILED ||
+                             record.progress().failed_builds() > 0);
     if (record.hold() || (!has_failed && record.fetch_error().empty()))
       continue;
-    out.push_back(
-        {.kind = "source_failed",
-         .subject = "app:" + id + wire::kFollowerSuffix,
-         .summary = absl::StrCat(
-             id, " is not deployed from ",
-             record.commit().empty() || !has_failed
-                 ? "its source"
-                 : "commit " + record.commit().substr(0, 12),
-             ": ",
-             LastLineOf(has_failed ? record.log() : record.fetch_error())),
-         .remedy =
-             problems::Advice(problems::Remedy::kShowBuildLog, id.substr(1)) +
-             " shows the log",
-         .owner = id,
-         .grace = std::chrono::minutes(has_failed ? 0 : 5)});
+    out.push_back({.kind = "source_failed",
+                   .subject = "app:" + id + wire::kFollowerSuffix,
+                   .summary = absl::StrCat(
+                       id, " is not deployed from ",
+                       record.commit().empty() || !has_failed
+                           ? "its source"
+                           : "commit " + record.commit().substr(0, 12),
+                       ": ",
+                       LastLineOf(has_failed ? record.progress().error()
+                                             : record.fetch_error())),
+                   .remedy = problems::Advice(problems::Remedy::kShowBuildLog,
+                                              id.substr(1)) +
+                             " shows the log",
+                   .owner = id,
+                   .grace = std::chrono::minutes(has_failed ? 0 : 5)});
   }
+}
+
+absl::StatusOr<bool> IsFromFollower(const Call& call,
+                                    const std::string& commit) {
+  const records::Operation* building = call.engine.commits().Building(call.id);
+  const bool is_awaited = building != nullptr && building->commit() == commit;
+  const std::optional<std::string> request = call.query.Last("sourceRequest");
+  // A follower of 3.3 names no request.
+  const std::optional<std::string>& user = call.request.principal;
+  if (!request &&
+      !(user ? user->starts_with(wire::kFollowerPrefix) : is_awaited))
+    return false;
+  if (call.query.Flag("dryRun") ||
+      (is_awaited &&
+       (!request ||
+        *request ==
+            absl::StrCat(
+                call.engine.sources().Find(call.id)->record.request()))))
+    return true;
+  return absl::FailedPreconditionError(
+      "This commit was cancelled, or has been submitted already");
 }
 
 namespace handlers {
@@ -307,6 +364,8 @@ http::Response PutSource(const Call& call) {
   const absl::Status allowed =
       CheckTeamHas(call, call.id, rights::Privilege::kContainers);
   if (!allowed.ok()) return ErrorResponse(allowed);
+  if (call.query.Flag("dryRun"))
+    return ObjectResponse([&](ObjectWriter& out) { out.Put("id", call.id); });
   http::Response started =
       ChangeFollower(call, PutApp, FollowerApp(call, *source));
   if (started.status / 100 != 2) return started;
@@ -317,10 +376,8 @@ http::Response PutSource(const Call& call) {
     http::Response restarted = ChangeFollower(call, RestartApp, json::Value());
     if (restarted.status / 100 != 2) return restarted;
   }
-  source->set_hook_secret(earlier != nullptr
-                              ? earlier->record.hook_secret()
-                              : call.engine.sources().NewHookSecret());
-  return SaveRequest(call, *std::move(source));
+  SaveSettings(call, *source);
+  return GetSource(call);
 }
 
 http::Response DeploySource(const Call& call) {
@@ -335,35 +392,24 @@ http::Response DeploySource(const Call& call) {
         ChangeFollower(call, PutApp, FollowerApp(call, record));
     if (started.status / 100 != 2) return started;
   }
-  return SaveRequest(call, std::move(record));
+  SourceRecord::Progress wish;
+  wish.set_replaces_volumes(call.query.Flag("replaceVolumes"));
+  if (const auto commit = call.query.Last("commit"))
+    wish.set_planned_commit(commit->substr(0, kMaxSourceWordBytes));
+  call.engine.commits().Request(call.id, std::move(record), wish);
+  return GetSource(call);
 }
 
 http::Response ReportOnSource(const Call& call) {
-  const Sources::Source* source = call.engine.sources().Find(call.id);
-  if (source == nullptr) return NoSource(call);
-  Problems problems;
-  const Field in(call.body, problems);
-  SourceRecord record = source->record;
-  int64_t request = 0;
-  in["request"].Required().Read(request);
-  if (std::string name; in["state"].Read(name)) {
-    SourceRecord::State state = SourceRecord::WAITING;
-    if (!SourceRecord::State_Parse(absl::AsciiStrToUpper(name), &state))
-      in["state"].Fail("is not the state of a source");
-    record.set_state(state);
-  }
-  // A byte that is not UTF-8 has become three.
-  constexpr size_t kMaxBytes = 3 * wire::kSourceLogBytes;
-  ReadSourceText(in["commit"], kMaxSourceWordBytes, *record.mutable_commit());
-  ReadSourceText(in["log"], kMaxBytes, *record.mutable_log());
-  ReadSourceText(in["fetchError"], kMaxBytes, *record.mutable_fetch_error());
-  if (!problems.empty()) return ErrorResponse(problems.ToStatus());
+  if (call.engine.sources().Find(call.id) == nullptr) return NoSource(call);
+  const absl::StatusOr<Commits::Report> report = ReadReport(call);
+  if (!report.ok()) return ErrorResponse(report.status());
   // The commit stays due, so the follower's successor deploys it.
-  if (in["state"].present() && HasLostItsProgram(record)) {
+  if (HasLostItsProgram(*report)) {
     http::Response restarted = ChangeFollower(call, RestartApp, json::Value());
     return restarted.status / 100 == 2 ? GetSource(call) : restarted;
   }
-  if (request == record.request()) call.engine.sources().Save(call.id, record);
+  call.engine.commits().OnReport(call.id, *report);
   return GetSource(call);
 }
 

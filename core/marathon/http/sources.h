@@ -3,6 +3,7 @@
 #ifndef QUORATE_CORE_MARATHON_HTTP_SOURCES_H_
 #define QUORATE_CORE_MARATHON_HTTP_SOURCES_H_
 
+#include <string>
 #include <vector>
 
 #include "core/marathon/http/call.h"
@@ -11,6 +12,11 @@
 namespace quorate::marathon {
 
 void AddSourceProblems(const Call& call, std::vector<problems::Problem>& out);
+
+// Whether a request that deploys `commit` as a project is its follower's. It
+// fails if that attempt has been submitted or cancelled, except in a dry run.
+absl::StatusOr<bool> IsFromFollower(const Call& call,
+                                    const std::string& commit);
 
 namespace handlers {
 

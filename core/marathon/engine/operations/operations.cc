@@ -19,12 +19,14 @@ namespace {
 constexpr char kOperationKey[] = "operation:";
 constexpr io::Duration kOperationTick = std::chrono::milliseconds(250);
 constexpr size_t kMaxOperationLines = 50;
-constexpr const char* kOperationSteps[] = {"moving instances",
-                                           "checking the spread", "deploying"};
+constexpr const char* kOperationSteps[] = {
+    "moving instances", "checking the spread", "deploying", "building"};
 
 int64_t UnixSeconds(io::Clock& clock) {
   return (clock.WallNow() - io::WallTime()) / std::chrono::seconds(1);
 }
+
+}  // namespace
 
 absl::StatusOr<bool> AwaitDeployment(const State& state,
                                      const std::string& id) {
@@ -39,8 +41,6 @@ absl::StatusOr<bool> AwaitDeployment(const State& state,
              ? absl::CancelledError(outcome->reason)
              : absl::AbortedError(outcome->reason);
 }
-
-}  // namespace
 
 std::string IdOf(const records::Operation& record) {
   return absl::StrCat(record.kind(), "-", record.number());
@@ -62,7 +62,7 @@ const records::Operation& StoredOperations::TrackRebalancing(
     const std::string& subject, const std::vector<Rebalancing>& plans) {
   const auto running = std::ranges::find_if(records_, [&](const auto& entry) {
     const Record& each = entry.second;
-    return each.state() == Record::RUNNING && !each.has_deployment() &&
+    return each.state() == Record::RUNNING && each.kind() == "rebalance" &&
            each.subject() == subject;
   });
   Record& record =
@@ -92,9 +92,25 @@ void StoredOperations::TrackRollback(const std::string& subject,
 
 bool StoredOperations::IsRollback(const std::string& deployment_id) const {
   return std::ranges::any_of(records_, [&](const auto& entry) {
-    return entry.second.has_deployment() &&
+    return entry.second.kind() == "rollback" &&
            entry.second.deployment() == deployment_id;
   });
+}
+
+const records::Operation& StoredOperations::TrackCommit(
+    const std::string& project, const std::string& commit) {
+  Record& record = Add("commit", project);
+  record.add_steps(Record::BUILD);
+  record.add_steps(Record::DEPLOY);
+  record.set_commit(commit);
+  Save(record);
+  return record;
+}
+
+void StoredOperations::Update(const Record& record,
+                              const std::optional<absl::Status>& outcome) {
+  Record& stored = records_.at(record.number()) = record;
+  outcome ? End(stored, *outcome) : Save(stored);
 }
 
 void StoredOperations::Cancel(const Record& record) {
@@ -113,6 +129,11 @@ void StoredOperations::Cancel(const Record& record) {
 }
 
 client::Operation StoredOperations::ViewOf(const Record& record) const {
+  std::vector<std::string> notes;
+  if (!record.commit().empty()) notes.push_back("commit " + record.commit());
+  notes.insert(notes.end(), record.images().begin(), record.images().end());
+  if (record.version() != 0)
+    notes.push_back(absl::StrCat("version ", record.version()));
   return {
       .id = IdOf(record),
       .kind = record.kind(),
@@ -120,6 +141,7 @@ client::Operation StoredOperations::ViewOf(const Record& record) const {
       .state = absl::AsciiStrToLower(Record::State_Name(record.state())),
       .step = record.steps().empty() ? "" : kOperationSteps[record.steps(0)],
       .waiting = WaitingOf(record),
+      .notes = std::move(notes),
       .error = record.error(),
       .started = FormatTimestamp(io::WallTime() +
                                  std::chrono::seconds(record.started_at())),
@@ -193,7 +215,9 @@ void StoredOperations::Advance() {
   for (auto& [number, record] : records_) {
     if (record.state() != Record::RUNNING) continue;
     AdvanceLater();
-    const absl::StatusOr<bool> complete = RunStep(record);
+    const absl::StatusOr<bool> complete = record.has_commit() && commit_steps_
+                                              ? commit_steps_(record)
+                                              : RunStep(record);
     if (complete.ok() && !*complete) continue;
     if (complete.ok()) record.mutable_steps()->erase(record.steps().begin());
     !complete.ok() || record.steps().empty() ? End(record, complete.status())

@@ -1,13 +1,16 @@
-// Runs rebalancings and rollbacks as stored lists of steps, and keeps their
-// results. The marks on instances, or a deployment, do the work; they are
+// Runs rebalancings, rollbacks and commits as stored lists of steps, and keeps
+// their results. The marks on instances, or a deployment, do the work; they are
 // stored in the same transaction as the operation.
 
 #ifndef QUORATE_CORE_MARATHON_ENGINE_OPERATIONS_OPERATIONS_H_
 #define QUORATE_CORE_MARATHON_ENGINE_OPERATIONS_OPERATIONS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -43,6 +46,14 @@ class StoredOperations {
   void TrackRollback(const std::string& subject,
                      const std::string& deployment_id);
   bool IsRollback(const std::string& deployment_id) const;
+  // The steps of a commit are those of projects/commits.h.
+  using Steps = std::function<absl::StatusOr<bool>(Record&)>;
+  void set_commit_steps(Steps steps) { commit_steps_ = std::move(steps); }
+  const Record& TrackCommit(const std::string& project,
+                            const std::string& commit);
+  // Stores a changed copy of a running operation. `outcome` also ends it.
+  void Update(const Record& record,
+              const std::optional<absl::Status>& outcome = std::nullopt);
   // Ends a running operation and withdraws its moves. The caller ends its
   // deployment.
   void Cancel(const Record& record);
@@ -67,9 +78,13 @@ class StoredOperations {
   Maintenance& maintenance_;
   AgentWatch& agents_;
   std::map<uint64_t, Record> records_;
+  Steps commit_steps_;
   bool advance_pending_ = false;
   io::Timer timer_;
 };
+
+// True if the deployment has succeeded, and false while it runs.
+absl::StatusOr<bool> AwaitDeployment(const State& state, const std::string& id);
 
 // Such as "rebalance-3".
 std::string IdOf(const records::Operation& record);

@@ -1,6 +1,6 @@
 // The sources from which the cluster itself deploys projects: Git repositories
-// and pasted files. The work is done by each source's follower, an ordinary app
-// (core/wire/followers.h), which reads its source every moment and reports.
+// and pasted files. Each has a follower, an ordinary app
+// (core/wire/followers.h), which fetches and builds what commits.h asks for.
 //
 // A source ends with its follower, so deleting a project's group also ends the
 // following. Only a pasted file that was deployed outlasts its follower.
@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -31,6 +32,9 @@ class Sources {
     records::Source record;
     int64_t hook_calls = 0;  // Only its changes matter.
     io::Timer expiry;
+    // These two belong to Commits.
+    io::Timer retry = {};
+    std::optional<io::Instant> confirming_since = {};
   };
 
   // `random` is Environment::random() itself, which nobody can predict.
@@ -43,6 +47,8 @@ class Sources {
   // By the project's id.
   const std::map<std::string, Source>& all() const { return sources_; }
   const Source* Find(const std::string& id) const;
+  // The source exists. Only Save stores a change.
+  Source& Edit(const std::string& id) { return sources_.at(id); }
 
   std::string NewHookSecret() { return random_.Uuid(); }
   void Save(const std::string& id, const records::Source& record);

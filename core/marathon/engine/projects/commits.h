@@ -1,0 +1,98 @@
+// Deploys each commit of a source, and each pasted file, as a stored operation:
+//
+//   BUILD    The follower fetches and builds, and then submits the project. An
+//            attempt that fails here has changed no service, and is repeated.
+//   DEPLOY   The deployment runs, whatever becomes of the follower. Then ports
+//            and jobs get their verdicts, and the log its last lines.
+//
+// An operation accepts one submission, in the transaction that stores its
+// deployment, so no failover repeats a migration. Whatever ends an attempt
+// early also changes the source's `request`, which shuts its follower's work
+// out.
+
+#ifndef QUORATE_CORE_MARATHON_ENGINE_PROJECTS_COMMITS_H_
+#define QUORATE_CORE_MARATHON_ENGINE_PROJECTS_COMMITS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/marathon/engine/operations/operations.h"
+#include "core/marathon/engine/projects/sources.h"
+
+namespace quorate::marathon {
+
+class ProjectJobs;
+class Projects;
+
+class Commits {
+ public:
+  using Source = records::Source;
+  using Operation = records::Operation;
+
+  static constexpr int kMaxAttempts = 9;
+
+  // What a follower says about its work on a request.
+  struct Report {
+    int64_t request = 0;
+    std::optional<Source::State> state;
+    std::optional<std::string> commit;
+    // The commit that it replaces. A follower of 3.3 does not say.
+    std::optional<std::string> after;
+    std::optional<std::string> log;
+    int64_t skipped_lines = 0;
+    std::optional<std::string> fetch_error;
+    std::optional<std::string> known_hosts;
+  };
+
+  // All arguments outlive this object.
+  Commits(Context& context, Sources& sources, StoredOperations& operations,
+          const Projects& projects, const ProjectJobs& jobs);
+  void Recover();
+
+  // Stores `source`, and has its latest commit deployed as `wish` says.
+  void Request(const std::string& id, Source source,
+               const Source::Progress& wish = {});
+  // The source exists. A report on an earlier attempt changes nothing.
+  void OnReport(const std::string& id, const Report& report);
+  void OnSubmitted(const std::string& id, const std::string& deployment_id);
+  // A user has changed the project, so no commit that was asked for before may
+  // still be submitted. Neither needs a source.
+  void Overrule(const std::string& id);
+  void OnRollback(const std::string& id);
+  // Overrules if `change` defines, stops or removes a service. For a commit's
+  // own change, it follows OnSubmitted, and so does nothing.
+  void OnChange(const Change& change);
+
+  // These are null unless the project has such an operation.
+  const Operation* Running(const std::string& id) const;
+  const Operation* Building(const std::string& id) const;
+  // Whether a newer commit should wait for the running deployment.
+  bool IsBusy(const std::string& id) const;
+  bool IsRolledBack(const std::string& id) const;
+  static bool WillRetry(const Source& source);
+  // The services that wait at their canaries.
+  std::vector<std::string> HeldServices(const std::string& id) const;
+
+ private:
+  void Begin(const std::string& id, Source& source, const std::string& commit);
+  void OnBuildEnded(const std::string& id, Source& source, bool has_succeeded);
+  absl::StatusOr<bool> RunStep(Operation& operation);
+  absl::StatusOr<bool> Confirm(const Operation& operation);
+  void RecordVersion(Operation& operation, Source& source) const;
+  void CancelRunning(const std::string& id, const std::string& reason);
+  void RetryLater(const std::string& id, const Source& source);
+  void Save(const std::string& id, Source& source);
+
+  Context& context_;
+  Sources& sources_;
+  StoredOperations& operations_;
+  const Projects& projects_;
+  const ProjectJobs& jobs_;
+};
+
+}  // namespace quorate::marathon
+
+#endif  // QUORATE_CORE_MARATHON_ENGINE_PROJECTS_COMMITS_H_
