@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cli/commands/compose_lookups.h"
 #include "core/cli/commands/deployments.h"
+#include "core/cli/commands/follow_command.h"
 #include "core/cli/commands/names.h"
 #include "core/cli/commands/older_marathon.h"
 #include "core/cli/commands/project_commands.h"
@@ -429,7 +430,9 @@ void Rollback(Session& session) {
                      : target + "?version=" + http::PercentEncode(version)});
   if (absl::IsNotFound(answer.status()) && !is_project)
     RollBackAsClient(session, app, version, flags.options());
-  const auto choice = session.Check(answer);
+  auto choice = session.Check(answer);
+  if (choice.source["operation"].is_string())
+    CancelCommitInBuild(session, target, flags.options().dry_run, choice);
   if (!choice.obstacle.empty()) session.Fail(Printable(choice.obstacle));
   const bool undoes = !choice.deployment.empty();
   session.Progress(Printable(undoes ? "undo deployment " + choice.deployment +

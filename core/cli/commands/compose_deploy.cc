@@ -143,6 +143,7 @@ ComposeDeploy::ComposeDeploy(Session& session) : session_(session) {
   session.AddListFlag(&options_.imported, "import");
   session.AddFlag(&print_, "print");
   session.AddFlag(&commit_, "commit");
+  session.AddFlag(&source_request_, "source_request");
 }
 
 bool ComposeDeploy::Takes(const std::vector<std::string>& paths) {
@@ -432,6 +433,10 @@ DefinitionFile ComposeDeploy::Request(std::vector<Definition> services,
       path, QueryOfVerifiedRoute(options), QueryOfOrigins(translation_),
       options_.replace_volumes ? "replaceVolumes=true&" : "",
       moves_marathon_ ? "movesMarathon=true&" : "");
+  if (!source_request_.empty())
+    absl::StrAppend(&file.target,
+                    "sourceRequest=", http::PercentEncode(source_request_),
+                    "&");
   file.body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
     const auto put = [&](const char* key, const auto& names) {
       out.Put(key, std::vector(names.begin(), names.end()));

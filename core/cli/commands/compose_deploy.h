@@ -72,6 +72,7 @@ class ComposeDeploy {
   compose::LoadOptions load_;
   compose::TranslateOptions options_;
   std::string commit_;
+  std::string source_request_;  // Only a follower gives it.
   bool remove_orphans_ = false;
   bool print_ = false;
   bool guesses_files_ = false;

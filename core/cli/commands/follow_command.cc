@@ -1,17 +1,18 @@
 #include "core/cli/commands/follow_command.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/cli/commands/deployments.h"
 #include "core/cli/compose/names.h"
 #include "core/cli/table.h"
-#include "core/json/copy.h"
+#include "core/marathon/json/object.h"
 #include "core/problems/remedies.h"
 #include "core/wire/followers.h"
 
@@ -19,15 +20,17 @@ namespace quorate::cli::commands {
 namespace {
 
 constexpr char kFollowUsage[] =
-    R"(usage: mesos follow [flags] PROJECT URL
+    R"(usage: mesos follow [flags] PROJECT [URL]
        mesos follow [--now | --stop] PROJECT
        mesos follow
 example: mesos follow shop https://git.example.com/shop.git --branch=main
+         mesos follow shop --env-file=.env
 
 Has the cluster fetch, build and deploy each new commit of a Git repository, and
-waits for the first one. Repeat the command to change a setting; the variables
-and the credentials stay unless you give them again. Without a URL, it shows the
-last commit and its log, and without a project, all that are followed.
+waits for the first one. Without a URL, it changes only the settings that you
+name, or shows the last commit and its log. With a URL, the branch, the path and
+the interval return to their defaults. Without a project, it lists all that are
+followed.
 
   --branch=NAME           by default the repository's own
   --path=PATH             the Compose file, or its directory, in the repository
@@ -35,8 +38,11 @@ last commit and its log, and without a project, all that are followed.
                           key, which becomes the secret PROJECT/git
   --env-file=FILE         the project's variables, which replace its .env
   --every=TIME            how often to look for a commit (1m)
-  --now                   deploys the latest commit again
+  --now                   ends a running build, and deploys the latest commit
+  --replace-volumes       like --now, for a commit that was refused because a
+                          service would leave the volume that has its data
   --stop                  stops following; the services stay
+  --dry-run               shows which settings would change
   --detach                does not wait for the deployment
 )";
 
@@ -51,15 +57,13 @@ struct FollowFlags {
   std::optional<std::string> branch, path, credentials, env_file;
   std::optional<flags::Duration> every;
   bool now = false, stop = false, detach = false;
+  bool replace_volumes = false, dry_run = false;
 };
 
-std::string FieldOfSource(const json::Value& source, const char* key) {
-  return Printable(source[key].AsString());
-}
+using SourceAnswer = client::Answer<client::Source>;
 
-std::string StateOfSource(const json::Value& source) {
-  return source["heldServices"].items().empty() ? FieldOfSource(source, "state")
-                                                : "held";
+std::string ShortCommit(const std::string& commit) {
+  return Printable(commit.substr(0, 12));
 }
 
 std::string ReadFollowFile(Session& session, const std::string& path) {
@@ -71,92 +75,191 @@ std::string ReadFollowFile(Session& session, const std::string& path) {
   return *text;
 }
 
-std::vector<std::string> SourceLines(const json::Value& source) {
+// The lines of the log after the first `shown`, which then counts these too.
+std::vector<std::string> NewLogLines(const client::Source& source,
+                                     bool is_whole, int64_t& shown) {
+  std::vector<absl::string_view> all = absl::StrSplit(source.log, '\n');
+  if (!is_whole) all.pop_back();
   std::vector<std::string> lines;
-  for (const absl::string_view line :
-       absl::StrSplit(source["log"].AsString(), '\n', absl::SkipEmpty()))
-    lines.push_back("  " + Printable(line));
-  for (const char* key : {"fetchError", "waitReason"}) {
-    if (source[key].is_string()) lines.push_back(FieldOfSource(source, key));
+  int64_t number = source.skipped_lines;
+  for (const absl::string_view line : all) {
+    if (++number > shown && !line.empty())
+      lines.push_back("  " + Printable(line));
   }
-  for (const json::Value& each : source["heldServices"].items()) {
-    const std::string id = Printable(each.AsString());
-    lines.push_back(
-        absl::StrCat(id, " is held at its canaries until ",
-                     problems::Advice(problems::Remedy::kPromoteCanaries, id)));
+  shown = std::max(shown, number);
+  return lines;
+}
+
+bool IsOverruled(const client::Source& source) {
+  return source.status == "cancelled" || source.status == "rolled back";
+}
+
+std::vector<std::string> SourceLines(const client::Source& source,
+                                     int64_t shown) {
+  std::vector<std::string> lines = NewLogLines(source, true, shown);
+  for (const std::string& text :
+       {source.error, source.fetch_error, source.wait_reason}) {
+    if (source.log.find(text) == std::string::npos)
+      lines.push_back(Printable(text));
   }
-  const std::string commit = FieldOfSource(source, "commit").substr(0, 12);
-  lines.push_back(absl::StrCat(FieldOfSource(source, "id"), ": ",
-                               StateOfSource(source),
-                               commit.empty() ? "" : ", commit ", commit));
-  if (source["hook"].is_string())
+  for (const std::string& id : source.held_services)
+    lines.push_back(Printable(absl::StrCat(
+        id, " is held at its canaries until ",
+        problems::Advice(problems::Remedy::kPromoteCanaries, id))));
+  lines.push_back(Printable(absl::StrCat(
+      source.id, ": ", source.status, source.commit.empty() ? "" : ", commit ",
+      ShortCommit(source.commit))));
+  if (!source.running_commit.empty() && source.running_commit != source.commit)
+    lines.push_back("the project's version is commit " +
+                    ShortCommit(source.running_commit));
+  if (source.retries) lines.emplace_back("the cluster will try again");
+  if (IsOverruled(source))
+    lines.emplace_back(
+        "nothing is deployed, not even new variables, until the next commit or "
+        "--now");
+  if (!source.hook_url.empty())
+    lines.push_back("give your Git server this webhook: " +
+                    Printable(source.hook_url));
+  if (!source.hook.empty())
     lines.push_back("after a push, POST to this path at any master: " +
-                    FieldOfSource(source, "hook"));
+                    Printable(source.hook));
   return lines;
 }
 
 void ListSources(Session& session, const json::Value& answer) {
   Table table({{"PROJECT"}, {"STATE"}, {"COMMIT"}, {"BRANCH"}, {"REPOSITORY"}});
-  for (const json::Value& source : answer["sources"].items()) {
-    table.Add({FieldOfSource(source, "id"), StateOfSource(source),
-               FieldOfSource(source, "commit").substr(0, 12),
-               FieldOfSource(source, "branch"),
-               FieldOfSource(source, "repository")});
+  for (auto& each : client::AllAs<client::Source>(answer["sources"].items())) {
+    // Scripts split the rows at spaces.
+    std::ranges::replace(each.status, ' ', '-');
+    table.Add({Printable(each.id), Printable(each.status),
+               ShortCommit(each.commit), Printable(each.branch),
+               Printable(each.repository)});
   }
   session.Show(answer, table.Lines());
 }
 
+// Names each change, and asks a terminal before other code would be deployed.
+void AnnounceSettings(Session& session, const client::SourceSettings& before,
+                      const client::SourceSettings& after, bool asks) {
+  const auto announce = [&](const char* name, const std::string& from,
+                            const std::string& to) {
+    if (from == to) return;
+    session.Progress(Printable(absl::StrCat(
+        "change the ", name, " from ", from.empty() ? "the default" : from,
+        " to ", to.empty() ? "the default" : to)));
+  };
+  announce("repository", before.repository, after.repository);
+  announce("branch", before.branch, after.branch);
+  announce("path", before.path, after.path);
+  announce("interval", absl::StrCat(before.interval_seconds, "s"),
+           absl::StrCat(after.interval_seconds, "s"));
+  if (before.variables != after.variables)
+    session.Progress("change the variables");
+  if (!before.credentials.empty() && after.credentials.empty())
+    session.Progress("stop using the secret " + Printable(before.credentials));
+  if (asks && (before.branch != after.branch || before.path != after.path))
+    RequireConsent(session,
+                   "Other files will be deployed, and the services that they "
+                   "lack will be deleted.");
+}
+
+// `url` may be empty.
 http::Request FollowRequest(Session& session, const std::string& project,
                             const std::string& url, const FollowFlags& flags) {
   const std::string target = wire::kSourcesPath + ("/" + project);
-  const auto earlier = session.Marathon({.target = target});
-  if (!absl::IsNotFound(earlier.status())) session.Check(earlier);
-  json::Value::Object body = {{"repository", json::Value(url)}};
-  for (const char* key : {"variables", "credentials"}) {
-    // Credentials are not sent to another server unasked.
-    if (earlier.ok() && (*earlier)[key].is_string() &&
-        (key[0] == 'v' || (*earlier)["repository"].AsString() == url))
-      body[key] = (*earlier)[key];
-  }
-  if (flags.branch) body["branch"] = json::Value(*flags.branch);
-  if (flags.path) body["path"] = json::Value(*flags.path);
+  const auto earlier = session.AskMarathon<client::Source>({.target = target});
+  if (url.empty() || !absl::IsNotFound(earlier.status()))
+    session.Check(earlier);
+  const auto before = client::As<client::SourceSettings>(
+      earlier.value_or(SourceAnswer()).source);
+  client::SourceSettings after = before;
+  // Credentials are not sent to another server unasked.
+  if (!url.empty())
+    after = {.repository = url,
+             .credentials = before.repository == url ? before.credentials : "",
+             .variables = before.variables};
+  after.branch = flags.branch.value_or(after.branch);
+  after.path = flags.path.value_or(after.path);
   if (flags.every)
-    body["intervalSeconds"] = json::Value(
-        int64_t{io::Duration(*flags.every) / std::chrono::seconds(1)});
+    after.interval_seconds =
+        io::Duration(*flags.every) / std::chrono::seconds(1);
   if (flags.env_file)
-    body["variables"] = json::Value(ReadFollowFile(session, *flags.env_file));
-  if (flags.credentials) {
-    body["credentials"] = json::Value(project + "/git");
-    session.Check(
-        session.Master({.method = "PUT",
-                        .target = "/secrets/" + project + "/git",
-                        .body = ReadFollowFile(session, *flags.credentials)}));
-  }
+    after.variables = ReadFollowFile(session, *flags.env_file);
+  if (flags.credentials) after.credentials = project + "/git";
+  const std::string secret =
+      flags.credentials ? ReadFollowFile(session, *flags.credentials) : "";
+  if (!before.repository.empty())
+    AnnounceSettings(session, before, after, !flags.dry_run && !url.empty());
+  if (flags.credentials && !flags.dry_run)
+    session.Check(session.Master({.method = "PUT",
+                                  .target = "/secrets/" + after.credentials,
+                                  .body = secret}));
   return {.method = "PUT",
-          .target = target,
-          .body = json::ToText(json::Value(body))};
+          .target = target + (flags.dry_run ? "?dryRun=true"
+                              : url.empty() ? "?keep=true"
+                                            : ""),
+          .body = marathon::ObjectText([&](marathon::ObjectWriter& out) {
+            out.PutIfSet("repository", after.repository);
+            out.PutIfSet("branch", after.branch).PutIfSet("path", after.path);
+            out.PutIfSet("credentials", after.credentials);
+            out.PutIfSet("file", after.file).Put("variables", after.variables);
+            out.Put("intervalSeconds", after.interval_seconds);
+            out.Put("hold", after.hold);
+          })};
 }
 
-json::Value AwaitSource(Session& session, const std::string& target) {
-  std::string said;
+// A deployment that is no longer busy will not end by itself.
+bool IsUnderWay(const client::Source& source) {
+  return source.state == "waiting" || follow::NeedsWork(source) ||
+         source.is_busy;
+}
+
+// Prints the log as it grows. `shown` counts its lines.
+SourceAnswer AwaitSource(Session& session, const std::string& target,
+                         int64_t& shown) {
+  std::string said, attempt;
   for (io::Instant heard = session.clock().Now();;
        session.Sleep(std::chrono::milliseconds(500))) {
-    const auto source = session.Marathon({.target = target});
+    const auto answer = session.AskMarathon<client::Source>({.target = target});
     const bool is_overdue = session.clock().Now() - heard > kFollowPatience;
-    if (absl::IsUnavailable(source.status()) && !is_overdue) continue;
-    const std::string state = FieldOfSource(session.Check(source), "state");
-    if (state == "deployed" || state == "failed" || is_overdue) return *source;
-    if (state != "waiting") heard = session.clock().Now();
-    const std::string line =
-        state == "waiting"
-            ? FieldOfSource(*source, "waitReason")
-            : "deploying commit " + FieldOfSource(*source, "commit");
+    if (absl::IsUnavailable(answer.status()) && !is_overdue) continue;
+    SourceAnswer source = session.Check(answer);
+    if (const std::string now = absl::StrCat(source.request, source.commit);
+        std::exchange(attempt, now) != now)
+      shown = 0;
+    if (!IsUnderWay(source) || is_overdue) return source;
+    const bool waits = source.state == "waiting" || !source.wait_reason.empty();
+    if (!waits || source.is_busy) heard = session.clock().Now();
+    const std::string line = Printable(
+        waits ? source.wait_reason : "deploying commit " + source.commit);
     if (!line.empty() && std::exchange(said, line) != line)
       session.Progress(line);
+    for (const std::string& each : NewLogLines(source, false, shown))
+      session.Progress(each);
   }
 }
 
 }  // namespace
+
+void CancelCommitInBuild(Session& session, const std::string& target,
+                         bool dry_run,
+                         client::Answer<client::RollbackChoice>& choice) {
+  session.Progress(absl::StrCat(
+      "cancel the build of commit ",
+      ShortCommit(std::string(choice.source["commit"].AsString()))));
+  const json::Value answer = session.Check(session.Marathon(
+      {.method = "POST",
+       .target = absl::StrCat(
+           target, dry_run ? "?dryRun=true&" : "?", "operation=",
+           http::PercentEncode(choice.source["operation"].AsString()))}));
+  if (std::exchange(choice.obstacle, "").empty()) return;
+  choice.deployment = std::string(answer["deployment"].AsString());
+  if (!choice.deployment.empty()) return;
+  ExitWith(session,
+           {.message = dry_run ? "dry run: nothing was changed"
+                               : "the running version stays; another rollback "
+                                 "returns to the one before it"});
+}
 
 void FollowRepository(Session& session) {
   FollowFlags flags;
@@ -168,10 +271,15 @@ void FollowRepository(Session& session) {
   session.AddFlag(&flags.now, "now");
   session.AddFlag(&flags.stop, "stop");
   session.AddFlag(&flags.detach, "detach");
+  session.AddFlag(&flags.replace_volumes, "replace_volumes");
+  session.AddFlag(&flags.dry_run, "dry_run");
   const std::vector<std::string> words = session.Parse({kFollowUsage, 0, 2});
-  if (flags.has_settings() && words.size() < 2)
-    session.FailUsage("a setting needs PROJECT and URL");
-  if (flags.now + flags.stop > (words.size() == 1 ? 1 : 0))
+  const bool sets = flags.has_settings() || words.size() == 2;
+  flags.now |= flags.replace_volumes;
+  if (sets && words.empty()) session.FailUsage("a setting needs PROJECT");
+  if (flags.dry_run && !sets)
+    session.FailUsage("--dry-run needs a URL or a setting");
+  if (flags.now + flags.stop > (words.size() == 1 && !sets ? 1 : 0))
     session.FailUsage("give either --now or --stop, and only PROJECT");
   const auto all = session.Marathon({.target = wire::kSourcesPath});
   if (absl::IsNotFound(all.status()))
@@ -184,15 +292,23 @@ void FollowRepository(Session& session) {
   http::Request request = {.target = target};
   if (flags.stop) request.method = "DELETE";
   if (flags.now) request = {.method = "POST", .target = target + "::deploy"};
-  if (words.size() == 2)
-    request = FollowRequest(session, project, words[1], flags);
-  json::Value source = session.Check(session.Marathon(request));
+  if (flags.replace_volumes) request.target += "?replaceVolumes=true";
+  if (sets)
+    request = FollowRequest(session, project, words.size() == 2 ? words[1] : "",
+                            flags);
+  const json::Value answer = session.Check(session.Marathon(request));
+  if (flags.dry_run)
+    return session.Show(answer, {"dry run: nothing was changed"});
   if (flags.stop)
-    return session.Show(source, {"/" + project + " is no longer followed"});
-  const bool waits = request.method != "GET" && !flags.detach;
-  if (waits) source = AwaitSource(session, target);
-  session.Show(source, SourceLines(source));
-  if (waits && source["state"].AsString() != "deployed")
+    return session.Show(answer, {"/" + project + " is no longer followed"});
+  SourceAnswer source = session.Check(client::Decode<client::Source>(answer));
+  const bool waits =
+      request.method != "GET" && !flags.detach && IsUnderWay(source);
+  int64_t shown = 0;
+  if (waits) source = AwaitSource(session, target, shown);
+  session.Show(source.source, SourceLines(source, shown));
+  if (waits && ((source.state != "deployed" && source.state != "planned") ||
+                IsOverruled(source)))
     session.Exit(Session::kFailed);
 }
 

@@ -3,11 +3,26 @@
 #ifndef QUORATE_CORE_CLI_COMMANDS_FOLLOW_COMMAND_H_
 #define QUORATE_CORE_CLI_COMMANDS_FOLLOW_COMMAND_H_
 
+#include <string>
+
 #include "core/cli/commands/session.h"
+#include "core/cli/follow/follower.h"
+#include "core/client/projects.h"
 
 namespace quorate::cli::commands {
 
 void FollowRepository(Session& session);
+
+// For a rollback at `target`: cancels the commit that `choice` names, and exits
+// unless `choice` then has more to undo.
+void CancelCommitInBuild(Session& session, const std::string& target,
+                         bool dry_run,
+                         client::Answer<client::RollbackChoice>& choice);
+
+// Does the work of the project's follower until its token is about to expire.
+// The session's command line has been parsed.
+void ServeAsFollower(Session& session, follow::Workspace& workspace,
+                     const follow::Identity& identity);
 
 }  // namespace quorate::cli::commands
 

@@ -20,18 +20,28 @@ export interface Source {
   path?: string;
   /** The source is only planned until a user deploys it. */
   hold: boolean;
-  builds: boolean;
   state: "waiting" | "planning" | "planned" | "deploying" | "deployed" | "failed";
+  /** The state, or else "held", "cancelled", "rolled back" or "replaced". */
+  status?: string;
   commit?: string;
+  runningCommit?: string;
+  error?: string;
   log?: string;
   fetchError?: string;
   waitReason?: string;
   hook?: string;
+  hookUrl?: string;
   /** These services of a deployed commit wait at their canaries. */
   heldServices?: string[];
 }
 
-const TONES: Partial<Record<Source["state"], Tone>> = { deployed: "good", failed: "bad" };
+const TONES: Record<string, Tone> = {
+  deployed: "good",
+  failed: "bad",
+  cancelled: "warn",
+  "rolled back": "warn",
+  replaced: "warn",
+};
 const STEPS: Record<string, string> = {
   Start: "create",
   Scale: "scale",
@@ -72,21 +82,21 @@ const inComposeWords = (log: string) =>
 
 /** A pasted file that has been deployed needs no more attention. */
 export function SourceCard({ source }: { source: Source }) {
-  const { id, repository, hold, state, log, hook } = source;
+  const { id, repository, hold, state, log, hook, commit, runningCommit } = source;
+  const status = source.status ?? (source.heldServices ? "held" : state);
   const mayChange = useMayChange("app", id);
   if (!repository && state === "deployed") return null;
+  // If the branch has moved since the plan, the cluster plans again.
+  const planned = hold && commit ? `?commit=${encodeURIComponent(commit)}` : "";
+  const hookUrl = source.hookUrl ?? (hook && urlOf(hook.slice(1)).href);
   const deploy = () =>
     perform(
-      send("POST", `${urls.source(id)}::deploy`).then(() => navigate(links.project(id))),
+      send("POST", `${urls.source(id)}::deploy${planned}`).then(() => navigate(links.project(id))),
       `Deploying ${id}`,
     );
   const tools = (
     <>
-      {source.heldServices ? (
-        <Status state="held" tone="busy" />
-      ) : (
-        <Status state={state} tone={TONES[state] ?? "busy"} />
-      )}
+      <Status state={status} tone={TONES[status] ?? "busy"} />
       {mayChange && (
         <div class="actions">
           {(hold ? state === "planned" : state === "failed") && (
@@ -109,13 +119,14 @@ export function SourceCard({ source }: { source: Source }) {
             ["Repository", repository],
             ["Branch", source.branch],
             ["Path", source.path],
-            ["Commit", source.commit && <code>{source.commit.slice(0, 12)}</code>],
+            ["Commit", commit && <code>{commit.slice(0, 12)}</code>],
+            ["Running commit", runningCommit !== commit && runningCommit?.slice(0, 12)],
             ["Held at canaries", source.heldServices?.join(", ")],
-            ["Builds", !source.builds && "The project's team may not build images"],
-            ["Webhook", !hold && hook && <code>{urlOf(hook.slice(1)).href}</code>],
+            ["Webhook", !hold && hookUrl && <code>{hookUrl}</code>],
           ]}
         />
       )}
+      {source.error && !log?.includes(source.error) && <p class="padded error">{source.error}</p>}
       {source.fetchError && <p class="padded error">{source.fetchError}</p>}
       {source.waitReason && <p class="padded muted">{source.waitReason}</p>}
       {log && (
