@@ -125,6 +125,7 @@ class Driver::Core {
   Scheduler* const scheduler_;
   const std::unique_ptr<io::Random> random_;
   const uint64_t process_;  // See wire::SubscribeAttempt.
+  std::string first_attempt_;
 
   std::unique_ptr<election::Detector> detector_;
   std::optional<MasterInfo> leader_;
@@ -202,6 +203,11 @@ void Driver::Core::Subscribe() {
   const wire::SubscribeAttempt attempt{
       process_, environment_.clock().Now().time_since_epoch().count()};
   request.headers.Set(wire::kAttemptHeader, attempt.ToString());
+  if (first_attempt_.empty()) {
+    first_attempt_ = attempt.ToString();
+  } else if (framework_id().value().empty()) {
+    request.headers.Set(wire::kFirstAttemptHeader, first_attempt_);
+  }
   stream_ = std::make_unique<Subscription>(
       environment_, *target_, std::move(request),
       Subscription::Callbacks{

@@ -19,6 +19,9 @@
 namespace quorate::wire {
 
 inline constexpr char kAttemptHeader[] = "Quorate-Attempt";
+// A framework that has no id yet repeats its first attempt's value here, and
+// gets the id that a lost answer had.
+inline constexpr char kFirstAttemptHeader[] = "Quorate-First-Attempt";
 
 struct SubscribeAttempt {
   uint64_t process = 0;  // Random for each run of the framework's program.

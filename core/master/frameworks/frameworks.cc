@@ -137,6 +137,12 @@ void Frameworks::Refuse(Subscription subscription, const std::string& reason) {
 
 void Frameworks::Subscribe(const Call::Subscribe& call,
                            Subscription subscription) {
+  SubscribeAgain(call, std::move(subscription), "");
+}
+
+std::string Frameworks::SubscribeAgain(const Call::Subscribe& call,
+                                       Subscription subscription,
+                                       const std::string& earlier_id) {
   Waiting waiting{.call = call, .subscription = std::move(subscription)};
   FrameworkInfo& info = *waiting.call.mutable_framework_info();
   info.DiscardUnknownFields();
@@ -144,11 +150,14 @@ void Frameworks::Subscribe(const Call::Subscribe& call,
   if (!valid.ok()) {
     LOG(WARNING) << "refusing framework '" << absl::CHexEscape(info.name())
                  << "': " << valid.message();
-    return Refuse(std::move(waiting.subscription),
-                  std::string(valid.message()));
+    Refuse(std::move(waiting.subscription), std::string(valid.message()));
+    return earlier_id;
   }
   waiting.is_new = info.id().value().empty();
   std::string id = info.id().value();
+  if (id.empty() && !ending_.contains(earlier_id) &&
+      !context_.registry->state().HasEnded(earlier_id))
+    id = earlier_id;
   // A framework may subscribe with any id, also with one that is generated
   // later. A new framework must not be merged with it.
   while (id.empty()) {
@@ -179,6 +188,7 @@ void Frameworks::Subscribe(const Call::Subscribe& call,
   bytes_ += info.ByteSizeLong();
   waiting_.emplace(id, std::move(waiting));
   Proceed(id);
+  return id;
 }
 
 Frameworks::Waiting Frameworks::Take(WaitingById::iterator it) {

@@ -46,6 +46,11 @@ class Frameworks {
   // several subscriptions with one id, the last replaces the others.
   void Subscribe(const mesos::v1::scheduler::Call::Subscribe& call,
                  Subscription subscription);
+  // The same, but a framework without an id gets `earlier_id` unless that is
+  // empty or has ended. Returns the id, which is `earlier_id` after a refusal.
+  std::string SubscribeAgain(const mesos::v1::scheduler::Call::Subscribe& call,
+                             Subscription subscription,
+                             const std::string& earlier_id);
 
   // Unavailable means that the registry did not accept the write, and that
   // nothing has changed.

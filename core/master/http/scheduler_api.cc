@@ -52,6 +52,12 @@ volumes::Report AgentsWithDisks(const Context& context) {
   return report;
 }
 
+std::optional<wire::SubscribeAttempt> AttemptIn(
+    const http::Request& request, const char* header = wire::kAttemptHeader) {
+  return wire::SubscribeAttempt::Parse(
+      request.headers.Get(header).value_or(""));
+}
+
 }  // namespace
 
 SchedulerApi::SchedulerApi(Context& context, Offers& offers, Tasks& tasks,
@@ -135,7 +141,11 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
         400,
         "Subscribe calls should not include the 'Mesos-Stream-Id' header"));
   }
-  if (!RecordAttempt(request, call.subscribe().framework_info().id().value())) {
+  const mesos::v1::FrameworkInfo& info = call.subscribe().framework_info();
+  Registration* const registration = RegistrationOf(request, info);
+  if (registration != nullptr
+          ? AttemptIn(request)->Precedes(registration->latest)
+          : !RecordAttempt(request, info.id().value())) {
     return responder.Send(Response::Text(
         503, "A later SUBSCRIBE of this scheduler has already arrived"));
   }
@@ -149,13 +159,39 @@ void SchedulerApi::Subscribe(const http::Request& request, const Call& call,
       200, {{kStreamId, subscription.stream_id},
             {std::string(wire::kTermHeader), wire::TermText(context_.term)},
             {"Content-Type", std::string(api::MediaTypeName(*accept.type))}});
-  frameworks_.Subscribe(call.subscribe(), std::move(subscription));
+  if (registration == nullptr)
+    return frameworks_.Subscribe(call.subscribe(), std::move(subscription));
+  const bool is_repeated = request.headers.Has(wire::kFirstAttemptHeader);
+  registration->latest = *AttemptIn(request);
+  registration->framework_id =
+      frameworks_.SubscribeAgain(call.subscribe(), std::move(subscription),
+                                 is_repeated ? registration->framework_id : "");
+}
+
+SchedulerApi::Registration* SchedulerApi::RegistrationOf(
+    const http::Request& request, const mesos::v1::FrameworkInfo& info) {
+  // Leaves room for the frameworks that still wait for the registry.
+  constexpr size_t kExtraRegistrations = 1000;
+  const auto attempt = AttemptIn(request);
+  if (!attempt || !info.id().value().empty()) return nullptr;
+  if (registrations_.size() >
+      2 * context_.cluster.frameworks().size() + kExtraRegistrations) {
+    std::erase_if(registrations_, [this](const auto& entry) {
+      return context_.cluster.FindFramework(entry.second.framework_id) ==
+             nullptr;
+    });
+  }
+  return &registrations_[{
+      AttemptIn(request, wire::kFirstAttemptHeader)
+          .value_or(*attempt)
+          .ToString(),
+      std::hash<std::string>()(absl::StrCat(info.name().size(), " ",
+                                            info.name(), info.principal()))}];
 }
 
 bool SchedulerApi::RecordAttempt(const http::Request& request,
                                  const std::string& framework_id) {
-  const auto attempt = wire::SubscribeAttempt::Parse(
-      request.headers.Get(wire::kAttemptHeader).value_or(""));
+  const auto attempt = AttemptIn(request);
   if (!attempt || context_.cluster.FindFramework(framework_id) == nullptr) {
     return true;
   }

@@ -52,6 +52,14 @@ class SchedulerApi {
 
   void Subscribe(const http::Request& request, const Call& call,
                  http::Responder responder);
+  // The attempts of one scheduler to get an id.
+  struct Registration {
+    std::string framework_id;
+    wire::SubscribeAttempt latest;
+  };
+  // Null if the framework has an id, or if `request` names no attempt.
+  Registration* RegistrationOf(const http::Request& request,
+                               const mesos::v1::FrameworkInfo& info);
   // Records the attempt that `request` names. False if the same process has
   // sent a later SUBSCRIBE for this framework.
   bool RecordAttempt(const http::Request& request,
@@ -80,6 +88,8 @@ class SchedulerApi {
   std::map<Call::Type, Dispatch::SchedulerHandler> handlers_;
   std::map<std::string, MessageHandler> messages_;
   std::map<std::string, wire::SubscribeAttempt> attempts_;  // By framework id.
+  // By the first attempt, and a hash of the name and the principal.
+  std::map<std::pair<std::string, size_t>, Registration> registrations_;
   api::ReusedMessage<Call> call_;  // The call that is being handled.
 };
 

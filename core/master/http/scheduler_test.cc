@@ -131,6 +131,32 @@ TEST_F(SchedulerTest, ADelayedSubscribeDoesNotEvictItsSuccessor) {
   EXPECT_EQ(subscribe("nonsense"), 200);
 }
 
+TEST_F(SchedulerTest, ARepeatedFirstSubscribeLeavesOneFramework) {
+  const auto subscribe = [&](const char* attempt, const std::string& first) {
+    http::Headers headers = {{"Content-Type", "application/json"},
+                             {"Quorate-Attempt", attempt}};
+    if (first != attempt) headers.Set("Quorate-First-Attempt", first);
+    return master_
+        .Post(kPath,
+              R"({"type":"SUBSCRIBE","subscribe":{"framework_info":)"
+              R"({"user":"u","name":"n","failover_timeout":1000}}})",
+              headers)
+        .status;
+  };
+  const auto& frameworks = master_.context().cluster.frameworks();
+  EXPECT_EQ(subscribe("7/100", "7/100"), 200);
+  EXPECT_EQ(subscribe("7/300", "7/100"), 200);
+  EXPECT_EQ(subscribe("7/200", "7/100"), 503);
+  ASSERT_EQ(frameworks.size(), 1);
+  // The scheduler has never learned of the id that ends here.
+  master_.Post("/teardown", "frameworkId=" + frameworks.begin()->first, {});
+  EXPECT_EQ(frameworks.size(), 0);
+  EXPECT_EQ(subscribe("7/400", "7/100"), 200);
+  EXPECT_EQ(frameworks.size(), 1);
+  EXPECT_EQ(subscribe("7/600", "7/500"), 200);  // Another driver.
+  EXPECT_EQ(frameworks.size(), 2);
+}
+
 TEST_F(SchedulerTest, SubscribeIsChecked) {
   const std::string call =
       R"({"type":"SUBSCRIBE","subscribe":{"framework_info":)"
