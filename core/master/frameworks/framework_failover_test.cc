@@ -12,8 +12,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/media.h"
+#include "core/master/problems/framework_reports.h"
 #include "core/master/state/limits.h"
 #include "core/master/testing/harness.h"
+#include "core/problems/report.h"
 
 namespace quorate::master {
 namespace {
@@ -711,6 +713,26 @@ TEST_F(NextLeaderTest, IsTornDownWhenOnlyItsAgentIsBack) {
   EXPECT_EQ(next_->Ask(TearDownById(framework_.id()))->response->status, 200);
   EXPECT_TRUE(agent_again_->Next(AgentMessage::kShutdownFramework));
   EXPECT_TRUE(Ended());
+}
+
+TEST_F(RegistryFirstTest, ASpareRegistrationIsNoProblem) {
+  TestFramework spare(master_), used(master_);
+  spare.info.set_failover_timeout(1000);
+  spare.info.mutable_labels()->add_labels()->set_key(problems::kChannel);
+  used.info = spare.info;
+  spare.Subscribe();
+  spare.Disconnect();
+  FrameworkReports reports(master_.context());
+  reports.Ask({});
+  EXPECT_EQ(reports.Collect().found.size(), 1);
+  used.Subscribe();
+  reports.Ask({"key"});
+  problems::Report report;
+  report.set_question("2 key");
+  ASSERT_TRUE(reports.OnReport(*Find(used.id()), report.SerializeAsString()));
+  EXPECT_EQ(reports.Collect().found.size(), 0);
+  EXPECT_EQ(reports.Collect().unknown.size(), 0);
+  EXPECT_EQ(reports.UsersOf("key").silent.size(), 0);
 }
 
 }  // namespace

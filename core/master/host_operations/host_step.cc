@@ -10,6 +10,7 @@
 #include "core/hosts/endpoints.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/host_operations/operation_store.h"
+#include "core/master/state/spare.h"
 #include "core/problems/remedies.h"
 #include "core/wire/evacuation/evacuation.h"
 #include "io/status_macros.h"
@@ -30,7 +31,8 @@ constexpr size_t kMaxLineBytes = 1000;
 std::set<std::string> AnsweringMarathons(const Cluster& cluster) {
   std::set<std::string> ids;
   for (const auto& [id, framework] : cluster.frameworks()) {
-    if (AnswersEvacuations(*framework)) ids.insert(id);
+    if (AnswersEvacuations(*framework) && !IsSpare(cluster, *framework))
+      ids.insert(id);
   }
   return ids;
 }

@@ -6,6 +6,7 @@
 #include "core/client/tasks.h"
 #include "core/master/host_operations/guards.h"
 #include "core/master/state/events.h"
+#include "core/master/state/spare.h"
 #include "core/wire/evacuation/evacuation.h"
 
 namespace quorate::master {
@@ -42,6 +43,7 @@ bool AnswersEvacuations(const Framework& framework) {
 std::set<std::string> AllMarathons(const Cluster& cluster) {
   std::set<std::string> ids;
   for (const auto& [id, framework] : cluster.frameworks()) {
+    if (IsSpare(cluster, *framework)) continue;
     const auto& tasks = framework->tasks;
     if (AnswersEvacuations(*framework) ||
         framework->info.name() == "marathon" ||

@@ -9,6 +9,7 @@
 #include "core/flags/values.h"
 #include "core/master/hosts/host_records.h"
 #include "core/master/state/events.h"
+#include "core/master/state/spare.h"
 #include "core/master/tasks/validation.h"
 #include "core/problems/report.h"
 #include "core/problems/tracker.h"
@@ -52,10 +53,11 @@ void FrameworkReports::Ask(const std::set<std::string>& secrets) {
     absl::StrAppend(&question_, " ", name);
   std::erase_if(sources_, [this](const auto& each) {
     const Framework* framework = context_.cluster.FindFramework(each.first);
-    return framework == nullptr || !Reports(*framework);
+    return framework == nullptr || !Reports(*framework) ||
+           IsSpare(context_.cluster, *framework);
   });
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
-    if (!Reports(*framework)) continue;
+    if (!Reports(*framework) || IsSpare(context_.cluster, *framework)) continue;
     Source& source = sources_[id];
     source.current &= framework->connected();
     if (!framework->connected()) continue;
@@ -100,6 +102,7 @@ FrameworkReports::Survey FrameworkReports::Collect() const {
   const io::Instant now = context_.clock().Now();
   Survey survey;
   for (const auto& [id, framework] : context_.cluster.frameworks()) {
+    if (IsSpare(context_.cluster, *framework)) continue;
     const std::string name =
         text::Escaped(framework->info.name().substr(0, 100));
     const auto source = sources_.find(id);
