@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -98,6 +99,11 @@ void TcpConnection::ResumeReading() {
   paused_ = false;
   hung_up_ = false;
   UpdateWatch();
+}
+
+bool TcpConnection::HasPeerEnded() const {
+  pollfd wanted = {.fd = fd_.get(), .events = POLLRDHUP};
+  return !fd_ || poll(&wanted, 1, 0) > 0;
 }
 
 void TcpConnection::Prioritize() {

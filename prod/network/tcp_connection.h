@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "io/network.h"
 #include "prod/event_loop.h"
+#include "prod/network/end_probe.h"
 #include "prod/runtime/posix.h"
 
 namespace quorate::prod {
@@ -20,7 +21,7 @@ namespace quorate::prod {
 // After which silence of the peer's kernel a connection is given up.
 inline constexpr unsigned kSilentPeerMilliseconds = 60'000;
 
-class TcpConnection final : public io::Connection {
+class TcpConnection final : public io::Connection, public EndProbe {
  public:
   // `fd` is connected and non-blocking.
   TcpConnection(EventLoop* loop, UniqueFd fd, io::Endpoint local,
@@ -36,6 +37,7 @@ class TcpConnection final : public io::Connection {
   void Prioritize() override;
   io::Endpoint local() const override { return local_; }
   io::Endpoint peer() const override { return peer_; }
+  bool HasPeerEnded() const override;
 
  private:
   // The limits of one read and of all reads in one turn, so that a fast peer

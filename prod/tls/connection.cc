@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/client/codes.h"
+#include "prod/network/end_probe.h"
 
 namespace quorate::prod {
 namespace {
@@ -43,7 +44,11 @@ TlsConnection::~TlsConnection() {
   if (destroyed_ != nullptr) *destroyed_ = true;
 }
 
-void TlsConnection::Accept(ClientPolicy policy) { policy_ = policy; }
+void TlsConnection::Accept(ClientPolicy policy,
+                           std::shared_ptr<HandshakeQueue> queue) {
+  policy_ = policy;
+  queue_ = std::move(queue);
+}
 
 void TlsConnection::Dial(bool verify, const std::string& server_name,
                          OnHandshake done) {
@@ -181,6 +186,26 @@ void TlsConnection::OnData(absl::string_view bytes) {
       return OnClosed(absl::UnavailableError("the answer is not TLS"));
     }
   }
+  const bool is_hello = queue_ != nullptr && state_ == State::kHandshake &&
+                        BIO_number_written(SSL_get_rbio(ssl_.get())) == 0;
+  is_hello ? QueueHello(bytes) : Consume(bytes);
+}
+
+void TlsConnection::QueueHello(absl::string_view bytes) {
+  absl::StrAppend(&hello_, bytes);
+  if (hello_.size() > kMaxRecordBytes) plain_->PauseReading();
+  if (ticket_ != nullptr) return;
+  ticket_ = queue_->Add(peer().ip, [this] {
+    ticket_ = nullptr;
+    const std::string hello = std::exchange(hello_, std::string());
+    if (state_ != State::kHandshake) return;
+    if (!paused_) plain_->ResumeReading();
+    // A client that has given up gets no signature. Its end is read next.
+    if (!HasPeerEnded(*plain_)) Consume(hello);
+  });
+}
+
+void TlsConnection::Consume(absl::string_view bytes) {
   input_ = bytes;
   if (state_ == State::kHandshake) ContinueHandshake();
   if (state_ == State::kTls) Decrypt();
@@ -224,6 +249,7 @@ void TlsConnection::OnFirstByte(char byte) {
 
 void TlsConnection::EvictHandshake() {
   ssl_ = nullptr;
+  std::string().swap(hello_);
   handshake_share_->Set(0);
   if (state_ == State::kHandshake)
     Fail("too many TLS handshakes are unfinished");

@@ -14,6 +14,7 @@
 #include "io/clock.h"
 #include "io/transport/transport.h"
 #include "prod/tls/context.h"
+#include "prod/tls/handshake_queue.h"
 
 namespace quorate::prod {
 
@@ -44,7 +45,7 @@ class TlsConnection final : public io::SecureConnection,
   // A server's connection can be used at once. The client's first byte shows
   // whether it speaks TLS, and what is written until then waits. Refusals are
   // logged.
-  void Accept(ClientPolicy policy);
+  void Accept(ClientPolicy policy, std::shared_ptr<HandshakeQueue> queue);
   // A client's connection can be used after `done` has reported success. The
   // server's chain is verified, but not its name. `done` may destroy this.
   void Dial(bool verify, const std::string& server_name, OnHandshake done);
@@ -76,6 +77,8 @@ class TlsConnection final : public io::SecureConnection,
   static BIO_METHOD* BioMethod();
   bool NewSession(int verify_mode);
   void OnFirstByte(char byte);
+  void QueueHello(absl::string_view bytes);
+  void Consume(absl::string_view bytes);
   void Apply(ClientPolicy::Rule rule, absl::string_view lack);
   void ContinueHandshake();
   void EvictHandshake();
@@ -97,6 +100,9 @@ class TlsConnection final : public io::SecureConnection,
   std::optional<ClientPolicy> policy_;  // Set on the server's side.
   OnHandshake on_handshake_;
   std::optional<MemoryBudget::Share> handshake_share_;
+  std::shared_ptr<HandshakeQueue> queue_;  // Set on the server's side.
+  HandshakeQueue::Ticket ticket_;
+  std::string hello_;  // The input that waits for `ticket_`.
   bool peer_speaks_tls_ = false;
   io::ConnectionSecurity security_;
   io::Timer timeout_;  // Of the handshake, or of the wait after a failure.

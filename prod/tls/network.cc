@@ -300,7 +300,7 @@ class TlsNetwork final : public io::SecureNetwork {
       const ClientPolicy policy = PolicyFor(options(), tls_only, *plain);
       auto connection =
           std::make_unique<TlsConnection>(clock_, context_, std::move(plain));
-      connection->Accept(policy);
+      connection->Accept(policy, handshakes_);
       on_accepted(std::move(connection));
     };
   }
@@ -321,6 +321,8 @@ class TlsNetwork final : public io::SecureNetwork {
   io::Clock& clock_;
   io::Network& plain_;
   const std::shared_ptr<TlsContext> context_;
+  const std::shared_ptr<HandshakeQueue> handshakes_ =
+      std::make_shared<HandshakeQueue>(clock_);
   io::Timer expiry_timer_;
   // The latest addresses of each name; the names come from the configuration.
   std::map<std::string, std::vector<std::string>> resolved_;

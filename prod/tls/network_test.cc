@@ -11,9 +11,11 @@
 #include <cstdio>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "core/http/testing/fakes.h"
 #include "io/transport/transport.h"
+#include "prod/tls/handshake_queue.h"
 
 namespace quorate::prod {
 namespace {
@@ -215,6 +217,42 @@ TEST_P(TlsNetworkTest, AHandshakeThatStallsIsEnded) {
   client_.connection->Write("\x16\x03");
   clock_.Advance(seconds(12));
   EXPECT_THAT(server_.events, HasSubstr("did not end within 10 s"));
+}
+
+TEST_P(TlsNetworkTest, AClientThatHasGoneCostsNoHandshake) {
+  acceptor_ = *plain_.Listen(address_, [this](auto connection) {
+    server_.Adopt(std::move(connection));
+  });
+  ASSERT_NE(Connect(), "ok");
+  const std::string hello = server_.data;
+  Listen();
+  for (const bool has_gone : {true, false}) {
+    const auto connector =
+        plain_.Connect(address_, seconds(1), [&](auto connection) {
+          client_.Adopt(*std::move(connection));
+          client_.connection->Write(hello);
+          if (has_gone) client_.connection->CloseWrite();
+        });
+    clock_.Run();
+    EXPECT_EQ(client_.data.empty(), has_gone);
+  }
+}
+
+TEST(HandshakeQueueTest, AFloodHoldsUpNoOtherAddressAndNoOtherWork) {
+  http::testing::FakeClock clock;
+  const auto queue = std::make_shared<HandshakeQueue>(clock);
+  std::string order;
+  std::vector<HandshakeQueue::Ticket> tickets;
+  for (const char* ip : {"a", "a", "a", "a", "b", "c"}) {
+    tickets.push_back(queue->Add(ip, [&, ip] {
+      order += ip;
+      clock.Spend(std::chrono::milliseconds(2));
+    }));
+  }
+  tickets.pop_back();
+  const io::Timer other = clock.RunAfter({}, [&] { order += "-"; });
+  clock.Advance(seconds(1));
+  EXPECT_EQ(order, "aba-aa");
 }
 
 TEST_P(TlsNetworkTest, AnExecutorFollowsWhatItsAgentPublishes) {
