@@ -54,6 +54,30 @@ std::vector<std::string> NamesIn(const X509* certificate) {
   return names;
 }
 
+// The timeouts for servers that have accepted a connection, but were too slow
+// for its handshake. Each miss doubles the time, because a client that keeps
+// giving up never connects, and keeps the server busy.
+class SlowServers {
+ public:
+  io::Duration TimeoutFor(const io::Endpoint& server) const {
+    const auto found = timeouts_.find(server);
+    return found == timeouts_.end() ? io::Duration::zero() : found->second;
+  }
+  // A handshake has succeeded or timed out after `took`.
+  void Record(const io::Endpoint& server, io::Duration took) {
+    if (timeouts_.size() >= kMaxServers) timeouts_.clear();
+    timeouts_.erase(server);
+    if (took >= kSlow) timeouts_[server] = std::min(2 * took, kMaxTimeout);
+  }
+
+ private:
+  static constexpr size_t kMaxServers = 1000;
+  static constexpr io::Duration kSlow = std::chrono::milliseconds(500);
+  static constexpr io::Duration kMaxTimeout = std::chrono::seconds(10);
+
+  std::map<io::Endpoint, io::Duration> timeouts_;
+};
+
 // Connects, shakes hands, and checks the server's name.
 class TlsConnector final : public io::Connector {
  public:
@@ -67,8 +91,10 @@ class TlsConnector final : public io::Connector {
         names_(std::move(names)),
         on_connected_(std::move(on_connected)) {}
 
-  void Begin(io::Duration timeout) {
-    deadline_ = clock_.Now() + timeout;
+  void Begin(io::Duration timeout, std::shared_ptr<SlowServers> slow) {
+    slow_ = std::move(slow);
+    began_ = clock_.Now();
+    deadline_ = began_ + timeout;
     connector_ = plain_.Connect(to_, timeout, [this](auto connection) {
       if (!connection.ok()) return Finish(connection.status());
       Shake(*std::move(connection));
@@ -87,7 +113,9 @@ class TlsConnector final : public io::Connector {
   void Shake(std::unique_ptr<io::Connection> plain) {
     connection_ =
         std::make_unique<TlsConnection>(clock_, context_, std::move(plain));
+    deadline_ = std::max(deadline_, began_ + slow_->TimeoutFor(to_));
     timer_ = clock_.RunAfter(TimeLeft(), [this] {
+      slow_->Record(to_, clock_.Now() - began_);
       Finish(absl::DeadlineExceededError(
           absl::StrCat(to_.ToString(), ": no answer in the TLS handshake")));
     });
@@ -103,7 +131,10 @@ class TlsConnector final : public io::Connector {
   }
 
   void OnHandshake(const absl::Status& status) {
-    if (status.ok()) return VerifyName();
+    if (status.ok()) {
+      slow_->Record(to_, clock_.Now() - began_);
+      return VerifyName();
+    }
     if (connection_->peer_speaks_tls()) return Finish(status);
     if (may_downgrade()) return Downgrade();
     Finish(absl::UnauthenticatedError(absl::StrCat(
@@ -180,7 +211,8 @@ class TlsConnector final : public io::Connector {
   const io::Endpoint to_;
   const HostNames names_;
   io::Network::OnConnected on_connected_;
-  io::Instant deadline_;
+  std::shared_ptr<SlowServers> slow_;
+  io::Instant began_, deadline_;
   std::unique_ptr<io::Connector> connector_;
   std::unique_ptr<TlsConnection> connection_;
   std::vector<std::unique_ptr<io::Connector>> lookups_;
@@ -279,7 +311,7 @@ class TlsNetwork final : public io::SecureNetwork {
     auto connector = std::make_unique<TlsConnector>(clock_, plain_, context_,
                                                     to, std::move(names),
                                                     std::move(on_connected));
-    connector->Begin(timeout);
+    connector->Begin(timeout, slow_);
     return connector;
   }
 
@@ -323,6 +355,7 @@ class TlsNetwork final : public io::SecureNetwork {
   const std::shared_ptr<TlsContext> context_;
   const std::shared_ptr<HandshakeQueue> handshakes_ =
       std::make_shared<HandshakeQueue>(clock_);
+  const std::shared_ptr<SlowServers> slow_ = std::make_shared<SlowServers>();
   io::Timer expiry_timer_;
   // The latest addresses of each name; the names come from the configuration.
   std::map<std::string, std::vector<std::string>> resolved_;

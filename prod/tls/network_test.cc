@@ -238,6 +238,25 @@ TEST_P(TlsNetworkTest, AClientThatHasGoneCostsNoHandshake) {
   }
 }
 
+TEST_P(TlsNetworkTest, ASlowServerGetsMoreTimeUntilItIsFastAgain) {
+  Listen();
+  client_network_ = *NewTlsNetwork(clock_, plain_, client_options_);
+  acceptor_.reset();
+  acceptor_ = *server_network_->Listen(address_, [this](auto connection) {
+    server_.connection = std::move(connection);
+  });
+  std::string results;
+  for (const int delay : {3, 3, 3, 3, 0, 3}) {
+    const auto connector = client_network_->Connect(
+        address_, seconds(1),
+        [&](auto connection) { results += connection.ok() ? "+" : "-"; });
+    clock_.Advance(seconds(delay));
+    server_.connection->Start(&server_);
+    clock_.Advance(seconds(20));
+  }
+  EXPECT_EQ(results, "--+++-");
+}
+
 TEST(HandshakeQueueTest, AFloodHoldsUpNoOtherAddressAndNoOtherWork) {
   http::testing::FakeClock clock;
   const auto queue = std::make_shared<HandshakeQueue>(clock);
