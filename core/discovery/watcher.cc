@@ -88,6 +88,7 @@ class Watcher::Session {
   // True once the instance has opened its event stream.
   bool subscribed() const { return subscribed_; }
   bool following() const { return following_; }
+  io::Instant asked_at() const { return asked_at_; }
 
   void SendPut() {
     if (!following_ || !watcher_.put_) return;
@@ -209,11 +210,13 @@ class Watcher::Session {
 
   void Read() {
     idle_ = false;
+    asked_at_ = clock_.Now();
     next_read_.Cancel();
     if (following_) {
-      watcher_.patience_ =
-          clock_.RunAfter(original_ ? kResponseTimeout : kPatience,
-                          [&watcher = watcher_] { watcher.OnSilence(); });
+      watcher_.awaited_since_ = clock_.Now();
+      watcher_.patience_ = clock_.RunAfter(
+          original_ ? kResponseTimeout : watcher_.TimeUntilRival(),
+          [&watcher = watcher_] { watcher.OnSilence(); });
     }
     std::set<std::string> ids = std::exchange(changed_, {});
     // No app has the id "/", so without further ids the answer is empty.
@@ -354,6 +357,7 @@ class Watcher::Session {
   std::unique_ptr<ServerResolver> resolver_;
   std::string partial_line_;
   io::Instant last_event_ = clock_.Now();
+  io::Instant asked_at_;  // When the last read began.
   // What events have named since the last read began.
   bool all_changed_ = true;
   std::set<std::string> changed_;
@@ -415,8 +419,19 @@ std::unique_ptr<Watcher::Session> Watcher::NewSession() {
 }
 
 void Watcher::Connect() {
+  if (!awaited_since_) awaited_since_ = clock_.Now();
   session_ = NewSession();
-  patience_ = clock_.RunAfter(kPatience, [this] { OnSilence(); });
+  patience_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
+}
+
+// Every instance relays to the leader, so each rival adds to the work of a slow
+// one. The first five seconds of a sudden silence, which cover a failover, pass
+// at the full rate.
+io::Duration Watcher::TimeUntilRival() const {
+  const io::Instant now = clock_.Now();
+  const io::Duration silence = now - awaited_since_.value_or(now);
+  return std::clamp(std::max(2 * answer_time_, silence / 10), kPatience,
+                    kResponseTimeout);
 }
 
 void Watcher::OnSilence() {
@@ -426,10 +441,12 @@ void Watcher::OnSilence() {
   }
   // A rival that has subscribed is reading all services, which may take long.
   if (!rival_ || !rival_->subscribed()) rival_ = NewSession();
-  patience_ = clock_.RunAfter(kPatience, [this] { OnSilence(); });
+  patience_ = clock_.RunAfter(TimeUntilRival(), [this] { OnSilence(); });
 }
 
 void Watcher::OnAnswer(Session& session) {
+  awaited_since_.reset();
+  answer_time_ = std::max(answer_time_ / 2, clock_.Now() - session.asked_at());
   patience_.Cancel();
   if (&session == rival_.get()) session_ = std::move(rival_);
   rival_.reset();
@@ -440,6 +457,9 @@ void Watcher::OnFailure(Session& session, const absl::Status& status) {
   LOG_IF(WARNING, std::exchange(errors_[session.index()], status) != status)
       << "cannot follow Marathon at " << address.host << ":" << address.port
       << ", so its last known instances are served: " << status.message();
+  // An instance that fails at once is not slow, so the next rival need not
+  // wait.
+  if (!absl::IsDeadlineExceeded(status)) awaited_since_ = clock_.Now();
   if (&session == rival_.get()) return rival_.reset();
   session_ = std::move(rival_);
   if (session_) return;

@@ -57,7 +57,8 @@ class Watcher {
   // An idle watcher sends an empty query this often. That finds a dead instance
   // long before the event stream's heartbeat would.
   static constexpr io::Duration kProbeInterval = std::chrono::milliseconds(500);
-  // After this time without an answer, another instance is tried as well.
+  // After this time without an answer, another instance is tried as well. It
+  // grows while the answers are slow, and during a long silence.
   static constexpr io::Duration kPatience = std::chrono::milliseconds(500);
   static constexpr io::Duration kConnectTimeout = std::chrono::seconds(2);
   static constexpr io::Duration kResponseTimeout = std::chrono::seconds(5);
@@ -120,6 +121,7 @@ class Watcher {
 
   std::unique_ptr<Session> NewSession();
   void Connect();
+  io::Duration TimeUntilRival() const;
   void OnSilence();
   void OnAnswer(Session& session);
   void OnFailure(Session& session, const absl::Status& status);
@@ -135,6 +137,9 @@ class Watcher {
   std::set<std::string> serving_tasks_;
   ServerResolver::Cache addresses_;
   size_t attempts_ = 0;
+  std::optional<io::Instant> awaited_since_;  // Unset after an answer.
+  // The time that recent answers took. Each fast one halves it.
+  io::Duration answer_time_{};
   // The last error of each instance, so that the log does not repeat it.
   std::vector<absl::Status> errors_;
   std::unique_ptr<Session> session_;
