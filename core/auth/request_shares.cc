@@ -34,6 +34,7 @@ class LeasedSink final : public http::Responder::Sink {
   LeasedSink(http::Responder inner, std::shared_ptr<void> lease)
       : inner_(std::move(inner)), lease_(std::move(lease)) {}
 
+  bool HasClientLeft() const override { return inner_.HasClientLeft(); }
   void Send(http::Response response) override {
     inner_.Send(std::move(response));
   }

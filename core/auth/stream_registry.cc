@@ -65,6 +65,7 @@ class StreamRegistry::Sink final : public http::Responder::Sink {
         inner_(std::move(inner)),
         is_allowed_(std::move(is_allowed)) {}
 
+  bool HasClientLeft() const override { return inner_.HasClientLeft(); }
   void Send(http::Response response) override {
     inner_.Send(std::move(response));
   }

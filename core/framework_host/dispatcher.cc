@@ -94,6 +94,9 @@ void Dispatcher::Advance(uint64_t id) {
   const io::Duration left = pending.deadline - environment_.clock().Now();
   const bool usable = leader && leader->endpoint != pending.loops_through;
   if (usable && (left > io::Duration::zero() || pending.last_error.empty())) {
+    // Nobody would get the answer, so the leader is spared the work.
+    if (pending.request.method == "GET" && pending.responder.HasClientLeft())
+      return Fail(id, "The client has closed its side of the connection.");
     return StartRelay(id, *leader);
   }
   if (left > io::Duration::zero()) return AdvanceAfter(id, left);

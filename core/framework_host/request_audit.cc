@@ -24,6 +24,7 @@ class RecordingSink final : public http::Responder::Sink {
         record_(std::move(record)),
         inner_(std::move(inner)) {}
 
+  bool HasClientLeft() const override { return inner_.HasClientLeft(); }
   void Send(http::Response response) override {
     const auto answer = std::make_shared<http::Response>(std::move(response));
     Write(

@@ -135,6 +135,10 @@ class ExchangeSink final : public Responder::Sink {
                std::weak_ptr<ServerContext> context)
       : exchange_(std::move(exchange)), context_(std::move(context)) {}
 
+  bool HasClientLeft() const override {
+    return exchange_->pipeline == nullptr || exchange_->pipeline->peer_ended();
+  }
+
   void Send(Response response) override {
     if (exchange_->pipeline == nullptr) return;
     if (BecomesJsonp(*exchange_, response.status, response.headers)) {

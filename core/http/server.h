@@ -112,6 +112,7 @@ class Responder {
     virtual std::unique_ptr<Stream> StartDocument(int status, Headers headers) {
       return StartStream(status, std::move(headers), std::nullopt);
     }
+    virtual bool HasClientLeft() const { return false; }
   };
 
   explicit Responder(std::unique_ptr<Sink> sink);
@@ -129,6 +130,9 @@ class Responder {
   // A stream for a finite body that is produced in pieces. It gets gzip and
   // JSONP as with Send, so a piece may be held back until a later one or Close.
   std::unique_ptr<Stream> StartDocument(int status, Headers headers);
+
+  // Whether the client is known to have closed its side of the connection.
+  bool HasClientLeft() const { return sink_ && sink_->HasClientLeft(); }
 
  private:
   std::unique_ptr<Sink> sink_;
