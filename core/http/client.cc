@@ -23,6 +23,9 @@ namespace {
 // the end of its connection would be lost.
 constexpr io::Duration kMaxIdle = std::chrono::minutes(1);
 
+// A body that grows by this much gets the response timeout anew.
+constexpr size_t kResponseProgressBytes = 64 << 10;
+
 bool IsTokenChar(char c) {
   return absl::ascii_isalnum(c) ||
          absl::string_view("!#$%&'*+-.^_`|~").find(c) !=
@@ -126,6 +129,7 @@ class ClientConnection::Core final : public io::Connection::Listener,
   void Connect();
   bool MaySend(const Call& call) const;
   void AwaitResponse();
+  void StartResponseTimer();
   void OnConnected(absl::StatusOr<std::unique_ptr<io::Connection>> connection);
   ParserLimits LimitsFor(const Call& call) const;
   void OnHead();
@@ -229,6 +233,10 @@ void ClientConnection::Core::AwaitResponse() {
   response_ = Response();
   parser_.emplace(Parser::Kind::kResponse, LimitsFor(sent_.front()));
   if (sent_.front().is_head) parser_->ExpectNoBody();
+  StartResponseTimer();
+}
+
+void ClientConnection::Core::StartResponseTimer() {
   response_timer_.Start(clock_, options_.response_timeout, [this] {
     FailSent(absl::DeadlineExceededError(
         absl::StrCat("no response from ", server_.ToString())));
@@ -299,7 +307,10 @@ void ClientConnection::Core::OnHead() {
 
 void ClientConnection::Core::OnBody() {
   if (!sent_.front().is_stream) {
+    const size_t before = response_.body.size() / kResponseProgressBytes;
     response_.body.append(parser_->body().data(), parser_->body().size());
+    if (response_.body.size() / kResponseProgressBytes > before)
+      StartResponseTimer();
     return;
   }
   const auto on_data = sent_.front().stream.on_data;

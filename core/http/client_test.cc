@@ -89,6 +89,19 @@ class ClientTest : public ::testing::Test {
   std::unique_ptr<ClientConnection> client_;
 };
 
+TEST_F(ClientTest, TheTimeoutMeasuresALackOfProgress) {
+  Send({.target = "/backup"});
+  Answer("HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n");
+  for (int i = 0; i < 5; ++i) {
+    Answer(std::string(64 << 10, 'x'));
+    clock_.Advance(seconds(20));
+  }
+  Answer("x");
+  EXPECT_EQ(Outcomes(), Strings());
+  clock_.Advance(seconds(11));
+  EXPECT_EQ(Outcomes(), Strings{"DEADLINE_EXCEEDED"});
+}
+
 TEST_F(ClientTest, WritesRequests) {
   Send({.target = "/a"});
   EXPECT_EQ(peers_[0]->Take(),
