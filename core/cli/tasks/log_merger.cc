@@ -12,6 +12,7 @@
 #include "core/cli/tasks/sandbox_path.h"
 #include "core/json/value.h"
 #include "io/status_macros.h"
+#include "io/transport/transport.h"
 
 namespace quorate::cli {
 
@@ -62,6 +63,7 @@ struct LogMerger::Host {
   bool is_late = false;
   io::Timer lateness;
   io::Timer retry;
+  std::unique_ptr<io::Connector> probe;  // Set once, by RetryIfSlow.
 };
 
 LogMerger::LogMerger(io::Clock& clock, Options options, Callbacks callbacks)
@@ -175,6 +177,11 @@ void LogMerger::AskNext(Host& host) {
 
 void LogMerger::OnResponse(Host& host, bool is_state,
                            const absl::StatusOr<http::Response>& response) {
+  const Task& task = *host.queue.front()->task;
+  // That a relay is alive says nothing about a silent host behind it.
+  if (absl::IsDeadlineExceeded(response.status()) && options_.slow_timeout &&
+      host.probe == nullptr && !(task.relay() && task.source.is_silent))
+    return RetryIfSlow(host, is_state, response.status());
   const int status = response.ok() ? response->status : 0;
   if (status != 200 && (status != 404 || is_state))
     return OnFailure(host, is_state, response);
@@ -187,6 +194,29 @@ void LogMerger::OnResponse(Host& host, bool is_state,
                              : status == 200 ? OnPage(cursor, response->body)
                                              : OnMissing(cursor);
   if (!taken.ok()) Fail(*cursor.task, taken);
+}
+
+void LogMerger::RetryIfSlow(Host& host, bool is_state,
+                            const absl::Status& timeout) {
+  MarkLate(host);
+  io::Network& network =
+      host.queue.front()->task->source.environment->network();
+  const io::Endpoint server = host.connection->server();
+  host.probe = io::WithoutTls(network).Connect(
+      server, kSilentPatience,
+      [=, this, &host, &network](const auto& accepted) {
+        if (accepted.ok()) {
+          host.connection = std::make_unique<http::ClientConnection>(
+              clock_, network, server,
+              http::ClientOptions{.connect_timeout = *options_.slow_timeout,
+                                  .response_timeout = *options_.slow_timeout});
+          host.is_busy = false;
+        } else {
+          OnFailure(host, is_state, timeout);
+        }
+        AskNext(host);
+        Advance();
+      });
 }
 
 void LogMerger::OnFailure(Host& host, bool is_state,

@@ -40,6 +40,9 @@ class LogMerger {
     std::optional<int64_t> until_ms;
     std::string search;
     io::Duration timeout = std::chrono::seconds(5);  // For each request.
+    // If set, it replaces a timeout that has expired although the host still
+    // accepts connections. Such a host is slow, and not gone.
+    std::optional<io::Duration> slow_timeout;
   };
   struct Callbacks {
     // A batch of calls of Source::on_lines is over.
@@ -90,6 +93,7 @@ class LogMerger {
   std::string TargetOf(const Cursor& cursor) const;
   void OnResponse(Host& host, bool is_state,
                   const absl::StatusOr<http::Response>& response);
+  void RetryIfSlow(Host& host, bool is_state, const absl::Status& timeout);
   void OnFailure(Host& host, bool is_state,
                  const absl::StatusOr<http::Response>& response);
   absl::Status OnAgentState(Host& host, const std::string& body);

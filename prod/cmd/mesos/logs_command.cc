@@ -64,7 +64,7 @@ other, unless -f, -t or a filter is given.
                     history no longer has: where it ran, as HOST or
                     HOST/AGENT_ID
   --tail=LINES      begins with the last LINES lines of each file
-  --timeout=TIME    waits this long for each host (5s), even for a silent one
+  --timeout=TIME    waits this long for each host (30s), even for a silent one
 
 For operators of Mesos: NAME may also be an app, a pod or a task.
 
@@ -134,8 +134,11 @@ class LogsCommand {
     output_.emplace(session, timestamps_);
     merger_.emplace(
         session.clock(),
-        cli::LogMerger::Options{follow_, range_.since_ms, range_.until_ms,
-                                search_.value_or(""), session.timeout()},
+        cli::LogMerger::Options{
+            follow_, range_.since_ms, range_.until_ms, search_.value_or(""),
+            session.timeout(),
+            session.has_timeout() ? std::nullopt
+                                  : std::optional(session.framework_timeout())},
         cli::LogMerger::Callbacks{[this] { output_->Flush(); },
                                   [this](const auto& host) { OnLate(host); }});
   }

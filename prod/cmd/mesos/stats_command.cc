@@ -40,7 +40,7 @@ all services. A service's disk is without its named volumes; see 'mesos volume'.
   --since=TIME      shows the history of the sum instead, for up to a week, from
                     an age (30m, 12h, 2d) or a time ('2026-01-31 22:00') on
   --until=TIME      ends the history there
-  --timeout=TIME    waits this long for each host (5s), even for a silent one
+  --timeout=TIME    waits this long for each host (30s), even for a silent one
 )";
 
 constexpr int64_t kMaxUsageSeconds = 7 * 24 * 3600;
@@ -195,8 +195,9 @@ class StatsCommand {
     if (connection == nullptr || !(connection->server() == next->server)) {
       connection = &connections_.emplace_back(
           session_.clock(), next->environment->network(), next->server,
-          http::ClientOptions{.connect_timeout = session_.timeout(),
-                              .response_timeout = session_.timeout()});
+          http::ClientOptions{
+              .connect_timeout = session_.timeout(),
+              .response_timeout = session_.framework_timeout()});
     }
     connection->Send(
         cli::Authorized({.target = next->target}, session_.authorization()),

@@ -26,7 +26,8 @@ std::vector<cli::TaskSummary> NamedTasks(cli::commands::Session& session) {
 }  // namespace
 
 void ReadLogs(cli::commands::Session& session) {
-  cli::LogMerger::Options options;
+  cli::LogMerger::Options options = {.slow_timeout =
+                                         session.framework_timeout()};
   std::optional<uint64_t> tail;
   session.AddFlag(&options.search, "search");
   session.AddFlag(&options.follow, "follow");
