@@ -109,9 +109,14 @@ void ReplicaChange::Ask(const io::Endpoint& server, log::AdminRequest request,
   }
   if (client_ == nullptr || server != server_) {
     server_ = server;
+    // One dead master explains a few timeouts. More mean that the hosts are
+    // slow.
+    const io::Duration timeout =
+        kStatusTimeout * std::clamp(timeouts_ - 1, 1, 5);
     client_ = std::make_unique<Client>(
         environment_, Client::Options{.servers = std::move(servers),
-                                      .timeout = kStatusTimeout,
+                                      .patience = timeout,
+                                      .timeout = timeout,
                                       .long_timeout = kChangeTimeout,
                                       .authenticator = log_.authenticator});
   }
@@ -119,6 +124,9 @@ void ReplicaChange::Ask(const io::Endpoint& server, log::AdminRequest request,
     // The client must not be destroyed inside its callback.
     step_ = environment_.clock().RunAfter({}, [this, handler, reply] {
       if (reply.ok()) return (this->*handler)(*reply);
+      if (options_.goal == Goal::kAdd &&
+          absl::IsDeadlineExceeded(reply.status()))
+        ++timeouts_;
       client_.reset();
       leader_.reset();
       RetryLater(reply.status().message());

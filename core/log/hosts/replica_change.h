@@ -75,6 +75,7 @@ class ReplicaChange {
   std::string replica_id_;  // With kAdd, the id of the host's replica.
   std::optional<io::Endpoint> leader_;
   size_t next_master_ = 0;
+  int timeouts_ = 0;  // With kAdd, the requests that have timed out.
   // A leader has answered that no change is pending or needs a former member.
   bool settled_ = false;
   std::optional<io::Instant> refused_since_;

@@ -50,6 +50,7 @@
 #include "prod/cmd/mesos/migrate/migrate_command.h"
 #include "prod/cmd/mesos/session.h"
 #include "prod/cmd/mesos/simulate_command.h"
+#include "prod/cmd/mesos/slow_host.h"
 #include "prod/cmd/mesos/stats_command.h"
 #include "prod/cmd/mesos/token_command.h"
 #include "prod/cmd/mesos/version_command.h"
@@ -263,6 +264,7 @@ void RunCommand(const std::string& command,
     RunCommand(names_one ? arguments[0] : "", rest);
   }
   Session session(command, arguments);
+  AdaptTimeoutToHost(session);
   if (command.empty() && has("--version")) {
     session.Write(
         STDOUT_FILENO,

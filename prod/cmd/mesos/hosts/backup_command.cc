@@ -37,6 +37,8 @@ void WriteBackup(Session& session, cli::commands::BackedUpFrameworks with,
 }  // namespace
 
 void BackUpCluster(Session& session) {
+  // A master encodes its whole state before it answers.
+  session.set_default_timeout(session.framework_timeout());
   const cli::commands::BackupFlags flags(session);
   const BackupWriter write =
       std::bind_front(WriteBackup, std::ref(session), flags.with);

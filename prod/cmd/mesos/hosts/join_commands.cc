@@ -19,6 +19,7 @@
 #include "prod/cmd/mesos/hosts/host_checks.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
 #include "prod/cmd/mesos/hosts/own_cluster.h"
+#include "prod/cmd/mesos/slow_host.h"
 #include "prod/security/joined_host.h"
 #include "prod/security/secret_files.h"
 
@@ -236,10 +237,21 @@ std::vector<std::string> OtherMasters(const std::vector<io::Endpoint>& masters,
   return others;
 }
 
+// A Joiner's requests may be repeated.
+template <typename Answer, typename Ask>
+absl::StatusOr<Answer> AwaitJoiner(Session& session, const Ask& ask) {
+  absl::StatusOr<Answer> answer;
+  RETURN_IF_ERROR(RepeatWhileHostIsSlow(session, [&] {
+    answer = session.Await<absl::StatusOr<Answer>>(ask);
+    return answer.status();
+  }));
+  return answer;
+}
+
 absl::StatusOr<Joiner::Checked> AskLeaderToCheck(
     Session& session, Joiner& joiner, const std::vector<uint16_t>& ports) {
-  return session.Await<absl::StatusOr<Joiner::Checked>>(
-      [&](auto done) { joiner.Check(ports, done); });
+  return AwaitJoiner<Joiner::Checked>(
+      session, [&](auto done) { joiner.Check(ports, done); });
 }
 
 // Returns the cluster's network, and puts its settings into `flags`.
@@ -423,9 +435,8 @@ void JoinCluster(Session& session) {
   HostPlan plan{.role = token.role, .ip = identity.enrollment.ip};
   plan.cluster_network = CheckJoin(session, joiner, plan, member, flags);
 
-  Joiner::Joined joined =
-      session.Check(session.Await<absl::StatusOr<Joiner::Joined>>(
-          [&](auto done) { joiner.Join(identity, done); }));
+  Joiner::Joined joined = session.Check(AwaitJoiner<Joiner::Joined>(
+      session, [&](auto done) { joiner.Join(identity, done); }));
   plan.other_masters = OtherMasters(joined.masters, plan.ip);
   // Programs that already run get their settings from mesos-renew.
   if (!member || member->role != plan.role) {

@@ -1,5 +1,6 @@
 #include "prod/cmd/mesos/hosts/own_cluster.h"
 
+#include <algorithm>
 #include <list>
 #include <memory>
 #include <optional>
@@ -11,12 +12,14 @@
 #include "core/hosts/calls.h"
 #include "io/status_macros.h"
 #include "prod/cmd/mesos/hosts/host_files.h"
+#include "prod/cmd/mesos/slow_host.h"
 #include "prod/security/secret_files.h"
 
 namespace quorate::prod {
 namespace {
 
 constexpr io::Duration kRetryInterval = std::chrono::milliseconds(100);
+constexpr io::Duration kMaxRetryInterval = std::chrono::seconds(2);
 constexpr io::Duration kAvailableWithin = std::chrono::minutes(1);
 constexpr io::Duration kCheckTimeout = std::chrono::seconds(20);
 
@@ -37,14 +40,19 @@ std::string RootLoginFile() {
 
 absl::Status AwaitAvailable(Session& session,
                             const std::function<absl::Status()>& attempt) {
-  const io::Instant deadline = session.loop().Now() + kAvailableWithin;
-  while (true) {
-    absl::Status status = attempt();
-    if (!absl::IsUnavailable(status) || session.loop().Now() > deadline) {
-      return status;
+  return RepeatWhileHostIsSlow(session, [&] {
+    const io::Instant deadline = session.loop().Now() + kAvailableWithin;
+    while (true) {
+      const io::Instant began = session.loop().Now();
+      absl::Status status = attempt();
+      if (!absl::IsUnavailable(status) || session.loop().Now() > deadline) {
+        return status;
+      }
+      // A slow server needs its time for the work that is awaited.
+      session.Sleep(std::clamp(session.loop().Now() - began, kRetryInterval,
+                               kMaxRetryInterval));
     }
-    session.Sleep(kRetryInterval);
-  }
+  });
 }
 
 OwnCluster::OwnCluster(Session& session, std::vector<io::Endpoint> masters)
@@ -95,9 +103,11 @@ absl::Status OwnCluster::ChangeLogs(log_tool::ReplicaChange::Goal goal,
     auto& ips = options.master_ips;
     ips.insert(master.ip == ip ? ips.end() : ips.begin(), master.ip);
   }
-  std::optional<log_tool::HostLogsChange> change;
-  return session_.Await<absl::Status>(
-      [&](auto done) { change.emplace(environment_, *logs, options, done); });
+  return RepeatWhileHostIsSlow(session_, [&] {
+    std::optional<log_tool::HostLogsChange> change;
+    return session_.Await<absl::Status>(
+        [&](auto done) { change.emplace(environment_, *logs, options, done); });
+  });
 }
 
 absl::StatusOr<std::string> OwnCluster::Ask(const http::Request& request) {

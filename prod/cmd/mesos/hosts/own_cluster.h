@@ -17,7 +17,8 @@
 
 namespace quorate::prod {
 
-// Repeats `attempt` while it returns Unavailable, for at most a minute.
+// Repeats `attempt` while it returns Unavailable, for a minute, or longer on a
+// host that is short of CPU.
 absl::Status AwaitAvailable(Session& session,
                             const std::function<absl::Status()>& attempt);
 
