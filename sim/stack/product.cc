@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "core/auth/cluster_acls.h"
 #include "core/auth/config.h"
@@ -232,6 +234,27 @@ void ConfigureFounder(Product& product) {
   });
 }
 
+// Runs until Marathon and Chronos have each lost the event with their first id,
+// and have had the time to subscribe again.
+void LoseFirstSubscriptions(World& world, Product& product) {
+  std::set<const FrameworkHostGroup*> left = {&product.marathon,
+                                              &product.chronos};
+  Network& network = product.cluster.network();
+  network.loses_segment = [&](Process& from, Process& to,
+                              absl::string_view bytes) {
+    // A framework's id is that of the master with a number.
+    return dynamic_cast<MasterNode*>(&from.host()) != nullptr &&
+           absl::StrContains(bytes, "-000") &&
+           std::erase_if(left, [&](const FrameworkHostGroup* group) {
+             return std::ranges::count(group->instances(), &to.host()) > 0;
+           }) > 0;
+  };
+  for (int i = 0; i < 30 && !left.empty(); ++i)
+    world.RunFor(std::chrono::seconds(1));
+  network.loses_segment = nullptr;
+  world.RunFor(std::chrono::seconds(2));
+}
+
 }  // namespace
 
 std::vector<io::Endpoint> AddressesOf(const FrameworkHostGroup& group) {
@@ -300,6 +323,8 @@ Product::Product(World& world, const Plan& plan)
   }
   if (MasterHosts(plan) == 1 && plan.at("steps") != 0) ConfigureFounder(*this);
   for (Node* node : nodes) node->Restart();
+  if (plan.at("steps-lose-subscription") != 0)
+    LoseFirstSubscriptions(world, *this);
   cluster.AwaitRegistered(Cluster::kAgentsBound);
   marathon.AwaitLeader();
   chronos.AwaitLeader();

@@ -7,6 +7,7 @@
 #include "sim/containers/script.h"
 #include "sim/stack/kiosk.h"
 #include "sim/stack/model/phases.h"
+#include "sim/stack/model/slow_steps.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -260,6 +261,7 @@ std::vector<Step> FaultSteps() {
       {"step-silent-registry", 1, BreakRegistry},
       {"step-write-upload", 2, WriteToUpload},
       {"step-slow", 1, SlowDown},
+      {"step-slow-hosts", 1, SlowDownHosts},
       {"step-lose-answer", 3, LoseAnswer},
       {"step-vanish", 1, Vanish},
       {"step-break-transfer", 3, BreakTransfers},

@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "sim/stack/model/events.h"
 #include "sim/stack/model/phases.h"
+#include "sim/stack/model/slow_steps.h"
 #include "sim/stack/model/steps.h"
 
 namespace quorate::sim::stack::model {
@@ -136,6 +137,8 @@ void DrawSteps(io::Random& random, bool has_steps, Plan& plan) {
   add({"steps-skip-days", Kind::kOption,
        skip->Below(3) == 0 ? kSkippedDays[skip->Below(4)] : 0, 0, 360});
   add({"steps-skip-away", Kind::kOption, skip->Below(5), 0, 4});
+  add({"steps-lose-subscription", Kind::kOption,
+       random.Split("lost subscription")->Below(4) / 3, 0, 1});
   add({"steps-freeze", Kind::kOption, 1, 0, 1});
   add({"steps-ports", Kind::kOption, 1, 0, 1});
   add({"steps-projects", Kind::kOption, 1 + random.Below(4) / 3, 1, 2});
@@ -181,6 +184,7 @@ void RunSteps(World& world, const Plan& knobs) {
   Stack stack(world, plan);
   Model model(stack);
   WatchEvents(model);
+  CheckRegistrations(model);
   SetUp(model);
   Pairs pairs;
   for (int first = 0; plan.at("steps") >> first != 0; first += kRoundSteps)
