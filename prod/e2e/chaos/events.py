@@ -262,8 +262,22 @@ def crash_without_masters(run: Run, draw: random.Random) -> None:
         cluster.await_sound()
 
 
+def slow_hosts(run: Run, draw: random.Random) -> None:
+    cluster = run.cluster
+    hosts = draw.sample(cluster.hosts, draw.choice([1, len(cluster.hosts)]))
+    with run.phase("slow hosts", hosts), contextlib.ExitStack() as limits:
+        for host in hosts:
+            limits.callback(host.limit_cpu, None)
+            host.limit_cpu(1 / 25)
+        time.sleep(draw.uniform(20, 60))
+    with run.phase("return of the CPU"):
+        cluster.await_sound()
+        cluster.mesos("rebalance")
+        cluster.await_sound()
+
+
 EVENTS: dict[str, Callable[[Run, random.Random], None]] = {
     event.__name__: event for event in (
         deploy, deploy_broken, upgrade_database, back_up, drain, shut_down,
-        rotate_keys, change_settings,
+        rotate_keys, change_settings, slow_hosts,
         cut_power, break_link, partition, crash_without_masters)}

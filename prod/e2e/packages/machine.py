@@ -213,6 +213,20 @@ class Machine:
                 done.returncode, self.name, script, done.stdout, done.stderr))
         return done.stdout
 
+    def limit_cpu(self, cores: float | None) -> None:
+        """Limits all processes together. None ends the limit."""
+        quota = -1 if cores is None else round(cores * 100_000)
+        # `runc update` would also rewrite the rules for devices.
+        paths = json.loads((self._directory / "runc" / self._id
+                            / "state.json").read_text())["cgroup_paths"]
+        cgroup = pathlib.Path(paths.get("cpu") or paths[""])
+        if cgroup.name != self._id:
+            raise CommandError(f"{cgroup} does not belong to {self.name}")
+        if "cpu" in paths:
+            (cgroup / "cpu.cfs_quota_us").write_text(str(quota))
+        else:
+            (cgroup / "cpu.max").write_text("max" if quota < 0 else str(quota))
+
     def _stops_within(self, seconds: float) -> bool:
         deadline = time.monotonic() + seconds
         while json.loads(
