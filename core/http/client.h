@@ -34,7 +34,8 @@ namespace quorate::http {
 struct ClientOptions {
   io::Duration connect_timeout = std::chrono::seconds(5);
   // Limits the time from sending a request to the end of its response, or of
-  // the head for a stream. It does not include opening the connection.
+  // the head for a stream. It does not include opening the connection, and
+  // begins anew after each 64 KiB of a body.
   io::Duration response_timeout = std::chrono::seconds(30);
   size_t max_header_bytes = 64 << 10;
   size_t max_body_bytes = 256 << 20;

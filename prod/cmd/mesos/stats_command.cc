@@ -303,7 +303,7 @@ class StatsCommand {
                               return absl::IsUnavailable(each.second);
                             }) &&
         !session_.has_timeout())
-      session_.Note("to wait for a slow host, add --timeout=20s");
+      session_.Note("to wait for a slow host, add --timeout=2m");
     if (!errors.empty() || !is_whole_) session_.Exit(Session::kError);
   }
 
