@@ -19,7 +19,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-from bench.docker import systems
+from bench.docker import growth, systems
 from prod.e2e.formats import released
 from prod.e2e.harness import hosts
 from prod.e2e.packages import debian_trees, founded, support
@@ -227,6 +227,9 @@ def parse() -> argparse.Namespace:
                         default=list(MEASURES))
     parser.add_argument("--against", choices=released.TESTED,
                         help="an earlier release, which takes Docker's place")
+    parser.add_argument("--growth", type=int, nargs="+", metavar="COUNT",
+                        help="instead measures Quorate's memory and disk "
+                             "after so many deployments and job runs")
     return parser.parse_args()
 
 
@@ -262,6 +265,9 @@ def boot_peer(site: founded.Site, release: str | None) -> systems.System:
 
 def main() -> None:
     flags = parse()
+    if flags.growth:
+        growth.measure(sorted(flags.growth))
+        return
     image = debian_trees.image("nginx-light", declared_as="nginx").read_bytes()
     with founded.Site(founded.layers("docker")) as site:
         # Behind a proxy the client closes first, and would run out of ports.

@@ -1,0 +1,56 @@
+"""Measures the daemons of one host while it deploys and runs jobs.
+
+Each deployment changes a secret. Ended containers' files are kept for a minute
+instead of a week, because the run stands for years.
+"""
+
+import json
+import sys
+import time
+
+from prod.e2e.packages import founded, machine
+
+DAEMONS = ("mesos-master", "mesos-agent", "marathon", "chronos",
+           "marathon-haproxy")
+SETTLING_SECONDS = 150
+
+
+def _sizes(host: machine.Machine) -> dict[str, float]:
+    sizes = {}
+    for daemon in DAEMONS:
+        memory, disk = host.run(f"""
+            pid=$(systemctl show --value -p MainPID {daemon})
+            grep ^RssAnon: /proc/$pid/status | tr -dc '0-9\\n'
+            du -skx /var/lib/{daemon}/ | cut -f1""").split()
+        sizes[f"{daemon}, anonymous memory"] = int(memory) / 1024
+        sizes[f"{daemon}, disk"] = int(disk) / 1024
+    return sizes
+
+
+def measure(counts: list[int]) -> None:
+    """Prints a column for each of the ascending `counts`."""
+    service = {"image": founded.BUSYBOX, "init": True, "secrets": ["key"]}
+    project = {
+        "services": {
+            "web": {**service, "command": "sleep 1000000"},
+            "report": {**service, "command": "true",
+                       "x-schedule": "0 3 1 1 *"}},
+        "secrets": {"key": {"environment": "KEY"}}}
+    columns = []
+    with founded.Site() as site:
+        (host,) = site.found()
+        host.run("""echo 1mins >/etc/mesos-agent/gc_delay
+                    systemctl restart mesos-agent""")
+        founded.write(host, {"shop/compose.yaml": json.dumps(project)})
+        for done, count in zip([0, *counts], counts):
+            for number in range(done, count):
+                host.run(f"""cd shop && KEY={number} mesos deploy . &&
+                             mesos run report@shop""")
+            time.sleep(SETTLING_SECONDS)
+            columns.append(_sizes(host))
+            print(f"after {count}: {columns[-1]}", file=sys.stderr)
+    print("| MiB after |", *(f"{count} |" for count in counts), "ratio |")
+    print("|---" * (len(counts) + 2) + "|")
+    for row, first in columns[0].items():
+        print(f"| {row} |", *(f"{each[row]:.1f} |" for each in columns),
+              f"{columns[-1][row] / first:.2f} |")
