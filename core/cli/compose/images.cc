@@ -110,9 +110,10 @@ void TranslateImage(const Context& context, const Field& service, App& app) {
       service.Refuse(
           builder.empty()
               ? "needs an 'image' or a 'build'"
-              : "has no image yet; leave out --no-build. To build a followed "
-                "repository, run 'mesos team set TEAM privileges+=builds', and "
-                "then 'mesos follow' again");
+              : "has no image yet; leave out --no-build. For a followed "
+                "repository, allow user namespaces on all hosts and repeat "
+                "'mesos follow'. 'mesos team set TEAM privileges+=builds' "
+                "needs none, but gives the team root on the hosts");
   } else if (image.ends_with(':') || image.starts_with('/') ||
              !std::ranges::all_of(image, absl::ascii_isgraph)) {
     service["image"].Refuse(
