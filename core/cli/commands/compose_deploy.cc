@@ -326,6 +326,12 @@ std::vector<Definition> ComposeDeploy::Translate(bool strict, bool dry_run) {
     report_.Warn(project_.root,
                  compose::BaseName(usual[1]) +
                      " is not read; name it too, or deploy the directory");
+  if (usual.size() == 2 && load_.files == usual &&
+      load_.environment.contains("QUORATE_ORIGIN"))
+    session_.Note(absl::StrCat(
+        "note: ", compose::BaseName(usual[1]), " is merged into ",
+        compose::BaseName(usual[0]),
+        "; to leave it out, name the latter with 'mesos follow --path'"));
   if (guesses_files_ && !print_ && !dry_run)
     RequireSameFiles(session_, project_);
   CheckImportsAreMounted();
