@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/marathon/engine/private_messages.h"
+#include "core/marathon/spec/encoding.h"
 #include "core/wire/built_images.h"
 
 namespace quorate::marathon {
@@ -12,12 +13,19 @@ namespace quorate::marathon {
 void KeptImages::Report() {
   std::map<std::string, bool> is_current;  // By key.
   const Catalog& catalog = context_.state.catalog;
-  files_.ForEachKeptDefinition([&](const RunSpecPtr& spec, bool) {
+  const auto keep = [&](const RunSpecPtr& spec, bool) {
     if (!spec || !spec->app()) return;
     const auto& container = spec->app()->container;
     if (!container || !container->image) return;
     if (const auto image = wire::BuiltImage::FromName(container->image->name))
       is_current[image->Key()] |= catalog.FindSpec(spec->id) == spec;
+  };
+  // A service's own history is longer than its project's, and outlasts it, so
+  // only the project's versions keep its older images.
+  files_.ForEachOtherUser(keep);
+  files_.ForEachKeptDefinition([&](const RunSpecPtr& spec, bool in_use) {
+    if (spec && (in_use || ComposeSourceOf(*spec).service.empty()))
+      keep(spec, in_use);
   });
   std::string list;
   for (const auto& [key, current] : is_current) {

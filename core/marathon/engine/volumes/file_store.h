@@ -46,6 +46,10 @@ class FileStore {
   // Lists every definition that runs, or that a rollback can reach. One may be
   // null, or be listed several times.
   void ForEachKeptDefinition(const AddUser& add) const;
+  // Lists only those of set_other_users.
+  void ForEachOtherUser(const AddUser& add) const {
+    if (other_users_) other_users_(add);
+  }
 
   // By UploadName.
   const std::map<std::string, Upload>& uploads() const { return uploads_; }
