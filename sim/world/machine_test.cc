@@ -128,15 +128,15 @@ TEST_F(MachineTest, AWallClockIsOffAndCountedOnceItIsRead) {
 
 TEST_F(MachineTest, SkippedTimePassesOnlyForLongTimers) {
   std::string fired;
-  const io::Timer beat = clock().RunAfter(1min, [&] { fired += "beat "; });
+  const io::Timer beat = clock().RunAfter(60s, [&] { fired += "beat "; });
   const io::Timer day = clock().RunAfter(24h, [&] { fired += "day "; });
   const io::Timer days = clock().RunAfter(48h, [&] { fired += "days "; });
   host_.SkipTime(47h);
   host_.clock().Correct();
   EXPECT_EQ(WallError(), 47h);
-  world_.RunFor(59min);
+  world_.RunFor(1h - 1s);
   EXPECT_EQ(fired, "day beat ");
-  world_.RunFor(2min);
+  world_.RunFor(2s);
   EXPECT_EQ(fired, "day beat days ");
 }
 

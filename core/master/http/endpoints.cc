@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/auth/access_token.h"
 #include "core/auth/secret.h"
+#include "core/master/auth/protected_changes.h"
 #include "core/master/http/confirmed_read.h"
 #include "core/master/http/framework_metrics.h"
 #include "core/master/http/operator_routes.h"
