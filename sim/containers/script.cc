@@ -48,8 +48,12 @@ Script::Script(Host& host, const io::ContainerSpec& spec, Callbacks callbacks)
       if (std::exchange(awaits_input_, false)) Wait(io::Duration::zero());
     });
   }
+  // The program of a follower is a process of its own; see stack/git_server.h.
+  const bool is_follower =
+      spec.arguments[2].find("mesos follow --follower=") != std::string::npos;
   const std::string marked =
-      absl::StrReplaceAll(spec.arguments[2], {{"&&", ";&"}});
+      is_follower ? "sleep 100000000"
+                  : absl::StrReplaceAll(spec.arguments[2], {{"&&", ";&"}});
   for (absl::string_view part : absl::StrSplit(marked, ';')) {
     steps_.emplace_back(absl::StripAsciiWhitespace(part));
   }

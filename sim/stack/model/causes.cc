@@ -30,6 +30,7 @@ constexpr Wording kRefusals[] = {
     {"It could not start, because the volume", kApart},
     {"running deployments; roll", kDeploying},
     {"does not exist", kMissing},
+    {"follows no repository", kMissing},
     {"is not deployed", kMissing},
     {"no project is named", kMissing},
     {"there is no operation", kMissing},

@@ -134,6 +134,7 @@ void CheckRun(Model& m, const Instance& run) {
 }
 
 void OnStarted(Model& m, const Instance& instance) {
+  if (Followed::Has(instance)) return OnFollowedStarted(m, instance);
   if (!instance.app.starts_with('/')) return CheckRun(m, instance);
   m.stack.faults.OnStep(instance.host);
   if (instance.revision == 0)
@@ -164,6 +165,7 @@ void OnStarted(Model& m, const Instance& instance) {
 }
 
 void OnEnded(Model& m, const Instance& instance) {
+  m.followed.git.OnEnded(instance);
   if (!m.programs.running.contains(instance.spec.id)) return;
   Project& project = m.ProjectOf(instance.app);
   m.traffic.OnEnded(project, instance);

@@ -138,7 +138,7 @@ const Instance* Model::AnyProcess() {
   Instances::List all;
   for (const Instance& each : stack.instances.history()) {
     if (!each.ended && each.app.starts_with('/') && each.host->up() &&
-        !IsOneShot(NameOf(each.app)))
+        !IsOneShot(NameOf(each.app)) && !Followed::Has(each))
       all.push_back(&each);
   }
   return Choose(all);

@@ -30,6 +30,7 @@
 #include "sim/stack/model/causes.h"
 #include "sim/stack/model/clients.h"
 #include "sim/stack/model/data.h"
+#include "sim/stack/model/followed.h"
 #include "sim/stack/model/project.h"
 #include "sim/stack/model/traffic.h"
 #include "sim/stack/stack.h"
@@ -154,6 +155,7 @@ class Model {
   Data data;
   Traffic traffic;
   Clients clients{stack, checks, programs};
+  Followed followed{GitServer(stack)};
   Account account;
   ApiClient client;  // For requests to one particular server.
   std::map<std::string, Secret> secrets;  // By the project's name.

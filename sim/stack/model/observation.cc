@@ -261,7 +261,8 @@ Facts FactsOfJobs(Model& m) {
 }
 
 Facts FactsOfAll(Model& m) {
-  Facts facts = 0;
+  Facts facts =
+      If(m.followed.unsettled_since.has_value(), kDeploying | kNotRunning);
   for (const Project& project : m.projects) facts |= FactsOf(m, project);
   return facts;
 }

@@ -347,6 +347,7 @@ void Checkpoint(Model& m) {
     Repair(m);
   } while (!m.checks.is_calm() && !m.stack.world.failure());
   for (Project& project : m.projects) AwaitWork(m, project);
+  SettleFollowed(m);
   for (Project& project : m.projects) {
     m.checks.Await("the hosts and the routes show the model", kRecoveryTime,
                    [&] { return CompareServices(m, project); });

@@ -219,6 +219,10 @@ std::string CompareLists(Model& m) {
     }
   }
   std::set<std::string> running;
+  for (const Instance& each : m.stack.instances.history()) {
+    if (!each.ended && Followed::Has(each))
+      running.insert(each.Variable("MESOS_TASK_ID"));
+  }
   for (const auto& [id, process] : m.programs.running) {
     const Instance& each = *process.instance;
     running.insert(each.Variable("MESOS_TASK_ID"));

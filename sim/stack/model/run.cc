@@ -36,7 +36,8 @@ constexpr Subject kSubjects[] = {{"projects", 90, ProjectSteps},
                                  {"users", 25, UserSteps},
                                  {"administration", 40, AdminSteps},
                                  {"mistakes", 80, MistakeSteps},
-                                 {"cluster backups", 25, ClusterBackupSteps}};
+                                 {"cluster backups", 25, ClusterBackupSteps},
+                                 {"commits", 30, CommitSteps}};
 
 // How often each kind of step has met each state of the projects.
 using Pairs = std::map<std::pair<std::string, Facts>, uint64_t>;

@@ -45,6 +45,7 @@ constexpr const char* kMayDiffer[][2] = {
     {"/", "offers offered offered_resources offered_resources_full"},
     {"/ui/tasks", "total"},
     {"/ui/alerts", "queued"},
+    {"/v2/quorate/sources", "hookCalls"},
     // A schedule repeats its events. CheckHistory compares their counts.
     {"/quorate/history", "last count"},
     {"/maintenance/status", "statuses"},

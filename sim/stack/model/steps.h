@@ -29,6 +29,7 @@ struct Step {
 };
 
 std::vector<Step> ProjectSteps();
+std::vector<Step> CommitSteps();
 std::vector<Step> VolumeSteps();
 std::vector<Step> ClusterBackupSteps();
 std::vector<Step> SecretSteps();

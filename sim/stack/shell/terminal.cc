@@ -38,6 +38,7 @@
 #include "core/crypto/secret.h"
 #include "core/hosts/endpoints.h"
 #include "io/status_macros.h"
+#include "sim/stack/shell/fiber.h"
 #include "sim/stack/shell/readers.h"
 
 namespace quorate::sim::stack {
@@ -149,7 +150,7 @@ class TerminalFiles final : public commands::UserFiles {
 }  // namespace
 
 // The shell of one command.
-class Terminal::Invocation final : public commands::Shell {
+class Terminal::Invocation : public commands::Shell {
  public:
   Invocation(Terminal& terminal, RunOptions options)
       : terminal_(terminal),
@@ -279,6 +280,82 @@ class Terminal::Invocation final : public commands::Shell {
   io::Instant uptime_began_ = {};
   bool has_printed_ = false;
 };
+
+class Terminal::Background final : public Invocation, public io::Job {
+ public:
+  Background(Terminal& terminal, io::Environment& process,
+             BackgroundCommand command)
+      : Invocation(terminal, {}),
+        masters_(terminal.options_.servers.master),
+        process_(process),
+        command_(std::move(command)) {
+    ResumeLater();
+  }
+  ~Background() override {
+    is_killed_ = true;
+    if (awaited_ != nullptr) fiber_.Resume();
+  }
+
+  io::Clock& clock() override { return process_.clock(); }
+  void RunLoopUntil(const std::function<bool()>& done) override {
+    awaited_ = &done;
+    if (!is_killed_) fiber_.Yield();
+    awaited_ = nullptr;
+    if (is_killed_) Exit(kInterrupted);
+  }
+  absl::Status Write(int, absl::string_view bytes) override {
+    command_.on_output(bytes);
+    return absl::OkStatus();
+  }
+  const commands::UserFiles& files() override { return own_files_; }
+  absl::StatusOr<commands::ExportedImage> BuildAndExport(
+      const std::string& builder, const std::string& repository,
+      const cli::compose::Build& build) override {
+    command_.on_output("the build has begun\n");
+    const bool succeeds = command_.build_succeeds();
+    const io::Instant end = clock().Now() + command_.build_time;
+    RunLoopUntil([&] { return clock().Now() >= end; });
+    if (!succeeds) return absl::UnknownError("a step has failed");
+    return Invocation::BuildAndExport(builder, repository, build);
+  }
+  absl::Status FindServers(const std::optional<std::string>&,
+                           commands::Servers& servers) override {
+    servers = {.master = masters_, .master_is_named = true};
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::string> Authorization(
+      const std::optional<std::string>&) override {
+    return command_.login;
+  }
+  absl::StatusOr<io::Environment*> NewEnvironment(bool) override {
+    return &process_;
+  }
+
+ private:
+  void ResumeLater() {
+    timer_ = clock().RunAfter(std::chrono::milliseconds(40), [this] {
+      if (awaited_ == nullptr || (*awaited_)()) fiber_.Resume();
+      fiber_.has_ended() ? command_.on_exit(has_succeeded_) : ResumeLater();
+    });
+  }
+
+  const std::string masters_;
+  io::Environment& process_;
+  const BackgroundCommand command_;
+  const TerminalFiles own_files_{command_.files, ""};
+  const std::function<bool()>* awaited_ = nullptr;
+  bool is_killed_ = false;
+  bool has_succeeded_ = false;
+  Fiber fiber_{[this] {
+    has_succeeded_ = Run("", command_.arguments, command_.main).status.ok();
+  }};
+  io::Timer timer_;
+};
+
+std::unique_ptr<io::Job> Terminal::Start(io::Environment& process,
+                                         BackgroundCommand command) {
+  return std::make_unique<Background>(*this, process, std::move(command));
+}
 
 std::string LoginOf(const std::string& user) {
   return auth::BasicAuthorization({user, "pw"});

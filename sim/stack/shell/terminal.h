@@ -12,7 +12,9 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/cli/commands/shell.h"
@@ -20,6 +22,7 @@
 #include "core/cli/views.h"
 #include "core/http/message.h"
 #include "core/json/value.h"
+#include "io/job.h"
 #include "sim/frameworks/api_client.h"
 #include "sim/stack/shell/backup_site.h"
 
@@ -48,6 +51,18 @@ struct RunOptions {
   // Must not run the world.
   std::function<void(absl::string_view)> on_output = [](absl::string_view) {};
   std::optional<bool> answer = {};  // To every question. A script has none.
+};
+
+// A command that a task runs. It knows only the masters' addresses.
+struct BackgroundCommand {
+  std::function<void(cli::commands::Session&)> main;
+  std::vector<std::string> arguments = {};
+  std::string login;
+  std::function<void(absl::string_view)> on_output;
+  std::function<void(bool has_succeeded)> on_exit;
+  cli::compose::MemoryFiles files = {};
+  io::Duration build_time = {};
+  std::function<bool()> build_succeeds = [] { return true; };
 };
 
 class Terminal {
@@ -82,6 +97,11 @@ class Terminal {
   Exit Deploy(const std::string& name, const std::string& text,
               const std::string& flags = "");
 
+  // Runs `command` in `process` beside the caller, until the result is
+  // destroyed. It does not run the world.
+  std::unique_ptr<io::Job> Start(io::Environment& process,
+                                 BackgroundCommand command);
+
   // Single requests, as a script or the UI sends them.
   using Answer = absl::StatusOr<json::Value>;
   Answer Marathon(const http::Request& request);
@@ -92,6 +112,7 @@ class Terminal {
 
  private:
   class Invocation;
+  class Background;
 
   template <typename T, typename Request>
   absl::StatusOr<T> Ask(const std::string& user, const Request& request);
